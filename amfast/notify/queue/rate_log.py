@@ -3,7 +3,6 @@
 The entries of notifications are not enough for that. They are written after the answer, so a slow answer or a crash
 hides a message that the service has counted, and the next entry of a group replaces the last. So each process keeps
 one more entry in the notification log for a destination that it has to pace, and writes it *before* each attempt.
-That names an arrival half a second ahead, so a prompt success is left to the next entry, within ten seconds.
 Alertmanager carries such entries along without looking at them.
 """
 

@@ -15,7 +15,7 @@ from amfast.dispatch.flush import STAGGER, Flush, FlushedGroup
 from amfast.model.dataclass import dataclass
 from amfast.model.metric import Family
 from amfast.model.notification import NotifyError
-from amfast.model.pace import Destination, Rate
+from amfast.model.pace import Destination
 from amfast.notify.decision.due import Due
 from amfast.notify.decision.rules import Fate, settle
 from amfast.notify.health.failure_log import outage_since_ns
@@ -25,7 +25,7 @@ from amfast.notify.log.log_keys import RATE, IntegrationName, Key
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.writer import writer_of
 from amfast.notify.queue import rate_log
-from amfast.notify.queue.destination_queue import HUNG_US, DestinationQueue, Traffic
+from amfast.notify.queue.destination_queue import DestinationQueue, Traffic
 from amfast.notify.sending.progress import Hold, Waiting
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.rounds import Signal
@@ -77,10 +77,6 @@ class _DestinationState:
     """This is set while there is something that the peers have not been told."""
     hang_watch: Timer | None = None
     """Reports again when the attempts under way count as hanging."""
-    covered_until_us: int = 0
-    """The latest arrival that the last report has named. That of an attempt under way lies in the future."""
-    announced: Rate | None = None
-    """The announced rate that the last report has named."""
 
 
 class Outbox:
@@ -255,20 +251,7 @@ class Outbox:
                 state.urgent_us = state.busy_us
         elif not queue.rates(destination.pace):
             return
-        elif is_delivered and self._is_reported(state):
-            return  # The next attempt or the hang watch reports the true arrival.
         self._report_soon(destination, state)
-
-    def _is_reported(self, state: _DestinationState) -> bool:
-        """Whether the report before an attempt is good enough for some seconds after its success.
-
-        It has named a later arrival than the true one if the answer was prompt, so the peers leave enough room.
-        They wait no longer for that, if the true one reaches them before it leaves the window.
-        """
-        queue = state.queue
-        is_prompt = self._clock.monotonic_us() < state.covered_until_us
-        has_time = queue.window.period_us > 2 * HUNG_US
-        return is_prompt and has_time and not queue.under_way_us and queue.announced == state.announced
 
     def _report_soon(self, destination: Destination, state: _DestinationState) -> None:
         """Report now, or when the spacing is over."""
@@ -316,8 +299,6 @@ class Outbox:
         use = rate_log.RateUse(arrivals_us, state.busy_us, state.urgent_us, queue.announced, is_hanging)
         rate_log.record_use(self._nflog, self._clock, destination, self._process, use, queue.window.period_us)
         state.quiet_until_us = self._clock.monotonic_us() + _REPORT_SPACING_US
-        state.covered_until_us = arrivals_us[-1] if arrivals_us else 0
-        state.announced = queue.announced
 
     def _watch_for_hanging(self, destination: Destination, state: _DestinationState) -> bool:
         """Return whether the node gets no answers. If that may yet come about, have it reported then."""

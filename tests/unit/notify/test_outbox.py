@@ -86,30 +86,6 @@ def test_a_peer_learns_of_a_burst_in_two_reports() -> None:
     run_virtual(main)
 
 
-@pytest.mark.parametrize(
-    ("answer_s", "per_s", "announced", "reports"),
-    [(0.2, 60, None, 1), (0.7, 60, None, 2), (0.2, 8, None, 2), (0.2, 60, Rate(5, 60), 2)],
-)
-def test_a_success_is_reported_at_once_only_if_the_report_before_the_attempt_no_longer_holds(
-    answer_s, per_s, announced, reports
-) -> None:
-    async def main(clock: VirtualClock) -> None:
-        first, second = pair(clock, paced(1, per_s)._replace(is_announced=True))
-        entries = []
-        second.log.peer_watchers.append(entries.append)
-        attempt = first.begin()
-        await first.outbox.report_attempt(first.destination)
-        await clock.sleep(answer_s)
-        first.queue.on_announced(announced)
-        first.deliver(attempt)
-        first.outbox.report_use(first.destination, is_delivered=True)
-        await clock.sleep(5)
-        assert len(entries) == reports
-        assert await second.turn_s(second.wait()) == answer_s + per_s
-
-    run_virtual(main)
-
-
 def test_the_reports_of_a_rate_leave_no_notes_in_the_log() -> None:
     async def main(clock: VirtualClock) -> None:
         first, second = pair(clock, paced(10, 60))
