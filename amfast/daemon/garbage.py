@@ -10,12 +10,12 @@ from typing import Final
 
 from amfast._ext.runtime.allocator import give_back, young_objects
 
-YOUNG_OBJECTS: Final = 1_500
-"""The collector examines this many new objects at once, which takes a millisecond. Hardly any is part of a cycle."""
+YOUNG_OBJECTS: Final = 3_000 if sys.version_info < (3, 14) else 1_500
+"""The collector examines this many new objects at once, in a millisecond or two. Hardly any is part of a cycle."""
 LEFT_OBJECTS: Final = 1_000
 """Fewer new objects than this are left for later. Counting more repeatedly would cost more than examining them."""
-YOUNG_ROUNDS: Final = 0 if sys.version_info < (3, 14) else 20
-"""The survivors of young collections are examined again after this many. After many rounds that would take 50 ms.
+YOUNG_ROUNDS: Final = -1 if sys.version_info < (3, 14) else 20
+"""The survivors of young collections are examined again after more than this many. With -1 they become old at once.
 
 Since Python 3.14 each such collection examines a share of all objects, which a higher number makes smaller.
 """
