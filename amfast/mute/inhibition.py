@@ -48,6 +48,7 @@ REMEMBERED_MAX: Final = 200_000
 """The rules of so many label sets are remembered. Beyond it they are worked out anew, which is slower but bounded."""
 
 _end_ns = attrgetter("end_ns")
+_ran_out = attrgetter("ran_out")
 
 
 Verdict = tuple[InhibitRule, SourceAlert]
@@ -139,17 +140,20 @@ class Inhibitor:
 
     def observe(self, alert: SourceAlert) -> None:
         """Take note of an alert that has begun to fire, is resolved, or has an earlier end than before."""
-        key, end_ns = alert.key, self._end_of(alert)
-        source = self._sources.get(key)
-        now_ns = self._clock.now_ns()
+        key = alert.key
         if key in self._undecided:
             self._undecided[key] = alert
             return
+        source, end_ns = self._sources.get(key), self._end_of(alert)
+        has_ended = end_ns <= self._clock.now_ns()
         if source is None:
-            self._examine(alert)
+            if has_ended and not self._has_run_out(alert):
+                self._on_forgotten(alert)  # It inhibits nothing, whatever its labels are.
+            else:
+                self._examine(alert)
             return
         source.alert = alert
-        if end_ns <= now_ns:
+        if has_ended:
             self._forget(key)
             return
         for sources in source.filed_in:
@@ -241,7 +245,7 @@ class Inhibitor:
     @property
     def has_doubts(self) -> bool:
         """False if :meth:`may_still_inhibit` is false for all labels."""
-        return any(equal.ran_out for equal in self._equals)
+        return any(map(_ran_out, self._equals))
 
     def may_still_inhibit(self, labels: Labels) -> bool:
         """Whether a source that has run out unconfirmed would inhibit an alert. In doubt there is none."""

@@ -95,6 +95,14 @@ def test_a_source_stops_inhibiting_when_its_end_comes_and_nobody_says_so() -> No
     assert who(inhibitor, WARNING) == ()
 
 
+def test_a_resolved_alert_that_was_no_source_is_not_matched_against_the_rules() -> None:
+    inhibitor, clock = build(OVER_WARNINGS)
+    clock.seconds = 60
+    inhibitor.observe(CRITICAL)
+    assert inhibitor.sources.tried == 0
+    assert who(inhibitor, WARNING) == ()
+
+
 def test_a_source_that_is_said_again_inhibits_until_its_new_end() -> None:
     inhibitor, clock = build(OVER_WARNINGS)
     inhibitor.observe(CRITICAL)
