@@ -69,7 +69,8 @@ class Files:
     def room(self) -> Room:
         """Allow the history its size, and at most half of what the disk would have free without it."""
         free = free_bytes(self.path.parent)
-        room = Room(min(self.size_max, (free + self.size()) // 2))
+        has_plenty = free // 2 >= self.size_max  # Measuring the files takes eight system calls.
+        room = Room(self.size_max if has_plenty else min(self.size_max, (free + self.size()) // 2))
         return Room(room.total, is_disk_full=free < room.journal)
 
     def set_aside(self) -> None:

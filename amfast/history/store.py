@@ -145,14 +145,14 @@ class HistoryStore:
     def keep_to_room(self) -> Room:
         """Forget the oldest entries if the files are larger than they may be now. Returns the room that they have."""
         with self._lock:
-            room = self._files.room()
+            room, size = self._files.room(), self._files.size()
             if room.total == self._files.size_max:
                 self._has_warned = False
-            elif self._files.size() > max(room.database - room.journal // 2, 0):
+            elif size > max(room.database - room.journal // 2, 0):
                 self._warn_of_full_disk()
             # A disk that somebody else has filled stops the history, but is no reason to remove a small one.
             least = room._replace(total=max(room.total, ROOM_MIN))
-            if self._files.size() > least.database:
+            if size > least.database:
                 self._shrink(least)
             return room
 
