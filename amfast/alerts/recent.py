@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
+from operator import attrgetter
 from typing import Final
 
 from amfast._ext.alerts.alert_rows import dump_alerts
@@ -34,7 +35,9 @@ class RecentAlerts:
         self._table.repeated_within_s = LEASE_NS // NS
 
     def dump(self) -> bytes:
-        return dump_alerts(self._table, list({stored.row: stored for stored in self._table.recent}.values()))
+        recent = self._table.recent
+        by_row = dict(zip(map(attrgetter("row"), recent), recent, strict=True))
+        return dump_alerts(self._table, list(by_row.values()))
 
     def forget(self, count: int) -> None:
         del self._table.recent[:count]

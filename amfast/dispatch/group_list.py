@@ -58,11 +58,12 @@ class GroupList:
 
     def forget(self, group: Group) -> None:
         """Remove a group that has ended."""
-        if self.get(group.route, group.values) is group:
-            groups = self._by_route[group.route]
-            groups.pop(group.values)
+        route, values = group.route, group.values
+        groups = self._by_route.get(route)
+        if groups is not None and groups.get(values) is group:
+            groups.pop(values)
             if not groups:
-                del self._by_route[group.route]
+                del self._by_route[route]
             self._slots[group.slot] = None
             self._free_slots.append(group.slot)
             self._order.forget()

@@ -44,12 +44,13 @@ class GroupOrder:
     def forget(self) -> None:
         """Note that a group has ended."""
         self._gone_count += 1
-        for _ in range(min(WEEDED, len(self._new))):  # Perhaps nobody ever asks for a list.
-            if self._new[0].rows.is_closed:
-                self._new.popleft()
+        new = self._new
+        for _ in range(min(WEEDED, len(new))):  # Perhaps nobody ever asks for a list.
+            if new[0].rows.is_closed:
+                new.popleft()
                 self._gone_count -= 1
             else:
-                self._new.rotate(-1)
+                new.rotate(-1)
 
     def rows(self) -> Generator[None, None, list[GroupRows]]:
         """The sorted rows of all present groups. Some ended groups and some later ones may be among them."""

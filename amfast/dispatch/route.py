@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from itertools import compress
 
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import (
@@ -152,7 +153,7 @@ class Route:
         if self.options.group_by_all:
             half = len(values) // 2
             return dict(zip(values[:half], values[half:], strict=True))
-        return {name: value for name, value in zip(self.options.group_by, values, strict=True) if value}
+        return dict(compress(zip(self.options.group_by, values, strict=True), values))
 
 
 def build_routes(config: RouteConfig) -> Route:

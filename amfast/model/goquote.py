@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from amfast.model.text_parts import parts_of
+from amfast.model.text_parts import PART_CHARS, parts_of
 
 _ESCAPES = {
     '"': '\\"', "\\": "\\\\", "\a": "\\a", "\b": "\\b", "\f": "\\f",
@@ -14,6 +14,8 @@ _BMP_END = 0x10000
 
 def quote(text: str) -> str:
     """Quote ``text`` as Go prints it: printable characters as they are, everything else escaped."""
+    if len(text) <= PART_CHARS:
+        return f'"{_quoted(text)}"'
     return f'"{"".join([_quoted(part) for part in parts_of(text)])}"'
 
 

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from functools import lru_cache
-from typing import TypeAlias
+from itertools import repeat
+from typing import Final, TypeAlias
 
 from amfast.model.goquote import quote
 
 Labels: TypeAlias = Mapping[str, str]
 """A label set whose iteration order is the byte order of the names (which is the order of code points)."""
+
+_EMPTY_VALUES: Final = repeat("")
 
 
 def make_labels(pairs: Mapping[str, str] | Iterable[tuple[str, str]]) -> dict[str, str]:
@@ -24,7 +27,7 @@ def label_key(labels: Labels) -> int:
 
 def label_values(labels: Labels, names: tuple[str, ...]) -> tuple[str, ...]:
     """The values of the named labels. A missing label has the empty value."""
-    return tuple([labels.get(name, "") for name in names])
+    return tuple(map(labels.get, names, _EMPTY_VALUES))
 
 
 def format_labels(labels: Labels) -> str:
@@ -32,7 +35,7 @@ def format_labels(labels: Labels) -> str:
 
     See docs/development/alertmanager/notify.md, Groups.
     """
-    return "{" + ", ".join(f"{name}={quote(value)}" for name, value in labels.items()) + "}"
+    return "{" + ", ".join([f"{name}={quote(value)}" for name, value in labels.items()]) + "}"
 
 
 def labels_order(labels: Labels) -> tuple[object, ...]:

@@ -153,8 +153,7 @@ def _with_notes(delivered: Delivered, notes: dict[str, str]) -> Delivered:
 def _labels_in(key: str, start: int) -> dict[str, str]:
     labels = {}
     while match := _LABEL.match(key, start):
-        name = match[1]
-        value = match[2]
+        name, value = match.groups()
         start = match.end()
         labels[name] = _unquoted(value) if "\\" in value else value
     return labels

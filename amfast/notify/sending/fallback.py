@@ -63,6 +63,8 @@ class FallbackSettings(NamedTuple):
 
 def notified_and_owner(logged_as: str) -> tuple[str, str]:
     """Return the receiver that an entry of the log was sent to, and the receiver of its route."""
+    if _OF not in logged_as:
+        return logged_as, logged_as
     receiver, _, owner = logged_as.partition(_OF)
     # An entry such as ``sms (fallback of pager) (never arrived)`` stands for no notification.
     is_fallback = owner.endswith(")") and not owner.endswith(tuple(")" + suffix for suffix in SIDE_SUFFIXES))
