@@ -28,6 +28,9 @@ any         the last flush ends, and no alert is left    HALTED
 any         a reload or a stop                           HALTED, or INTERRUPTED if it was OVERDUE
 ==========  ===========================================  ========================================
 
+**Most flushes have no task.** On the *short way* a flush prepares within its timer, and its peer wait is one more
+timer. It gets a task only if it has something to send. Its states are the same as on the long way.
+
 **Only a flush that has succeeded removes resolved alerts**, and it leaves those whose resolution is still pending. The
 group ends with its last alert.
 

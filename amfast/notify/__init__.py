@@ -4,6 +4,7 @@
 ``view/``      The stages give each alert of a flush its standing, such as muted or too young.
 ``log/``       The *record* says what one integration has got of one group, and what it is owed.
 ``decision/``  Two pure functions say from view and record what is due, and take in the answer. **The rules are here.**
+               ``plain.py`` predicts what they say of most flushes.
 ``sending/``   Makes attempts until one succeeds. The entry that is then written tells the peers that they need not.
 ``queue/``     Says when an attempt may begin.
 ``health/``    Keeps how attempts have ended.

@@ -69,3 +69,29 @@ def test_a_silence_added_by_amtool_spreads_and_keeps_its_alert_from_being_notifi
     sink.wait_for("loud")
     stays_quiet(quiet_s(len(cluster)))
     assert [sink.statuses(case) for case in [*silenced, "loud"]] == [[], [], [], ["firing"]]
+
+
+@pytest.mark.parametrize("kinds", [("amfast",) * 3, ("amfast", "go", "old")], ids="-".join)
+def test_flushes_take_the_short_way_and_alerts_are_notified_once_while_the_nodes_before_the_last_are_killed(
+    kinds: Sequence[str],
+    start_cluster: StartCluster,
+    watch_with_prometheus: Callable[[Cluster], Target],
+    sink: Sink,
+) -> None:
+    cluster = start_cluster(kinds, config_text(sink.url(), group_interval_s=GROUP_INTERVAL_WITH_RESOLVE_S))
+    target = watch_with_prometheus(cluster)
+    survivor = [node for node in cluster.by_position() if node.kind == "amfast"][-1]
+    cases = []
+    for victim in [None, *(node for node in cluster.by_position() if node is not survivor)]:
+        if victim is not None:
+            stays_quiet(2)  # A node that dies before its entry has left it causes a copy.
+            victim.kill()
+        cases.append(f"after {len(cases)} kills")
+        target.break_down(cases[-1])
+        sink.wait_for(cases[-1])
+        target.repair(cases[-1])
+        sink.wait_for(cases[-1], count=2)
+    stays_quiet(quiet_s(1, GROUP_INTERVAL_WITH_RESOLVE_S))
+    assert [sink.statuses(case) for case in cases] == [["firing", "resolved"]] * len(cluster)
+    short, long = (survivor.api.metric(f'amfast_flushes_total{{way="{way}"}}') for way in ("short", "long"))
+    assert short >= 2 * len(cases) > long

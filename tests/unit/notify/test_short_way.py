@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import json
+import re
 from collections import Counter
+from pathlib import Path
 from random import Random
 
 import pytest
@@ -115,6 +118,42 @@ def test_an_acknowledgement_sends_only_its_own_group_to_the_rules(ways):
         )
         nodes.pass_s(60)
         assert ways["long"] == 1
+
+
+def company() -> Nodes:
+    """Three nodes with the files of ``examples/company``, and a webhook in place of each service."""
+    readme = (Path(__file__).parents[3] / "examples/company/README.md").read_text()
+    files = dict(re.findall(r"(?s)```yaml\n# (\S+)\n(.*?)```", readme))
+
+    def as_webhook(receiver: re.Match[str]) -> str:
+        has_resolutions = "slack" not in receiver[0] and "send_resolved: false" not in receiver[0]
+        webhook = {"url": f"http://{receiver[1]}/", "send_resolved": has_resolutions}
+        return "- " + json.dumps({"name": receiver[1], "webhook_configs": [webhook]})
+
+    config = re.sub(r"- \{name: ([\w-]+),.*", as_webhook, files["alertmanager.yml"])
+    return Nodes(config, 3, "sre db web chat sms dead-mans-switch", files["amfast.yml"])
+
+
+def test_nearly_all_flushes_of_the_example_company_are_plain():
+    random = Random(SEED)
+    watchdogs = [{"alertname": "Watchdog", "cluster": name} for name in ("eu-1", "us-1")]
+    alerts = [
+        {"alertname": name, "severity": severity, "team": team, "cluster": "eu-1", "host": host}
+        for name, severity in (("Down", "critical"), ("Slow", "warning"), ("Full", "warning"))
+        for team in ("db", "web", "mobile")
+        for host in "abc"
+    ]
+    with company() as nodes:
+        for minute in range(120):
+            nodes.post(*watchdogs, ends_in_s=240)
+            nodes.post(random.choice(alerts), ends_in_s=random.randrange(600, 3600))
+            if minute % 30 == 20:
+                nodes.silence(f"team={random.choice(['db', 'web'])}", "host=a", for_s=1200)
+            nodes.pass_s(60)
+        assert {sent.receiver for sent in nodes.notified} == {"sre", "db", "web", "chat", "dead-mans-switch"}
+        for counts in (node.app._counts for node in nodes.nodes):
+            assert counts.long_flushes < 0.02 * counts.short_flushes
+            assert counts.decisions_of_rules < 0.05 * counts.decisions
 
 
 def test_a_follower_sends_an_alert_that_has_ended_in_its_wait_if_the_leader_is_dead(ways):
