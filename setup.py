@@ -6,6 +6,7 @@ compile nothing, for a checkout where ``make build`` does that. With CYTHON_CACH
 from there.
 """
 
+import gc
 import os
 from pathlib import Path
 
@@ -16,7 +17,7 @@ VARIANT = os.environ.get("AMFAST_BUILD", "")
 CHECKED = VARIANT in ("debug", "asan")
 
 COMPILE_FLAGS = {
-    "": ["-O3", "-g0"],
+    "": ["-O2", "-g0"],
     "quick": ["-O0", "-g0"],
     "debug": ["-O0", "-g", "-DCYTHON_WITHOUT_ASSERTIONS=0"],
     "asan": ["-O1", "-g", "-fsanitize=address,undefined", "-fno-omit-frame-pointer"],
@@ -31,7 +32,11 @@ DIRECTIVES = {
     "cdivision": True,
     "auto_pickle": False,
     "autotestdict": False,
-    "embedsignature": False,
+    # Cython's own type of function would be compiled anew for each module, so functions are Python's built-in ones.
+    # These show a signature, which stubtest compares with the stubs, only if their docstring begins with it.
+    "binding": False,
+    "embedsignature": True,
+    "embedsignature.format": "clinic",
 }
 
 sources = [] if VARIANT == "none" else sorted(Path("amfast/_ext").rglob("*.pyx"))
@@ -46,6 +51,9 @@ extensions = [
 ]
 
 JOBS = os.cpu_count() or 1
+
+# By default, Cython would spend a sixth of its time looking through its trees for cycles.
+gc.set_threshold(100_000)
 
 # From Python 3.14 on, the processes that Cython starts import this file.
 if __name__ == "__main__":

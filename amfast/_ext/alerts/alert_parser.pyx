@@ -135,6 +135,7 @@ cdef class AlertParser:
     def __dealloc__(self):
         free(self.alerts)
 
+    @cython.binding(True)  # Without this, a default that is no literal hides the signature from stubtest.
     def post(self, body, int64_t now_ns, int32_t offset_s, int64_t resolve_timeout_ns, int64_t effort=INT64_MAX):
         cdef Instant now = near_instant(now_ns, offset_s)
         cdef Instant timeout = later(&now, resolve_timeout_ns)

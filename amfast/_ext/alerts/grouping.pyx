@@ -513,6 +513,7 @@ cdef class GroupRows:
         free(self.index.at)
         memset(&self.index, 0, sizeof(Slots))
 
+    @cython.binding(True)  # Without this, a default that is no literal hides the signature from stubtest.
     def close(self, uint32_t count=NOTHING):
         self.is_closed = True
         self._stop_sorting()

@@ -166,6 +166,7 @@ cdef class Snapshot:
         chosen.size = self.size
         return chosen
 
+    @cython.binding(True)  # Without this, a default that is no literal hides the signature from stubtest.
     cpdef uint32_t forget_resolved(self, pending=frozenset()) except? 0xFFFFFFFF:
         """The snapshot and the group have the same order, except for alerts that have joined since."""
         cdef GroupRows group = self.group
