@@ -6,7 +6,7 @@ import asyncio
 import random
 from collections.abc import Awaitable, Callable, Mapping
 from functools import partial
-from typing import Final, NamedTuple, Protocol
+from typing import Final, Protocol
 
 from amfast.client import redirects
 from amfast.client.answers import EXTRAS_END_S, NO_SECRETS, Answer
@@ -26,6 +26,7 @@ from amfast.client.timeouts import Timeout, Timeouts
 from amfast.client.tokens import Tokens
 from amfast.config.http import HttpConfig
 from amfast.model.errors import AmfastError
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import ANSWER_S
 from amfast.runtime.clock import Clock
 from amfast.runtime.tracing import Attribute, CurrentTracer

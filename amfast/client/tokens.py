@@ -11,7 +11,7 @@ import random
 import uuid
 import weakref
 from collections.abc import Container, Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any, Final, Protocol
 from urllib.parse import parse_qsl, quote_plus, urlencode
 
@@ -22,6 +22,7 @@ from amfast.client.errors import HttpError
 from amfast.client.redaction import without
 from amfast.config.http import JWT_GRANT, BasicAuth, HttpConfig, OAuth2
 from amfast.config.kinds import Secret
+from amfast.model.dataclass import dataclass
 from amfast.runtime.clock import Clock
 
 EARLY_S: Final = 10

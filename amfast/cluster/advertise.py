@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import ipaddress
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass
 
 from amfast.cluster.address import is_unspecified, parse_ip
+from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 
 

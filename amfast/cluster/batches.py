@@ -15,7 +15,6 @@ See docs/development/gossip.md, Confirmed batches.
 from __future__ import annotations
 
 from collections import deque
-from dataclasses import dataclass
 from functools import partial
 from typing import Final
 
@@ -24,6 +23,7 @@ from amfast.cluster.channels import BACKLOG_WAIT_S, Channel
 from amfast.cluster.node import GossipNode
 from amfast.cluster.requests import RequestError, Requests
 from amfast.cluster.roster import LiveMember
+from amfast.model.dataclass import dataclass
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.gate import Gate
 from amfast.runtime.slices import STEP_BYTES

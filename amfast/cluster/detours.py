@@ -9,13 +9,13 @@ from __future__ import annotations
 import asyncio
 from collections import defaultdict, deque
 from collections.abc import Callable, Coroutine, Iterator
-from dataclasses import dataclass
 from typing import Final
 
 from amfast._ext.codec.pb import decode_part, encode_part
 from amfast.cluster.exchanges import Exchanges
 from amfast.cluster.node import GossipNode
 from amfast.cluster.roster import LiveMember
+from amfast.model.dataclass import dataclass
 from amfast.runtime.clock import Clock
 
 UPDATES_MAX: Final = 1024

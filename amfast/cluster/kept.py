@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass
 
 from amfast._ext.gossip.swim import StreamMessage, StreamReader
+from amfast.model.dataclass import dataclass
 from amfast.runtime.clock import Clock, Timer
 
 _READ_BYTES = 1 << 20

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
 
 from amfast.cluster.node import GossipNode
+from amfast.model.dataclass import dataclass
 from amfast.model.metric import Family, single
 
 _PREFIX = "alertmanager_cluster_"

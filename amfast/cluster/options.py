@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-
 from amfast.config import cluster_tls
+from amfast.model.dataclass import dataclass
 
 
 @dataclass(frozen=True, slots=True)

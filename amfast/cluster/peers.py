@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
-from typing import NamedTuple
 
 from amfast.cluster.address import parse_ip, split_host_port
+from amfast.model.dataclass import dataclass
+from amfast.model.named_tuple import NamedTuple
 
 FAILED_MAX = 1024
 """The table keeps at most this many missing peers, because anybody who reaches the port can invent peers.

@@ -9,13 +9,14 @@ from __future__ import annotations
 import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Final
 
 from amfast._ext.codec.pb import encode_part
 from amfast._ext.gossip.swim import RemoteError, StreamMessage
 from amfast.cluster.errors import describe
 from amfast.cluster.roster import LiveMember, Roster
+from amfast.model.dataclass import dataclass
 from amfast.runtime.clock import Clock
 from amfast.runtime.tasks import report_failure
 

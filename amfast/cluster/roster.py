@@ -6,10 +6,10 @@ See docs/development/gossip.md, Between amfast members.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
 from typing import Final
 
 from amfast._ext.gossip.swim import ALIVE, SUSPECT, Core
+from amfast.model.dataclass import dataclass
 from amfast.runtime.tasks import attempt
 
 META_BYTES_MAX: Final = 512

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import logging
-import re
 from collections.abc import Callable, Coroutine
 
 from amfast._ext.codec.pb import decode_part
@@ -13,6 +12,7 @@ from amfast._ext.gossip.wire import LabelError, SizeError
 from amfast.cluster.errors import warn_of_size
 from amfast.cluster.node import GossipNode
 from amfast.cluster.requests import Requests, is_request
+from amfast.model.lazy_regex import lazy_regex
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import RunInThread
 
@@ -22,7 +22,7 @@ BUFFERED_BYTES_MAX = 144 << 20
 """All open streams together may buffer this many bytes, which is a little more than the longest state."""
 STATES_BYTES_MAX = 256 << 20
 """Decompressed states of this total size may wait to be merged."""
-_HTTP = re.compile(rb"[A-Z]{3,7} [/*h]")
+_HTTP = lazy_regex(rb"[A-Z]{3,7} [/*h]")
 _TLS = b"\x16\x03"
 _NOT_HTTP = (
     b"HTTP/1.0 400 Bad Request\r\n\r\n"

@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass, field
+from dataclasses import field
 from functools import partial
 from typing import Final
 from weakref import WeakKeyDictionary
@@ -48,6 +48,7 @@ from amfast.dispatch.group_timer import GroupTiming
 from amfast.dispatch.route import Route
 from amfast.dispatch.snapshots import snapshot_at_once, snapshot_between_requests
 from amfast.events import AlertResolved, GroupInfo, GroupMuted, Recording
+from amfast.model.dataclass import dataclass
 from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName, id_of
 from amfast.model.labels import Labels, labels_order

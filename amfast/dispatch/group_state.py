@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
-from dataclasses import dataclass
 from enum import Enum, auto
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast._ext.alerts.snapshot import Snapshot
 from amfast._ext.alerts.table import StoredAlert
 from amfast.dispatch.blips import NO_BLIPS, Blips
 from amfast.dispatch.flush import NO_ESCALATION, Escalation, Staged
+from amfast.model.dataclass import dataclass
+from amfast.model.named_tuple import NamedTuple
 
 NO_HASHES: Final[frozenset[int]] = frozenset()
 

@@ -11,10 +11,10 @@ begin its group only then, and may so see a short alert that falls between the f
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from typing import Final, Protocol
 
 from amfast.dispatch.flush_timers import FlushTimers
+from amfast.model.dataclass import dataclass
 from amfast.runtime.clock import Clock
 
 _SAME_PHASE_US: Final = 1_000_000

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
 
 from amfast.dispatch.flush import FlushPipeline, PagerTimers
 from amfast.dispatch.route import Route
 from amfast.dispatch.route_cache import REMEMBERED, RouteCache
 from amfast.matching.budget import Budget, OverBudgetError
+from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
 from amfast.model.shift import Rota, Shift
 from amfast.runtime.clock import Clock

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import field
 from itertools import compress
 
 from amfast.config.template_marks import TEMPLATE_MARK
@@ -18,6 +18,7 @@ from amfast.dispatch.flush import FLUSH_TIME_MIN_S
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, format_matchers
 from amfast.matching.matcher_index import MatcherIndex, fulfils_any
+from amfast.model.dataclass import dataclass
 from amfast.model.group_name import id_of
 from amfast.model.labels import Labels, format_labels, label_values, make_labels
 from amfast.model.shift import ALL_LABELS, NO_ROTA, Rota, Shift

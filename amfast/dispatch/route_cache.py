@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import Final
 
 from amfast.dispatch.route import Route
 from amfast.dispatch.value_kinds import ValueKinds
 from amfast.matching.budget import Budget
 from amfast.matching.regex import literals_of
+from amfast.model.dataclass import dataclass
 from amfast.model.json_text import receivers_json
 from amfast.model.labels import Labels
 

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.model.alert import NEVER_NS
+from amfast.model.named_tuple import NamedTuple
 
 
 class MutesFound(NamedTuple):

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Callable, Collection, Generator, Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from operator import attrgetter
 
 from amfast._ext.codec.pb import DELIMITED_BYTES_MAX, decode_silences, record_batches
@@ -32,6 +32,7 @@ from amfast.matching.budget import Budget
 from amfast.matching.matcher_index import MatcherIndex, MatcherSets, Needs, filed_by
 from amfast.matching.regex import Pattern, may_be_large
 from amfast.model.alert import NEVER_NS
+from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, Histogram, Kind, single
 from amfast.model.silence import REPEAT, Silence, SilenceNotFound, SilenceRefused
@@ -78,7 +79,7 @@ class Silences:
         retention_ns: int,
         new_id: Callable[[], str],
         log: logging.Logger,
-        limits: SilenceLimits = SilenceLimits(),
+        limits: SilenceLimits = SilenceLimits(),  # noqa: B008 - it is frozen
         recording: Recording | None = None,
         stopwatch_ns: Callable[[], int] | None = None,
         queue: WorkQueue | None = None,

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
 
+from amfast.model.dataclass import dataclass
 from amfast.model.metric import Family, single
 
 _PREFIX = "alertmanager_tls_transport_"

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.flush_alerts import Alerts
+from amfast.model.named_tuple import NamedTuple
 from amfast.notify.decision.case import Case
 from amfast.notify.log.log_keys import Key
 

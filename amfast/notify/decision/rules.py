@@ -20,10 +20,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence
 from enum import Enum, StrEnum, auto
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.dispatch.flush import FLUSH_TIME_MIN_S, MARGIN_US
 from amfast.model.flush_alerts import Alerts
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.news import only, without
 from amfast.model.notification import WITH_ONE_INCIDENT
 from amfast.model.timestamp import NS

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections import deque
 from collections.abc import Callable, Iterator
 from typing import Final
@@ -12,6 +11,7 @@ from amfast.config.types import Config
 from amfast.dispatch.route import Route
 from amfast.events import ONLY_CHANGES_DETAILS, Delivered, GroupInfo, Recording, warning_details
 from amfast.matching.matcher import MatcherError, MatcherMode, parse_matcher
+from amfast.model.lazy_regex import lazy_regex
 from amfast.notify.log.log_keys import IntegrationName
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.receiver_data import (
@@ -29,7 +29,7 @@ from amfast.runtime.slices import batches
 EARLY_MAX: Final = 20_000
 """This many entries are held while the node joins its cluster and has no configuration yet."""
 GROUPS_MAX: Final = 5_000
-_LABEL: Final = re.compile(r'([^=]+)="((?:[^"\\]|\\.)*+)"(?:, |}$)')
+_LABEL: Final = lazy_regex(r'([^=]+)="((?:[^"\\]|\\.)*+)"(?:, |}$)')
 _UNKNOWN_REASON: Final = "unknown"
 
 

@@ -8,9 +8,9 @@ saved alerts, that holds only for the alerts that a saved one would inhibit had 
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from typing import Final
 
+from amfast.model.dataclass import dataclass
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.runtime.clock import Clock

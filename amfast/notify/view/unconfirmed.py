@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Generator
-from dataclasses import dataclass
 from typing import Protocol
 
 from amfast._ext.alerts.table import StoredAlert
+from amfast.model.dataclass import dataclass
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.unconfirmed import ReportGap
