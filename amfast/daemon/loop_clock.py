@@ -17,7 +17,8 @@ class LoopClock:
 
     def __init__(self) -> None:
         self._loop = asyncio.get_running_loop()
-        self.pause = Pacer(self._loop, monotonic_us, collect_young).pause
+        pacer = Pacer(self._loop, monotonic_us, collect_young)
+        self.pause, self.queue_up = pacer.pause, pacer.queue_up
 
     # No method wraps these functions or ``pause``, because every request and notification calls them often.
     now_ns = staticmethod(time.time_ns)

@@ -97,6 +97,7 @@ class Dispatcher:
             flush_clock,
             timing,
             FlushTimers(flush_clock, FEW),
+            FlushTimers(flush_clock, MANY),
             log,
             self._groups.forget,
             render_labels,
@@ -320,7 +321,7 @@ class Dispatcher:
         self._is_running = False
         await self._late.stop()
         context = self._context
-        all_timers = context.timing.on_time, context.timing.together, context.deadlines
+        all_timers = context.timing.on_time, context.timing.together, context.turns, context.deadlines
         self._cancelled += [timers.clear() for timers in all_timers]
         for groups in batches(self._groups):
             for group in groups:

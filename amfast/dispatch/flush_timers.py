@@ -106,5 +106,5 @@ class FlushTimers:
         self._timer = asyncio.get_running_loop().create_task(self._go_on())
 
     async def _go_on(self) -> None:
-        await self._clock.pause()
+        await self._clock.queue_up()
         self._call_due()

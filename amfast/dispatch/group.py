@@ -75,6 +75,8 @@ class GroupContext:
     timing: GroupTiming
     deadlines: FlushTimers
     """Cancels fewer flushes together than the timers start, as a cancelled one cannot pause."""
+    turns: FlushTimers
+    """Ends the peer waits. Among the timers that start flushes, each would wait for a storm of the other."""
     log: logging.Logger
     on_empty: Callable[[Group], None]
     render_labels: RenderLabels
@@ -421,7 +423,7 @@ class Group(GroupSchedule):
         if staged.wait_s:
             # The flush keeps its snapshot, so an alert that ends meanwhile still goes out if no peer sends it.
             peer_wait = context.peer_waits[self] = PeerWait(self._on_turn)
-            context.timing.on_time.put(running.began_us + int(staged.wait_s * 1e6), peer_wait)
+            context.turns.put(running.began_us + int(staged.wait_s * 1e6), peer_wait)
         else:
             self._deliver(running, staged)
 
@@ -658,7 +660,7 @@ class Group(GroupSchedule):
             is_cancelled = running.task is not None and running.task.cancelling()
             if running.is_cut_off or (is_cancelled and not running.is_late):
                 raise
-            limit_s = (running.deadline_us - (self.flushed_us or 0)) / 1e6
+            limit_s = (running.deadline_us - running.began_us) / 1e6
             late = f"notifying did not end within {limit_s:g} s"
             self._log_failure(late if running.is_late else "CancelledError: from within")
         except Exception as defect:  # noqa: BLE001 - a defect must not end the group

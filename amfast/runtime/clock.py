@@ -42,3 +42,7 @@ class Clock(Protocol):
         A virtual clock suspends at every call, so that tests see every point at which other work may intervene.
         """
         ...
+
+    async def queue_up(self) -> None:
+        """Pause, and let all long work that waits go first. A new task that continues long work begins with this."""
+        ...

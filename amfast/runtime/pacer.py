@@ -57,6 +57,17 @@ class Pacer:
             self._deadline_us = self._monotonic_us() + BUDGET_US
             self._schedule_end()
             return
+        await self._wait_in_queue()
+
+    async def queue_up(self) -> None:
+        """Pause, but leave what is left of the budget to the tasks that are waiting, if there are any."""
+        if self._queue or self._postponed:
+            self._schedule_end()
+            await self._wait_in_queue()
+        else:
+            await self.pause()
+
+    async def _wait_in_queue(self) -> None:
         await self._waiter(self._queue.append)
         while self._monotonic_us() >= self._deadline_us:
             await self._waiter(self._postponed.append)

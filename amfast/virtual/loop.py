@@ -189,3 +189,6 @@ class ProcessClock:
 
     async def pause(self) -> None:
         await self.sleep(0)
+
+    async def queue_up(self) -> None:
+        await self.pause()

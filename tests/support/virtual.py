@@ -92,6 +92,9 @@ class VirtualClock:
     async def pause(self) -> None:
         await self.sleep(0)
 
+    async def queue_up(self) -> None:
+        await self.pause()
+
 
 async def most_in_a_turn(things: Sized, work: Awaitable[object]) -> int:
     """The most that were added to some things in one turn of the event loop, while the work was done."""

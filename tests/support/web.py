@@ -50,6 +50,9 @@ class RealClock:
     async def pause(self) -> None:
         await self.sleep(0)
 
+    async def queue_up(self) -> None:
+        await self.pause()
+
 
 class SteeredClock(RealClock):
     """The real time, and what tests let pass besides."""

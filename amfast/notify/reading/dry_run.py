@@ -108,6 +108,9 @@ class ShiftedClock:
     async def pause(self) -> None:
         await self._clock.pause()
 
+    async def queue_up(self) -> None:
+        await self._clock.queue_up()
+
 
 class _DryIntegration:
     """Stands for an integration, and keeps the notification that it gets."""

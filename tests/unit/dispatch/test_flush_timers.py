@@ -10,9 +10,11 @@ from functools import partial
 
 import pytest
 
+from amfast.daemon.loop_clock import FlushClock
 from amfast.dispatch.flush import TIMER_RESOLUTION_US
 from amfast.dispatch.flush_timers import FlushTimers
-from amfast.runtime.gate import FEW
+from amfast.runtime.gate import FEW, MANY
+from amfast.runtime.pacer import Pacer
 from tests.support.virtual import VirtualClock, most_in_a_turn, run_virtual
 
 SEED = 36
@@ -155,3 +157,32 @@ def test_thousands_of_cancelled_timers_are_let_go_some_at_a_turn() -> None:
         assert len(gone) == 5000
 
     run_virtual(main)
+
+
+@pytest.mark.parametrize("quiet_us", [20, 100])
+def test_flushes_without_a_task_do_not_overtake_the_notifications_that_wait(quiet_us: int) -> None:
+    """Thousands of quiet groups with a short interval keep a timer busy for good. A storm must get through."""
+    sends, send_us = 2_000, 500
+
+    async def main() -> None:
+        clock, time_us = FlushClock(), [1]
+        pacer = Pacer(asyncio.get_running_loop(), lambda: time_us[0])
+        clock.monotonic_us, clock.pause, clock.queue_up = lambda: time_us[0], pacer.pause, pacer.queue_up
+        flush_timers = FlushTimers(clock, MANY)
+
+        def flush_quietly() -> None:
+            time_us[0] += quiet_us
+            flush_timers.put(0, quiet)
+
+        async def send(count: int) -> None:
+            for _ in range(count):
+                await clock.pause()
+                time_us[0] += send_us
+
+        quiet = Due(flush_quietly)
+        flush_timers.put(0, quiet)
+        await asyncio.gather(*[send(sends // MANY) for _ in range(MANY)])
+        flush_timers.clear()
+        assert sends * send_us < time_us[0] < 1.1 * sends * send_us
+
+    asyncio.run(main())
