@@ -10,7 +10,7 @@ Most messages go from ``NEW`` through ``ATTEMPTING`` to ``DELIVERED``, and need 
      └───────────────────────▶ PREPARING ◀──────▶ QUEUED
 
 ``ENDED`` can follow each of the three states in the middle. :class:`MessageState` says what holds in each state, and
-the following holds in all. ``tests/unit/notify/test_progress.py`` checks them at every turn of the event loop.
+the following holds in all. ``tests/unit/notify/test_progress.py`` watches the states at every turn of the event loop.
 
 * A message is in ``Outbox.sending`` from when it leaves ``NEW`` until it is ``DELIVERED`` or ``ENDED``. A group has at
   most one there for an integration, so a later flush has to take over before it sends.
@@ -69,7 +69,10 @@ class MessageState(Enum):
     DELIVERED = auto()
     """The service has taken it. It holds no turn, and its entry is written before anything else runs."""
     ENDED = auto()
-    """It holds no turn, and has not arrived: nothing is due any more, it was refused, or a later flush goes on."""
+    """It holds no turn: nothing is due any more, it was refused, a later flush goes on, or a reload or stop cut it off.
+
+    It is not known to have arrived. The service may still have taken an attempt that got no answer.
+    """
 
 
 @dataclass(slots=True, eq=False)

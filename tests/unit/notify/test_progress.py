@@ -33,6 +33,8 @@ class Observed(OneIntegration):
     def __init__(self, **settings) -> None:
         super().__init__(**settings)
         self.states: dict[Outgoing, list[MessageState]] = {}
+        run_once = self._loop._run_once
+        self._loop._run_once = lambda: (run_once(), self._check_all())
 
     def _watch(self, outgoing: Outgoing) -> None:
         super()._watch(outgoing)
@@ -41,11 +43,13 @@ class Observed(OneIntegration):
     def step(self, turns: int = 8) -> None:
         for _ in range(turns):
             self.until(self.clock.elapsed_s)
-            for outgoing, states in self.states.items():
-                self._check(outgoing)
-                if outgoing.state is not states[-1]:
-                    assert states[-1] not in (MessageState.DELIVERED, MessageState.ENDED)
-                    states.append(outgoing.state)
+
+    def _check_all(self) -> None:
+        for outgoing, states in self.states.items():
+            self._check(outgoing)
+            if outgoing.state is not states[-1]:
+                assert states[-1] not in (MessageState.DELIVERED, MessageState.ENDED)
+                states.append(outgoing.state)
 
     def _check(self, outgoing: Outgoing) -> None:
         state, due, queue = outgoing.state, outgoing.due, outgoing.queue
