@@ -29,6 +29,7 @@ from amfast.template import globs
 from amfast.template.rendering import problem
 from amfast.tool import formats
 from amfast.tool.call import Call
+from amfast.tool.operator_secret import unpacked
 from amfast.tool.replay import EXIT_STATUS, progress
 from amfast.tool.shadow_options import ShadowOptions
 
@@ -63,7 +64,7 @@ def watch_and_report(options: ShadowOptions, call: Call) -> int:
 def _load(options: ShadowOptions, call: Call) -> Config:
     """Whatever is wrong with the files has to show now, and not after a week."""
     config = loads(
-        read_bytes(options.config_file, "the configuration file"),
+        unpacked(read_bytes(options.config_file, "the configuration file"), options.config_file),
         options.config_file,
         call.words.mode,
         problem,
