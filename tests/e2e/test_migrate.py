@@ -85,6 +85,8 @@ def test_a_cluster_moves_to_amfast_and_back_and_each_alert_is_notified_once(
     assert re.search(r"Notifies First: +0-canary", run(next(commands), status=3))
     new, sender = notify("new")
     assert sender is canary
+    history = next(commands)
+    eventually(lambda: re.search(r"case=new.*\[0-canary\]", run(history)), "the history names the canary")
     for node in cluster.others(canary):
         replace_with("amfast", node, cluster)
         repeat(old, muted, new)
