@@ -30,10 +30,20 @@ INTEGRATION: Final = "integration"
 """This stands for a key if the whole integration is added or removed. Its value is the kind."""
 REACHED: Final = "reached"
 """This stands for a key if a receiver gets its first route or loses its last. Being a fallback counts as a route."""
+PRESENT: Final = "present"
+"""This stands for a key if a route or an inhibition rule is added or removed."""
 TEMPLATE_FILES: Final = "templateFiles"
 """This stands for a key if the content of the template files differs. It has no values."""
 _OAUTH2: Final = "smtp_oauth2."
 _FILE_KEYS: Final = "_file", "files", "path", "templates"
+_VALUE_CHARS: Final = 80
+_WHOLE: Final = {
+    INTEGRATION: ("the integration is removed", "the integration is added"),
+    REACHED: ("no route leads to it any more", "a route leads to it for the first time"),
+    PRESENT: ("it is removed", "it is added"),
+    TEMPLATE_FILES: ("the content of the template files changes",) * 2,
+}
+"""The words for what is lost, and for what is gained."""
 
 
 class Setting(NamedTuple):
@@ -42,6 +52,14 @@ class Setting(NamedTuple):
     key: str
     before: str
     after: str
+
+    def in_words(self) -> str:
+        if self.key in _WHOLE:
+            lost, gained = _WHOLE[self.key]
+            return lost if self.after in ("", "false") else gained
+        if self.before == self.after or max(len(self.before), len(self.after)) > _VALUE_CHARS:
+            return f"{self.key} changes"
+        return f"{self.key} changes from {self.before or 'nothing'} to {self.after or 'nothing'}"
 
 
 class IntegrationSettings(NamedTuple):

@@ -2,7 +2,9 @@
 
 ``watch.py`` looks at one node again and again, and ``gossip.py`` reads the notification log without joining. What has
 changed goes as events into ``observed.py`` and into a file (``journal.py``). In the end ``rehearsal.py`` plays the
-alerts on a node that has no sockets, and ``compare.py`` holds the two sides against each other.
+alerts on a node that has no sockets, and ``compare.py`` holds the two sides against each other, and
+``repeats.py`` their repeats. ``files.py`` says how the tried file differs from the cluster's, and ``advice.py`` whether
+the ``verdict.py`` is enough to move on.
 
 **What is compared is news**: that one integration was told that one firing of an alert has begun, or has ended. Whole
 messages would differ all the time, as each node flushes a group at moments of its own.

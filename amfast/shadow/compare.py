@@ -3,120 +3,50 @@
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import closing
-from dataclasses import field, replace
+from dataclasses import replace
 from heapq import heappop, heappush
 from operator import attrgetter, itemgetter
 from typing import Final
 
+from amfast._ext.codec.pb import decode_entries
 from amfast.config.types import Config
 from amfast.configtest.messages import Messages
 from amfast.dispatch.route import Route, build_routes
-from amfast.model.dataclass import dataclass
-from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.own_alerts import is_own_alert
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
 from amfast.replay.node import named
-from amfast.shadow.node_facts import routes_of
+from amfast.replay.routing import routes_by_receiver
+from amfast.shadow.files import TriedFile
 from amfast.shadow.observed import NEVER_NS, Observed, Told, WatchedFiring
-from amfast.shadow.rehearsal import MessageFlaw, Probe, Rehearsal, Rehearsed
-from amfast.shadow.rules import Judgement, NewsCase, NewsOutcome, is_plain, judge
+from amfast.shadow.rehearsal import Probe, Rehearsal, Rehearsed
+from amfast.shadow.repeats import compare_repeats
+from amfast.shadow.rules import Judgement, NewsCase, NewsOutcome, is_plain, judge, unless_by_file
+from amfast.shadow.verdict import NAMED_AS_OVER, NewsFinding, Pages, ShadowVerdict
 
 _SLACK_NS: Final = 5 * NS
 """The cluster dates a notification by the service's answer, and may be busy."""
 _RESOLUTIONS_REPEATED_NS: Final = 900 * NS
 """Prometheus repeats a resolution for this long, and each repeat makes the alert's group anew."""
-_BY_RATE: Final = "A storm waits for the rate limit of the service"
-_NAMED_AS_OVER: Final = Judgement(
+_HELD_BY_RATE: Final = Judgement(
     NewsOutcome.ON_PURPOSE,
-    "it was over while it waited for the rate limit, and a notice names it in place of its own messages",
-    "A storm that is over stops.",
+    "it waits for the rate limit of its service",
+    "A storm waits for the rate limit of the service",
 )
 
 
-class NewsFinding(NamedTuple):
-    """News that is not the same on both sides. A side that has not told it has None."""
-
-    whom: str
-    what: Told
-    labels: Labels
-    cluster_ns: int | None
-    amfast_ns: int | None
-    judgement: Judgement
-
-    @property
-    def is_withheld_page(self) -> bool:
-        """Whether the cluster has paged somebody whom amfast would page later, or not at all."""
-        is_sure = self.judgement.outcome is not NewsOutcome.NOT_KNOWN
-        return (
-            is_sure
-            and self.judgement != _NAMED_AS_OVER
-            and self.what is Told.FIRING
-            and (self.cluster_ns or NEVER_NS) < (self.amfast_ns or NEVER_NS)
-        )
-
-
-@dataclass(slots=True)
-class ShadowVerdict:
-    """All that a report shows."""
-
-    observed: Observed
-    is_same_file: bool
-    """Whether the node has loaded the very bytes of the file that was tried."""
-    same: int = 0
-    shifted: int = 0
-    """So many of the same news have come with another flush of their group."""
-    findings: list[NewsFinding] = field(default_factory=list)
-    escalations: list[NewsFinding] = field(default_factory=list)
-    messages: int = 0
-    flaws: Sequence[MessageFlaw] = ()
-    unused: Sequence[str] = ()
-    delays: list[tuple[str, str, int, int]] = field(default_factory=list)
-    """For each integration whose rate holds news back: that rate, how much news, and the longest wait."""
-
-    @property
-    def is_compared(self) -> bool:
-        return self.observed.log_since_ns != NEVER_NS
-
-    @property
-    def standing(self) -> int:
-        """So many alerts had been notified before the watch, and have only their routes and their ends compared."""
-        since_ns = self.observed.log_since_ns
-        return sum(
-            any(what is Told.FIRING and at_ns < since_ns for (_, what), at_ns in firing.told.items())
-            for firing in self.observed.firings
-        )
-
-    @property
-    def counts(self) -> Counter[NewsOutcome]:
-        counts = Counter(finding.judgement.outcome for finding in self.findings)
-        counts[NewsOutcome.SAME] = self.same
-        return counts
-
-    @property
-    def outcome(self) -> str:
-        """One of the outcomes of a replay. A page that is withheld counts as a change even if that is on purpose."""
-        counts = self.counts
-        has_failures = any(flaw.is_failure for flaw in self.flaws)
-        if (
-            counts[NewsOutcome.DIFFERENT]
-            or has_failures
-            or any(each.is_withheld_page for each in self.findings)
-        ):
-            return "changes"
-        is_open = counts[NewsOutcome.NOT_KNOWN] or self.observed.gaps_ns or not self.same
-        return "unknown" if is_open else "unchanged"
-
-
 def compare(
-    observed: Observed, config: Config, peer_timeout_ns: int, on_progress: Callable[[float], object]
+    observed: Observed,
+    config: Config,
+    file: TriedFile,
+    peer_timeout_ns: int,
+    on_progress: Callable[[float], object],
 ) -> ShadowVerdict:
     """Raises AmfastError if the templates are wrong."""
-    pairing = _Pairing(observed, config, peer_timeout_ns)
+    pairing = _Pairing(observed, config, file, peer_timeout_ns)
     plays = 0
 
     def show(part: float) -> None:
@@ -128,19 +58,22 @@ def compare(
         disputed = [case for case in pairing.cases(unpaced) if not (_agrees(case) or is_plain(case))]
         plays = 1
         paced = rehearsal.with_rates(_probes(disputed)) if disputed or rehearsal.rates else unpaced
-    verdict = ShadowVerdict(observed, pairing.is_same_file, messages=unpaced.messages)
+    verdict = ShadowVerdict(observed, file, messages=unpaced.messages)
     verdict.flaws = [flaw for flaws in unpaced.flaws.values() for flaw in flaws.values()]
     verdict.unused = pairing.unused(unpaced)
+    verdict.notified = pairing.notified()
+    verdict.repeats = list(compare_repeats(observed, unpaced, file.watched_routes, pairing.other_configs))
     verdict.delays = list(_delays(unpaced, paced, rehearsal.rates))
     verdict.escalations = list(pairing.escalations(paced))
     for case in pairing.cases(unpaced):
         _judge_into(verdict, case, pairing, paced)
+    verdict.longest_interval_ns = pairing.longest_interval_ns
     between_looks = Judgement(NewsOutcome.NOT_KNOWN, "the alert came and went between two looks")
-    verdict.findings += (
-        NewsFinding(whom, Told.FIRING, {}, at_ns, None, between_looks)
-        for (whom, hashed), at_ns in observed.unseen.items()
-        if hashed not in observed.latest
-    )
+    for (whom, hashed), (at_ns, group_labels) in observed.unseen.items():
+        if not observed.was_seen_firing(hashed, at_ns):
+            labels = observed.latest[hashed].labels if hashed in observed.latest else group_labels
+            verdict.findings.append(NewsFinding(whom, Told.FIRING, labels, at_ns, None, between_looks))
+            verdict.pages[whom, labels.get("alertname", "")].by_cluster += 1
     return verdict
 
 
@@ -172,9 +105,12 @@ def _judge_into(verdict: ShadowVerdict, case: NewsCase, pairing: _Pairing, paced
     judgement = Judgement(NewsOutcome.SAME)
     named_ns = paced.named_ns.get((case.firing, case.whom))
     if named_ns is not None and case.amfast_ns == NEVER_NS != case.cluster_ns:
-        case.amfast_ns, judgement = named_ns, _NAMED_AS_OVER
+        case.amfast_ns = named_ns
+        pairing.add_circumstances(case)
+        judgement = unless_by_file(case, NAMED_AS_OVER)
     elif agrees_without_rates and is_held_by_rate:
-        judgement = Judgement(NewsOutcome.ON_PURPOSE, "it waits for the rate limit of its service", _BY_RATE)
+        pairing.add_circumstances(case)
+        judgement = unless_by_file(case, _HELD_BY_RATE)
     elif not (agrees_without_rates or _agrees(case)):
         case.amfast_ns = unpaced_ns
         pairing.add_circumstances(case)
@@ -186,6 +122,10 @@ def _judge_into(verdict: ShadowVerdict, case: NewsCase, pairing: _Pairing, paced
         # A new group is held to its group_wait only if nothing is in doubt.
         if judgement.outcome is NewsOutcome.NOT_KNOWN and _agrees(case, case.longest_wait_ns):
             judgement = Judgement(NewsOutcome.SAME)
+    if case.what is Told.FIRING:
+        verdict.pages[case.whom, case.firing.labels.get("alertname", "")].add(
+            _pages_in(case, judgement.outcome, pairing, paced)
+        )
     if judgement.outcome is NewsOutcome.SAME:
         verdict.same += 1
         verdict.shifted += abs(case.amfast_ns - case.cluster_ns) > case.margin_ns
@@ -195,6 +135,15 @@ def _judge_into(verdict: ShadowVerdict, case: NewsCase, pairing: _Pairing, paced
         )
         labels = case.firing.labels
         verdict.findings.append(NewsFinding(case.whom, case.what, labels, cluster_ns, amfast_ns, judgement))
+
+
+def _pages_in(case: NewsCase, outcome: NewsOutcome, pairing: _Pairing, paced: Rehearsed) -> Pages:
+    if outcome is NewsOutcome.SAME:
+        return Pages(1, 1, same=1)
+    if outcome is not NewsOutcome.NOT_KNOWN or case.has_other_config:
+        return Pages()
+    by_amfast = case.amfast_ns != NEVER_NS or pairing.is_still_firing_for_amfast(case, paced)
+    return Pages(by_cluster=case.cluster_ns != NEVER_NS, by_amfast=by_amfast)
 
 
 def _delays(
@@ -215,15 +164,12 @@ def _delays(
 class _Pairing:
     """Knows both configurations, and what else has happened in a watch."""
 
-    def __init__(self, observed: Observed, config: Config, peer_timeout_ns: int) -> None:
+    def __init__(self, observed: Observed, config: Config, file: TriedFile, peer_timeout_ns: int) -> None:
         self._observed = observed
-        states = [state for _, state in observed.states]
-        loaded = [state for state in states if state.config_hash == config.hash]
-        self.is_same_file = bool(loaded)
-        # A file that the node has never loaded, such as a copy without secrets, is held against its last one.
-        digest = (loaded or states)[-1].config_digest
+        self._file = file
+        states, digest = [state for _, state in observed.states], file.digest
         ends_ns = [at_ns for at_ns, _ in observed.states[1:]] + [NEVER_NS]
-        self._other_configs = [
+        self.other_configs = [
             Span(at_ns - observed.spacing_at_ns(at_ns), end_ns)
             for (at_ns, state), end_ns in zip(observed.states, ends_ns, strict=True)
             if state.config_digest != digest
@@ -239,7 +185,10 @@ class _Pairing:
         self._leads = {receiver.name for receiver in config.receivers if receiver.extra.min_age_ns}
         self._is_amfast = "+amfast" in states[-1].version
         self._root = build_routes(config.route)
-        self._watched_root = routes_of(self._watched) or self._root
+        self._watched_root = file.watched_routes
+        self._reached = routes_by_receiver(config).keys()
+        self._still_firing: dict[tuple[WatchedFiring, str], bool] = {}
+        self.longest_interval_ns = 0
 
     def cases(self, rehearsed: Rehearsed) -> Iterator[NewsCase]:
         """All news of the time in which the notification log was read, except for what follows from other news."""
@@ -308,6 +257,7 @@ class _Pairing:
         )
         first_wait_ns = max(route.options.group_wait_ns for route in routes) + margin_ns
         interval_ns = max(route.options.group_interval_ns for route in routes) + margin_ns
+        self.longest_interval_ns = max(self.longest_interval_ns, interval_ns - margin_ns)
         case.patience_ns = case.longest_wait_ns = max(first_wait_ns, interval_ns)
         arrived = case.firing.arrived
         is_new_group = arrived.since_ns - last_end_ns > _RESOLUTIONS_REPEATED_NS + case.longest_wait_ns
@@ -316,18 +266,57 @@ class _Pairing:
             case.patience_ns = first_wait_ns
 
     def unused(self, rehearsed: Rehearsed) -> list[str]:
-        """The integrations of the file to which amfast would have sent nothing."""
-        return sorted(self._send_resolved.keys() - rehearsed.flaws.keys())
+        """The integrations of the file to which neither side has sent anything in the watch."""
+        return sorted(
+            self._send_resolved.keys() - rehearsed.flaws.keys() - self._called(self._observed.begin_ns)
+        )
+
+    def notified(self) -> frozenset[str]:
+        """See :attr:`ShadowVerdict.notified`."""
+        entries = decode_entries(self._observed.first_log)
+        called = self._called(0) | {f"{entry.receiver}/{entry.integration}[{entry.idx}]" for entry in entries}
+        return frozenset(
+            whom for whom in called & self._send_resolved.keys() if whom.rpartition("/")[0] in self._reached
+        )
+
+    def _called(self, since_ns: int) -> set[str]:
+        observed = self._observed
+        told = (
+            whom
+            for firing in observed.firings
+            for (whom, what), at_ns in firing.told.items()
+            if what is Told.FIRING and at_ns >= since_ns
+        )
+        return {*told, *(whom for _, whom in observed.repeats), *(whom for whom, _ in observed.unseen)}
+
+    def is_still_firing_for_amfast(self, case: NewsCase, rehearsed: Rehearsed) -> bool:
+        """Whether amfast has paged for an alert that flaps, and has had no flush in its gaps since."""
+        whom, firing, is_firing = case.whom, case.firing, False
+        while (previous := firing.previous) is not None:
+            told = rehearsed.told.get(previous, {})
+            if (
+                previous.next_arrival_ns - previous.ended.until_ns >= case.patience_ns
+                or (whom, Told.RESOLVED) in told
+            ):
+                break
+            is_standing = previous.told.get((whom, Told.FIRING), NEVER_NS) < self._observed.begin_ns
+            if is_standing or (whom, Told.FIRING) in told or (previous, whom) in self._still_firing:
+                is_firing = self._still_firing.get((previous, whom), True)
+                break
+            firing = previous
+        self._still_firing[case.firing, whom] = is_firing
+        return is_firing
 
     def add_circumstances(self, case: NewsCase) -> None:
         observed = self._observed
         since_ns, until_ns = case.around
         case.has_other_config = any(
             span.since_ns <= until_ns and min(since_ns, case.firing.arrived.since_ns) <= span.until_ns
-            for span in self._other_configs
+            for span in self.other_configs
         )
         receivers_now = {route.options.receiver for route in self._watched_root.match(case.firing.labels)}
-        case.is_routed_as_now = receivers_now == set(case.firing.receivers)
+        case.is_routed_as_now = (case.receiver in receivers_now) == case.is_withheld
+        case.changed_setting = self._file.changed_for(case.firing.labels, case.receiver)
         near = (
             what
             for span, what in observed.disturbances

@@ -6,6 +6,7 @@ import fcntl
 import json
 import os
 import zlib
+from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
@@ -14,7 +15,9 @@ from typing import BinaryIO, Final
 from amfast.model.errors import AmfastError
 from amfast.shadow.observed import ShadowEvent
 
-_HEADER: Final = b'["amfast shadow", 1]'
+_HEADER: Final = b'["amfast shadow", 2]'
+_OLDER_HEADER: Final = b'["amfast shadow", 1]'
+"""Such a file has no repeats, and only the routes of a configuration. Its events are still valid."""
 _GZIP: Final = 16 + zlib.MAX_WBITS
 _READ_BYTES: Final = 1 << 14
 
@@ -37,6 +40,15 @@ class ShadowJournal:
         self._file.flush()
 
 
+def read_journal(path: Path, take: Callable[[ShadowEvent], None]) -> None:
+    """Give the events of a file to ``take``, if it exists. A shadow may be writing it. Raises AmfastError."""
+    try:
+        with suppress(FileNotFoundError), path.open("rb") as file:
+            deque(_taken_lines(path, file, take), maxlen=0)
+    except OSError as error:
+        raise AmfastError(f"{path}: {error.strerror}") from None
+
+
 @contextmanager
 def continued(path: Path, take: Callable[[ShadowEvent], None]) -> Iterator[ShadowJournal]:
     """Give the events of a file to ``take``, and go on writing it. Raises AmfastError.
@@ -52,11 +64,7 @@ def continued(path: Path, take: Callable[[ShadowEvent], None]) -> Iterator[Shado
             new.truncate(0)
             journal = ShadowJournal(new)
             journal.add_line(_HEADER)
-            for number, line in enumerate(_lines(path, old), 2):
-                try:
-                    take(json.loads(line))
-                except (ValueError, KeyError, TypeError, AttributeError):
-                    raise AmfastError(f"{path}: line {number} is damaged. Name another --file") from None
+            for line in _taken_lines(path, old, take):
                 journal.add_line(line)
             journal.flush()
             os.fsync(new.fileno())
@@ -75,8 +83,17 @@ def _locked(path: Path) -> Iterator[BinaryIO]:
         try:
             fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
-            raise AmfastError(f"another shadow writes {path}. Stop it, or name another --file") from None
+            raise AmfastError(f"another shadow writes {path}. --duration=0 reports on its watch") from None
         yield file
+
+
+def _taken_lines(path: Path, file: BinaryIO, take: Callable[[ShadowEvent], None]) -> Iterator[bytes]:
+    for number, line in enumerate(_lines(path, file), 2):
+        try:
+            take(json.loads(line))
+        except (ValueError, KeyError, TypeError, AttributeError):
+            raise AmfastError(f"{path}: line {number} is damaged. Name another --file") from None
+        yield line
 
 
 def _lines(path: Path, file: BinaryIO) -> Iterator[bytes]:
@@ -88,7 +105,7 @@ def _lines(path: Path, file: BinaryIO) -> Iterator[bytes]:
         while chunk := file.read(_READ_BYTES):
             *lines, rest = (rest + decompressor.decompress(chunk)).split(b"\n")
             if lines and not has_header:
-                if lines.pop(0) != _HEADER:
+                if lines.pop(0) not in (_HEADER, _OLDER_HEADER):
                     break
                 has_header = True
             yield from lines

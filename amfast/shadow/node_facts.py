@@ -1,6 +1,6 @@
 """Reads what the watched node says of itself: its configuration, and its metrics.
 
-Of the configuration only a few keys are read. So any version's text will do, and no secret gets into the file.
+A watch needs only a few keys of the configuration, so any version's text will do. All of it is kept if it can be read.
 """
 
 from __future__ import annotations
@@ -15,11 +15,22 @@ import yaml
 
 from amfast.config.load import loads
 from amfast.dispatch.route import Route, build_routes
+from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import AmfastError
 from amfast.model.lazy_regex import lazy_regex
+from amfast.replay.printed import UnreadableError, read_printed
 from amfast.shadow.observed import WatchedConfig
 
-_ROUTE_KEYS: Final = "receiver", "match", "match_re", "matchers", "group_wait", "group_interval"
+_ROUTE_KEYS: Final = (
+    "receiver",
+    "match",
+    "match_re",
+    "matchers",
+    "group_wait",
+    "group_interval",
+    "repeat_interval",
+)
+_GROUP_LABEL: Final = lazy_regex(r'([^\s,={]+)="((?:[^"\\]|\\.)*)"')
 _FAILED: Final = lazy_regex(
     r'^alertmanager_notification_requests_failed_total\{[^\n]*?\bintegration="(\w+)"[^\n]*\} (\S+)$',
     re.MULTILINE,
@@ -34,6 +45,19 @@ def config_in(printed: str) -> WatchedConfig:
         raise ValueError("its configuration is not YAML") from None
     receivers = {receiver["name"]: dict(_send_resolved(receiver)) for receiver in config["receivers"]}
     return WatchedConfig(_route(config["route"]), receivers)
+
+
+def masked(printed: str) -> str:
+    """The configuration as amfast prints it, as an old Alertmanager shows some secrets; empty if it is unreadable."""
+    try:
+        return read_printed(printed, None, MatcherMode.FALLBACK).original
+    except UnreadableError:
+        return ""
+
+
+def labels_in(group_key: bytes) -> dict[str, str]:
+    """The labels of a group, from a key such as ``{}/{team="db"}:{alertname="DiskFull"}``."""
+    return dict(_GROUP_LABEL.findall(group_key.decode(errors="replace").rpartition("}:{")[2]))
 
 
 def _route(route: Any) -> dict[str, object]:  # noqa: ANN401 - YAML

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import sys
+import zlib
+from array import array
 from base64 import b64decode
 from bisect import bisect_right
+from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import field
 from enum import StrEnum
@@ -25,6 +28,10 @@ ShadowEvent = Sequence[Any]
 NEVER_NS: Final = 1 << 62
 _SPACING_HOLDS_NS: Final = 600 * NS
 """A slow look bears on the flushes that follow within this time."""
+_LOGGED_LATE_NS: Final = 60 * NS
+"""The log dates a message by the service's answer, so it may name an alert as firing that has ended this long ago."""
+WITHOUT_GOSSIP: Final = "a node without gossip"
+"""This is the disturbance of a node that has no gossip port at all."""
 _NOT_YET: Final = Span(NEVER_NS, NEVER_NS)
 
 
@@ -88,6 +95,13 @@ class WatchedConfig(NamedTuple):
     """The integrations of each receiver, with their ``send_resolved``."""
 
 
+class UnseenPage(NamedTuple):
+    """The cluster has notified an alert that no look has shown. Only the labels of its group are known."""
+
+    at_ns: int
+    group_labels: Labels
+
+
 class NodeState(NamedTuple):
     """Any change of this may have moved the flushes of the cluster."""
 
@@ -116,11 +130,15 @@ class Observed:
         self.first_log = b""
         """The entries that the notification log had at the first look."""
         self.log_since_ns = NEVER_NS
-        self.unseen: dict[tuple[str, int], int] = {}
-        """By integration and hash, when the cluster has notified an alert that no look had shown."""
+        self.unseen: dict[tuple[str, int], UnseenPage] = {}
+        """The first such page for each integration and hash."""
+        self.repeats: dict[tuple[WatchedFiring, str], array[int]] = defaultdict(lambda: array("q"))
+        """When an integration has got a message without news. The oldest firing in it stands for its group."""
         self.states: list[tuple[int, NodeState]] = []
         self.configs: dict[str, WatchedConfig] = {}
         """The node's configurations, by their digests."""
+        self.packed_configs: dict[str, bytes] = {}
+        """The same as whole texts, compressed, as an operator may reload a large one hundreds of times."""
         self.restart = Span(0, 0)
         """The looks before and after the node's last restart."""
         self.disturbances: list[tuple[Span, str]] = []
@@ -155,6 +173,8 @@ class Observed:
                 self._take_state(at_ns, NodeState(*fields))
             case ["config", digest, route, receivers]:
                 self.configs[digest] = WatchedConfig(route, receivers)
+            case ["printed", digest, text]:
+                self.packed_configs[digest] = zlib.compress(text.encode(errors="replace"))
             case ["gap", since_ns, until_ns, what]:
                 self.gaps_ns += until_ns - max(since_ns, self.tried_ns)
                 self.tried_ns = until_ns
@@ -189,13 +209,22 @@ class Observed:
                 self.firing_now.pop(hashed).ended = Span(since_ns, until_ns)
             case ["muted", hashed, kind, at_ns]:
                 self.firing_now[hashed].note_mute(kind, self.end_ns, at_ns)
+            case _:
+                self._take_of_log(event)
+
+    def _take_of_log(self, event: ShadowEvent) -> None:
+        match event:
             case ["told", whom, what, at_ns, hashes]:
                 key = sys.intern(whom), Told(what)
                 for hashed in hashes:
                     if (told_of := self.firing_at(hashed, key[1], at_ns)) is not None:
                         told_of.told.setdefault(key, at_ns)
-            case ["unseen", whom, at_ns, hashes]:
-                self.unseen |= {(whom, hashed): at_ns for hashed in hashes}
+            case ["repeated", whom, at_ns, hashed]:
+                if (repeated := self.firing_at(hashed, Told.FIRING, at_ns)) is not None:
+                    self.repeats[repeated, sys.intern(whom)].append(at_ns)
+            case ["unseen", whom, at_ns, hashes, *group_labels]:
+                page = UnseenPage(at_ns, dict(*group_labels))
+                self.unseen |= {(whom, hashed): page for hashed in hashes}
             case _:
                 raise ValueError("an event is of an unknown kind")
 
@@ -222,6 +251,17 @@ class Observed:
                 self.disturbances.pop()
                 span = span._replace(since_ns=last_span.since_ns)
         self.disturbances.append((span, what))
+
+    def printed_config(self, digest: str) -> str:
+        """A configuration with masks for its secrets. It is empty if the watch does not have all of it."""
+        return zlib.decompress(packed).decode() if (packed := self.packed_configs.get(digest)) else ""
+
+    def was_seen_firing(self, hashed: int, at_ns: int) -> bool:
+        """Whether a look has shown the firing of which a message has spoken at a time."""
+        firing = self.latest.get(hashed)
+        while firing is not None and min(firing.starts_ns, firing.arrived.since_ns) > at_ns:
+            firing = firing.previous
+        return firing is not None and at_ns <= firing.ended.until_ns + _LOGGED_LATE_NS
 
     def firing_at(self, hashed: int, what: Told, at_ns: int) -> WatchedFiring | None:
         """The firing of an alert of which a message has spoken at a time."""

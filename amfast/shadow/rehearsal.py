@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import field, replace
 from operator import attrgetter
@@ -53,6 +53,8 @@ class Rehearsed:
     told: dict[WatchedFiring, TimesTold] = field(default_factory=lambda: defaultdict(dict))
     named_ns: dict[tuple[WatchedFiring, str], int] = field(default_factory=dict)
     """When a notice has named a firing as over to an integration, in place of its own messages."""
+    mentions: Counter[tuple[WatchedFiring, str]] = field(default_factory=Counter)
+    """For each firing that the cluster has repeated to an integration, how many messages had it as firing."""
     messages: int = 0
     flaws: dict[str, dict[str, MessageFlaw]] = field(default_factory=lambda: defaultdict(dict))
     """Each integration whose messages were rendered is here, also if they have no flaw."""
@@ -131,6 +133,8 @@ class Rehearsal:
             for hashed in hashes:
                 if (firing := self._observed.firing_at(hashed, what, at_ns)) is not None:
                     rehearsed.told[firing].setdefault(key, at_ns)
+                    if what is Told.FIRING and (firing, whom) in self._observed.repeats:
+                        rehearsed.mentions[firing, whom] += 1
 
     def _render(
         self, rehearsed: Rehearsed, whom: str, integration: IntegrationConfig, notification: Notification

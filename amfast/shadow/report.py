@@ -5,51 +5,104 @@ from __future__ import annotations
 import time
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
+from operator import itemgetter
 from typing import Final
 
 from amfast.model.duration import format_duration
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS, Time, format_ms
-from amfast.shadow.compare import NewsFinding, ShadowVerdict
-from amfast.shadow.observed import Observed, Told
+from amfast.shadow.advice import lacking
+from amfast.shadow.files import TriedFile
+from amfast.shadow.observed import WITHOUT_GOSSIP, Observed
+from amfast.shadow.repeats import Repeats
 from amfast.shadow.rules import NewsOutcome
+from amfast.shadow.verdict import NewsFinding, ShadowVerdict
 
 DIFFERENCES: Final = "docs/differences.md"
-WITHOUT_LOG: Final = (
-    "Without it, messages are rendered but nothing is compared. It comes from the gossip port, which is 9094 by "
-    "default: open or forward that too (kubectl port-forward POD 9093 9094), or name it with --gossip.address. Give "
-    "--cluster.label and --cluster.tls-config as the nodes have them."
+_TO_REACH_GOSSIP: Final = (
+    "It comes from the gossip port, which is 9094 by default: open that too, or name it with --gossip.address. Give "
+    "--cluster.label and --cluster.tls-config as the nodes have them. Beside pods, run the shadow as a Job "
+    "(docs/kubernetes.md)."
+)
+_TO_TURN_ON_GOSSIP: Final = (
+    "It comes by gossip, and the node runs without gossip, as its --cluster.listen-address is empty. Give it an "
+    "address. With one replica under prometheus-operator, set forceEnableClusterMode: true (docs/kubernetes.md)."
 )
 NOT_PROVED: Final = (
     "that the credentials and addresses of your receivers work with amfast, as nothing was sent",
-    "that the texts are equal, as the notification log has none, or that groups and repeats are the same",
+    "that the texts are equal, as the notification log has none, or that the groups are the same",
     "how a cluster of amfast nodes behaves, as one node was played",
 )
 _NAMES_SHOWN: Final = 5
 _NEXT: Final = {
     "changes": "look at each difference above. If the file is at fault, mend it and report again with --duration=0.",
-    "nothing": "watch again. Too few notifications were compared to go on.",
+    "nothing": "watch again, or see to what is lacking above. Do not move yet.",
     "canary": "try each receiver with amfast-tool receivers test, and then replace one member (docs/migrate.md).",
 }
 
 
 def in_words(verdict: ShadowVerdict) -> Iterator[str]:
     """The lines of the report. They have other people's texts, which the caller has to make printable."""
+    yield from _file(verdict.file)
+    yield ""
     yield from _summary(verdict)
     withheld = [finding for finding in verdict.findings if finding.is_withheld_page]
     others = defaultdict(list)
     for finding in verdict.findings:
         if not finding.is_withheld_page:
             others[finding.judgement.outcome].append(finding)
-    yield from _section("The cluster has paged, and amfast would not, or later:", _by_reason(withheld))
+    doubtful = [finding for finding in verdict.findings if finding.is_doubtful_page]
+    yield from _section("The cluster has paged, and amfast would not, or later:", _by_reason(withheld, None))
+    yield from _section(
+        "The cluster has repeated, and amfast would not, or less often:", _repeats(verdict.repeats)
+    )
+    yield from _section(
+        "The cluster has paged, and it is not known whether amfast would:", _by_reason(doubtful, None)
+    )
     yield from _section("Different:", _by_reason(others[NewsOutcome.DIFFERENT]))
     yield from _section("Messages:", _messages(verdict))
     yield from _section("Different on purpose:", _by_reason(others[NewsOutcome.ON_PURPOSE]))
     yield from _section("Not known:", _not_known(others[NewsOutcome.NOT_KNOWN], verdict.observed))
     yield from _section("Escalation would have called:", _escalations(verdict.escalations))
     yield from _section("This does not prove:", (f"  - {text}" for text in _not_proved(verdict)))
+    if verdict.outcome != "changes":
+        yield from _section("The advice to move lacks:", (f"  - {text}" for text in lacking(verdict)))
     yield ""
     yield f"Next: {_next_step(verdict)}"
+
+
+def without_log(*, has_gossip: bool) -> str:
+    """What it means that the notification log cannot be read, and what to do."""
+    remedy = _TO_REACH_GOSSIP if has_gossip else _TO_TURN_ON_GOSSIP
+    return f"Without it, messages are rendered but nothing is compared. {remedy}"
+
+
+def _file(file: TriedFile) -> Iterator[str]:
+    if file.is_loaded:
+        yield "The file is the one that the node has loaded."
+        return
+    if file.changes is None:
+        yield "The node has not loaded this very file, and the watch cannot say how it differs from the cluster's."
+    elif not file.changes:
+        yield "The file has the settings of the cluster's, but the node has not loaded this very file."
+    else:
+        since = ", which was reloaded during the watch" if file.was_reloaded else ""
+        yield f"The file differs from the cluster's{since}. From the cluster's to this one:"
+        yield from (f"  {place}: {setting.in_words()}" for place, setting in file.changes)
+    yield "Secrets, such as the URL of a webhook, cannot be compared. Nor can the content of template files."
+
+
+def _repeats(all_repeats: Iterable[Repeats]) -> Iterator[str]:
+    alike = defaultdict(list)
+    for repeats in all_repeats:
+        if repeats.are_missing:
+            alike[repeats.whom, _name(repeats.labels)].append(repeats)
+    for (whom, name), missing in sorted(alike.items(), key=itemgetter(0)):
+        by_cluster, by_amfast = sum(each.cluster for each in missing), sum(each.amfast for each in missing)
+        yield (
+            f"  {whom}: {_many(by_cluster, 'repeat')} from the cluster and {by_amfast} from amfast, "
+            f"of {name} {_labels(missing[0].labels)}{' and others' if missing[1:] else ''}"
+        )
 
 
 def _not_proved(verdict: ShadowVerdict) -> Iterator[str]:
@@ -62,18 +115,21 @@ def _not_proved(verdict: ShadowVerdict) -> Iterator[str]:
 def _next_step(verdict: ShadowVerdict) -> str:
     if verdict.outcome == "changes":
         return _NEXT["changes"]
-    observed = verdict.observed
-    is_mostly_blind = 2 * observed.gaps_ns > max(observed.end_ns, observed.tried_ns) - observed.begin_ns
-    has_evidence = verdict.same > verdict.counts[NewsOutcome.NOT_KNOWN] and not is_mostly_blind
-    return _NEXT["canary" if has_evidence else "nothing"]
+    return _NEXT["nothing" if any(lacking(verdict)) else "canary"]
 
 
 def _summary(verdict: ShadowVerdict) -> Iterator[str]:
     observed, counts = verdict.observed, verdict.counts
     if not verdict.is_compared:
-        yield f"Nothing was compared, as the notification log could not be read. {WITHOUT_LOG}"
+        has_gossip = all(what != WITHOUT_GOSSIP for _, what in observed.disturbances[-1:])
+        yield f"Nothing was compared, as the notification log could not be read. {without_log(has_gossip=has_gossip)}"
     elif not counts.total():
-        yield "Nothing was compared, as no alert was notified during the watch."
+        repeated = "Only repeats were compared, as no alert began or ended for any integration."
+        yield (
+            repeated
+            if verdict.repeats
+            else "Nothing was compared, as no alert was notified during the watch."
+        )
     else:
         yield (
             f"{counts[NewsOutcome.SAME]} the same, {counts[NewsOutcome.ON_PURPOSE]} different on purpose, "
@@ -82,6 +138,9 @@ def _summary(verdict: ShadowVerdict) -> Iterator[str]:
         yield "Each is one alert that began or ended, for one integration."
     if verdict.shifted:
         yield f"Of the same, {verdict.shifted} came with another flush, up to one group_interval apart."
+    if repeats := verdict.repeats:
+        by_cluster, by_amfast = sum(each.cluster for each in repeats), sum(each.amfast for each in repeats)
+        yield f"The cluster has sent {_many(by_cluster, 'repeat')}, and amfast {by_amfast} for the same alerts."
     yield ""
     yield (
         f"Watched {observed.url} ({observed.states[-1][1].version}) from {_time(observed.begin_ns)} "
@@ -96,9 +155,7 @@ def _summary(verdict: ShadowVerdict) -> Iterator[str]:
     if observed.gaps_ns:
         yield f"For {format_duration(observed.gaps_ns // NS * NS)} it could compare nothing."
     if standing := verdict.standing:
-        yield f"Of {_many(standing, 'alert')} notified before the watch, only the routes and the ends are compared."
-    if not verdict.is_same_file:
-        yield "The node has not loaded this very file, or does not say so. A difference may come from the file."
+        yield f"The first page of {_many(standing, 'alert')} came before the watch began, and is not compared."
 
 
 def _load(observed: Observed) -> float:
@@ -110,7 +167,8 @@ def _section(title: str, lines: Iterable[str]) -> Iterator[str]:
         yield from ("", title, *shown)
 
 
-def _by_reason(findings: Sequence[NewsFinding]) -> Iterator[str]:
+def _by_reason(findings: Sequence[NewsFinding], names_max: int | None = _NAMES_SHOWN) -> Iterator[str]:
+    """With None for ``names_max``, every alertname is shown."""
     alike = defaultdict(list)
     for finding in findings:
         # An alert that inhibits is named in the reason, and there may be thousands.
@@ -120,7 +178,7 @@ def _by_reason(findings: Sequence[NewsFinding]) -> Iterator[str]:
         yield f"  {whom}: {len(same)} {what}. Why: {judgement.reason}."
         if judgement.manual:
             yield f'    On purpose, see {DIFFERENCES}: "{judgement.manual}"'
-        yield from _by_name(same)
+        yield from _by_name(same, names_max)
 
 
 def _what(finding: NewsFinding) -> str:
@@ -131,27 +189,23 @@ def _what(finding: NewsFinding) -> str:
     return f"{finding.what} {'later' if finding.cluster_ns < finding.amfast_ns else 'earlier'} from amfast"
 
 
-def _by_name(findings: Sequence[NewsFinding]) -> Iterator[str]:
+def _by_name(findings: Sequence[NewsFinding], names_max: int | None = _NAMES_SHOWN) -> Iterator[str]:
     """One line for each of the most frequent alertnames, with its first alert as the example."""
     by_name = defaultdict(list)
     for finding in findings:
-        by_name[finding.labels.get("alertname", "without a name")].append(finding)
-    for name, alike in sorted(by_name.items(), key=lambda item: (-len(item[1]), item[0]))[:_NAMES_SHOWN]:
+        by_name[_name(finding.labels)].append(finding)
+    for name, alike in sorted(by_name.items(), key=lambda item: (-len(item[1]), item[0]))[:names_max]:
         first = alike[0]
         sides = {"the cluster": first.cluster_ns, "amfast": first.amfast_ns}
         times = ", ".join(f"{side} at {_time(at_ns)}" for side, at_ns in sides.items() if at_ns)
         yield f"    {len(alike)} {name}, such as {_labels(first.labels)}: {times}"
-    if len(by_name) > _NAMES_SHOWN:
-        yield f"    and {_many(len(by_name) - _NAMES_SHOWN, 'more name')}, which --json lists"
+    if names_max is not None and len(by_name) > names_max:
+        yield f"    and {_many(len(by_name) - names_max, 'more name')}, which --json lists"
 
 
 def _not_known(findings: Sequence[NewsFinding], observed: Observed) -> Iterator[str]:
     for reason, count in Counter(finding.judgement.reason for finding in findings).most_common():
-        pages = sum(
-            finding.what is Told.FIRING and finding.amfast_ns is None and finding.judgement.reason == reason
-            for finding in findings
-        )
-        yield f"  {count}, as {reason}{f' ({pages} paged only by the cluster)' if pages else ''}"
+        yield f"  {count}, as {reason}"
     if findings:
         for kind, count in _failures(observed).items():
             yield f"  The node has counted {_many(count, 'failed attempt')} of the kind {kind}."
@@ -186,6 +240,10 @@ def _escalations(escalations: Sequence[NewsFinding]) -> Iterator[str]:
         yield from _by_name(calls)
 
 
+def _name(labels: Labels) -> str:
+    return labels.get("alertname", "without a name")
+
+
 def _labels(labels: Labels) -> str:
     return "{" + ", ".join(f"{name}={value}" for name, value in labels.items() if name != "alertname") + "}"
 
@@ -211,13 +269,26 @@ def as_json(verdict: ShadowVerdict) -> object:
         "since": _moment(observed.begin_ns),
         "until": _moment(observed.end_ns),
         "compared": verdict.is_compared,
-        "sameFile": verdict.is_same_file,
+        "sameFile": verdict.file.was_loaded,
+        "settings": None
+        if verdict.file.changes is None
+        else [{"place": place} | setting._asdict() for place, setting in verdict.file.changes],
         "alerts": len(observed.firings),
         "counts": {outcome: counts[outcome] for outcome in NewsOutcome}
         | {"sameWithAnotherFlush": verdict.shifted},
         "news": [
             _news_json(finding) | finding.judgement._asdict() | {"withheldPage": finding.is_withheld_page}
             for finding in findings
+        ],
+        "repeats": [
+            {
+                "integration": whom,
+                "labels": labels,
+                "cluster": cluster,
+                "amfast": amfast,
+                "missing": are_missing,
+            }
+            for whom, labels, cluster, amfast, are_missing in verdict.repeats
         ],
         "messages": verdict.messages,
         "flaws": [
@@ -245,6 +316,7 @@ def as_json(verdict: ShadowVerdict) -> object:
         "load": {"looks": observed.looks, "partOfTime": round(_load(observed), 4)},
         "unused": verdict.unused,
         "notProved": list(_not_proved(verdict)),
+        "lacking": list(lacking(verdict)),
         "next": _next_step(verdict),
     }
 

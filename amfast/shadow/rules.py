@@ -63,7 +63,9 @@ class NewsCase:
     disturbance: str = ""
     has_other_config: bool = False
     is_routed_as_now: bool = True
-    """Whether the configuration that the file is held against routes the alert as the cluster has."""
+    """Whether the configuration that the file is held against is on the cluster's side as to this receiver."""
+    changed_setting: str = ""
+    """What the file says otherwise than the cluster's about this alert and receiver, such as ``group_wait``."""
     is_at_end: bool = False
     failures: int = 0
     mutes: Sequence[tuple[int, str]] = ()
@@ -108,7 +110,18 @@ class NewsCase:
 
 
 def judge(case: NewsCase) -> Judgement:
-    return next(filter(None, (rule(case) for rule in RULES)))
+    return unless_by_file(case, next(filter(None, (rule(case) for rule in RULES))))
+
+
+def unless_by_file(case: NewsCase, judgement: Judgement) -> Judgement:
+    """Doubt and purpose excuse only what could happen with the cluster's own file."""
+    is_unsettled = case.has_other_config or case.disturbance or case.is_at_end
+    is_excused = judgement.outcome is NewsOutcome.ON_PURPOSE or (
+        judgement.outcome is NewsOutcome.NOT_KNOWN and not is_unsettled
+    )
+    if is_excused and case.changed_setting:
+        return _different(f"the file has other settings for it than the cluster: {case.changed_setting}")
+    return judgement
 
 
 def _not_known(reason: str) -> Judgement:

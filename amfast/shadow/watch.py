@@ -18,8 +18,16 @@ from amfast.model.metric import gauge_in
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.replay.sources import of_node
 from amfast.shadow.gossip import GossipPort, PulledState
-from amfast.shadow.node_facts import config_in, failures_in
-from amfast.shadow.observed import NEVER_NS, NodeState, Observed, ShadowEvent, Told, WatchedFiring
+from amfast.shadow.node_facts import config_in, failures_in, labels_in, masked
+from amfast.shadow.observed import (
+    NEVER_NS,
+    WITHOUT_GOSSIP,
+    NodeState,
+    Observed,
+    ShadowEvent,
+    Told,
+    WatchedFiring,
+)
 
 FIRINGS_MAX: Final = 200_000
 """A watch ends when it has seen this many, which bounds its file and its memory."""
@@ -69,6 +77,8 @@ class Watch:
         """The next look is due this long after the end of the last."""
         self.gossip_error = ""
         """Why the last look has not got the notification log; empty if it has."""
+        self.has_gossip = True
+        """Whether the node had a gossip port at the last look."""
         self._pull_from_ns = 0
         self._took_ns: deque[int] = deque([0], maxlen=_LOOKS_TIMED)
         self._failures: Counter[str] | None = None
@@ -108,7 +118,8 @@ class Watch:
         self._note_alerts(listed, at_ns)
         self._note_silences(silences)
         if pulled is None:
-            self._note("gap", observed.end_ns or began_ns, at_ns, "a time without the notification log")
+            what = "a time without the notification log" if self.has_gossip else WITHOUT_GOSSIP
+            self._note("gap", observed.end_ns or began_ns, at_ns, what)
         else:
             self._note_log(pulled.entries)
         # A port that hangs is no work for the node.
@@ -127,8 +138,9 @@ class Watch:
         addresses = [
             peer["address"] for peer in cluster.get("peers") or () if peer["name"] == cluster["name"]
         ]
+        self.has_gossip = bool(addresses)
         if not addresses:
-            self.gossip_error = "the node runs without gossip, as its --cluster.listen-address is empty"
+            self.gossip_error = "the node has no gossip port"
             return None
         try:
             pulled = self._gossip.pull(cluster["name"], addresses[0])
@@ -160,8 +172,9 @@ class Watch:
         digest = hashlib.sha256(printed.encode(errors="replace")).hexdigest()[:16]
         if before is not None and config_hash is not None and config_hash == before.config_hash:
             digest = before.config_digest  # Alertmanager prints another text once it has notified PagerDuty.
-        if digest not in observed.configs:
+        if digest not in observed.packed_configs:
             self._note("config", digest, *config_in(printed))
+            self._note("printed", digest, masked(printed))
         members = pulled.members if pulled else before.members if before else []
         state = NodeState(
             status["versionInfo"]["version"],
@@ -250,10 +263,27 @@ class Watch:
             unseen = [
                 hashed
                 for hashed in entry.firing
-                if hashed not in observed.latest and (whom, hashed) not in observed.unseen
+                if not observed.was_seen_firing(hashed, at_ns) and (whom, hashed) not in observed.unseen
             ]
-            if unseen and at_ns > observed.begin_ns:
-                self._note("unseen", whom, at_ns, unseen)
+            if at_ns > observed.begin_ns:
+                if unseen:
+                    self._note("unseen", whom, at_ns, unseen, labels_in(entry.group_key))
+                self._note_repeat(whom, entry)
+
+    def _note_repeat(self, whom: str, entry: EntryFields) -> None:
+        observed, at_ns = self._observed, entry.timestamp_ns
+        if entry.resolved or not entry.firing:
+            return
+        arrivals = []
+        for hashed in entry.firing:
+            firing = observed.firing_at(hashed, Told.FIRING, at_ns)
+            if firing is None or firing.told[whom, Told.FIRING] >= at_ns or firing.ended.since_ns < at_ns:
+                return
+            arrivals.append((firing.arrived.until_ns, hashed, firing))
+        _, hashed, oldest = min(arrivals)
+        noted_ns = observed.repeats.get((oldest, whom))
+        if not noted_ns or noted_ns[-1] < at_ns:
+            self._note("repeated", whom, at_ns, hashed)
 
 
 def _silences_of_api(listed: Iterable[Any]) -> bytes:

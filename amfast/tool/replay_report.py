@@ -10,7 +10,7 @@ from typing import Final
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.replay.compare import ComparedFiring, Difference
-from amfast.replay.settings import INTEGRATION, REACHED, TEMPLATE_FILES, Setting
+from amfast.replay.settings import Setting
 from amfast.replay.verdict import IntegrationVerdict, ReplayOutcome, ReplayVerdict, keys_of
 from amfast.tool.formats import printable
 
@@ -29,13 +29,6 @@ _OLDER: Final = (
 _OVERDUE: Final = (
     "The replay takes everything as delivered, so a reload that mends this also sends what is overdue."
 )
-_VALUE_CHARS: Final = 80
-_WHOLE: Final = {
-    INTEGRATION: ("the integration is removed", "the integration is added"),
-    REACHED: ("no route leads to it any more", "a route leads to it for the first time"),
-    TEMPLATE_FILES: ("the content of the template files changes",) * 2,
-}
-"""The words for what is lost, and for what is gained."""
 
 
 def in_words(verdict: ReplayVerdict) -> str:
@@ -170,13 +163,7 @@ def _by_name(cases: Sequence[ComparedFiring]) -> Iterator[str]:
 
 
 def _setting(setting: Setting) -> str:
-    if setting.key in _WHOLE:
-        lost, gained = _WHOLE[setting.key]
-        is_lost = setting.after in ("", "false")
-        return f"  {lost}" if is_lost else f"  {gained}"
-    if setting.before == setting.after or max(len(setting.before), len(setting.after)) > _VALUE_CHARS:
-        return f"  {setting.key} changes"
-    return f"  {setting.key} changes from {setting.before or 'nothing'} to {setting.after or 'nothing'}"
+    return f"  {setting.in_words()}"
 
 
 def _many(count: int, noun: str) -> str:

@@ -15,7 +15,10 @@ class ShadowOptions:
         "config.extra", "file", None, "An amfast.yml, to see whom escalation would call."
     )
     duration_s: float = flag(
-        "duration", "duration", "24h", "How long to watch, from the first look in the file. 0 only reports."
+        "duration",
+        "duration",
+        "24h",
+        "How long to watch, from the first look in the file. 0 only reports, at any time.",
     )
     file: str = flag("file", "string", "amfast-shadow.gz", "Where the watch is kept.")
     interval_s: float = flag("interval", "duration", "15s", "The least time between two looks.")

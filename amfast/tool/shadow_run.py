@@ -8,6 +8,7 @@ import threading
 import time
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
+from functools import partial
 from pathlib import Path
 from typing import Final
 
@@ -21,8 +22,9 @@ from amfast.model.errors import AmfastError
 from amfast.model.timestamp import NS
 from amfast.shadow import report
 from amfast.shadow.compare import compare
+from amfast.shadow.files import TriedFile
 from amfast.shadow.gossip import GossipPort
-from amfast.shadow.journal import ShadowJournal, continued
+from amfast.shadow.journal import ShadowJournal, continued, read_journal
 from amfast.shadow.observed import Observed
 from amfast.shadow.watch import FIRINGS_MAX, Watch
 from amfast.template import globs
@@ -39,21 +41,24 @@ _LOG_LINE_S: Final = 600
 
 def watch_and_report(options: ShadowOptions, call: Call) -> int:
     """Raises AmfastError."""
-    config = _load(options, call)
-    observed = Observed()
-    if Path(options.file).is_dir():
+    config, as_written = _load(options, call)
+    observed, path = Observed(), Path(options.file)
+    if path.is_dir():
         raise AmfastError("--file must name a file, and not a folder")
-    with continued(Path(options.file), observed.take) as journal:
-        watched_ns = observed.end_ns + observed.spacing_at_ns() - observed.begin_ns
-        is_over = observed.looks and watched_ns >= options.duration_s * NS
-        if not (observed.looks or options.duration_s):
-            raise AmfastError(f"{options.file} has no watch to report on. Give a --duration")
-        if not is_over:
-            _watch(options, call, observed, journal)
-        elif options.duration_s:
-            call.warn(f"The watch in {options.file} is over. A longer --duration goes on with it.\n")
+    if options.duration_s:
+        with continued(path, observed.take) as journal:
+            watched_ns = observed.end_ns + observed.spacing_at_ns() - observed.begin_ns
+            if observed.looks and watched_ns >= options.duration_s * NS:
+                call.warn(f"The watch in {options.file} is over. A longer --duration goes on with it.\n")
+            else:
+                _watch(options, call, observed, journal)
+    else:
+        read_journal(path, observed.take)
+    if not observed.looks:
+        raise AmfastError(f"{options.file} has no watch to report on. Give a --duration")
     with progress() as show_progress:
-        verdict = compare(observed, config, int(options.cluster_peer_timeout_s * NS), show_progress)
+        peer_timeout_ns = int(options.cluster_peer_timeout_s * NS)
+        verdict = compare(observed, config, TriedFile(observed, as_written), peer_timeout_ns, show_progress)
     if options.json or call.common.output == "json":
         call.write(formats.json_line(report.as_json(verdict)))
     else:
@@ -61,17 +66,19 @@ def watch_and_report(options: ShadowOptions, call: Call) -> int:
     return EXIT_STATUS[verdict.outcome]
 
 
-def _load(options: ShadowOptions, call: Call) -> Config:
-    """Whatever is wrong with the files has to show now, and not after a week."""
-    config = loads(
+def _load(options: ShadowOptions, call: Call) -> tuple[Config, Config]:
+    """The configuration, and the same without its folder in front of file names.
+
+    Whatever is wrong with the files has to show now, and not after a week.
+    """
+    read = partial(
+        loads,
         unpacked(read_bytes(options.config_file, "the configuration file"), options.config_file),
-        options.config_file,
-        call.words.mode,
-        problem,
         extra=read_extra_bytes(options.config_extra) if options.config_extra else None,
         extra_name=options.config_extra,
         keeps_variables=True,
     )
+    config = read(options.config_file, call.words.mode, problem)
     for line in config.unsupported:
         call.warning(f"amfast would refuse this file: {line}")
     for pattern in config.templates:
@@ -80,7 +87,7 @@ def _load(options: ShadowOptions, call: Call) -> Config:
                 f"no file matches the templates {pattern}. Copy them here, or messages will seem to fail"
             )
     with closing(Messages(config)):
-        return config
+        return config, read("", call.words.mode)
 
 
 def _watch(options: ShadowOptions, call: Call, observed: Observed, journal: ShadowJournal) -> None:
@@ -127,7 +134,8 @@ def _look(watch: Watch, url: str, observed: Observed) -> str:
         watch.note_failed_look()
         return f"Warning: {error}. The watch goes on."
     if watch.gossip_error:
-        return f"Warning: the notification log cannot be read ({watch.gossip_error}). {report.WITHOUT_LOG}"
+        remedy = report.without_log(has_gossip=watch.has_gossip)
+        return f"Warning: the notification log cannot be read ({watch.gossip_error}). {remedy}"
     return ""
 
 

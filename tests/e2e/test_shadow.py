@@ -68,6 +68,8 @@ def test_a_shadow_that_is_killed_goes_on_reports_at_ctrl_c_and_leaves_no_trace(
     for posted in paged, alert("muted"):
         cluster.post_alert(posted)
     eventually(lambda: has_noted(tmp_path, b'"firing"'), "the shadow sees the page")
+    meanwhile = shadow(tmp_path, f"http://{cluster[0].address}", "--duration=0", "--json")
+    assert json.loads(meanwhile.stdout)["alerts"] == 2
     running.kill()
     cluster.post_alert(ended(paged))
     running = programs.start("shadow", command)
@@ -145,7 +147,7 @@ def test_a_label_works_and_its_lack_is_said_at_once(programs: Programs, sink: Si
     node.start()
     node.wait_ready(1)
     without = shadow(tmp_path, f"http://{node.address}", "--duration=1ms")
-    assert (without.returncode, without.stdout[:20]) == (3, "Nothing was compared")
+    assert (without.returncode, "Nothing was compared" in without.stdout) == (3, True)
     assert "as if it needed another --cluster.label" in without.stderr
     (tmp_path / "watch.gz").unlink()
     done = shadow(tmp_path, f"http://{node.address}", "--duration=1ms", "--cluster.label=prod", "--json")
@@ -163,3 +165,43 @@ def test_the_gossip_port_of_another_cluster_is_not_believed(
         tmp_path, f"http://{watched.address}", "--duration=1ms", f"--gossip.address={other.gossip_address}"
     )
     assert "it belongs to another cluster" in done.stderr
+
+
+def test_a_node_without_gossip_gets_no_advice_to_open_a_port(
+    programs: Programs, sink: Sink, tmp_path: Path
+) -> None:
+    node = Node(programs, "node", "go", config_text(sink.url()), flags=["--cluster.listen-address="])
+    node.start()
+    eventually(lambda: call("GET", f"http://{node.address}/-/ready")[0] == 200, "it is ready")
+    done = shadow(tmp_path, f"http://{node.address}", "--duration=1ms")
+    assert (done.returncode, "forceEnableClusterMode: true" in done.stdout) == (3, True)
+    assert "9094" not in done.stdout + done.stderr
+
+
+def test_a_comment_is_no_difference_from_what_alertmanager_prints_and_a_channel_is_one(
+    programs: Programs, tmp_path: Path
+) -> None:
+    config = """
+route: {receiver: team, group_by: [alertname], routes: [{match: {team: db}, group_by: []}]}
+receivers:
+- name: team
+  slack_configs: [{api_url: "http://127.0.0.1:1/hunter2", channel: "#db"}]
+  pagerduty_configs: [{routing_key: hunter2, url: "http://127.0.0.1:1/"}]
+  webhook_configs: [{url: "http://127.0.0.1:1/hunter2"}]
+"""
+    node = Node(programs, "node", "go", config)
+    node.start()
+    node.wait_ready(1)
+
+    def settings(tried: str) -> object:
+        command = shadow_command(tmp_path, f"http://{node.address}", "--duration=1ms", "--json")
+        (tmp_path / "tried.yml").write_text(tried)
+        return json.loads(subprocess.run(command, capture_output=True, check=False, timeout=120).stdout)[
+            "settings"
+        ]
+
+    assert settings(f"# A comment.{config}") == []
+    assert settings(config.replace("#db", "#bd")) == [
+        {"place": "team/slack[0]", "key": "channel", "before": "#db", "after": "#bd"}
+    ]
+    assert not has_noted(tmp_path, b"hunter2")

@@ -70,7 +70,10 @@ def test_a_short_alert_that_only_one_side_has_flushed_is_not_known() -> None:
     story.tells(DISK | {"host": "b"}, 250)
     verdict = story.verdict()
     assert reasons(verdict) == {("notKnown", "it ended soon, and may have fallen between two flushes")}
-    assert any(line.endswith("(1 paged only by the cluster)") for line in in_words(verdict))
+    named = (
+        "chat/webhook[0]: 1 firing only from the cluster. Why: it ended soon.*\n +1 Disk, such as {host=b}"
+    )
+    assert re.search(named.replace("[0]", r"\[0]"), "\n".join(in_words(verdict)))
 
 
 def test_news_with_the_next_flush_is_the_same() -> None:
@@ -107,7 +110,7 @@ def test_a_page_for_an_alert_that_no_look_has_shown_is_not_known() -> None:
 
 def test_a_watch_without_a_notification_is_no_good_news() -> None:
     verdict = Story().verdict()
-    assert (verdict.outcome, next(in_words(verdict))[:20]) == ("unknown", "Nothing was compared")
+    assert (verdict.outcome, list(in_words(verdict))[3][:20]) == ("unknown", "Nothing was compared")
 
 
 def test_a_template_that_fails_on_a_real_alert_is_reported() -> None:
@@ -132,8 +135,7 @@ def test_a_message_that_a_service_would_not_take_whole_is_reported() -> None:
 
 
 def test_a_storm_that_waits_for_a_rate_is_different_on_purpose() -> None:
-    story = Story()
-    story.observed.configs["digest"].receivers["chat"]["chat/msteamsv2[0]"] = True
+    story = Story(TEAMS)
     for number in range(30):
         story.fires({"alertname": f"Disk{number}"}, 100)
     story.observed.take(
@@ -145,8 +147,7 @@ def test_a_storm_that_waits_for_a_rate_is_different_on_purpose() -> None:
 
 
 def test_an_alert_that_a_notice_names_as_over_is_no_missing_page() -> None:
-    story = Story()
-    story.observed.configs["digest"].receivers["chat"]["chat/msteamsv2[0]"] = True
+    story = Story(TEAMS)
     storm = [{"alertname": f"Disk{number}"} for number in range(70)]
     for labels in storm:
         story.fires(labels, 100)
@@ -174,4 +175,4 @@ def test_an_escalation_is_listed_and_is_no_difference_beside_alertmanager() -> N
     assert [(call.whom, (call.amfast_ns - START_NS) // (60 * NS)) for call in verdict.escalations] == [
         ("lead/webhook[0]", 16)
     ]
-    assert verdict.outcome == "unchanged"
+    assert verdict.findings == []

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from amfast.model.errors import AmfastError
-from amfast.shadow.journal import continued
+from amfast.shadow.journal import continued, read_journal
 from amfast.shadow.observed import Observed
 
 
@@ -49,6 +49,16 @@ def test_another_file_is_refused_and_stays_as_it_is(tmp_path: Path, content: byt
 def test_a_second_shadow_cannot_write_the_same_file(tmp_path: Path) -> None:
     with continued(tmp_path / "watch.gz", bool), pytest.raises(AmfastError, match="another shadow writes"):
         events_of(tmp_path / "watch.gz")
+
+
+def test_a_file_can_be_read_while_a_shadow_writes_it(tmp_path: Path) -> None:
+    events: list[object] = []
+    with continued(tmp_path / "watch.gz", bool) as journal:
+        journal.add(["event"])
+        journal.flush()
+        read_journal(tmp_path / "watch.gz", events.append)
+        journal.add(["later"])
+    assert (events, events_of(tmp_path / "watch.gz")) == ([["event"]], [["event"], ["later"]])
 
 
 def test_an_event_that_makes_no_sense_is_named_by_its_line(tmp_path: Path) -> None:

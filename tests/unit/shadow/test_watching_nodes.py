@@ -31,7 +31,7 @@ def night() -> Shadow:
 def test_the_same_configuration_tells_the_same_news(night: Shadow) -> None:
     verdict = verdict_of(night.observed)
     assert (verdict.same, verdict.findings, verdict.outcome) == (6, [], "unchanged")
-    assert next(in_words(verdict)) == "6 the same, 0 different on purpose, 0 different, 0 not known."
+    assert "6 the same, 0 different on purpose, 0 different, 0 not known." in in_words(verdict)
 
 
 @pytest.mark.parametrize(
@@ -58,7 +58,7 @@ def test_a_mistake_in_the_file_is_found_with_its_reason(
 def test_a_page_that_amfast_would_withhold_comes_first(night: Shadow) -> None:
     verdict = verdict_of(night.observed, CONFIG.replace("severity=critical", "severity=critcal"))
     titles = [line for line in in_words(verdict) if line.endswith(":")]
-    assert titles[:2] == ["The cluster has paged, and amfast would not, or later:", "Different:"]
+    assert titles[1:3] == ["The cluster has paged, and amfast would not, or later:", "Different:"]
     assert titles[-1] == "This does not prove:"
     assert [news["withheldPage"] for news in as_json(verdict)["news"]] == [True, False]
 
@@ -131,7 +131,7 @@ def test_without_the_gossip_port_messages_are_rendered_and_nothing_is_compared()
         shadow.pass_s(120)
     verdict = verdict_of(shadow.observed)
     assert (verdict.counts.total(), verdict.messages, verdict.outcome) == (0, 1, "unknown")
-    assert "kubectl port-forward" in next(in_words(verdict))
+    assert "--gossip.address" in "".join(in_words(verdict))
 
 
 def test_what_the_cluster_has_told_under_an_earlier_configuration_is_not_different() -> None:
@@ -260,7 +260,7 @@ def test_a_watch_whose_node_is_gone_until_the_end_says_for_how_long() -> None:
         shadow.watch.note_failed_look()
     lines = list(in_words(verdict_of(shadow.observed)))
     assert "For 2h15s it could compare nothing." in lines
-    assert lines[-1].startswith("Next: watch again.")
+    assert lines[-1].startswith("Next: watch again")
 
 
 def test_an_integration_without_an_alert_is_named_as_not_proved() -> None:

@@ -6,10 +6,13 @@ from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.config.load import loads
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import NS
-from amfast.shadow.compare import ShadowVerdict, compare
+from amfast.shadow.compare import compare
+from amfast.shadow.files import TriedFile
 from amfast.shadow.gossip import PulledState
 from amfast.shadow.node_facts import config_in
 from amfast.shadow.observed import Observed
+from amfast.shadow.report import in_words
+from amfast.shadow.verdict import ShadowVerdict
 from amfast.shadow.watch import Watch
 from amfast.virtual.loop import START_NS
 from tests.support.nodes import Nodes
@@ -35,7 +38,12 @@ LOOK_S = 15
 
 
 def verdict_of(observed: Observed, config: str = CONFIG, extra: str | None = None) -> ShadowVerdict:
-    return compare(observed, loads(config, "", extra=extra), 15 * NS, bool)
+    tried = loads(config, "", extra=extra)
+    return compare(observed, tried, TriedFile(observed, tried), 15 * NS, bool)
+
+
+def advises_the_move(verdict: ShadowVerdict) -> bool:
+    return "replace one member" in list(in_words(verdict))[-1]
 
 
 def reasons(verdict: ShadowVerdict) -> set[tuple[str, str]]:
@@ -90,12 +98,12 @@ class Shadow:
 class Story:
     """Events of a watch of one Alertmanager. Times are seconds from its begin."""
 
-    def __init__(self) -> None:
+    def __init__(self, config: str = CONFIG) -> None:
         self.observed = Observed()
         self.observed.take(["watch", "http://am-0:9093", START_NS])
-        self.observed.take(
-            ["config", "digest", *config_in(CONFIG.replace("url:", "send_resolved: true, url:"))]
-        )
+        printed = loads(config, "").original
+        self.observed.take(["config", "digest", *config_in(printed)])
+        self.observed.take(["printed", "digest", printed])
         self.observed.take(["node", START_NS, "0.33.1", 0, ["am-0"], 0, "digest", 0])
         self.look(0)
 

@@ -1,0 +1,127 @@
+"""What a comparison has found, and which outcome that is."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Sequence
+from dataclasses import field
+from typing import Final
+
+from amfast.model.dataclass import dataclass
+from amfast.model.labels import Labels
+from amfast.model.named_tuple import NamedTuple
+from amfast.replay.settings import INTEGRATION, REACHED
+from amfast.shadow.files import TriedFile
+from amfast.shadow.observed import NEVER_NS, Observed, Told
+from amfast.shadow.rehearsal import MessageFlaw
+from amfast.shadow.repeats import Repeats
+from amfast.shadow.rules import Judgement, NewsOutcome
+
+NAMED_AS_OVER: Final = Judgement(
+    NewsOutcome.ON_PURPOSE,
+    "it was over while it waited for the rate limit, and a notice names it in place of its own messages",
+    "A storm that is over stops.",
+)
+
+
+class NewsFinding(NamedTuple):
+    """News that is not the same on both sides. A side that has not told it has None."""
+
+    whom: str
+    what: Told
+    labels: Labels
+    cluster_ns: int | None
+    amfast_ns: int | None
+    judgement: Judgement
+
+    @property
+    def is_doubtful_page(self) -> bool:
+        """Whether the cluster has paged and amfast would not, or later, for a reason that the watch cannot settle."""
+        return self._is_first_from_cluster and self.judgement.outcome is NewsOutcome.NOT_KNOWN
+
+    @property
+    def is_withheld_page(self) -> bool:
+        """Whether the cluster has paged somebody whom amfast would page later, or not at all."""
+        return self._is_first_from_cluster and not self.is_doubtful_page and self.judgement != NAMED_AS_OVER
+
+    @property
+    def _is_first_from_cluster(self) -> bool:
+        return self.what is Told.FIRING and (self.cluster_ns or NEVER_NS) < (self.amfast_ns or NEVER_NS)
+
+
+@dataclass(slots=True)
+class Pages:
+    """How many firings each side has told an integration of, where nothing is sure to differ."""
+
+    by_cluster: int = 0
+    by_amfast: int = 0
+    same: int = 0
+
+    def add(self, other: Pages) -> None:
+        self.by_cluster += other.by_cluster
+        self.by_amfast += other.by_amfast
+        self.same += other.same
+
+
+@dataclass(slots=True)
+class ShadowVerdict:
+    """All that a report shows."""
+
+    observed: Observed
+    file: TriedFile
+    same: int = 0
+    shifted: int = 0
+    """So many of the same news have come with another flush of their group."""
+    findings: list[NewsFinding] = field(default_factory=list)
+    pages: dict[tuple[str, str], Pages] = field(default_factory=lambda: defaultdict(Pages))
+    """By integration and alertname."""
+    repeats: Sequence[Repeats] = ()
+    notified: frozenset[str] = frozenset()
+    """The integrations of the file that the cluster has notified, in the watch or as far back as its log goes."""
+    longest_interval_ns: int = 0
+    """The longest ``group_interval`` of the cluster for any news."""
+    escalations: list[NewsFinding] = field(default_factory=list)
+    messages: int = 0
+    flaws: Sequence[MessageFlaw] = ()
+    unused: Sequence[str] = ()
+    delays: list[tuple[str, str, int, int]] = field(default_factory=list)
+    """For each integration whose rate holds news back: that rate, how much news, and the longest wait."""
+
+    @property
+    def is_compared(self) -> bool:
+        return self.observed.log_since_ns != NEVER_NS
+
+    @property
+    def standing(self) -> int:
+        """So many alerts had been notified before the watch, and have only their routes and their ends compared."""
+        since_ns = self.observed.log_since_ns
+        return sum(
+            any(what is Told.FIRING and at_ns < since_ns for (_, what), at_ns in firing.told.items())
+            for firing in self.observed.firings
+        )
+
+    @property
+    def counts(self) -> Counter[NewsOutcome]:
+        counts = Counter(finding.judgement.outcome for finding in self.findings)
+        counts[NewsOutcome.SAME] = self.same
+        return counts
+
+    @property
+    def outcome(self) -> str:
+        """One of the outcomes of a replay. A page that is withheld counts as a change even if that is on purpose."""
+        counts = self.counts
+        has_failures = any(flaw.is_failure for flaw in self.flaws)
+        has_other_messages = any(
+            place in self.notified and setting.key not in (INTEGRATION, REACHED)
+            for place, setting in self.file.own_changes
+        )
+        if (
+            counts[NewsOutcome.DIFFERENT]
+            or has_failures
+            or has_other_messages
+            or any(repeats.are_missing for repeats in self.repeats)
+            or any(each.is_withheld_page for each in self.findings)
+        ):
+            return "changes"
+        is_open = counts[NewsOutcome.NOT_KNOWN] or self.observed.gaps_ns or not self.same
+        return "unknown" if is_open or self.file.changes else "unchanged"
