@@ -5,6 +5,7 @@ from __future__ import annotations
 import gzip
 import json
 import os
+import re
 import shlex
 import signal
 import subprocess
@@ -16,7 +17,7 @@ import pytest
 import yaml
 
 from tests.support.programs import TOOL, environment
-from tests.support.waiting import eventually
+from tests.support.waiting import PATIENCE_S, eventually
 
 from .pods import ROOT, WITH_HOSTS, Pods, members, values_of
 
@@ -88,6 +89,10 @@ class Job:
         args = [arg.replace("=7d", f"={duration}") for arg in CONTAINER["args"]]
         return self._programs.start("job", self._command([*CONTAINER["command"], *args, "--interval=200ms"]))
 
+    def execute(self, words: list[str]) -> subprocess.CompletedProcess[str]:
+        command = self._command(words)
+        return subprocess.run(command, capture_output=True, text=True, check=False, timeout=PATIENCE_S)
+
     def events(self, kind: str) -> list[list[object]]:
         """The file of a running watch lacks its end."""
         events = []
@@ -103,18 +108,26 @@ def evict(pod: Program) -> int:
     return pod.wait()
 
 
-def test_the_watch_reads_the_gossip_and_outlives_an_eviction(network: Network, programs: Programs) -> None:
+def test_the_watch_reads_the_gossip_outlives_an_eviction_and_is_reported_at_any_time(
+    network: Network, programs: Programs
+) -> None:
     pods = Pods("kube-prometheus-stack", network, programs)
     pods.replace(0, "go")
     eventually(lambda: members(network.hosts[0]), "the Alertmanager answers")
     job = Job(values_of("cluster.label", pods.recorded["go"]["args"])[0], network, programs)
+    (asked,) = re.findall(
+        r"kubectl exec job/amfast-shadow -- (.*)",
+        (ROOT / "docs" / "kubernetes.md").read_text().replace("\\\n", ""),
+    )
     first = job.start_pod("7d")
     try:
         eventually(lambda: job.events("look") or not first.is_running, "the shadow looks")
+        meanwhile = job.execute(shlex.split(asked))
     finally:
         assert first.is_running
         assert evict(first) in JOB["podFailurePolicy"]["rules"][1]["onExitCodes"]["values"]
     assert "Warning" not in first.log
+    assert (meanwhile.returncode in (0, 3), meanwhile.stderr) == (True, "")
     looks = job.events("look")
     assert job.start_pod("1ms").wait() == 0
     assert job.events("look") == looks
