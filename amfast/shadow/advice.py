@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from itertools import groupby
+from operator import attrgetter
 from typing import Final
 
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import NS
+from amfast.shadow.files import TriedFile
 from amfast.shadow.rules import NewsOutcome
-from amfast.shadow.verdict import Pages, ShadowVerdict
+from amfast.shadow.verdict import Page, ShadowVerdict
 
 _FLUSHES_NEEDED: Final = 10
 """A watch has to last for so many of the longest ``group_interval`` of its alerts, within these bounds."""
@@ -19,13 +21,13 @@ _NEEDED_MAX_NS: Final = 86_400 * NS
 
 def lacking(verdict: ShadowVerdict) -> Iterator[str]:
     """One line for each thing that is missing. Only a watch without any, and without a difference, advises the move."""
-    yield from _of_file(verdict)
+    yield from _of_file(verdict.file)
     if not verdict.is_compared:
         yield "the notification log"
         return
     yield from _of_watch(verdict)
     yield from _patterns(verdict)
-    proved = {whom for (whom, _), pages in verdict.pages.items() if pages.same}
+    proved = {page.whom for page in verdict.pages if page.is_same}
     proved |= {repeats.whom for repeats in verdict.repeats if repeats.amfast and not repeats.are_missing}
     for whom in sorted(verdict.notified - proved):
         yield f"a page or a repeat to {whom} from both sides, as the cluster notifies it. Send it an alert, or wait"
@@ -33,11 +35,13 @@ def lacking(verdict: ShadowVerdict) -> Iterator[str]:
         yield "a page from both sides. Wait for an alert, or send one"
 
 
-def _of_file(verdict: ShadowVerdict) -> Iterator[str]:
-    if verdict.file.changes is None:
-        yield "the very file that the node has loaded, as this one cannot be compared with it"
-    elif verdict.file.changes:
+def _of_file(file: TriedFile) -> Iterator[str]:
+    if file.changes or file.was_reloaded:
         yield "the cluster's present file, which a new member needs too. Report on it with --duration=0"
+    elif not file.is_the_clusters:
+        yield "the very file that the node has loaded, as this one cannot be compared with it in full"
+    for setting in file.unsupported:
+        yield f"a file that amfast takes: {setting}"
 
 
 def _of_watch(verdict: ShadowVerdict) -> Iterator[str]:
@@ -55,22 +59,34 @@ def _of_watch(verdict: ShadowVerdict) -> Iterator[str]:
 
 
 def _patterns(verdict: ShadowVerdict) -> Iterator[str]:
-    """Chance favours neither side, so a short alert that amfast misses is made up for by one that only it catches."""
-    by_whom: dict[str, Pages] = defaultdict(Pages)
-    for (whom, name), pages in sorted(verdict.pages.items()):
-        by_whom[whom].add(pages)
-        if _is_pattern(pages):
-            yield _in_words(pages, f"{name or 'alerts without a name'} to {whom}")
-    named = {whom for (whom, _), pages in verdict.pages.items() if _is_pattern(pages)}
-    for whom, pages in by_whom.items():
-        if whom not in named and _is_pattern(pages):
+    """A short alert that amfast misses is made up for by one that only amfast catches.
+
+    Doubt excuses one page of an integration, or a third of many, as members that are out of step catch more short
+    alerts than one node does. Among dozens of names, some fall short by chance. So a name counts only if it is two
+    standard deviations short, which takes four pages that are all missing.
+    """
+    for whom, to_whom in groupby(sorted(verdict.pages), attrgetter("whom")):
+        pages = list(to_whom)
+        by_name = {name: list(named) for name, named in groupby(pages, attrgetter("name"))}
+        patterns = [
+            _in_words(named, f"{name or 'alerts without a name'} to {whom}")
+            for name, named in by_name.items()
+            if _falls_short(named)
+            and _shortfall(named) ** 2 >= 4 * sum(page.by_cluster != page.by_amfast for page in named)
+        ]
+        yield from patterns
+        if not patterns and _falls_short(pages):
             yield _in_words(pages, f"all alerts to {whom}")
 
 
-def _is_pattern(pages: Pages) -> bool:
-    """Doubt excuses one page, or a third of many, as members that are out of step catch more than one node does."""
-    return pages.by_cluster - pages.by_amfast > max(1, pages.by_cluster // 3)
+def _shortfall(pages: Sequence[Page]) -> int:
+    return sum(page.by_cluster - page.by_amfast for page in pages)
 
 
-def _in_words(pages: Pages, what: str) -> str:
-    return f"pages of {what}: the cluster has sent {pages.by_cluster}, and amfast would have sent {pages.by_amfast}"
+def _falls_short(pages: Sequence[Page]) -> bool:
+    return _shortfall(pages) > max(1, sum(page.by_cluster for page in pages) // 3)
+
+
+def _in_words(pages: Sequence[Page], what: str) -> str:
+    by_cluster, by_amfast = sum(page.by_cluster for page in pages), sum(page.by_amfast for page in pages)
+    return f"pages of {what}: the cluster has sent {by_cluster}, and amfast would have sent {by_amfast}"

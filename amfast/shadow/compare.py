@@ -7,6 +7,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import closing
 from dataclasses import replace
+from functools import partial
 from heapq import heappop, heappush
 from operator import attrgetter, itemgetter
 from typing import Final
@@ -25,7 +26,7 @@ from amfast.shadow.observed import NEVER_NS, Observed, Told, WatchedFiring
 from amfast.shadow.rehearsal import Probe, Rehearsal, Rehearsed
 from amfast.shadow.repeats import compare_repeats
 from amfast.shadow.rules import Judgement, NewsCase, NewsOutcome, is_plain, judge, unless_by_file
-from amfast.shadow.verdict import NAMED_AS_OVER, NewsFinding, Pages, ShadowVerdict
+from amfast.shadow.verdict import NAMED_AS_OVER, NewsFinding, Page, ShadowVerdict
 
 _SLACK_NS: Final = 5 * NS
 """The cluster dates a notification by the service's answer, and may be busy."""
@@ -69,11 +70,13 @@ def compare(
         _judge_into(verdict, case, pairing, paced)
     verdict.longest_interval_ns = pairing.longest_interval_ns
     between_looks = Judgement(NewsOutcome.NOT_KNOWN, "the alert came and went between two looks")
-    for (whom, hashed), (at_ns, group_labels) in observed.unseen.items():
+    for (whom, hashed, at_ns), group_labels in observed.unseen.items():
         if not observed.was_seen_firing(hashed, at_ns):
             labels = observed.latest[hashed].labels if hashed in observed.latest else group_labels
             verdict.findings.append(NewsFinding(whom, Told.FIRING, labels, at_ns, None, between_looks))
-            verdict.pages[whom, labels.get("alertname", "")].by_cluster += 1
+            verdict.pages.add(
+                Page(whom, labels.get("alertname", ""), at_ns, by_cluster=True, by_amfast=False)
+            )
     return verdict
 
 
@@ -123,9 +126,7 @@ def _judge_into(verdict: ShadowVerdict, case: NewsCase, pairing: _Pairing, paced
         if judgement.outcome is NewsOutcome.NOT_KNOWN and _agrees(case, case.longest_wait_ns):
             judgement = Judgement(NewsOutcome.SAME)
     if case.what is Told.FIRING:
-        verdict.pages[case.whom, case.firing.labels.get("alertname", "")].add(
-            _pages_in(case, judgement.outcome, pairing, paced)
-        )
+        verdict.pages.update(_page_in(case, judgement.outcome, pairing, paced))
     if judgement.outcome is NewsOutcome.SAME:
         verdict.same += 1
         verdict.shifted += abs(case.amfast_ns - case.cluster_ns) > case.margin_ns
@@ -137,13 +138,13 @@ def _judge_into(verdict: ShadowVerdict, case: NewsCase, pairing: _Pairing, paced
         verdict.findings.append(NewsFinding(case.whom, case.what, labels, cluster_ns, amfast_ns, judgement))
 
 
-def _pages_in(case: NewsCase, outcome: NewsOutcome, pairing: _Pairing, paced: Rehearsed) -> Pages:
+def _page_in(case: NewsCase, outcome: NewsOutcome, pairing: _Pairing, paced: Rehearsed) -> Iterator[Page]:
+    page = partial(Page, case.whom, case.firing.labels.get("alertname", ""), case.at_ns)
     if outcome is NewsOutcome.SAME:
-        return Pages(1, 1, same=1)
-    if outcome is not NewsOutcome.NOT_KNOWN or case.has_other_config:
-        return Pages()
-    by_amfast = case.amfast_ns != NEVER_NS or pairing.is_still_firing_for_amfast(case, paced)
-    return Pages(by_cluster=case.cluster_ns != NEVER_NS, by_amfast=by_amfast)
+        yield page(by_cluster=True, by_amfast=True, is_same=True)
+    elif outcome is NewsOutcome.NOT_KNOWN and not case.has_other_config:
+        by_amfast = case.amfast_ns != NEVER_NS or pairing.is_still_firing_for_amfast(case, paced)
+        yield page(by_cluster=case.cluster_ns != NEVER_NS, by_amfast=by_amfast)
 
 
 def _delays(
@@ -287,7 +288,7 @@ class _Pairing:
             for (whom, what), at_ns in firing.told.items()
             if what is Told.FIRING and at_ns >= since_ns
         )
-        return {*told, *(whom for _, whom in observed.repeats), *(whom for whom, _ in observed.unseen)}
+        return {*told, *(whom for _, whom in observed.repeats), *(whom for whom, *_ in observed.unseen)}
 
     def is_still_firing_for_amfast(self, case: NewsCase, rehearsed: Rehearsed) -> bool:
         """Whether amfast has paged for an alert that flaps, and has had no flush in its gaps since."""

@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import cache
 from typing import Final
 
+from amfast.config.empty_lists import empty_lists
 from amfast.config.types import Config, InhibitRule
 from amfast.dispatch.route import Route, build_routes
 from amfast.matching.matcher import MatcherMode, format_matchers
@@ -61,20 +62,29 @@ class TriedFile:
             cluster = of_cluster(digest)
             return list(_changes(cluster, self._tried)) if cluster and self._tried else None
 
+        def prints_alike(digest: str) -> bool:
+            return self._tried is not None and observed.printed_config(digest) == self._tried.original
+
+        self.unsupported = config.unsupported
         self.was_loaded = bool(loaded)
         """Whether the node has had the very bytes of the file, at any time."""
         self.is_loaded = states[-1].config_hash == config.hash
-        self.digest = loaded[-1] if loaded else present
+        candidates = loaded or [digest for digest in observed.configs if prints_alike(digest)] or [first]
+        at_present, at_other = changes(present), changes(candidates[-1])
+        is_nearer = at_other is not None and (loaded or (at_present and len(at_other) < len(at_present)))
+        self.digest = candidates[-1] if is_nearer else present
         """Stands for the configuration that the news is held against."""
-        at_first, at_present = changes(first), changes(present)
-        if not loaded and at_first is not None and at_present is not None and len(at_first) < len(at_present):
-            self.digest = first
         self.changes = at_present
         """How the file differs from what the cluster has now; None if that is not known."""
         self.own_changes = changes(self.digest) or ()
         """The differences that no reload has caused."""
-        self.was_reloaded = self.digest != present
-        """Whether the cluster has moved away from the file since."""
+        has_other_hash = self.was_loaded and states[-1].config_hash not in (config.hash, None)
+        self.was_reloaded = self.digest != present or has_other_hash
+        """Whether the cluster has moved away from the file since, if only by a secret."""
+        self.is_the_clusters = self.is_loaded or (
+            self.changes is not None and not (self.changes or self.was_reloaded or empty_lists(config))
+        )
+        """Whether the cluster has the settings of the file now, as far as anybody can tell without its secrets."""
         self._is_alike = changes(self.digest) is not None and not self.own_changes
         self._cluster = None if self._is_alike else of_cluster(self.digest)
         self.watched_routes = (

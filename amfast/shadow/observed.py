@@ -95,13 +95,6 @@ class WatchedConfig(NamedTuple):
     """The integrations of each receiver, with their ``send_resolved``."""
 
 
-class UnseenPage(NamedTuple):
-    """The cluster has notified an alert that no look has shown. Only the labels of its group are known."""
-
-    at_ns: int
-    group_labels: Labels
-
-
 class NodeState(NamedTuple):
     """Any change of this may have moved the flushes of the cluster."""
 
@@ -130,8 +123,8 @@ class Observed:
         self.first_log = b""
         """The entries that the notification log had at the first look."""
         self.log_since_ns = NEVER_NS
-        self.unseen: dict[tuple[str, int], UnseenPage] = {}
-        """The first such page for each integration and hash."""
+        self.unseen: dict[tuple[str, int, int], Labels] = {}
+        """By integration, hash and time, the pages of alerts that no look has shown, with their groups' labels."""
         self.repeats: dict[tuple[WatchedFiring, str], array[int]] = defaultdict(lambda: array("q"))
         """When an integration has got a message without news. The oldest firing in it stands for its group."""
         self.states: list[tuple[int, NodeState]] = []
@@ -223,8 +216,8 @@ class Observed:
                 if (repeated := self.firing_at(hashed, Told.FIRING, at_ns)) is not None:
                     self.repeats[repeated, sys.intern(whom)].append(at_ns)
             case ["unseen", whom, at_ns, hashes, *group_labels]:
-                page = UnseenPage(at_ns, dict(*group_labels))
-                self.unseen |= {(whom, hashed): page for hashed in hashes}
+                labels = dict(*group_labels)  # A watch of format 1 lacks them.
+                self.unseen |= {(whom, hashed, at_ns): labels for hashed in hashes}
             case _:
                 raise ValueError("an event is of an unknown kind")
 

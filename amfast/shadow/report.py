@@ -84,12 +84,13 @@ def _file(file: TriedFile) -> Iterator[str]:
     if file.changes is None:
         yield "The node has not loaded this very file, and the watch cannot say how it differs from the cluster's."
     elif not file.changes:
-        yield "The file has the settings of the cluster's, but the node has not loaded this very file."
+        other = "has since loaded another file" if file.was_reloaded else "has not loaded this very file"
+        yield f"No setting that the node prints differs from the file, but it {other}."
     else:
         since = ", which was reloaded during the watch" if file.was_reloaded else ""
         yield f"The file differs from the cluster's{since}. From the cluster's to this one:"
         yield from (f"  {place}: {setting.in_words()}" for place, setting in file.changes)
-    yield "Secrets, such as the URL of a webhook, cannot be compared. Nor can the content of template files."
+    yield "Secrets, such as webhook URLs, cannot be compared. Nor can template files, or lists like group_by: []."
 
 
 def _repeats(all_repeats: Iterable[Repeats]) -> Iterator[str]:

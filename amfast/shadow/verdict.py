@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
+from collections import Counter
 from collections.abc import Sequence
 from dataclasses import field
 from typing import Final
@@ -49,18 +49,15 @@ class NewsFinding(NamedTuple):
         return self.what is Told.FIRING and (self.cluster_ns or NEVER_NS) < (self.amfast_ns or NEVER_NS)
 
 
-@dataclass(slots=True)
-class Pages:
-    """How many firings each side has told an integration of, where nothing is sure to differ."""
+class Page(NamedTuple):
+    """The alerts of one name in one message. They count once, as one flush has caught or missed them all."""
 
-    by_cluster: int = 0
-    by_amfast: int = 0
-    same: int = 0
-
-    def add(self, other: Pages) -> None:
-        self.by_cluster += other.by_cluster
-        self.by_amfast += other.by_amfast
-        self.same += other.same
+    whom: str
+    name: str
+    at_ns: int
+    by_cluster: bool
+    by_amfast: bool
+    is_same: bool = False
 
 
 @dataclass(slots=True)
@@ -73,8 +70,8 @@ class ShadowVerdict:
     shifted: int = 0
     """So many of the same news have come with another flush of their group."""
     findings: list[NewsFinding] = field(default_factory=list)
-    pages: dict[tuple[str, str], Pages] = field(default_factory=lambda: defaultdict(Pages))
-    """By integration and alertname."""
+    pages: set[Page] = field(default_factory=set)
+    """Those that are the same, and those that are not known."""
     repeats: Sequence[Repeats] = ()
     notified: frozenset[str] = frozenset()
     """The integrations of the file that the cluster has notified, in the watch or as far back as its log goes."""
@@ -124,4 +121,4 @@ class ShadowVerdict:
         ):
             return "changes"
         is_open = counts[NewsOutcome.NOT_KNOWN] or self.observed.gaps_ns or not self.same
-        return "unknown" if is_open or self.file.changes else "unchanged"
+        return "unknown" if is_open or not self.file.is_the_clusters else "unchanged"

@@ -263,7 +263,8 @@ class Watch:
             unseen = [
                 hashed
                 for hashed in entry.firing
-                if not observed.was_seen_firing(hashed, at_ns) and (whom, hashed) not in observed.unseen
+                if not observed.was_seen_firing(hashed, at_ns)
+                and (whom, hashed, at_ns) not in observed.unseen
             ]
             if at_ns > observed.begin_ns:
                 if unseen:

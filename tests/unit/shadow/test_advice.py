@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shutil
+from itertools import product
 from pathlib import Path
 
 import pytest
@@ -63,19 +64,62 @@ def test_a_receiver_that_the_cluster_has_notified_before_the_watch_needs_evidenc
     assert advises_the_move(verdict_of(shadow.observed))
 
 
-@pytest.mark.parametrize(("short_alerts", "advises"), [(1, True), (2, False)])
-def test_doubt_excuses_one_short_alert_and_no_pattern(short_alerts: int, advises: bool) -> None:
+@pytest.mark.parametrize(
+    ("short_pages", "other_pages", "advises"), [(1, 0, True), (2, 0, False), (3, 20, True), (4, 20, False)]
+)
+def test_doubt_excuses_one_short_alert_and_no_pattern(
+    short_pages: int, other_pages: int, advises: bool
+) -> None:
     story = paged()
-    for number in range(10):
-        story.fires(SLOW | {"host": str(number)}, 100)
-        story.tells(SLOW | {"host": str(number)}, 130)
-    for number in range(short_alerts):
-        short = DISK | {"host": str(number)}
-        story.fires(short, 200)
-        story.tells(short, 250)
-        story.ends(short, 300)
+    for number in range(other_pages):
+        story.fires({"alertname": f"Steady{number}"}, 100)
+        story.tells({"alertname": f"Steady{number}"}, 130)
+    for host in range(12):
+        story.fires(DISK | {"host": str(host)}, 100)
+        story.tells(DISK | {"host": str(host)}, 130)
+    for number, pod in product(range(short_pages), "abc"):
+        short, at_s = DISK | {"pod": f"{pod}{number}"}, 200 + 300 * number
+        story.fires(short, at_s)
+        story.tells(short, at_s + 50)
+        story.ends(short, at_s + 100)
     verdict = story.verdict()
     assert (verdict.outcome, advises_the_move(verdict)) == ("unknown", advises)
+
+
+def test_an_alert_that_pages_again_and_again_between_looks_is_a_pattern() -> None:
+    story = paged()
+    for minute in range(1, 9):
+        story.observed.take(
+            ["unseen", "chat/webhook[0]", START_NS + minute * 60 * NS, [7], {"alertname": "Blip"}]
+        )
+    assert "pages of Blip to chat/webhook[0]: the cluster has sent 8" in "".join(lacking(story.verdict()))
+
+
+@pytest.mark.parametrize(
+    ("right", "wrong", "lack"),
+    [
+        ("time_intervals: [{}]", "time_intervals: [{weekdays: []}]", "the very file"),
+        (
+            "receivers:",
+            "global: {http_config: {basic_auth: {username: a, password_ref: b}}}\nreceivers:",
+            "amfast takes",
+        ),
+    ],
+)
+def test_a_file_that_a_node_does_not_print_in_full_or_would_refuse_gets_no_advice(
+    right: str, wrong: str, lack: str
+) -> None:
+    config = CONFIG.replace(right, wrong)
+    assert lack in "".join(lacking(paged(config).verdict(config)))
+
+
+def test_a_file_gets_no_advice_once_the_cluster_has_changed_a_secret() -> None:
+    story = paged()
+    for at_s, config_hash in (2000, loads(CONFIG, "").hash), (2500, 1):
+        story.observed.take(["node", START_NS + at_s * NS, "0.33.1", 0, ["am-0"], 0, "digest", config_hash])
+    verdict = story.verdict()
+    assert (verdict.outcome, advises_the_move(verdict)) == ("unknown", False)
+    assert next(in_words(verdict)).endswith("it has since loaded another file.")
 
 
 def test_each_page_of_only_the_cluster_is_named_even_if_no_look_has_shown_its_alert() -> None:
@@ -115,7 +159,7 @@ def test_another_channel_is_a_difference_if_the_cluster_has_notified_it() -> Non
     verdict = story.verdict(tried)
     assert verdict.outcome == "changes"
     assert list(in_words(verdict))[1] == "  page/slack[0]: channel changes from a to b"
-    assert list(in_words(verdict))[2].startswith("Secrets, such as the URL of a webhook, cannot be compared")
+    assert list(in_words(verdict))[2].startswith("Secrets, such as webhook URLs, cannot be compared")
 
 
 def test_a_copy_that_has_its_secrets_in_files_gets_the_advice() -> None:
@@ -152,8 +196,12 @@ def test_what_a_broader_inhibition_in_the_file_withholds_is_not_on_purpose() -> 
 @pytest.mark.parametrize("comment", ["", "# The hash is another."])
 def test_what_a_reload_of_the_cluster_causes_is_not_known(comment: str) -> None:
     earlier = CONFIG.replace("severity=critical", "severity=page")
-    with Nodes(earlier, 1, "page chat") as nodes:
+    with Nodes(earlier.replace("30s", "20s"), 1, "page chat") as nodes:
         shadow = Shadow(nodes)
+        shadow.pass_s(15)
+        nodes.config = earlier
+        nodes.reload()
+        shadow.pass_s(600)
         if not comment:
             shadow.metrics_text = f"alertmanager_config_hash {loads(earlier, '').hash}\n"
         shadow.pass_s(15)
@@ -197,7 +245,7 @@ def test_a_watch_of_0_5_0_is_reported_as_then_and_goes_on(tmp_path: Path) -> Non
     verdict = verdict_of(observed, config)
     assert (verdict.same, verdict.outcome, advises_the_move(verdict)) == (4, "unchanged", True)
     commented = verdict_of(observed, f"# A comment.\n{config}")
-    assert (commented.outcome, advises_the_move(commented)) == ("unchanged", False)
+    assert (commented.outcome, advises_the_move(commented)) == ("unknown", False)
     assert "the watch cannot say how it differs" in next(in_words(commented))
     gone_on = Observed()
     with continued(path, gone_on.take):
