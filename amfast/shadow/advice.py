@@ -22,6 +22,8 @@ _NEEDED_MAX_NS: Final = 86_400 * NS
 def lacking(verdict: ShadowVerdict) -> Iterator[str]:
     """One line for each thing that is missing. Only a watch without any, and without a difference, advises the move."""
     yield from _of_file(verdict.file)
+    for receiver in verdict.held_back:
+        yield f"an amfast.yml without min_age for {receiver}, which the cluster notifies at once. Add it after the move"
     if not verdict.is_compared:
         yield "the notification log"
         return

@@ -63,7 +63,8 @@ def compare(
     verdict.flaws = [flaw for flaws in unpaced.flaws.values() for flaw in flaws.values()]
     verdict.unused = pairing.unused(unpaced)
     verdict.notified = pairing.notified()
-    verdict.repeats = list(compare_repeats(observed, unpaced, file.watched_routes, pairing.other_configs))
+    verdict.held_back = pairing.held_back()
+    verdict.repeats = list(compare_repeats(observed, paced, file.watched_routes, pairing.other_configs))
     verdict.delays = list(_delays(unpaced, paced, rehearsal.rates))
     verdict.escalations = list(pairing.escalations(paced))
     for case in pairing.cases(unpaced):
@@ -271,6 +272,10 @@ class _Pairing:
         return sorted(
             self._send_resolved.keys() - rehearsed.flaws.keys() - self._called(self._observed.begin_ns)
         )
+
+    def held_back(self) -> list[str]:
+        """See :attr:`ShadowVerdict.held_back`."""
+        return [] if self._is_amfast else sorted(self._leads & self._reached & self._watched.receivers.keys())
 
     def notified(self) -> frozenset[str]:
         """See :attr:`ShadowVerdict.notified`."""

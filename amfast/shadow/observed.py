@@ -216,7 +216,7 @@ class Observed:
                 if (repeated := self.firing_at(hashed, Told.FIRING, at_ns)) is not None:
                     self.repeats[repeated, sys.intern(whom)].append(at_ns)
             case ["unseen", whom, at_ns, hashes, *group_labels]:
-                labels = dict(*group_labels)  # A watch of format 1 lacks them.
+                labels: Labels = dict(*group_labels)  # A watch of format 1 lacks them.
                 self.unseen |= {(whom, hashed, at_ns): labels for hashed in hashes}
             case _:
                 raise ValueError("an event is of an unknown kind")

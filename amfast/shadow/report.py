@@ -90,7 +90,7 @@ def _file(file: TriedFile) -> Iterator[str]:
         since = ", which was reloaded during the watch" if file.was_reloaded else ""
         yield f"The file differs from the cluster's{since}. From the cluster's to this one:"
         yield from (f"  {place}: {setting.in_words()}" for place, setting in file.changes)
-    yield "Secrets, such as webhook URLs, cannot be compared. Nor can template files, or lists like group_by: []."
+    yield "Secrets, such as webhook URLs, cannot be compared. Nor can template files and empty lists."
 
 
 def _repeats(all_repeats: Iterable[Repeats]) -> Iterator[str]:
@@ -116,7 +116,9 @@ def _not_proved(verdict: ShadowVerdict) -> Iterator[str]:
 def _next_step(verdict: ShadowVerdict) -> str:
     if verdict.outcome == "changes":
         return _NEXT["changes"]
-    return _NEXT["nothing" if any(lacking(verdict)) else "canary"]
+    if any(lacking(verdict)):
+        return _NEXT["nothing"]
+    return _NEXT["canary"] + ("" if verdict.file.is_loaded else " Give it the cluster's own file.")
 
 
 def _summary(verdict: ShadowVerdict) -> Iterator[str]:

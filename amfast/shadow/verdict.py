@@ -75,6 +75,8 @@ class ShadowVerdict:
     repeats: Sequence[Repeats] = ()
     notified: frozenset[str] = frozenset()
     """The integrations of the file that the cluster has notified, in the watch or as far back as its log goes."""
+    held_back: Sequence[str] = ()
+    """The receivers that would wait for a ``min_age``, while Alertmanager notifies them at once."""
     longest_interval_ns: int = 0
     """The longest ``group_interval`` of the cluster for any news."""
     escalations: list[NewsFinding] = field(default_factory=list)
@@ -120,5 +122,5 @@ class ShadowVerdict:
             or any(each.is_withheld_page for each in self.findings)
         ):
             return "changes"
-        is_open = counts[NewsOutcome.NOT_KNOWN] or self.observed.gaps_ns or not self.same
+        is_open = counts[NewsOutcome.NOT_KNOWN] or self.observed.gaps_ns or self.held_back or not self.same
         return "unknown" if is_open or not self.file.is_the_clusters else "unchanged"

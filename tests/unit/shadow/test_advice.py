@@ -250,3 +250,12 @@ def test_a_watch_of_0_5_0_is_reported_as_then_and_goes_on(tmp_path: Path) -> Non
     gone_on = Observed()
     with continued(path, gone_on.take):
         assert advises_the_move(verdict_of(gone_on, f"# A comment.\n{config}"))
+
+
+def test_a_pace_that_starves_the_repeats_is_a_difference() -> None:
+    assert repeated(300).verdict(SWITCH, "receivers: {page: {pace: 1/1h}}").outcome == "changes"
+
+
+def test_a_min_age_that_no_alert_has_met_gets_no_advice() -> None:
+    verdict = paged().verdict(extra="receivers: {page: {min_age: 1h}}")
+    assert (verdict.outcome, "min_age" in "".join(lacking(verdict))) == ("unknown", True)
