@@ -1,7 +1,8 @@
 """Whether memory follows what fires: prints the resident memory of three nodes, while alerts come and go.
 
 20,000 alerts fire at any time, and 50 a second are replaced by others. Five clients list all groups each second, a rule
-inhibits some alerts, short silences mute others, and the configuration is reloaded. All flags have their defaults.
+inhibits some alerts, short silences mute others, and the configuration is reloaded. Six teams have receivers with texts
+of their own, so that each reload compiles templates. All flags have their defaults.
 """
 
 from __future__ import annotations
@@ -27,21 +28,44 @@ LOAD = ("--alerts=20000", "--interval=1m", "--churn=50", "--pollers=5")
 SILENCES_A_MINUTE = 6
 RELOAD_MINUTES = 5
 ROW_MINUTES = 10
-CONFIG = """\
-route:
-  receiver: sink
-  group_by: [alertname, cluster]
-  group_wait: 30s
-  group_interval: 1m
-inhibit_rules:
-- source_matchers: [severity="critical"]
-  target_matchers: [severity="warning", team="team-1"]
-  equal: [alertname, namespace]
-receivers:
-- name: sink
-  webhook_configs:
-  - url: http://127.0.0.1:{port}/
-"""
+TEAMS = 6
+LIST = "{{ range .Alerts.Firing }}{{ .Labels.instance }}: {{ .Annotations.summary | title }}\n{{ end }}"
+
+
+def config_text(port: int) -> str:
+    """The teams have few groups, as a storm of messages would only wait for the rates of their services."""
+    url = f"http://127.0.0.1:{port}/"
+    routes, receivers = [], [{"name": "sink", "webhook_configs": [{"url": url}]}]
+    for number in range(TEAMS):
+        team = f"team-{number}"
+        title = f"{team}: {{{{ len .Alerts.Firing }}}} alerts in {{{{ .GroupLabels.cluster | toUpper }}}}"
+        text = f"For {team}:\n{LIST}"
+        integrations = [
+            {"slack_configs": [{"api_url": url + team, "title": title, "text": text}]},
+            {
+                "pagerduty_configs": [
+                    {"url": url, "routing_key": team, "description": title, "details": {"list": text}}
+                ]
+            },
+            {"opsgenie_configs": [{"api_url": url, "api_key": team, "message": title, "description": text}]},
+        ]
+        receivers.append({"name": team} | integrations[number % len(integrations)])
+        routes.append(
+            {"matchers": [f"team={team}"], "receiver": team, "group_by": ["cluster"], "continue": True}
+        )
+    timers = {"group_wait": "30s", "group_interval": "1m"}
+    rule = {
+        "source_matchers": ["severity=critical"],
+        "target_matchers": ["severity=warning", "team=team-1"],
+        "equal": ["alertname", "namespace"],
+    }
+    route = {
+        "receiver": "sink",
+        "group_by": ["alertname", "cluster"],
+        **timers,
+        "routes": [*routes, {"receiver": "sink"}],
+    }
+    return json.dumps({"route": route, "inhibit_rules": [rule], "receivers": receivers})
 
 
 def post(node: Node, path: str, value: object = None) -> None:
@@ -63,18 +87,21 @@ def silence(node: Node, number: int) -> None:
     post(node, "/api/v2/silences", {"matchers": matchers, "createdBy": "bench", "comment": "short", **times})
 
 
-def total(node: Node, metric: str) -> int:
-    """The sum of all series of a metric."""
+def total(node: Node, series: str) -> int:
+    """The sum of all series that begin so."""
     lines = get(node, "/metrics").decode().splitlines()
-    return int(sum(float(line.split()[-1]) for line in lines if line.startswith(metric + "{")))
+    return int(sum(float(line.split()[-1]) for line in lines if line.startswith(series)))
 
 
 def row(minute: int, nodes: Sequence[Node]) -> str:
     """A row of the table. The counts show that the load arrives."""
     memory = " | ".join(f"{memory_kib(node.pid)[0] / 1024:.1f}" for node in nodes)
-    received = total(nodes[0], "alertmanager_alerts_received_total")
-    notified = sum(total(node, "alertmanager_notifications_total") for node in nodes)
-    return f"| {minute} | {memory} | {received} | {notified} | {cpu_ns(nodes[0].pid) / 1e9:.0f} |"
+    received = total(nodes[0], "alertmanager_alerts_received_total{")
+    notified = sum(total(node, "alertmanager_notifications_total{") for node in nodes)
+    failed = sum(total(node, "alertmanager_notifications_failed_total{") for node in nodes)
+    short, flushes = (total(nodes[0], f"amfast_flushes_total{{{way}") for way in ('way="short"', ""))
+    counts = f"{received:,} | {notified - failed:,} | {short / max(flushes, 1):.0%}"
+    return f"| {minute} | {memory} | {counts} | {cpu_ns(nodes[0].pid) / 1e9:.0f} |"
 
 
 def take_step(step: int, nodes: Sequence[Node]) -> None:
@@ -93,7 +120,7 @@ def start(machine: Machine, port: int, minutes: int) -> list[Node]:
     nodes: list[Node] = []
     for _ in range(NODES):
         peers = [node.gossip_address for node in nodes]
-        nodes.append(machine.node("amfast", peers, config=CONFIG.format(port=port)))
+        nodes.append(machine.node("amfast", peers, config=config_text(port)))
     wait_for_members(nodes, NODES)
     targets = [f"--target=127.0.0.1:{node.http_port}" for node in nodes]
     load = [sys.executable, "-m", "amfast.load", *LOAD, *targets, f"--duration={minutes + 1}m", "--quiet"]
@@ -107,8 +134,8 @@ async def measure(minutes: int) -> None:
     with Machine() as machine:
         nodes = start(machine, sink.sockets[0].getsockname()[1], minutes)
         print(f"Process {os.getpid()}, nodes {[node.pid for node in nodes]}", file=sys.stderr)
-        print("| minute | MiB | MiB | MiB | alerts received | notifications | CPU time, s |")
-        print("| ---: " * 7 + "|", flush=True)
+        print("| minute | MiB | MiB | MiB | alerts received | notifications | short flushes | CPU time, s |")
+        print("| ---: " * 8 + "|", flush=True)
         began_s = time.monotonic()
         for step in range(1, minutes * SILENCES_A_MINUTE + 1):
             await asyncio.sleep(began_s + step * 60 / SILENCES_A_MINUTE - time.monotonic())

@@ -32,7 +32,7 @@ class Sink(asyncio.Protocol):
             self._body_bytes_left = int(length[1]) if length else 0
         self._body_bytes_left -= len(data)
         if self._body_bytes_left == 0:
-            self._transport.write(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
+            self._transport.write(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok")  # Slack needs this body.
 
 
 @asynccontextmanager
