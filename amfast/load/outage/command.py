@@ -111,5 +111,8 @@ class _OutageRuns:
                 result = await play.result()
                 self.results[name].append(result)
             progress.step(report.outcome(result))
+            if not settings.search:
+                short_flushes = await preparation.short_flushes(cluster.targets)
+                self.results[name][-1] = replace(result, short_flushes=short_flushes)
             if settings.search and program is None:
                 await play.clear()

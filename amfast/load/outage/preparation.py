@@ -29,6 +29,7 @@ _SKEW_S: Final = 2.0
 _BEHIND_MAX_S: Final = _SKEW_S + 2
 """A node's ``Date`` may be this far behind: the header has whole seconds, and servers keep it for one more."""
 _SPARE_S: Final = 600.0
+_FLUSHES: Final = re.compile(rb'^amfast_flushes_total\{way="(\w+)"\} (\S+)$', re.MULTILINE)
 _QUEUED: Final = re.compile(rb"^alertmanager_cluster_messages_queued [1-9]", re.MULTILINE)
 
 
@@ -130,6 +131,21 @@ class Preparation:
         except (AmfastError, OSError, http.client.HTTPException):  # A proxy may hide the metrics.
             return False
         return True
+
+    async def short_flushes(self, targets: Sequence[Target]) -> float | None:
+        """The part of the nodes' flushes since their start that took the short way; None if they do not say."""
+        short = total = 0.0
+        try:
+            for target in targets:
+                metrics = await asyncio.to_thread(
+                    _request, target, "/metrics", None, self._scenario.timeout_s
+                )
+                for way, count in _FLUSHES.findall(metrics):
+                    short += float(count) if way == b"short" else 0
+                    total += float(count)
+        except (AmfastError, OSError, http.client.HTTPException):
+            return None
+        return short / total if total else None
 
     async def _silences_at(self, target: Target) -> int:
         return sum(

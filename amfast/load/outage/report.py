@@ -104,6 +104,9 @@ def _outage(settings: OutageSettings, results: Results) -> Iterator[str]:
     if runs:
         yield from _table(runs)
         yield ""
+    for name, whole in runs.items():
+        if whole.short_flushes is not None:
+            yield f"- **{name}**: {whole.short_flushes:.0%} of the flushes took the short way"
     for name in results:
         run = runs.get(name)
         verdict = outcome(run) if run else "not run"
@@ -195,6 +198,7 @@ def _as_json(run: OutageResult) -> dict[str, Any]:
         "phases": {phase: asdict(usage) for phase, usage in run.phases.items()},
         "longest_wait_s": run.longest_wait_s,
         "longest_pause_s": run.longest_pause_s,
+        "short_flushes": run.short_flushes,
         "bottlenecks": run.bottlenecks,
     }
 

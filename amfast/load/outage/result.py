@@ -27,6 +27,8 @@ class OutageResult:
     longest_pause_s: float
     timeline: list[tuple[float, float]]
     """Seconds since the beginning, and the processor time of a node until then."""
+    short_flushes: float | None = None
+    """The part of all flushes that took the short way. Only amfast counts them."""
 
     @property
     def failures(self) -> list[str]:
