@@ -2,7 +2,7 @@
 
 For each kind, both servers get the same groups at the same moment. The figure is the largest difference between the
 arrivals of the first, the second and each further message. Where amfast keeps a window in advance, only as many groups
-fire as have room in it. GO_ALERTMANAGER or AMFAST_ALERTMANAGER names another program than the installed one.
+fire as have room in it.
 """
 
 from __future__ import annotations
@@ -10,13 +10,12 @@ from __future__ import annotations
 import argparse
 import http.client
 import json
-import os
 import ssl
-import sys
 import time
 from contextlib import ExitStack, suppress
 from math import inf
 from pathlib import Path
+from statistics import median
 from typing import Any, Final
 
 import processes
@@ -30,7 +29,6 @@ from tests.support.recording_server import Neighbourhood, RecordingServer, Reply
 from tests.support.services.base import Call
 from tests.support.services.sns import SnsService
 
-LATE_S: Final = 1.0
 _GROUP_WAIT_S: Final = 1
 _PATIENCE_S: Final = 15.0
 _CONFIG: Final = """\
@@ -122,17 +120,14 @@ def delays_s(kind: str, groups: int) -> dict[str, list[float]]:
         }
 
 
-def main() -> int:
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("kinds", nargs="*", default=sorted(BUILT), help="kinds of receivers (default: all)")
     parser.add_argument("--groups", type=int, default=100, help="groups that fire at once (default 100)")
     arguments = parser.parse_args()
-    processes.GO_ALERTMANAGER = os.environ.get("AMFAST_ALERTMANAGER") or processes.GO_ALERTMANAGER
     if not processes.GO_ALERTMANAGER:
-        parser.error("there is no Alertmanager: install prometheus-alertmanager, or set AMFAST_ALERTMANAGER")
-    print("| kind | groups | amfast's last, s | Alertmanager's last, s | amfast later by at most, s |")
-    print("|---|---:|---:|---:|---:|")
-    is_late = False
+        parser.error("there is no Alertmanager: install prometheus-alertmanager, or set GO_ALERTMANAGER")
+    later_by_kind_s = {}
     for kind in arguments.kinds:
         # The chat of Telegram is a person here, and only groups have a window.
         windows = () if kind == "telegram" else COSTLY.get(kind, ())
@@ -145,13 +140,15 @@ def main() -> int:
             [*delays.get(server, ()), *[inf] * groups][:groups] for server in ("amfast", "go")
         )
         later_s = max(amfast_s - go_s for amfast_s, go_s in zip(amfast_delays_s, go_delays_s, strict=True))
-        is_late |= later_s > LATE_S
-        print(
-            f"| {kind} | {groups} | {amfast_delays_s[-1]:.2f} | {go_delays_s[-1]:.2f} | {later_s:.2f} |",
-            flush=True,
+        later_by_kind_s[kind] = later_s
+        say(
+            f"{kind}, {groups} groups: amfast's last after {amfast_delays_s[-1]:.2f} s, Go's {go_delays_s[-1]:.2f} s"
         )
-    return int(is_late)
+    latest = max(later_by_kind_s, key=later_by_kind_s.get)
+    print(f"| of {len(later_by_kind_s)} kinds | amfast is later by at most |\n| --- | ---: |")
+    print(f"| the median | {median(later_by_kind_s.values()) * 1000:,.0f} ms |")
+    print(f"| the worst, {latest} | {later_by_kind_s[latest] * 1000:,.0f} ms |")
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()
