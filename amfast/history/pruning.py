@@ -74,7 +74,7 @@ class Pruner:
             last = self._end_of_share("alerts", sixteenths)
             over, until_ns = self._over_by(last)
             rows = self._execute(
-                "SELECT hashes FROM alerts WHERE number <= ?1 AND last <= ?1", (last,)
+                "SELECT hashes FROM alerts WHERE number <= :last AND last <= :last", {"last": last}
             ).fetchall()
             versions = [alert for (hashes,) in rows for alert in numbers(hashes)]
             if len(set(versions) - over) * 2 < len(versions):
@@ -151,7 +151,8 @@ class Pruner:
     def _forget(self, last: int) -> None:
         """Remove all entries up to ``last``, and the labels of the alerts that were resolved in them."""
         old = self._execute(
-            "SELECT number, until FROM entries WHERE number <= ?1 AND last <= ?1 ORDER BY number", (last,)
+            "SELECT number, until FROM entries WHERE number <= :last AND last <= :last ORDER BY number",
+            {"last": last},
         ).fetchall()
         over: set[int] = set()
         for number, _ in old:
@@ -162,7 +163,7 @@ class Pruner:
                     over.update(alerts)
         # A resolved notification follows soon after the resolution, and its entry still needs the alert's labels.
         needed: set[int] = set()
-        following = "SELECT number FROM entries WHERE last > ?1 AND number > ?2 ORDER BY number LIMIT ?3"
+        following = "SELECT number FROM entries WHERE last > ? AND number > ? ORDER BY number LIMIT ?"
         last_old = old[-1][0] if old else 0
         for (number,) in self._execute(following, (last, last_old, len(old) + 1)).fetchall():
             row = self._reader.entries_row(number)
@@ -177,8 +178,8 @@ class Pruner:
         """Up to entry ``last``, remove the labels of resolved alerts unless they are needed, and outdated versions."""
         outdated: set[int] = set()
         rows = self._execute(
-            "SELECT number, hashes, since FROM alerts WHERE number <= ?1 AND last <= ?1 ORDER BY number DESC",
-            (last,),
+            "SELECT number, hashes, since FROM alerts WHERE number <= :last AND last <= :last ORDER BY number DESC",
+            {"last": last},
         ).fetchall()
         for number, packed_hashes, packed_since in rows:
             hashes, since = numbers(packed_hashes), numbers(packed_since)
@@ -206,8 +207,8 @@ class Pruner:
         self._change(STORE_ALERTS, *with_checksum(number, row.last, *columns, pack(text)))
 
     def _delete_up_to(self, table: str, last: int) -> None:
-        statement = f"SELECT number FROM {table} WHERE number <= ?1 AND last <= ?1 ORDER BY number"  # noqa: S608
-        for (number,) in self._execute(statement, (last,)).fetchall():
+        statement = f"SELECT number FROM {table} WHERE number <= :last AND last <= :last ORDER BY number"  # noqa: S608
+        for (number,) in self._execute(statement, {"last": last}).fetchall():
             self._change(f"DELETE FROM {table} WHERE number = ?", number)  # noqa: S608 - the names are constants
 
     def _change(self, statement: str, *values: int | bytes) -> None:

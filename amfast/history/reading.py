@@ -21,8 +21,8 @@ _BLOBS: Final = 3
 _ANY_NUMBER: Final = (1 << 63) - 1
 _LAST_LABELLED: Final = """
 SELECT number FROM alerts WHERE number < (
-  SELECT ifnull(min(number), ?2) FROM entries WHERE number > (
-    SELECT ifnull(max(number), 0) FROM entries WHERE since <= ?1
+  SELECT ifnull(min(number), :any_number) FROM entries WHERE number > (
+    SELECT ifnull(max(number), 0) FROM entries WHERE since <= :at_ns
   )
 ) ORDER BY number DESC LIMIT 1
 """
@@ -146,7 +146,7 @@ class Reader:
 
     def last_labelled_by(self, at_ns: int) -> int:
         """Return the last entry of the last row of alerts that may have one that began by a time; else 0."""
-        row = self._execute(_LAST_LABELLED, (at_ns, _ANY_NUMBER)).fetchone()
+        row = self._execute(_LAST_LABELLED, {"at_ns": at_ns, "any_number": _ANY_NUMBER}).fetchone()
         return 0 if row is None else self.alerts_row(row[0]).last
 
     def alerts_rows(self, last: int = _ANY_NUMBER, *, oldest_first: bool = False) -> Iterator[AlertsRow]:
