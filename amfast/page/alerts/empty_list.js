@@ -7,7 +7,6 @@ import * as api from "../common/api.js";
 import { h } from "../common/dom.js";
 import { alertCount, sumOf } from "../common/labels.js";
 import { formatTime } from "../common/times.js";
-import { allAlerts } from "./remarks.js";
 
 /** @typedef {import("../common/dom.js").Child} Child */
 
@@ -16,12 +15,13 @@ const RESENT_MS = 180_000;
 
 /**
  * @param {boolean} isFiltered
+ * @param {string} allAlerts the address of the list without a filter
  * @returns {Promise<Child[]>}
  */
-export async function doubts(isFiltered) {
+export async function doubts(isFiltered, allAlerts) {
   const hiddenCount = isFiltered ? sumOf((await api.summary({}, { limit: 1 })).total.alerts) : 0;
   if (hiddenCount > 0) {
-    return [`The filter hides ${alertCount(hiddenCount)}. `, h("a", { href: allAlerts() }, "Remove the filter")];
+    return [`The filter hides ${alertCount(hiddenCount)}. `, h("a", { href: allAlerts }, "Remove the filter")];
   }
   const [status, past] = await Promise.all([
     api.status(),

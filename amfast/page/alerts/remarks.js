@@ -73,7 +73,7 @@ export function remarksOn(repaint) {
       return;
     }
     import("./empty_list.js")
-      .then(({ doubts }) => doubts(isFiltered(address)))
+      .then(({ doubts }) => doubts(isFiltered(address), allAlerts()))
       .catch(() => [])
       .then((words) => {
         if (current === turn) {
@@ -115,7 +115,7 @@ function searchWithoutMatch({ summary, meaning, address }) {
 }
 
 /** The address of the alerts of all teams. */
-export function allAlerts() {
+function allAlerts() {
   return alertsAddress(user.teams().length > 0 ? { scopes: [] } : {});
 }
 
