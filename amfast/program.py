@@ -17,7 +17,7 @@ from amfast.cli.checks import check_options
 from amfast.cli.declare import Command
 from amfast.cli.example import EXAMPLE
 from amfast.cli.flags import DAEMON, Options
-from amfast.config.documents import extra_json_schema, json_schema
+from amfast.config.json_schema import extra_json_schema, json_schema
 from amfast.daemon import process
 from amfast.model.errors import AmfastError
 from amfast.model.version import API_VERSION

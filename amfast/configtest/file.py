@@ -10,9 +10,9 @@ from typing import Final, Self
 
 from amfast.config import unknown_keys
 from amfast.config.containers import MATCHERS, TEXT_MAP, TEXTS, BlockOf, ListOf, Pairs, items
-from amfast.config.documents import schema_of
 from amfast.config.extra import Expectation as Heartbeat
 from amfast.config.files import read_bytes
+from amfast.config.json_schema import schema_of
 from amfast.config.kinds import BOOL, DURATION, DURATION_OR_UNSET, FILE_BESIDE, TEXT, UINT, Text, Word
 from amfast.config.lines import document, lines_of
 from amfast.config.load import load

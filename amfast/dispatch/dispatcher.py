@@ -32,7 +32,7 @@ from amfast.model.metric import Family, single
 from amfast.runtime.arrivals import OTHERS_S, Arrivals
 from amfast.runtime.clock import Clock
 from amfast.runtime.gate import FEW, MANY
-from amfast.runtime.slices import batches, completed, emptying, in_steps
+from amfast.runtime.slices import batches, emptying, in_steps
 from amfast.runtime.work_queue import WorkQueue
 
 ANSWER_S = 1.0
@@ -252,10 +252,6 @@ class Dispatcher:
         Some of the groups may have ended.
         """
         return self._groups.rows_in_order()
-
-    def sorted_rows(self) -> list[GroupRows]:
-        """The rows of the groups that have not ended, sorted without a pause."""
-        return [rows for rows in completed(self.rows_in_order()) if not rows.is_closed]
 
     def groups(self) -> Iterator[Group]:
         """All groups. The event loop may go on meanwhile: see :meth:`GroupList.__iter__`."""

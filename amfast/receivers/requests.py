@@ -113,14 +113,3 @@ def cut_to_chars(text: str, most: int) -> str:
     if len(text) <= most:
         return text
     return text[:most] if most <= _SHORT else text[: most - 1] + _ELLIPSIS
-
-
-def cut_to_bytes(text: str, most: int) -> str:
-    """Cut a text to at most ``most`` bytes of UTF-8, which then end with an ellipsis."""
-    encoded = bytes_of(text)
-    if len(encoded) <= most:
-        return text
-    if most <= _SHORT:
-        return encoded[:most].decode("utf-8", "ignore")
-    room = most - len(_ELLIPSIS.encode())
-    return encoded[:room].decode("utf-8", "ignore") + _ELLIPSIS

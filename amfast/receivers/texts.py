@@ -5,7 +5,6 @@ from __future__ import annotations
 import hashlib
 from dataclasses import replace
 from functools import cached_property
-from typing import Any
 
 from amfast._ext.template.escape import query_escaped
 from amfast.model.flush_alerts import Alerts
@@ -13,7 +12,6 @@ from amfast.model.labels import Labels
 from amfast.model.news import Standing, news_counted, positions_to_keep
 from amfast.model.notification import Notification, NotifyError
 from amfast.receivers.foreign_text import Defuse
-from amfast.receivers.rendered import render_deeply
 from amfast.template import data as template_data
 from amfast.template import gotime
 from amfast.template.errors import TemplateError
@@ -162,10 +160,6 @@ class Texts:
             return self.rendered(template, html=True)
         except TemplateError as error:
             raise NotifyError(brief(error), retry=False, suspect="template") from None
-
-    def deeply(self, value: Any) -> Any:  # noqa: ANN401 - any YAML or JSON value
-        """Render all templates in a nested value, and read their output as YAML. Raises NotifyError."""
-        return render_deeply(value, self.text)
 
     def secret(self, template: str, key: str) -> str:
         """Render the secret that ``key`` configures, and have errors mask it.

@@ -22,8 +22,6 @@ from amfast.runtime.tasks import Tasks
 from amfast.runtime.tls import client_context
 
 MakeContext = Callable[[TlsConfig], "ssl.SSLContext"]
-MakeProducer = Callable[..., Any]
-"""``aiokafka.AIOKafkaProducer``, or its replacement in tests."""
 
 _IN_FLIGHT_MAX: Final = 10_000
 """At most this many events are in the client without a broker's acknowledgement."""

@@ -24,7 +24,6 @@ _ELEMENT: Final = lazy_regex(
       | [.,](?:0++|9++)(?![0-9])""",
     re.VERBOSE,
 )
-_FRACTION_DIGITS: Final = 9
 _NOON: Final = 12
 ZONES: Final = frozenset(
     sign + form for sign in "-Z" for form in ("070000", "07:00:00", "0700", "07:00", "07")

@@ -13,12 +13,12 @@ from amfast.daemon.app import App
 from amfast.daemon.environment import Environment
 from amfast.model.silence import MatcherSpec, Silence, SilenceRefused
 from amfast.model.timestamp import NS
-from amfast.notify.log.log_keys import LogKey
 from amfast.storage.atomic_files import lock_folder
 from tests.integration.upkeep import CONFIG, Threads, run
 from tests.support.alert_restarts import at_once
 from tests.support.alert_side import body_of, post
 from tests.support.alerts import alert
+from tests.support.notification_log import LogKey
 from tests.support.virtual import VirtualClock
 
 HOUR_S = 3600

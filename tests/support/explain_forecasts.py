@@ -18,7 +18,6 @@ from amfast.dispatch.flush import STAGGER
 from amfast.dispatch.group import Group
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.group_name import GroupName
-from amfast.notify.log.log_keys import LogKey
 from amfast.sim.contract.config import LEAD
 from amfast.sim.contract.draw import add_operators, add_senders, draw_promises
 from amfast.sim.contract.faults import NAMES, ON_CALL, plan
@@ -29,6 +28,7 @@ from amfast.sim.contract.run import without_collector
 from amfast.sim.contract.world import ContractWorld
 from amfast.sim.seeds import stream
 from amfast.virtual.defects import listening
+from tests.support.notification_log import LogKey
 
 LASTS_S = 900.0
 """How long a run lasts, in simulated time."""

@@ -2,11 +2,23 @@
 
 from __future__ import annotations
 
-from amfast.notify.log.log_keys import LogKey
+from typing import NamedTuple
+
 from amfast.notify.log.nflog import NotificationLog
 from tests.support.virtual import VirtualClock
 
 HOUR_NS = 3600 * 10**9
+
+
+class LogKey(NamedTuple):
+    """A key with names for its fields, for code that reads them."""
+
+    group_key: bytes
+    receiver: str
+    integration: str
+    idx: int
+
+
 KEY = LogKey(b"{}:{}", "team", "webhook", 0)
 
 

@@ -15,10 +15,9 @@ import pytest
 import yaml
 
 from amfast.cli.checks import check_options
-from amfast.cli.documents import markdown as flags
 from amfast.cli.flags import parse
 from amfast.config.cluster_tls import load_cluster_tls
-from amfast.config.documents import json_schema
+from amfast.config.json_schema import json_schema
 from amfast.config.load import loads
 from amfast.config.receivers import BUILT
 from amfast.config.receivers.robots import ROBOTS
@@ -27,6 +26,7 @@ from amfast.configtest.file import read_tests
 from amfast.sim.contract.promises import Promises
 from amfast.tool.__main__ import main as tool
 from tests.support.manual import PAGES, ROOT, Block, blocks
+from tests.support.reference.flags_page import markdown as flags
 
 TEXTS = [*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md"), *(ROOT / "examples").rglob("*.md")]
 REFERENCE = ROOT / "docs" / "reference"

@@ -9,10 +9,8 @@ from __future__ import annotations
 
 from typing import Final, TypeAlias
 
-from amfast.model.named_tuple import NamedTuple
-
 Key: TypeAlias = tuple[bytes, str, str, int]
-"""The fields of :class:`LogKey` as a plain tuple, which is cheaper to make."""
+"""An entry is named by its group's key, its receiver, and the kind and index of its integration."""
 IntegrationName = tuple[str, str, int]
 """An integration is named by its receiver, its kind and its index."""
 
@@ -21,15 +19,6 @@ FAILING: Final = " (failing)"
 OUTAGE: Final = " (outage)"
 RATE: Final = "(rate)"
 """The entries of ``rate_log.py`` have this as their receiver, a destination as group, and a process as index."""
-
-
-class LogKey(NamedTuple):
-    """A key with names for its fields, for code that reads them."""
-
-    group_key: bytes
-    receiver: str
-    integration: str
-    idx: int
 
 
 def log_key(group_key: str, receiver: str, kind: str, index: int) -> Key:

@@ -22,7 +22,6 @@ Mode = Literal["well", "refuses", "fails", "hangs", "late", "denies", "swallows"
 It *refuses* the connection, *fails* with 503 or *hangs* before it has accepted anything. Or it accepts the
 notification, and answers *late*, *denies* it with 503, or *swallows* the answer.
 """
-TAKES: frozenset[Mode] = frozenset({"well", "late", "denies", "swallows"})
 UNCONFIRMED: frozenset[Mode] = frozenset({"denies", "swallows"})
 
 _WAY_S = 0.002

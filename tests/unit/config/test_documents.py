@@ -13,11 +13,12 @@ import pytest
 from amfast.config.compose import YamlError, compose
 from amfast.config.containers import ANYTHING
 from amfast.config.cursor import ConfigWalk, YamlCursor
-from amfast.config.documents import extra_json_schema, extra_markdown, json_schema, markdown
+from amfast.config.json_schema import extra_json_schema, json_schema
 from amfast.config.load import loads
 from amfast.matching.matcher import MatcherMode
 from amfast.program import main
 from tests.support.corpus import cases
+from tests.support.reference.config_pages import extra_markdown, markdown
 from tests.unit.config.differences import DIFFERENT
 
 GOOD = [case for case in cases() if case.good and case.title not in DIFFERENT]

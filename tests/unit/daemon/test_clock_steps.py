@@ -10,13 +10,12 @@ import pytest
 
 from amfast.daemon.clock_watch import ClockWatch
 from amfast.model.timestamp import NS
-from amfast.notify.log.log_keys import LogKey
 from amfast.notify.log.nflog import NotificationLog
 from amfast.runtime.slices import exhaust
 from tests.support.alert_restarts import Life, People
 from tests.support.alert_side import AlertSide, body_of, make_store, post
 from tests.support.alerts import alert
-from tests.support.notification_log import KEY
+from tests.support.notification_log import KEY, LogKey
 from tests.support.pipelines import FakeIntegration, Node
 from tests.support.seed import SEED
 from tests.support.silences import build, wish

@@ -20,6 +20,7 @@ from amfast.model.timestamp import NS, format_nano
 from amfast.web.ports import AlertFilter
 from tests.support.alert_side import FAR_NS, AlertSide
 from tests.support.alerts import at
+from tests.support.group_rows import sorted_rows
 from tests.support.seed import SEED
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
 
@@ -82,7 +83,7 @@ def test_the_routes_are_asked_once_for_all_new_alerts_of_one_kind(monkeypatch: p
         monkeypatch.setattr(RouteCache, "of", lambda *args: asked.append(args) or find(*args))
         post(side, range(1000), 100)
         assert len(asked) == 1
-        assert len(side.dispatcher.sorted_rows()[0]) == 1000
+        assert len(sorted_rows(side.dispatcher)[0]) == 1000
 
     run_virtual(main)
 
@@ -107,7 +108,7 @@ def test_the_routes_are_asked_once_for_all_values_that_their_matchers_do_not_tel
         monkeypatch.setattr(RouteCache, "of", lambda *args: asked.append(args) or find(*args))
         post(side, range(1000), 100)
         assert len(asked) == 2
-        assert sorted(map(len, side.dispatcher.sorted_rows())) == [1, 999]
+        assert sorted(map(len, sorted_rows(side.dispatcher))) == [1, 999]
 
     run_virtual(main)
 
@@ -148,13 +149,13 @@ def test_alerts_that_fire_again_are_not_searched_for_one_by_one() -> None:
         count = 3000
         post(side, range(count), 1)
         await clock.sleep(15)
-        assert [len(group) for group in side.dispatcher.sorted_rows()] == [
+        assert [len(group) for group in sorted_rows(side.dispatcher)] == [
             count
         ]  # the other group has notified the resolution
         before = side.store.places.searched
         for first in range(0, count, 100):
             post(side, range(first, first + 100), 1000)
-        assert [len(group) for group in side.dispatcher.sorted_rows()] == [count, count]
+        assert [len(group) for group in sorted_rows(side.dispatcher)] == [count, count]
         assert side.store.places.searched - before <= 2 * count
         await side.dispatcher.stop()
 
@@ -168,7 +169,7 @@ def test_new_members_of_a_large_group_come_into_order_in_slices_and_cost_what_th
         random.Random(SEED).shuffle(numbers)
         for first in range(0, 58_000, 1000):
             post(side, numbers[first : first + 1000], 1000)
-        (group,) = side.dispatcher.sorted_rows()
+        (group,) = sorted_rows(side.dispatcher)
         while not group.sort(100_000):
             pass
         post(side, numbers[58_000:], 1000)

@@ -26,6 +26,7 @@ from amfast.web.ports import AlertFilter
 from tests.support.alert_side import post
 from tests.support.alerts import alert, at
 from tests.support.coordinated_node import ROUTE, Node, Sink
+from tests.support.group_rows import sorted_rows
 from tests.support.nulls import with_nulls
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
 
@@ -373,7 +374,7 @@ def test_a_route_to_a_receiver_that_is_not_there_is_no_configuration() -> None:
             await node.running.apply(replace(node.running.config, receivers=()))
         post(node.store, WARNING)
         assert node.queries.dispatcher is not None
-        assert len(node.queries.dispatcher.sorted_rows()) == 1
+        assert len(sorted_rows(node.queries.dispatcher)) == 1
         await node.running.stop()
 
     run_virtual(main)

@@ -17,6 +17,7 @@ from amfast.web.ports import AlertFilter
 from tests.support import alert_side
 from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert
+from tests.support.group_rows import sorted_rows
 from tests.support.virtual import VirtualClock, run_virtual
 
 
@@ -89,7 +90,7 @@ def test_a_label_is_that_of_the_alerts_which_were_there_when_it_was_asked_for(
 
     async def main(clock: VirtualClock) -> None:
         side = with_label(clock, monkeypatch, "{{ (index .Alerts 4999).Labels.instance }}")
-        (members,) = side.dispatcher.sorted_rows()
+        (members,) = sorted_rows(side.dispatcher)
         assert members.sort(1_000_000)
         steps = GroupDetails(side.dispatcher.root, clock, alert_side._unrendered)(members)
         assert isinstance(steps, Generator)

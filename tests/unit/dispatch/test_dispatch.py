@@ -15,6 +15,7 @@ from amfast.model.notification import NotifyError
 from amfast.runtime.slices import STEP_ITEMS
 from tests.support.alert_side import make_store, post, route_to
 from tests.support.alerts import alert
+from tests.support.group_rows import sorted_rows
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
 from tests.unit.dispatch.dispatchers import SECOND_NS, Recorder, build, in_cluster, route
 
@@ -177,7 +178,7 @@ def test_groups_are_listed_by_their_labels_in_whatever_order_they_come() -> None
             for team in teams:
                 put(alert(team=team, i="1"))
             named = {id(group.rows): group.labels["team"] for group in dispatcher._groups}
-            listed = [named[id(members)] for members in dispatcher.sorted_rows()]
+            listed = [named[id(members)] for members in sorted_rows(dispatcher)]
             assert listed == sorted(named.values())
         await dispatcher.stop()
 
@@ -209,7 +210,7 @@ def test_a_few_large_groups_are_let_go_while_other_things_go_on(monkeypatch: pyt
         monkeypatch.setattr(clock, "sleep", lambda seconds: pauses.append(seconds) or sleep(seconds))
         await dispatcher.stop()
         assert pauses.count(0) >= 3
-        assert not dispatcher.sorted_rows()
+        assert not sorted_rows(dispatcher)
 
     run_virtual(main)
 
@@ -218,10 +219,10 @@ def test_a_resolved_alert_is_notified_once_and_the_empty_group_goes() -> None:
     async def main(clock: VirtualClock) -> None:
         dispatcher, recorder, put = await build(clock)
         put(alert(team="t", i="1", ends=10))
-        assert len(dispatcher.sorted_rows()) == 1
+        assert len(sorted_rows(dispatcher)) == 1
         await clock.sleep(100)
         assert recorder.flushes == [(5, ["1"], [False]), (25, ["1"], [True])]
-        assert dispatcher.sorted_rows() == list(dispatcher._groups) == []
+        assert sorted_rows(dispatcher) == list(dispatcher._groups) == []
         put(alert(team="t", i="1", starts=100, ends=200))
         await clock.sleep(6)
         assert recorder.times[-1] == 105, "a new group waits again"

@@ -14,6 +14,7 @@ from amfast.runtime.slices import STEP_ITEMS
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alert_side import make_store, post, route_to
 from tests.support.alerts import alert
+from tests.support.group_rows import sorted_rows
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.dispatch.dispatchers import SECOND_NS, Recorder, build, in_cluster, route
 
@@ -171,9 +172,9 @@ def test_a_group_that_a_time_interval_mutes_is_shown_so_after_a_reload_that_keep
         node.recorder.whole[0].group.mark_muted(("night",), PlainAlerts((), 0))
         await node.load(mute_time_intervals=("night",))
         assert node.dispatcher is not None
-        assert [members.muted_by for members in node.dispatcher.sorted_rows()] == [("night",)]
+        assert [members.muted_by for members in sorted_rows(node.dispatcher)] == [("night",)]
         await node.load()
-        assert [members.muted_by for members in node.dispatcher.sorted_rows()] == [()]
+        assert [members.muted_by for members in sorted_rows(node.dispatcher)] == [()]
         await node.dispatcher.stop()
 
     run_virtual(main)

@@ -12,6 +12,7 @@ from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert
+from tests.support.group_rows import sorted_rows
 from tests.support.virtual import VirtualClock, most_in_a_turn, run_virtual
 
 CONFIG = """
@@ -62,7 +63,7 @@ def test_groups_that_have_ended_are_let_go_though_nobody_lists_groups() -> None:
             seen.update(side.dispatcher.groups())
             await clock.sleep(200)
         assert 50 <= len(seen) < 100
-        assert len(side.dispatcher.sorted_rows()) == 50
+        assert len(sorted_rows(side.dispatcher)) == 50
         await side.dispatcher.stop()
 
     run_virtual(main)

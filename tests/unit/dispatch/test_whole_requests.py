@@ -15,6 +15,7 @@ from amfast.runtime.slices import STEP_ITEMS, completed
 from tests.support.alert_restarts import Life, People
 from tests.support.alert_side import body_of
 from tests.support.alerts import alert
+from tests.support.group_rows import sorted_rows
 from tests.support.nodes import Nodes
 from tests.support.virtual import run_virtual
 
@@ -102,7 +103,7 @@ def test_a_request_that_comes_while_a_flush_copies_the_alerts_is_left_to_the_nex
         names = [str(n) for n in range(3 * STEP_ITEMS)]
         life.post(*(alert(i=name, ends=9000) for name in names))
         await life.clock.sleep(10)
-        (members,) = life.queries.dispatcher.sorted_rows()
+        (members,) = sorted_rows(life.queries.dispatcher)
         copying = take_snapshot(members, life.clock.now_ns())
         next(copying)
         life.post(*(alert(i=name, ends=10) for name in names))

@@ -17,6 +17,7 @@ from tests.models.flush_alerts import PlainAlerts
 from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert
 from tests.support.flushes import HOUR_NS, muters, silencer
+from tests.support.group_rows import sorted_rows
 from tests.support.virtual import VirtualClock, run_virtual
 
 
@@ -69,7 +70,7 @@ def test_a_silence_that_is_made_while_a_flush_looks_for_others_holds_for_it(sile
     async def main(clock: VirtualClock) -> None:
         side, now_ns = AlertSide(clock), clock.now_ns()
         post(side.store, *(alert(i=str(i), ends=900) for i in range(2000)))
-        (members,) = side.dispatcher.sorted_rows()
+        (members,) = sorted_rows(side.dispatcher)
         alerts = completed(take_snapshot(members, now_ns)).alerts()
         silences = RecordingSilences(side.silences, side.mutes.silence_marks, clock, Recording())
         task = asyncio.ensure_future(silences.muted(alerts, now_ns, is_recorded=False))
@@ -123,7 +124,7 @@ def test_alerts_that_are_decided_together_get_the_verdict_that_each_would_get_al
         for pod in range(STEP_ITEMS + 20):
             labels = {name: rng.choice("xyz") for name in rng.sample("abcde", 3)}
             post(side.store, alert(ends=900, pod=str(pod), **labels))
-        (members,) = side.dispatcher.sorted_rows()
+        (members,) = sorted_rows(side.dispatcher)
         alerts = completed(take_snapshot(members, now_ns)).alerts()
         alone = [at for at in range(len(alerts)) if side.inhibitor.inhibiting(alerts.labels_at(at))]
         inhibitions = muters(side.inhibitor, side.silences, clock, recording).inhibitions
@@ -141,7 +142,7 @@ def test_a_rule_is_tried_once_for_all_alerts_that_it_cannot_tell_apart() -> None
         side, now_ns = with_rules(clock, [rule]), clock.now_ns()
         targets = [alert(ends=900, severity="info", zone=str(zone)) for zone in range(50)]
         post(side.store, alert(ends=900, zone="core"), *targets)
-        (members,) = side.dispatcher.sorted_rows()
+        (members,) = sorted_rows(side.dispatcher)
         alerts = completed(take_snapshot(members, now_ns)).alerts()
         inhibitions = muters(side.inhibitor, side.silences, clock).inhibitions
         assert len(await inhibitions.muted(alerts, now_ns, is_recorded=False)) == 50

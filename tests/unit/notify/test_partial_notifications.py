@@ -12,10 +12,10 @@ from aiosmtplib import SMTPResponseException
 from amfast.config.receivers.email import EmailConfig
 from amfast.daemon import app
 from amfast.model.notification import NotifyError
-from amfast.notify.log.log_keys import LogKey
 from amfast.receivers.mail.client import Format, Mail
 from amfast.receivers.mail.errors import UnconfirmedError, refusal
 from tests.support.nodes import Nodes
+from tests.support.notification_log import LogKey
 
 ANN, BOB = "ann@x.example", "bob@x.example"
 CONFIG = f"""

@@ -7,13 +7,13 @@ from pathlib import Path
 import pytest
 
 from amfast.events import AlertResolved, Event, Recording
-from amfast.notify.log.log_keys import LogKey
 from amfast.notify.log.nflog import ABANDONED_US, NotificationLog
 from tests.support.alert_restarts import CONFIG as CONFIG_OF_LIVES
 from tests.support.alert_restarts import Life, People
 from tests.support.alert_side import AlertSide, post, route_to
 from tests.support.alerts import alert
 from tests.support.cases import set_notes
+from tests.support.notification_log import LogKey
 from tests.support.pipelines import FakeIntegration, Node
 from tests.support.virtual import VirtualClock, run_virtual
 

@@ -7,12 +7,12 @@ import asyncio
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Pace, Rate
 from amfast.notify.decision.due import FIRST, Due
-from amfast.notify.log.log_keys import LogKey
 from amfast.notify.queue.destination_queue import DestinationQueue, Traffic
 from amfast.notify.queue.line import LineClaim, Ticket
 from tests.support.alerts import alert
 from tests.support.cases import case_of
 from tests.support.flush_alerts import flushed_alerts
+from tests.support.notification_log import LogKey
 from tests.support.virtual import VirtualClock
 
 DOWN = NotifyError("503", retry=True, reason="serverError")

@@ -18,6 +18,7 @@ from amfast.model.timestamp import NS
 from amfast.web.ports import AlertFilter, SummaryPage
 from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert, at
+from tests.support.group_rows import sorted_rows
 from tests.support.random_matchers import any_labels
 from tests.support.virtual import VirtualClock, run_virtual
 
@@ -257,7 +258,7 @@ def test_a_list_that_the_cycle_collector_ends_lets_go_of_the_group_it_was_showin
         listing = side.queries._listing(
             side.queries._query(AlertFilter())
         )  # The collector begins with the oldest.
-        groups: list[object] = [*side.dispatcher.sorted_rows()]
+        groups: list[object] = [*sorted_rows(side.dispatcher)]
         listing.set_groups(groups)
         assert listing.in_groups()
         groups.append(listing)

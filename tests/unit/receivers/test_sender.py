@@ -23,7 +23,7 @@ from amfast.receivers.discord import Discord
 from amfast.receivers.notifier import secrets_of
 from amfast.receivers.pager import check
 from amfast.receivers.payload import check_status, json_object, reason_of, shown
-from amfast.receivers.requests import cut_to_bytes, cut_to_chars, in_order, json_body
+from amfast.receivers.requests import cut_to_chars, in_order, json_body
 from amfast.receivers.webex import Webex
 from amfast.template.gojson import escaped
 from amfast.template.quoting import whole
@@ -205,8 +205,3 @@ def test_a_value_that_is_nested_too_deeply_for_json_ends_the_attempt() -> None:
 @pytest.mark.parametrize(("most", "cut"), [(3, "äbc"), (4, "äbc…"), (5, "äbcde")])
 def test_a_text_is_cut_to_characters(most: int, cut: str) -> None:
     assert cut_to_chars("äbcde", most) == cut
-
-
-@pytest.mark.parametrize(("most", "cut"), [(3, "äb"), (4, "…"), (5, "ä…"), (6, "äbcde")])
-def test_a_text_is_cut_to_bytes_between_characters(most: int, cut: str) -> None:
-    assert cut_to_bytes("äbcde", most) == cut

@@ -15,7 +15,6 @@ import pytest
 
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import NS
-from amfast.notify.log.log_keys import LogKey
 from amfast.storage.alerts import HEADER, AlertsFile
 from amfast.storage.disk import WAIT_MAX_S
 from amfast.storage.frames import frame
@@ -23,6 +22,7 @@ from tests.support.alert_restarts import CONFIG, Life, People
 from tests.support.alert_side import stored
 from tests.support.alerts import alert
 from tests.support.crashes import CrashAt
+from tests.support.notification_log import LogKey
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
 
 HOUR_NS = 3600 * NS

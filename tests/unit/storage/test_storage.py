@@ -21,7 +21,6 @@ from amfast.model.errors import AmfastError
 from amfast.model.metric import Summary
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.mute.silences import Silences
-from amfast.notify.log.log_keys import LogKey
 from amfast.notify.log.nflog import NotificationLog
 from amfast.runtime.persistence import NoPersistence
 from amfast.runtime.slices import RunInThread
@@ -31,6 +30,7 @@ from amfast.storage.recovery import salvage
 from amfast.storage.snapshot import SnapshotFile
 from tests.support.alert_restarts import at_once
 from tests.support.crashes import CrashAt, open_files
+from tests.support.notification_log import LogKey
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
 from tests.support.waiting import PATIENCE_S
 

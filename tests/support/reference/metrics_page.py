@@ -1,7 +1,4 @@
-"""Generates ``docs/reference/metrics.md`` from the metrics of a node.
-
-``python -m amfast.tool.metrics`` prints it.
-"""
+"""Generates ``docs/reference/metrics.md`` from the metrics of a node."""
 
 from __future__ import annotations
 
@@ -89,7 +86,7 @@ def markdown() -> str:
     """The whole page."""
     with tempfile.TemporaryDirectory() as folder:
         families = asyncio.run(_families(Path(folder)))
-    rules = Path(__file__).parents[2] / "examples" / "monitoring" / "rules.yml"
+    rules = Path(__file__).parents[3] / "examples" / "monitoring" / "rules.yml"
     return "\n".join((_HEAD, *_alerts(rules.read_text()), *_tables(families)))
 
 

@@ -1,4 +1,4 @@
-"""Generates the JSON Schemas and the reference pages of both configuration files from the declarations of the keys.
+"""Generates the reference pages of both configuration files from the declarations of the keys.
 
 As a command it prints the page of ``alertmanager.yml``, and with ``--extra`` that of ``amfast.yml``.
 """
@@ -12,14 +12,13 @@ from collections.abc import Iterator
 from typing import Final
 
 from amfast.config.emit import Tree
-from amfast.config.examples import EXAMPLES, PAGES
 from amfast.config.extra import Extra
+from amfast.config.json_schema import all_shapes, purpose_of
 from amfast.config.receivers import BUILT
 from amfast.config.receivers.robots import ROBOTS
-from amfast.config.schema import BlockShape, JsonSchema, KeyRow, nullable, shape_of
+from amfast.config.schema import BlockShape, KeyRow, shape_of
 from amfast.config.tree import whole_file
-
-_DRAFT: Final = "https://json-schema.org/draft/2020-12/schema"
+from tests.support.reference.config_examples import EXAMPLES, PAGES
 
 _HEAD: Final = """# alertmanager.yml
 
@@ -121,31 +120,15 @@ The guide shows [fallbacks and rate limits](../notifications.md), [escalation an
 """
 
 
-def json_schema() -> JsonSchema:
-    """A JSON Schema of the configuration file."""
-    return schema_of("amfast configuration", whole_file())
-
-
-def extra_json_schema() -> JsonSchema:
-    """A JSON Schema of ``amfast.yml``."""
-    return schema_of("amfast.yml", shape_of(Extra))
-
-
-def schema_of(title: str, top: BlockShape) -> JsonSchema:
-    """A JSON Schema of a file with these keys."""
-    below = {shape.name: _mapping(shape) for shape in _all_shapes(top)[1:]}
-    return {"$schema": _DRAFT, "title": title, **_mapping(top), "$defs": below}
-
-
 def markdown() -> str:
     """Generate docs/reference/alertmanager-yml.md."""
-    return "\n".join([_HEAD, *_sections(_all_shapes(whole_file()))])
+    return "\n".join([_HEAD, *_sections(all_shapes(whole_file()))])
 
 
 def extra_markdown() -> str:
     """Generate docs/reference/amfast-yml.md. A block that both files have is described on the page of the first."""
-    described = {shape.name for shape in _all_shapes(whole_file())}
-    own = [shape for shape in _all_shapes(shape_of(Extra)) if shape.name not in described]
+    described = {shape.name for shape in all_shapes(whole_file())}
+    own = [shape for shape in all_shapes(shape_of(Extra)) if shape.name not in described]
     page = "\n".join([_SECOND_HEAD, *_sections(own)])
     anchors = "|".join(name.lower() for name in described)
     return re.sub(rf"\]\(#({anchors})\)", r"](alertmanager-yml.md#\1)", page)
@@ -153,57 +136,6 @@ def extra_markdown() -> str:
 
 def _sections(shapes: list[BlockShape]) -> Iterator[str]:
     return (line for shape in shapes for line in _section(shape))
-
-
-def _all_shapes(top: BlockShape) -> list[BlockShape]:
-    """The top level and all blocks below it, breadth first, each once."""
-    by_name = {top.name: top}
-    waiting = [top]
-    while waiting:
-        for row in waiting.pop(0).rows:
-            if row.kind is None:
-                continue
-            for shape in row.kind.shapes():
-                if shape.name not in by_name:
-                    by_name[shape.name] = shape
-                    waiting.append(shape)
-    return list(by_name.values())
-
-
-def _mapping(shape: BlockShape) -> JsonSchema:
-    rows = [row for row in shape.rows if row.kind is not None]
-    rules: list[JsonSchema] = [
-        {"not": {"required": [row.name, excluded]}} for row in rows for excluded in row.excludes
-    ]
-    rules += [{"anyOf": [{"required": [name]} for name in names]} for names in shape.one_of]
-    schema: JsonSchema = {
-        "type": "object",
-        "description": shape.about,
-        "properties": {row.name: _property(row) for row in shape.rows},
-        "additionalProperties": False,
-    }
-    if required := [row.name for row in rows if row.required]:
-        schema["required"] = required
-    if rules:
-        schema["allOf"] = rules
-    return schema
-
-
-def _property(row: KeyRow) -> JsonSchema:
-    if row.kind is None:
-        return {"enum": [None, []], "description": "Not supported by this version of amfast."}
-    schema = row.kind.json_schema()
-    if not row.required:
-        schema = nullable(schema)
-    return {**schema, "description": _purpose(row)}
-
-
-def _purpose(row: KeyRow) -> str:
-    """What a key is for. For a list of integrations, what one of them does."""
-    if row.about or row.kind is None:
-        return row.about
-    about = " ".join(next(iter(row.kind.shapes())).about.split())
-    return f"{about.partition('. ')[0].removesuffix('.')}."
 
 
 def _section(shape: BlockShape) -> Iterator[str]:
@@ -234,7 +166,7 @@ def _page(name: str) -> str:
 
 def _about(row: KeyRow) -> str:
     sentences = ["Required."] if row.required else []
-    if purpose := _purpose(row):
+    if purpose := purpose_of(row):
         sentences.append(purpose)
     if excluded := ", ".join(f"`{name}`" for name in row.excludes):
         sentences.append(f"Not together with {excluded}.")

@@ -1,0 +1,1 @@
+"""Generates the pages of docs/reference that come from the code. `make docs` runs each module."""
