@@ -72,7 +72,7 @@ class ReplayOptions:
         "present.extra",
         "file",
         None,
-        "The amfast.yml that belongs to --present; without --events, that of the node by default.",
+        "The amfast.yml that belongs to --present. The default is that of the node, or none if you give --events.",
     )
     events: str = flag(
         "events",

@@ -18,12 +18,15 @@ class ShadowOptions:
         "duration",
         "duration",
         "24h",
-        "How long to watch, from the first look in the file. 0 only reports, at any time.",
+        "How long to watch, from the start of the first run. With 0, only report.",
     )
     file: str = flag("file", "string", "amfast-shadow.gz", "Where the watch is kept.")
     interval_s: float = flag("interval", "duration", "15s", "The least time between two looks.")
     gossip_address: str = flag(
-        "gossip.address", "string", None, "host:port of a member's gossip, if it is not where the node says."
+        "gossip.address",
+        "string",
+        None,
+        "host:port of a member's gossip, if you cannot reach the address that the node advertises.",
     )
     cluster_label: str = flag("cluster.label", "string", None, "As at the nodes.")
     cluster_tls_config: str = flag(

@@ -18,7 +18,7 @@ from amfast.tool.post_silence import author
 _ABOUT: Final = """\
 Take back the acknowledgement of alerts, which then page again.
 
-Other alerts that were acknowledged with them stay so.
+If the acknowledgement also covers alerts that you do not name, those stay acknowledged.
 
   amfast-tool unack HostDown instance=db1"""
 
@@ -56,8 +56,8 @@ def run(options: UnackOptions, call: Call) -> None:
         return
     subject = "Any other alerts" if count else "The alerts"
     call.write(
-        f"No longer acknowledged by {authors}. {subject} page again within their group_interval,\n"
-        f"unless they were acknowledged less than {UNDO_NS // NS} seconds ago.\n"
+        f"No longer acknowledged by {authors}. {subject} page again within their group_interval.\n"
+        f"If the acknowledgement was less than {UNDO_NS // NS} seconds old, it counts as a slip: no extra page comes.\n"
     )
 
 
