@@ -1,4 +1,4 @@
-# Tests a tag such as v0.4.0, builds its packages, and attaches them with their checksums to a draft of a release.
+# Tests the tag of a version, builds its packages, and attaches them with their checksums to a draft of a release.
 name: release
 on:
   push:

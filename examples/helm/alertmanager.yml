@@ -1,6 +1,6 @@
 # Values for the chart prometheus-community/alertmanager, to be given after your own. docs/kubernetes.md has the steps.
 # alertmanager-tls.yml protects the gossip.
-image: {repository: registry.example.org/amfast, tag: 0.4.0}
+image: {repository: registry.example.org/amfast, tag: build-1}
 replicaCount: 3
 # Prometheus repeats its alerts to a new pod in this time, before the next pod is replaced.
 minReadySeconds: 150

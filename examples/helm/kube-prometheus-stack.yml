@@ -2,7 +2,7 @@
 # kube-prometheus-stack-tls.yml protects the gossip.
 alertmanager:
   alertmanagerSpec:
-    image: {registry: registry.example.org, repository: amfast, tag: 0.4.0}
+    image: {registry: registry.example.org, repository: amfast, tag: build-1}
     # The operator chooses flags and configuration keys by this version of Alertmanager. Without it, the chart would
     # pass on the image's tag, which the operator refuses.
     version: v0.34.0

@@ -181,6 +181,15 @@ def test_the_readme_has_the_words_that_operators_search_for(word: str) -> None:
     assert word in (ROOT / "README.md").read_text()
 
 
+def test_no_example_names_a_version_of_amfast_that_the_next_release_would_outdate() -> None:
+    versions = re.findall(r"^## (\d+\.\d+\.\d+)", (ROOT / "CHANGELOG.md").read_text(), re.MULTILINE)
+    as_tag = re.compile(rf"(?:amfast[-:.=_]+|tag:? \W?|\bv)(?:{'|'.join(map(re.escape, versions))})\b")
+    assert as_tag.search(f"image: {{repository: amfast, tag: {versions[0]}}}")
+    files = [file for folder in ("examples", "packaging", ".github") for file in (ROOT / folder).rglob("*")]
+    texts = {name_of(file): file.read_text(errors="replace") for file in {*PAGES, *files} if file.is_file()}
+    assert {name: found for name, text in texts.items() if (found := as_tag.findall(text))} == {}
+
+
 def test_a_unit_for_systemd_has_flags_that_there_are() -> None:
     units = [block.text for page in PAGES for block in blocks(page) if block.language == "ini"]
     starts = [line for unit in units for line in re.findall(r"^ExecStart=(.*)", unit, re.MULTILINE)]
