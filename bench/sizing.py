@@ -10,22 +10,29 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
 from alert_feed import Client, Feed, close, quiet
-from memory import CONFIG, NODES
 from processes import Machine, Node, memory_kib, say, wait_for_members
 from sink import receiver
 
 from amfast.load.batch import stamp
 
+NODES = 3
 FLUSH_S = 10
 FEED_ALERTS = 10_000
+CONFIG = """\
+route: {{receiver: sink, group_by: [alertname, cluster], group_wait: 2s, group_interval: {flush_s}s}}
+inhibit_rules:
+- source_matchers: [severity="critical"]
+  target_matchers: [severity="warning", team="team-1"]
+  equal: [alertname, namespace]
+receivers: [{{name: sink, webhook_configs: [{{url: "{url}", max_alerts: 100}}]}}]
+"""
 
 
 @asynccontextmanager
 async def cluster() -> AsyncIterator[list[Client]]:
     """Clients of fresh nodes, whose timers are short."""
     async with receiver() as url:
-        config = CONFIG.replace("http://127.0.0.1:{port}/", f"{url}\n    max_alerts: 100")
-        config = config.replace("wait: 30s", "wait: 2s").replace("interval: 1m", f"interval: {FLUSH_S}s")
+        config = CONFIG.format(url=url, flush_s=FLUSH_S)
         with Machine() as machine:
             nodes: list[Node] = []
             for _ in range(NODES):
