@@ -82,10 +82,10 @@ cluster: build
 
 # The pages of the reference that come from the code, and the outputs in the page about commands.
 docs: build
-	$(VENV_PYTHON) -m tests.support.reference.config_pages >docs/reference/alertmanager-yml.md
-	$(VENV_PYTHON) -m tests.support.reference.config_pages --extra >docs/reference/amfast-yml.md
-	$(VENV_PYTHON) -m tests.support.reference.flags_page >docs/reference/flags.md
-	$(VENV_PYTHON) -m tests.support.reference.metrics_page >docs/reference/metrics.md
+	$(VENV_PYTHON) -m tests.support.generated_pages.config_pages >docs/reference/alertmanager-yml.md
+	$(VENV_PYTHON) -m tests.support.generated_pages.config_pages --extra >docs/reference/amfast-yml.md
+	$(VENV_PYTHON) -m tests.support.generated_pages.flags_page >docs/reference/flags.md
+	$(VENV_PYTHON) -m tests.support.generated_pages.metrics_page >docs/reference/metrics.md
 	$(VENV_PYTHON) -m tests.support.tool_page
 
 # It writes its figures into the manual. `make bench ARGS='outage sizing'` renews only these blocks.

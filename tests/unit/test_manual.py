@@ -25,8 +25,8 @@ from amfast.config.web_config import parse_web_config
 from amfast.configtest.file import read_tests
 from amfast.sim.contract.promises import Promises
 from amfast.tool.__main__ import main as tool
+from tests.support.generated_pages.flags_page import markdown as flags
 from tests.support.manual import PAGES, ROOT, Block, blocks
-from tests.support.reference.flags_page import markdown as flags
 
 TEXTS = [*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md"), *(ROOT / "examples").rglob("*.md")]
 REFERENCE = ROOT / "docs" / "reference"

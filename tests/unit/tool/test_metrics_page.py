@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from tests.support.reference.metrics_page import markdown
+from tests.support.generated_pages.metrics_page import markdown
 
 DOCS = Path(__file__).parents[3] / "docs" / "reference" / "metrics.md"
 

@@ -18,7 +18,7 @@ from amfast.config.receivers import BUILT
 from amfast.config.receivers.robots import ROBOTS
 from amfast.config.schema import BlockShape, KeyRow, shape_of
 from amfast.config.tree import whole_file
-from tests.support.reference.config_examples import EXAMPLES, PAGES
+from tests.support.generated_pages.config_examples import EXAMPLES, PAGES
 
 _HEAD: Final = """# alertmanager.yml
 
