@@ -13,6 +13,7 @@ from tests.e2e.api import alert
 from tests.e2e.node import Node
 from tests.support.programs import Programs
 from tests.support.sink import Answer, Sink
+from tests.support.waiting import eventually
 
 from .accessibility import AXE, faults
 from .conftest import Visitor
@@ -80,6 +81,13 @@ def test_each_receiver_has_one_row_with_its_last_message_its_next_one_and_its_tr
 ) -> None:
     page.set_viewport_size({"width": 1366, "height": 768})
     open_group(page, node, "all", "pager")
+
+    def is_between_attempts() -> bool:
+        """While a retry is under way, the node rightly says that it may have arrived."""
+        page.reload()
+        return "Not known" not in cells_of(page, "pager").first.inner_text()
+
+    eventually(is_between_attempts, "the page is loaded between two attempts")
     expect_row(page, "pager", "None yet", "Overdue.*", f"Failing since {TIME} .*503.*")
     expect_row(page, "sms", "None recorded", f"By {TIME}", "Not tried yet")
     expect_row(page, "lead", "None yet", f"{TIME} unless acknowledged then", "Not tried yet")
