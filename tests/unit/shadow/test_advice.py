@@ -31,7 +31,9 @@ from tests.unit.shadow.watching import (
     verdict_of,
 )
 
-WATCH_OF_0_5_0 = Path(__file__).parents[2] / "vectors" / "watches" / "bcd3c153"
+WATCHES = Path(__file__).parents[2] / "vectors" / "watches"
+WATCH_OF_0_5_0 = WATCHES / "bcd3c153"
+WATCH_OF_0_6_0 = WATCHES / "b88c0602"
 SWITCH = CONFIG.replace("receiver: page}", "receiver: page, group_interval: 1m, repeat_interval: 4m}")
 
 
@@ -250,6 +252,17 @@ def test_a_watch_of_0_5_0_is_reported_as_then_and_goes_on(tmp_path: Path) -> Non
     gone_on = Observed()
     with continued(path, gone_on.take):
         assert advises_the_move(verdict_of(gone_on, f"# A comment.\n{config}"))
+
+
+def test_a_watch_of_0_6_0_is_reported_as_then_and_goes_on(tmp_path: Path) -> None:
+    path = Path(shutil.copy(WATCH_OF_0_6_0 / "amfast-shadow.gz", tmp_path))
+    config = (WATCH_OF_0_6_0 / "alertmanager.yml").read_text()
+    observed, gone_on = Observed(), Observed()
+    with continued(path, observed.take) as journal:
+        journal.add(["printed", observed.states[-1][1].config_digest, loads(config, "").original])
+    with continued(path, gone_on.take):
+        for verdict in (verdict_of(observed, config), verdict_of(gone_on, f"# A comment.\n{config}")):
+            assert (verdict.same, verdict.outcome, advises_the_move(verdict)) == (4, "unchanged", True)
 
 
 def test_a_pace_that_starves_the_repeats_is_a_difference() -> None:
