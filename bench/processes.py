@@ -14,7 +14,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, Self
 
@@ -40,12 +40,22 @@ class Node:
         return f"127.0.0.1:{self.gossip_port}"
 
 
+@dataclass(frozen=True, slots=True)
+class Program:
+    """What is measured under a title: a kind of node, and for another amfast than this tree its Python."""
+
+    title: str
+    kind: str
+    python: str | None = None
+
+
 class Machine:
     """Starts processes and, however the measurement ends, stops each by its pid."""
 
     def __init__(self) -> None:
         self.folder = Path(tempfile.mkdtemp(prefix="bench-"))
         self._children: list[subprocess.Popen[bytes]] = []
+        self._started_with: dict[int, tuple[Sequence[str], dict[str, str] | None]] = {}
 
     def __enter__(self) -> Self:
         signal.signal(signal.SIGTERM, signal.default_int_handler)  # The processes are stopped then, too.
@@ -75,7 +85,26 @@ class Machine:
                 command, stdout=log, stderr=log, env=os.environ | (environment or {}), cwd=self.folder
             )
         self._children.append(child)
+        self._started_with[child.pid] = command, environment
         return child.pid
+
+    def end(self, pid: int, number: signal.Signals) -> None:
+        """Send a signal, and wait until the process has ended."""
+        for child in self._children:
+            if child.pid == pid:
+                child.send_signal(number)
+                child.wait(READY_TIMEOUT_S)
+
+    def start_again(self, node: Node) -> Node:
+        """Start a node that has ended, with its ports and its data folder."""
+        command, environment = self._started_with[node.pid]
+        return replace(node, pid=self.start(command, environment=environment))
+
+    def data_of(self, node: Node) -> dict[str, bytes]:
+        """The files in a node's data folder."""
+        return {
+            path.name: path.read_bytes() for path in (self.folder / str(node.http_port) / "data").iterdir()
+        }
 
     def runs(self, pid: int) -> bool:
         """Whether the process has not ended yet."""
@@ -97,14 +126,13 @@ class Machine:
 
         ``data`` are files that are in its data folder already. For ``python`` see :data:`PYTHON`.
         """
-        python = python or PYTHON
+        program, module_path = _command_of(kind, python)
         http_port, gossip_port = free_port(), free_port()
         folder = self.folder / str(http_port)
         (folder / "data").mkdir(parents=True)
         for name, content in (data or {}).items():
             (folder / "data" / name).write_bytes(content)
         (folder / "alertmanager.yml").write_text(config)
-        program = [python or sys.executable, "-m", "amfast"] if kind == "amfast" else [str(GO_ALERTMANAGER)]
         gossip = [
             f"--cluster.listen-address=127.0.0.1:{gossip_port}",
             f"--cluster.advertise-address=127.0.0.1:{gossip_port}",
@@ -121,9 +149,26 @@ class Machine:
             *(f"--cluster.peer={peer}" for peer in peers),
             *flags,
         ]
-        root = {"PYTHONPATH": "" if python else str(Path(__file__).parents[1])}
-        pid = self.start(command, core, root | (environment or {}))
+        pid = self.start(command, core, module_path | (environment or {}))
         return Node(kind, pid, http_port, gossip_port)
+
+    def has_flag(self, program: Program, flag: str) -> bool:
+        command, module_path = _command_of(program.kind, program.python)
+        shown = subprocess.run(
+            [*command, "--help"],
+            capture_output=True,
+            check=True,
+            env=os.environ | module_path,
+            cwd=self.folder,
+        )
+        return flag.encode() in shown.stdout + shown.stderr
+
+
+def _command_of(kind: str, python: str | None) -> tuple[list[str], dict[str, str]]:
+    """The command of a node, and the environment in which it finds the right amfast."""
+    python = python or PYTHON
+    command = [python or sys.executable, "-m", "amfast"] if kind == "amfast" else [str(GO_ALERTMANAGER)]
+    return command, {"PYTHONPATH": "" if python else str(Path(__file__).parents[1])}
 
 
 def free_port() -> int:
@@ -205,6 +250,12 @@ def memory_kib(pid: int) -> tuple[int, int]:
     return rss, pss
 
 
+def status_mib(pid: int, *fields: str) -> float:
+    """The sum of some fields of the kernel's status of a process, such as ``VmRSS``. Raises OSError."""
+    lines = (line.partition(":") for line in Path(f"/proc/{pid}/status").read_text().splitlines())
+    return sum(int(size.split()[0]) for name, _, size in lines if name in fields) / 1024
+
+
 def say(text: str) -> None:
     """Show progress, apart from the results."""
     print(f"{time.strftime('%H:%M:%S')} {text}", file=sys.stderr, flush=True)
@@ -215,3 +266,11 @@ def kinds() -> Iterator[str]:
     yield "amfast"
     if GO_ALERTMANAGER:
         yield "go"
+
+
+def programs() -> dict[str, Program]:
+    """A program of each kind, and as ``last`` the release in the environment that ``AMFAST_LAST_RELEASE`` names."""
+    found = {kind: Program(NAMES[kind], kind) for kind in kinds()}
+    if last_release := os.environ.get("AMFAST_LAST_RELEASE"):
+        found["last"] = Program("amfast's last release", "amfast", f"{last_release}/bin/python")
+    return found

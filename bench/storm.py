@@ -20,7 +20,7 @@ from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any, NamedTuple
 
-from processes import NAMES, Machine, Node, kinds, say, status, wait_for, wait_for_members
+from processes import Machine, Node, Program, programs, say, status, wait_for, wait_for_members
 
 GROUPS = 500
 KILLED_S, ENDS_S, WATCHED_S, REPEATED_S = 40, 240, 900, 60
@@ -126,24 +126,24 @@ def post(nodes: list[Node], starts: datetime, ends: datetime) -> None:
             connection.getresponse().read()
 
 
-def start_cluster(machine: Machine, kind: str, python: str | None, url: str) -> list[Node]:
+def start_cluster(machine: Machine, program: Program, url: str) -> list[Node]:
     """Three nodes, in the order in which they notify."""
     nodes: list[Node] = []
     for _ in range(3):
         peers = [node.gossip_address for node in nodes]
-        nodes.append(machine.node(kind, peers, config=config_for(url), python=python))
+        nodes.append(machine.node(program.kind, peers, config=config_for(url), python=program.python))
     wait_for_members(nodes, 3)
     wait_for(lambda: all(status(node)["status"] == "ready" for node in nodes), 60)
     return sorted(nodes, key=lambda node: status(node)["name"])
 
 
 def main() -> None:
-    programs: dict[str, tuple[str, str | None]] = {NAMES[kind]: (kind, None) for kind in kinds()}
-    if last_release := os.environ.get("AMFAST_LAST_RELEASE"):
-        programs["amfast's last release"] = "amfast", f"{last_release}/bin/python"
-    chats = {title: {name: Chat(service) for name, service in SERVICES.items()} for title in programs}
+    chats = {
+        program: {name: Chat(service) for name, service in SERVICES.items()}
+        for program in programs().values()
+    }
     with Machine() as machine:
-        clusters = [start_cluster(machine, *programs[title], serve(chats[title])) for title in programs]
+        clusters = [start_cluster(machine, program, serve(chats[program])) for program in chats]
         began_s, starts = time.monotonic(), datetime.now(UTC)
         for at_s in sorted([KILLED_S, *range(0, WATCHED_S + 1, REPEATED_S)]):
             time.sleep(max(began_s + at_s - time.monotonic(), 0))
@@ -158,8 +158,8 @@ def main() -> None:
             "| chat | | all alerts are named | messages | the last after |\n| --- | --- | ---: | ---: | ---: |"
         )
         for name, service in SERVICES.items():
-            for title in programs:
-                print(f"| {service.title} | {title} | {chats[title][name].cells(began_s)} |")
+            for program in chats:
+                print(f"| {service.title} | {program.title} | {chats[program][name].cells(began_s)} |")
 
 
 if __name__ == "__main__":

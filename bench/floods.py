@@ -1,0 +1,139 @@
+"""Floods of several shapes against one node with a limit of memory, while other alerts have to be paged."""
+
+from __future__ import annotations
+
+import argparse
+import asyncio
+import json
+import signal
+import time
+from dataclasses import dataclass, replace
+
+import uvloop
+from about import conditions
+from container import LIMIT_MIB, Container
+from pager import GRACE_S, Pager
+from processes import READY_TIMEOUT_S, Machine, Node, Program, free_port, get, programs, say, wait_for
+from runaway_rule import Flood, firing_now, post
+from sink import receiver
+
+PAGE_WAIT_S = 1
+FLOOD_SHARE = 0.75
+"""The flood takes this part of the time. The rest shows whether the node recovers."""
+
+
+@dataclass(frozen=True, slots=True)
+class Shape:
+    title: str
+    flood: Flood
+    group_by: str = "alertname"
+    is_receiver_down: bool = False
+    is_before_start: bool = False
+    """The flood goes to an earlier process without a limit, and the measured one starts on its data folder."""
+
+
+SHAPES = {
+    "one_group": Shape("one name in one group", Flood(400_000)),
+    "many_groups": Shape(
+        "a group for each, receiver down", Flood(400_000), group_by="url", is_receiver_down=True
+    ),
+    "many_names": Shape("a name for each", Flood(400_000, has_many_names=True)),
+    "huge": Shape("256 KiB of annotations each", Flood(2_000, dump_bytes=256 * 1024, batch=16)),
+    "critical": Shape("all critical", Flood(400_000, severity="critical")),
+    "restart": Shape(
+        "before a restart, receiver down", Flood(120_000), is_receiver_down=True, is_before_start=True
+    ),
+}
+
+
+def config_for(shape: Shape, url: str, flood_wait: str = "5s") -> str:
+    flood_url = f"http://127.0.0.1:{free_port()}/" if shape.is_receiver_down else url
+    route = {
+        "receiver": "flood",
+        "group_by": [shape.group_by],
+        "group_wait": flood_wait,
+        "group_interval": "10s",
+    }
+    bystanders = {"receiver": "pager", "group_by": ["alertname"], "group_wait": f"{PAGE_WAIT_S}s"}
+    return json.dumps(
+        {
+            "route": route | {"routes": [bystanders | {"matchers": ['job="database"']}]},
+            "receivers": [
+                {"name": "flood", "webhook_configs": [{"url": flood_url}]},
+                {"name": "pager", "webhook_configs": [{"url": url}]},
+            ],
+        }
+    )
+
+
+async def data_after_flood(machine: Machine, program: Program, shape: Shape, url: str) -> dict[str, bytes]:
+    """The files that a node leaves which has taken the whole flood, and is stopped before it notifies."""
+    config = config_for(shape, url, flood_wait="1h")
+    node = machine.node(program.kind, config=config, alone=True, python=program.python)
+    wait_for(lambda: bool(get(node, "/-/ready")), READY_TIMEOUT_S)
+    if await shape.flood.send(node):
+        raise RuntimeError(f"{program.title} has not taken the flood, although it had no limit")
+    machine.end(node.pid, signal.SIGTERM)
+    return machine.data_of(node)
+
+
+async def post_bystanders(node: Node, pager: Pager, seconds: int) -> None:
+    """Post one alert a second, critical and warning in turns, and wait until the last one would be late."""
+    async with asyncio.TaskGroup() as posts:
+        for second in range(seconds):
+            name = pager.expect(time.time() + PAGE_WAIT_S)
+            labels = {
+                "alertname": name,
+                "job": "database",
+                "severity": "warning" if second % 2 else "critical",
+            }
+            posts.create_task(post(node, f'[{{{firing_now()},"labels":{json.dumps(labels)}}}]'.encode()))
+            await asyncio.sleep(1)
+    await asyncio.sleep(PAGE_WAIT_S + GRACE_S)
+
+
+async def measure(program: Program, shape: Shape, limit_mib: int, seconds: int) -> str:
+    """The cells of a row."""
+    pager = Pager()
+    async with receiver(pager.take) as url:
+        with Machine() as machine:
+            data = await data_after_flood(machine, program, shape, url) if shape.is_before_start else None
+            flood = Flood(0) if shape.is_before_start else shape.flood
+            with Container(
+                machine, program, config_for(shape, url), limit_mib=limit_mib, data=data
+            ) as container:
+                await asyncio.to_thread(container.wait_for_start)
+                flooding = asyncio.create_task(flood.send(container.node, seconds * FLOOD_SHARE))
+                await post_bystanders(container.node, pager, seconds)
+                flooding.cancel()
+                held = await asyncio.to_thread(container.alerts_held)
+    return (
+        f"{container.kills} | {pager.missed} of {pager.expected} | {pager.late} | {held} | "
+        f"{pager.flood_messages:,} | {container.peak_mib:.0f} MiB"
+    )
+
+
+def main() -> None:
+    known = programs()
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--shapes", nargs="+", choices=SHAPES, default=list(SHAPES))
+    parser.add_argument("--programs", nargs="+", choices=known, default=list(known))
+    parser.add_argument("--limit", type=int, default=LIMIT_MIB, metavar="MIB")
+    parser.add_argument("--scale", type=float, default=1.0, help="multiplies the number of alerts")
+    parser.add_argument("--seconds", type=int, default=28, help="how long other alerts are posted")
+    flags = parser.parse_args()
+    print(
+        f"| under {flags.limit} MiB | | kills | pages missed | late | alerts held | messages of the flood | peak |"
+    )
+    print("| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: |")
+    for shape in (SHAPES[name] for name in flags.shapes):
+        flood = replace(shape.flood, alerts=round(shape.flood.alerts * flags.scale))
+        for program in (known[name] for name in flags.programs):
+            say(f"{shape.title}: {program.title}")
+            cells = uvloop.run(measure(program, replace(shape, flood=flood), flags.limit, flags.seconds))
+            print(f"| {flood.alerts:,} alerts, {shape.title} | {program.title} | {cells} |", flush=True)
+    print(f"\n{conditions()}")
+
+
+if __name__ == "__main__":
+    main()
