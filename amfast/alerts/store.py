@@ -112,6 +112,8 @@ class AlertStore:
         self._news = 0
         self._most_held = 0
         """The table has had at most this many rows since memory was last given back."""
+        self._collected_us: int | None = None
+        """The last collection was for the alerts that had resolved by this monotonic time."""
         self.place: Callable[[Sequence[StoredAlert]], None] = _ignore
         """The store calls this with alerts whose groups are not known yet."""
         self.on_news: Callable[[StoredAlert], None] = _ignore
@@ -352,7 +354,14 @@ class AlertStore:
             await self._clock.pause()
 
     async def place_all(self) -> None:
-        """Find the groups of all stored alerts, as after a reload, with pauses."""
+        """Find the groups of all stored alerts, as after a reload, with pauses.
+
+        The resolved alerts that only their groups have kept from the last collection are removed first, if they have
+        left those since. With frequent reloads they would otherwise be in a group again at every collection.
+        """
+        if self._collected_us is not None:
+            age_ns = (self._clock.monotonic_us() - self._collected_us) * 1000
+            await self._remove_resolved(age_ns, only_idle=True)
         start = -1
         while start:
             start = self.places.sweep(max(start, 0), STEP_ITEMS)
@@ -415,6 +424,9 @@ class AlertStore:
     async def _remove_resolved(self, age_ns: int, *, only_idle: bool) -> int:
         count = 0
         start = -1
+        collected_us = self._clock.monotonic_us() - age_ns // 1000
+        if self._collected_us is None or collected_us > self._collected_us:
+            self._collected_us = collected_us
         self._give_back()
         while start:
             self.table.watcher.now_us = self._clock.monotonic_us()
