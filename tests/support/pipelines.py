@@ -159,7 +159,7 @@ class Node:
             queue.begin_at_once(Ticket(UNPACED))
         for _ in range(DEAD_AFTER):
             queue.on_failed(NotifyError("down", retry=True))
-        self.context.outbox.traffic.under_way = UNDER_WAY_MAX
+        self.context.outbox.traffic.under_way_us[:0] = [0] * (UNDER_WAY_MAX - UNDER_WAY_MIN)
         queue.under_way_us[-1] += 86_400_000_000  # No probe falls due within a test.
 
     def count(self, metric: str, *labels: str) -> float:

@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable
+from dataclasses import field
 from operator import attrgetter
 from typing import Final
 
@@ -43,7 +44,16 @@ UNDER_WAY_MIN: Final = 100
 SPACING_US: Final = 5_000
 """The time between two attempts to dead destinations. Otherwise thousands of retries would occupy the node."""
 UNDER_WAY_MAX: Final = 2_000
-"""With this many attempts under way on the node, each with a connection, a destination gets its minimum and probes."""
+"""Each attempt under way holds a connection, and a destination that hangs would collect one for every group.
+
+No destination gets more than this many, apart from one probe each second. One that hangs or is dead gets no more than
+``UNDER_WAY_MIN`` while the whole node has this many. Its attempts do not count against the destinations that work.
+"""
+RECENT_MAX: Final = 2 * UNDER_WAY_MAX
+"""Bounds the connections while many destinations begin to hang together, which shows only after ``HUNG_US``.
+
+While so many attempts of that time are unanswered on the node, each destination gets ``UNDER_WAY_MIN`` and probes.
+"""
 _PROBE_S: Final = 10.0
 """A destination that is down is tried this often, or an alert could outlast the outage and end within its back-off."""
 _ARRIVAL_US: Final = 500_000
@@ -78,9 +88,14 @@ class Traffic:
 
     clock: Clock
     peer_wait_s: Callable[[], float]
-    under_way: int = 0
+    under_way_us: list[int] = field(default_factory=list)
+    """When the attempts to all destinations began that have not ended, in order."""
     next_dead_turn_us: int = 0
     """The time of the last attempt that was promised to a dead destination."""
+
+    @property
+    def under_way(self) -> int:
+        return len(self.under_way_us)
 
 
 @dataclass(slots=True)
@@ -430,12 +445,8 @@ class DestinationQueue:
         under_way_us = self.under_way_us
         under_way = len(under_way_us)
         room_us = 0
-        if self._traffic.under_way >= UNDER_WAY_MAX:
-            # Attempts may hang until the next flush. A probe finds out that the service works again, and then those
-            # that its success has overtaken no longer count.
-            overtaken = bisect_left(under_way_us, self._own_success_us[0])
-            if under_way - overtaken >= UNDER_WAY_MIN:
-                room_us = under_way_us[-1] + _CAUTION_US
+        if under_way >= UNDER_WAY_MIN and self._has_enough_connections():
+            room_us = under_way_us[-1] + _CAUTION_US
         if 0 < pace.at_once <= under_way:
             room_us = max(room_us, under_way_us[-pace.at_once] + HUNG_US)
         if 1 <= self._tolerated < under_way + 1:
@@ -449,13 +460,25 @@ class DestinationQueue:
             room_us = max(room_us, under_way_us[-1] + _PEER_HANGS_US)
         return room_us
 
+    def _has_enough_connections(self) -> bool:
+        """Whether the destination gets only probes; see ``UNDER_WAY_MAX`` and ``RECENT_MAX``."""
+        # Attempts may hang until the next flush. A probe finds out that the service works again, and then those that
+        # its success has overtaken no longer count.
+        unanswered = len(self.under_way_us) - bisect_left(self.under_way_us, self._own_success_us[0])
+        if not UNDER_WAY_MIN <= unanswered < UNDER_WAY_MAX:
+            return unanswered >= UNDER_WAY_MAX
+        now_us, of_node_us = self._clock.monotonic_us(), self._traffic.under_way_us
+        if self.is_dead or 0 < self.hangs_from_us() <= now_us:
+            return len(of_node_us) >= UNDER_WAY_MAX
+        return len(of_node_us) - bisect_left(of_node_us, now_us - HUNG_US) >= RECENT_MAX
+
     # Attempts
 
     def _begin(self, ticket: Ticket, now_us: int) -> None:
         traffic = self._traffic
         ticket.began_us = now_us
         self._unanswered_us = self._unanswered_us or now_us
-        traffic.under_way += 1
+        traffic.under_way_us.append(now_us)
         self.under_way_us.append(now_us)
         self._line.on_attempt(ticket)
         if ticket.claim.is_extra:
@@ -486,9 +509,9 @@ class DestinationQueue:
 
     def end(self, ticket: Ticket, *, is_counted: bool, is_unanswered: bool = False) -> None:
         """End a turn. ``is_counted`` says whether the service may have counted a message against its rate."""
-        self._traffic.under_way -= 1
+        for under_way_us in (self.under_way_us, self._traffic.under_way_us):
+            del under_way_us[bisect_left(under_way_us, ticket.began_us)]
         self._left_us = self._clock.monotonic_us()
-        self.under_way_us.remove(ticket.began_us)
         if is_unanswered:
             if is_counted and not self._is_overtaken(ticket):
                 self._drops += 1
