@@ -272,5 +272,9 @@ def programs() -> dict[str, Program]:
     """A program of each kind, and as ``last`` the release in the environment that ``AMFAST_LAST_RELEASE`` names."""
     found = {kind: Program(NAMES[kind], kind) for kind in kinds()}
     if last_release := os.environ.get("AMFAST_LAST_RELEASE"):
-        found["last"] = Program("amfast's last release", "amfast", f"{last_release}/bin/python")
+        python = f"{last_release}/bin/python"
+        # The title has the version, because a table may outlast the next release.
+        shown = subprocess.check_output([python, "-I", "-m", "amfast", "--version"], text=True)
+        version = shown.split()[2].partition(".dev")[0]
+        found["last"] = Program(f"amfast {version}", "amfast", python)
     return found
