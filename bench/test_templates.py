@@ -10,10 +10,9 @@ from amfast.model.labels import make_labels
 from amfast.model.notification import Notification
 from amfast.model.timestamp import NS, ZERO, Time
 from amfast.template import gotime
-from amfast.template.data import Data
+from amfast.template.data import Data, data_of
 from amfast.template.loading import load_templates
 from tests.support.flush_alerts import flushed_alerts
-from tests.support.templates import data_of
 
 ALERTS = 20
 NOW_NS = 1_700_000_000 * NS

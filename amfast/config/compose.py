@@ -6,8 +6,10 @@ nodes. So the full size and depth of the tree are counted, and limited, before a
 
 from __future__ import annotations
 
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from functools import cached_property
+from itertools import chain, islice
 from typing import Any, Final
 
 import yaml
@@ -21,6 +23,9 @@ from amfast.model.dataclass import dataclass
 NODES_MAX: Final = 1_000_000
 """The most nodes of a document in which every alias is written out."""
 DEPTH_MAX: Final = 128
+_NODES_PER_STEP: Final = 500
+_DIGESTED_NODES_MAX: Final = 1000
+"""A larger mapping is not digested, because that would copy a large part of the document at once."""
 
 _PREFIX: Final = "tag:yaml.org,2002:"
 _TAGS: Final = frozenset(_PREFIX + kind for kind in ("bool", "float", "int", "map", "null", "seq", "str"))
@@ -43,10 +48,16 @@ class YamlError(Exception):
         self.column = column
 
 
-def compose(data: bytes, *, alone: bool = False) -> Node | None:
+Digest = Callable[[Mapping], Node]
+
+
+def compose(
+    data: bytes, *, alone: bool = False, pause: Callable[[], object] = bool, digest: Digest | None = None
+) -> Node | None:
     """Read the first document of a text; None if there is none. Raises YamlError.
 
-    With ``alone``, it is an error if anything follows the document.
+    With ``alone``, it is an error if anything follows the document. ``pause`` is called between steps of the work.
+    ``digest`` gives the node that replaces each small mapping within the document, as long as that has no anchors.
     """
     if len(data) > BYTES_MAX:
         raise YamlError(f"the file is larger than {BYTES_MAX >> 20} MiB")
@@ -56,7 +67,7 @@ def compose(data: bytes, *, alone: bool = False) -> Node | None:
         if not parser.check_event(yaml.DocumentStartEvent):
             return None
         parser.get_event()
-        node = _Composer(data).document(parser)
+        node = _Composer(data, digest).document(parser, pause)
         if alone and parser.get_event() and not parser.check_event(yaml.StreamEndEvent):
             raise YamlError("more follows after the document")
     except yaml.MarkedYAMLError as error:
@@ -110,15 +121,16 @@ class _Open:
 
 
 class _Composer:
-    def __init__(self, data: bytes) -> None:
+    def __init__(self, data: bytes, digest: Digest | None) -> None:
         self._data = data
+        self._digest = digest
         self._open: list[_Open] = []
         self._anchors: dict[str, tuple[Node, int, int]] = {}
 
-    def document(self, parser: yaml.CSafeLoader) -> Node:
+    def document(self, parser: yaml.CSafeLoader, pause: Callable[[], object]) -> Node:
         """Read to the end of the document. Scalars come first here, because most nodes are scalars."""
         opened = self._open
-        next_event = parser.get_event
+        next_event = _with_pauses(parser.get_event, pause).__next__
         while True:
             event: Any = next_event()
             mark, end = event.start_mark, event.end_mark
@@ -165,6 +177,9 @@ class _Composer:
                 self._mark_keys_without_colons(closed.entries)
             if closed.anchor is not None:
                 self._anchors[closed.anchor] = closed.node, closed.size, closed.depth + 1
+            is_small_part = self._open and closed.size <= _DIGESTED_NODES_MAX and not self._anchors
+            if self._digest is not None and is_small_part and isinstance(closed.node, Mapping):
+                return self._add(self._digest(closed.node), 1, closed.depth + 1)
             return self._add(closed.node, closed.size, closed.depth + 1)
         _check_tag(event.tag, line, column)
         self._anchors.pop(event.anchor, None)  # an alias inside would mean the collection itself
@@ -202,6 +217,17 @@ class _Composer:
             _check_depth(len(self._open) + depth, node)
             parent.add(node, size)
         return node
+
+
+def _with_pauses(next_event: Callable[[], object], pause: Callable[[], object]) -> Iterator[object]:
+    """Return the events of a parser, with a pause after each step. Only a step, not an event, costs a Python call."""
+
+    def steps() -> Iterator[Iterator[object]]:
+        while True:
+            yield islice(iter(next_event, None), _NODES_PER_STEP)
+            pause()
+
+    return chain.from_iterable(steps())
 
 
 def _check_depth(depth: int, node: Node) -> None:

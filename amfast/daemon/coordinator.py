@@ -59,6 +59,7 @@ from amfast.receivers.factory import build
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.template_warnings import typos
 from amfast.runtime.clock import Clock
+from amfast.runtime.pausing import steps_of
 from amfast.runtime.rounds import UNTIL_WOKEN, Rounds, Signal
 from amfast.runtime.slices import RunInThread, batches, in_steps
 from amfast.runtime.tasks import Tasks
@@ -727,11 +728,7 @@ def _colliding_kinds_of_leads(config: Config, root: Route) -> dict[str, set[str]
 def _render_labels(
     templates: Renderer, external_url: str, flush: Flush, alerts: Alerts
 ) -> Generator[None, None, tuple[Labels, Sequence[str]]]:
-    """Render the route labels of a flush, in steps. Gives the texts and an error for each that cannot be rendered.
-
-    Most templates look only at what the alerts have in common. So objects of the alerts are made only for those that
-    ask.
-    """
+    """Render the route labels of a flush, in steps. Gives the texts and an error for each that has failed."""
     notification = Notification(
         receiver=flush.receiver,
         group_key=flush.group_key,
@@ -742,9 +739,6 @@ def _render_labels(
         external_url=external_url,
         now_ns=flush.now_ns,
     )
-    try:
-        labels, failed = templates.route_labels(seen.Outline.of(notification))
-    except seen.AlertsAsked:
-        data = yield from seen.data_in_steps(notification, route_labels_rendered=False)
-        labels, failed = templates.route_labels(data)
+    data = seen.data_of(notification, route_labels_rendered=False)
+    labels, failed = yield from steps_of(partial(templates.route_labels, data))
     return labels, [f"{name}: {brief(error)}" for name, error in failed.items()]

@@ -24,8 +24,9 @@ from amfast.notify.health.failure_log import LoggedOutage, end_outage, logged_ou
 from amfast.notify.log.log_keys import IntegrationName, key_of_integration
 from amfast.notify.sending.delivery import Delivery
 from amfast.runtime.clock import Clock
+from amfast.runtime.pausing import steps_of
 from amfast.runtime.slices import in_steps
-from amfast.template.data import data_in_steps
+from amfast.template.data import data_of
 from amfast.web.ports import Retested
 
 _ANSWER_S: Final = 25
@@ -196,8 +197,9 @@ class Retests:
             now_ns=now_ns,
         )
         if route.options.labels_are_templates and (templates := self._coordinator.templates) is not None:
-            data = await in_steps(data_in_steps(notification, route_labels_rendered=False), self._clock.pause)
-            notification.route_labels, _ = templates.route_labels(data)
+            data = data_of(notification, route_labels_rendered=False)
+            rendering = steps_of(lambda: templates.route_labels(data))
+            notification.route_labels, _ = await in_steps(rendering, self._clock.pause)
         return notification
 
 

@@ -21,9 +21,8 @@ class AlertsJson(Protocol):
         """Write about ``step_bytes`` more bytes; True when all is written."""
         ...
 
-    @property
-    def alerts(self) -> bytes:
-        """The alerts one after the other, with commas in between."""
+    def take(self) -> bytes:
+        """Hand over what was written since the last call. Together, that is the alerts with commas in between."""
         ...
 
     @property
@@ -41,27 +40,6 @@ Make = Callable[[dict[str, str], dict[str, str], Moment, Moment | None, str, int
 """Builds an object from an alert's labels, annotations, start, end (None while it fires), URL and
 fingerprint.
 """
-
-
-class AlertObjects(Protocol[T]):
-    """Makes an object of each alert, some at a time."""
-
-    def advance(self, step_items: int, /) -> bool:
-        """Make the objects of alerts with about ``step_items`` labels and annotations in all; True when done."""
-        ...
-
-    @property
-    def objects(self) -> list[T]: ...
-
-    @property
-    def common_labels(self) -> dict[str, str]:
-        """The labels that all alerts have; an absent label equals an empty one."""
-        ...
-
-    @property
-    def common_annotations(self) -> dict[str, str]: ...
-
-
 Asked = Sequence[tuple[int, int]]
 """The positions of alerts, each with a key for caches that no other label set has."""
 TestedLabels = dict[str, set[str] | None]
@@ -115,6 +93,10 @@ class Alerts(Protocol):
 
     def first(self, count: int, /) -> Alerts: ...
 
+    def at(self, positions: Sequence[int], /) -> Alerts:
+        """The alerts at these positions, in the order of the positions."""
+        ...
+
     def still_firing(self) -> Alerts: ...
 
     def as_firing(self, hashes: Container[int], /) -> Alerts:
@@ -166,7 +148,13 @@ class Alerts(Protocol):
 
     def json(self) -> AlertsJson: ...
 
-    def convert(self, make: Make[T], /) -> AlertObjects[T]: ...
+    def made_at(self, position: int, make: Make[T], /) -> T:
+        """What ``make`` builds of one alert."""
+        ...
+
+    def values_of(self, name: str, /) -> Iterator[str]:
+        """The value that each alert has for a label, which is empty where the label is missing."""
+        ...
 
     def common(self) -> tuple[Labels, Labels]:
         """The labels and the annotations that all alerts have; an absent one equals an empty one."""

@@ -100,6 +100,8 @@ class Notification:
     """If this is set, it is sent in place of the alerts, which then only choose the address."""
     lines_shown: int = 0
     """How many lines of the notice the message has had room for."""
+    built: object | None = field(default=None, init=False, repr=False)
+    """What an attempt has built at some cost, for the next one. It may be dropped at any time."""
 
     def need_of(self, alert_hash: int) -> Need:
         return self.needs.get(alert_hash, Need.UNANSWERED)

@@ -30,6 +30,7 @@ def rank_of(severity: str) -> int:
     return _RANKS.get(severity.lower().removesuffix("告警"), _OTHER_RANK)
 
 
+@lru_cache(64)
 def urgency_of(severity: str) -> int:
     """What is notified first: 0, which is critical. An unknown severity is as urgent as a warning."""
     return _URGENCY_BY_RANK[rank_of(severity)]

@@ -27,8 +27,7 @@ from amfast.model.notification import Notification, NotifyError
 from amfast.model.pace import ChatOf, Destination, DestinationOf, Pace, Rate, TemplatedAddress
 from amfast.receivers.notifier import secrets_of, text_in_file
 from amfast.receivers.slack import is_edit
-from amfast.runtime.slices import completed
-from amfast.template import data as template_data
+from amfast.template.data import data_of
 from amfast.template.errors import TemplateError
 from amfast.template.rendering import Renderer
 
@@ -41,6 +40,8 @@ _TEMPLATED_HOST: Final = lazy_regex(r"(?:\w+://)?[^/]*\{\{")
 _PRIVATE_CHAT: Final = lazy_regex(r"[0-9]{1,19}")
 _ALERTS_SEEN: Final = 100
 """A template that picks its destination by ``.Alerts`` sees only this many, because it is rendered without a pause."""
+_STEPS_MAX: Final = 300_000
+"""For the same reason it may take only so many steps, which are some hundredths of a second."""
 _RAISED_FROM: Final = 1.2
 """A receiver's pace replaces a service's rate only if it is this many times higher.
 
@@ -150,17 +151,11 @@ def _rendered(
 
     If a template fails, it gets them unrendered. All such notifications then share a pace, which errs on the slow side.
     """
-
-    def render(data: template_data.Data) -> list[str]:
-        data.route_labels_rendered = True
-        return [templates.text(text, data) if TEMPLATE_MARK in text else text for text in texts]
-
+    alerts = notification.alerts
+    data = data_of(notification, listing=MessageListing(alerts.first(_ALERTS_SEEN), alerts))
+    data.steps_max = _STEPS_MAX
     with suppress(TemplateError):
-        with suppress(template_data.AlertsAsked):
-            return make(render(template_data.Outline.of(notification)))
-        alerts = notification.alerts
-        first = MessageListing(alerts.without(list(range(_ALERTS_SEEN, len(alerts)))), alerts)
-        return make(render(completed(template_data.data_in_steps(notification, listing=first))))
+        return make([templates.text(text, data) for text in texts])
     return make(texts)
 
 

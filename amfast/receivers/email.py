@@ -17,11 +17,10 @@ from amfast.receivers.notifier import Notifier, hidden, secrets_of
 from amfast.receivers.payload import Pause
 from amfast.receivers.requests import cut_to_chars
 from amfast.receivers.texts import Texts
+from amfast.runtime.pausing import steps_of
+from amfast.runtime.slices import in_steps
 from amfast.template.rendering import Renderer
 
-_INLINE_ALERTS_MAX: Final = 100
-_INLINE_CHARS_MAX: Final = 200_000
-"""A mail of up to so many alerts and characters is rendered on the event loop, which takes some milliseconds."""
 _SIZE_MIN: Final = 2000
 """A mail is not cut below this size. If a server refuses even that as too large, the size is not the cause."""
 _TROUBLE_CHARS: Final = 2000
@@ -44,7 +43,7 @@ class Email(Notifier[EmailConfig]):
         config = self.config
         delivered = texts.notification.done
         sender, recipients, problems = envelope(config, texts)
-        draft = _Draft(config, self.index, self._templates, texts, sender)
+        draft = _Draft(config, self.index, texts, sender, self._pause)
         refused: dict[str, NotifyError] = {}
         waiting = {address: key for address, key in recipients.items() if address not in delivered}
         while waiting:
@@ -109,12 +108,10 @@ class Email(Notifier[EmailConfig]):
 class _Draft:
     """Renders the message of one attempt, and makes it shorter for a server that has refused its size."""
 
-    def __init__(
-        self, config: EmailConfig, index: int, templates: Renderer, texts: Texts, sender: str
-    ) -> None:
+    def __init__(self, config: EmailConfig, index: int, texts: Texts, sender: str, pause: Pause) -> None:
         self._config = config
         self._index = index
-        self._templates = templates
+        self._pause = pause
         self._texts = texts
         self._sender = sender
         self._size = 0
@@ -123,18 +120,16 @@ class _Draft:
         """The errors of the last rendering."""
 
     async def render(self, form: Format) -> bytes:
-        """Render the message, in a thread if that may take long."""
+        """Render the message, in steps."""
         if self._size_max:
             form = form._replace(size_max=min(form.size_max or self._size_max, self._size_max))
 
-        def write(templates: Renderer) -> bytes:
-            texts = Texts(templates, self._texts.data, self._texts.notification)
-            content = Content(self._config, texts, self._index, self._sender, form)
+        def write() -> bytes:
+            content = Content(self._config, self._texts, self._index, self._sender, form)
             self.errors = content.errors
             return content.message()
 
-        is_quick = self._is_short() and not 0 < form.size_max < _INLINE_CHARS_MAX
-        message = write(self._templates) if is_quick else await self._templates.aside(write)
+        message = await in_steps(steps_of(write), self._pause)
         self._size = min(len(message), form.size_max or len(message))
         return message
 
@@ -142,19 +137,6 @@ class _Draft:
         """Give the next message half the size of the last one, and return whether that is worth sending."""
         self._size_max = self._size // 2
         return self._size_max >= _SIZE_MIN
-
-    def _is_short(self) -> bool:
-        alerts = self._texts.data.alerts
-        if len(alerts) > _INLINE_ALERTS_MAX:
-            return False
-        values = (
-            value
-            for alert in alerts
-            for pairs in (alert.labels, alert.annotations)
-            for value in pairs.values()
-        )
-        # To fit the default mail to its size, the search renders it about once for each doubling of the alerts.
-        return sum(map(len, values)) * len(alerts).bit_length() <= _INLINE_CHARS_MAX
 
 
 def envelope(config: EmailConfig, texts: Texts) -> tuple[str, Mapping[str, str], list[str]]:

@@ -8,10 +8,11 @@ from typing import Final
 
 from amfast.config.receivers.robots import MARKDOWN_MESSAGE
 from amfast.model.lazy_regex import lazy_regex
-from amfast.receivers.limits import Limit, fit, text_note
+from amfast.receivers.limits import Limit, fit, stop_at, text_note
 from amfast.receivers.requests import cut_to_chars
 from amfast.receivers.texts import Texts
 from amfast.template.errors import TemplateError
+from amfast.template.meter import OUTPUT_MAX
 from amfast.template.rendering import brief
 
 _UNFINISHED_CHARS: Final = 3000
@@ -26,7 +27,9 @@ _PARTLY_RESOLVED: Final = "PARTLY RESOLVED: "
 class FallbackTexts:
     """Renders the texts of one message, and puts a remark into each text whose template fails."""
 
-    def __init__(self, texts: Texts, *, is_for_people: bool = True) -> None:
+    def __init__(self, texts: Texts, *, is_for_people: bool = True, raises_over_limit: bool = False) -> None:
+        """With ``raises_over_limit``, :meth:`text` leaves an error to its caller if fewer alerts may mend it."""
+        self._raises_over_limit = raises_over_limit
         self.texts = texts
         self._mark = _PARTLY_RESOLVED if is_for_people and texts.notification.lists_only_recoveries else ""
         self._text = texts.rendered
@@ -35,14 +38,19 @@ class FallbackTexts:
         self.errors: list[str] = []
         """The errors so far, without duplicates."""
 
-    def text(self, template: str, instead: str = "") -> str:
-        """Render a text for people. If it fails before it has any output, the template ``instead`` is rendered."""
+    def text(self, template: str, instead: str = "", chars_max: int = OUTPUT_MAX) -> str:
+        """Render a text for people. If it fails before it has any output, the template ``instead`` is rendered.
+
+        A caller that cannot use more than ``chars_max`` characters gets only one more, which shows that there are more.
+        """
         try:
             if (text := self._fixed.get(template)) is None:
-                text = self._text(template)
+                text = self._text(template, stop_at=chars_max)
         except TemplateError as error:
+            if self._raises_over_limit and error.is_over_limit:
+                raise
             self.note(brief(error))
-            text = error.written if error.written.strip() else self._attempt(instead)
+            text = error.written if error.written.strip() else self._attempt(instead, _UNFINISHED_CHARS)
             return f"{cut_to_chars(text, _UNFINISHED_CHARS).rstrip()} {FAILED}".lstrip()
         return self._marked(text, instead) if self._mark else text
 
@@ -52,9 +60,9 @@ class FallbackTexts:
 
     def to_be_cut(self, template: str, most: int, instead: str = "") -> str:
         """Render a text that the caller cuts to ``most`` characters. If it is longer, it begins with the news."""
-        text = self.text(template, instead)
+        text = self.text(template, instead, stop_at(most))
         if len(text) > most and (total := len(self.texts.data.alerts)) > 1:
-            return FallbackTexts(self.texts.of_first(total)).text(template, instead)
+            return FallbackTexts(self.texts.of_first(total)).text(template, instead, stop_at(most))
         return text
 
     def fitted(self, template: str, limit: Limit, instead: str = "", *, required: bool = False) -> str:
@@ -64,7 +72,7 @@ class FallbackTexts:
         """
         text = self._fixed.get(template)
         if text is None or required or self._mark:
-            text = self._unlimited(template, instead, required)
+            text = self.to_fit(template, instead, required, stop_at(limit.most))
         if not text or limit.size(text) <= limit.most:
             return text
         return self._fit(text, template, limit, instead, required)
@@ -80,25 +88,25 @@ class FallbackTexts:
         note: Callable[[str, str], str] = text_note,
     ) -> bytes:
         """Return the body that ``build`` makes around a text, which is :meth:`fitted` to ``most`` bytes of body."""
-        text = self._unlimited(template, instead, required)
+        text = self.to_fit(template, instead, required, stop_at(most))
         body = build(text)
         if len(body) <= most:
             return body
         limit = Limit(most, lambda shorter: len(build(shorter)), note)
         return build(self._fit(text, template, limit, instead, required))
 
-    def instead_of_blank(self, instead: str = "") -> str:
+    def instead_of_blank(self, instead: str = "", chars_max: int = OUTPUT_MAX) -> str:
         """Render a text for a message that would be blank. The result is not blank, whatever the templates define."""
         self.note("the text is blank, so a default text is sent")
-        return self._default(instead)
+        return self._default(instead, chars_max)
 
-    def html(self, template: str, instead: str) -> str:
+    def html(self, template: str, instead: str, chars_max: int = OUTPUT_MAX) -> str:
         """Render HTML for people. If it fails, ``instead`` is rendered, because an unclosed tag could hide the rest."""
-        markup, error = self.texts.as_far_as_it_goes(template, html=True)
+        markup, error = self.texts.as_far_as_it_goes(template, html=True, stop_at=chars_max)
         if not error:
             return markup
         self.note(error)
-        return f"<p>{FAILED}</p>\n{self._attempt(instead, html=True)}"
+        return f"<p>{FAILED}</p>\n{self._attempt(instead, chars_max, html=True)}"
 
     def word(self, template: str) -> str:
         """Render a value for a service, such as a channel. If it fails it is empty, so the service uses its default."""
@@ -124,18 +132,18 @@ class FallbackTexts:
         if error not in self.errors:
             self.errors.append(error)
 
-    def _unlimited(self, template: str, instead: str, required: bool) -> str:
+    def to_fit(self, template: str, instead: str, required: bool, chars_max: int) -> str:
         """Render a text that will be fitted, and so needs no cut if it fails."""
         try:
-            text = self._text(template)
+            text = self._text(template, stop_at=chars_max)
         except TemplateError as error:
             self.note(brief(error))
             text = error.written
             if not text.strip():
-                text = self._default(instead) if required else self._attempt(instead)
+                text = self._default(instead, chars_max) if required else self._attempt(instead, chars_max)
             return f"{text.rstrip()} {FAILED}".lstrip()
-        if required and (not text or text.isspace()):
-            return self.instead_of_blank(instead)
+        if required and (not text or text.isspace()) and len(text) <= chars_max:
+            return self.instead_of_blank(instead, chars_max)
         return self._marked(text, instead) if self._mark else text
 
     def _marked(self, text: str, instead: str) -> str:
@@ -152,8 +160,14 @@ class FallbackTexts:
         return self._mark + text
 
     def _fit(self, text: str, template: str, limit: Limit, instead: str, required: bool) -> str:
+        chars_max = stop_at(limit.most)
+
         def render(fewer: Texts) -> str:
-            return FallbackTexts(fewer)._unlimited(template, instead, required)  # noqa: SLF001 - the same class
+            shorter = FallbackTexts(fewer)
+            # A rendering of all alerts that was stopped has not met every error.
+            if len(text) > chars_max:
+                shorter.errors = self.errors
+            return shorter.to_fit(template, instead, required, chars_max)
 
         def cut(longer: str, chars: int) -> str:
             remark = f" {FAILED}" if longer.endswith(FAILED) else ""
@@ -161,15 +175,15 @@ class FallbackTexts:
 
         return fit(self.texts, text, render, limit._replace(cut=cut))
 
-    def _default(self, instead: str) -> str:
+    def _default(self, instead: str, chars_max: int) -> str:
         for template in (instead, SUBJECT):
-            if (text := self._attempt(template)).strip():
+            if (text := self._attempt(template, chars_max)).strip():
                 return text
         return self._defused(f"[{self.texts.data.status.upper()}] {self.texts.notification.group_key}")
 
-    def _attempt(self, template: str, *, html: bool = False) -> str:
+    def _attempt(self, template: str, chars_max: int, *, html: bool = False) -> str:
         """Render a default template in place of the configured one as far as it goes, and record its error."""
-        text, error = self.texts.as_far_as_it_goes(template, html=html)
+        text, error = self.texts.as_far_as_it_goes(template, html=html, stop_at=chars_max)
         if error:
             self.note(error)
         # The default of the robots has a link of its own, and defuses each value itself.

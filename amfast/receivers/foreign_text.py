@@ -9,11 +9,14 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping
+from functools import partial
 from typing import Final
 
 from amfast.model.lazy_regex import lazy_regex
 from amfast.model.own_alerts import SILENCE_ENDS_SOON, reminded_of
-from amfast.template.data import Data, KeyValues, RecoveredAlerts
+from amfast.template.alert_lists import FlushedAlerts, TemplateAlert
+from amfast.template.data import Data
+from amfast.template.labels import KeyValues
 
 Defuse = Callable[[str], str]
 """Makes a text harmless for one service. Doing so twice changes nothing more."""
@@ -87,12 +90,16 @@ def defuse_additions(data: Data, defuse: Defuse) -> None:
     common_name = data.common_labels.get("alertname")
     if common_name not in (None, SILENCE_ENDS_SOON):
         return
-    unlisted = [data.alerts.worst_firing] if isinstance(data.alerts, RecoveredAlerts) else []
-    for alert in (*data.alerts, *unlisted):
-        if reminded_of(alert.labels):
-            _defuse_values(defuse, alert.labels, alert.annotations)
+    for alerts in (data.alerts, data.alerts.all_firing):
+        if alerts is not None and isinstance(alerts.source, FlushedAlerts):
+            alerts.source.prepare = partial(_defuse_reminder, defuse)
     if common_name:
         _defuse_values(defuse, data.group_labels, data.common_labels, data.common_annotations)
+
+
+def _defuse_reminder(defuse: Defuse, alert: TemplateAlert) -> None:
+    if reminded_of(alert.labels):
+        _defuse_values(defuse, alert.labels, alert.annotations)
 
 
 def _defuse_values(defuse: Defuse, *mappings: KeyValues) -> None:

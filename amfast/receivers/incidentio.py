@@ -11,18 +11,20 @@ from typing import Final
 from amfast.config.http import Authorization, HttpConfig
 from amfast.config.kinds import Secret
 from amfast.config.receivers.incidentio import IncidentioConfig
+from amfast.model.news import news_counted
 from amfast.model.notification import Notification, receiver_seen
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, utf8_bytes
-from amfast.receivers.listing import listing_of
+from amfast.receivers.listing import Listings
 from amfast.receivers.message import message
 from amfast.receivers.pager import Pager, check_accepted
 from amfast.receivers.requests import Request, address, json_body
 from amfast.receivers.texts import alerts_url, omitted
-from amfast.runtime.slices import in_steps
-from amfast.template.data import Data, data_in_steps
+from amfast.template.data import Data, data_of
 
 _BYTES: Final = 512 << 10
+_ALERTS_MAX: Final = _BYTES // 170
+"""Even of the shortest alerts no more fit, so the message of a larger group is never written whole."""
 _METADATA_BYTES: Final = 64 << 10
 """The values of ``metadata`` share this room, so that they leave some for alerts however JSON escapes them."""
 _VERSION: Final = "1"
@@ -36,11 +38,10 @@ class Incidentio(Pager[IncidentioConfig]):
     _authorized: tuple[str, HttpConfig] = "", HttpConfig()
     """The last token, and the HTTP settings that were built with it."""
 
-    async def data(self, notification: Notification) -> Data:
+    def data(self, notification: Notification) -> Data:
         if not self.config.metadata:
             return _NOTHING
-        listing = await listing_of(notification, self.config.max_alerts, self._pause)
-        return await in_steps(data_in_steps(notification, listing=listing), self._pause)
+        return data_of(notification, listing=Listings(notification).of_at_most(self.config.max_alerts))
 
     async def page(self, fallback: FallbackTexts) -> None:
         url, http = self._fixed_endpoint or self._endpoint()
@@ -61,8 +62,9 @@ class Incidentio(Pager[IncidentioConfig]):
 
     async def _message(self, notification: Notification, metadata: Mapping[str, str]) -> bytes:
         """Write the message with as many alerts as fit, but at least one. Its status is that of all alerts."""
-        listing = await listing_of(notification, self.config.max_alerts, self._pause)
-        full_count = len(listing.alerts)
+        listings = Listings(notification)
+        full_count = min(len(notification.alerts), self.config.max_alerts or len(notification.alerts))
+        listing = listings.of_at_most(min(full_count, _ALERTS_MAX))
         while True:
             count = len(listing.alerts)
             body = await message(notification, listing, _VERSION, self._pause)
@@ -72,7 +74,7 @@ class Incidentio(Pager[IncidentioConfig]):
                 body = b'%b,"metadata":%b}\n' % (body.removesuffix(b"}\n"), json_body(metadata).rstrip())
             if len(body) <= _BYTES or count == 1:
                 return body
-            listing = await listing_of(notification, max(1, count * _BYTES // len(body)), self._pause)
+            listing = listings.of_at_most(max(1, count * _BYTES // len(body)))
 
     def _with_token(self) -> HttpConfig:
         """Return the HTTP settings with the token. Basic authentication and OAuth 2 take precedence over it."""
@@ -99,7 +101,8 @@ def _with_note(body: bytes, notification: Notification, shown: int) -> bytes:
     """Add an annotation that says how many alerts are left out, to the group and to its first alert."""
     total = len(notification.alerts)
     url = alerts_url(notification.external_url, receiver_seen(notification.receiver))
-    note = b'"amfast_omitted":' + json.dumps(f"{omitted(notification, total - shown, total)}: {url}").encode()
+    words = omitted(news_counted(notification), total - shown, total)
+    note = b'"amfast_omitted":' + json.dumps(f"{words}: {url}").encode()
     for start in (b'"annotations":{', b'"commonAnnotations":{'):  # Within a text the quotes would be escaped.
         before, _, after = body.partition(start)
         comma = b"" if after.startswith(b"}") else b","

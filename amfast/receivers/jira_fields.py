@@ -25,6 +25,8 @@ DESCRIPTION_UNITS: Final = 32767
 _LINE: Final = Limit(255, utf16_units)
 """The limit of a summary and of a label."""
 _PARAGRAPH_UNITS: Final = 2
+_DOCUMENT_CHARS_MAX: Final = 2_000_000
+"""The JSON of a description is rendered no further. That is 60 characters for each one that Jira takes."""
 _SUMMARY: Final = default("jira.default.summary")
 _DESCRIPTION: Final = default("jira.default.description")
 _TEXTS: Final = ("summary", "description")
@@ -121,9 +123,14 @@ def description(config: JiraConfig, fallback: FallbackTexts, most: int) -> Any: 
     template = config.description.template
     if not urlsplit(address(config.api_url)).path.rstrip("/").endswith("/3"):
         return fallback.fitted(template, Limit(most, utf16_units, _wiki_note), _DESCRIPTION)
-    document = _parsed_document(fallback.text(template))
+    text = fallback.text(template, chars_max=_DOCUMENT_CHARS_MAX)
+    is_stopped = len(text) > _DOCUMENT_CHARS_MAX
+    document = _document_of_first(1, template, fallback.texts) if is_stopped else _parsed_document(text)
     if document is not None:
-        if (fitting := _fitted_document(document, template, fallback.texts, most)) is not None:
+        size = len(text) if is_stopped else _units(document)
+        if size <= most:
+            return document
+        if (fitting := _fitted_document(size, template, fallback.texts, most)) is not None:
             return fitting
         fallback.note("the description is too long even for one alert, so the default one is sent")
         template = _DESCRIPTION
@@ -145,15 +152,16 @@ def _parsed_document(text: str) -> dict[str, Any] | None:
     return document if isinstance(document, dict) else None
 
 
-def _fitted_document(whole: dict[str, Any], template: str, texts: Texts, most: int) -> dict[str, Any] | None:
+def _document_of_first(count: int, template: str, texts: Texts) -> dict[str, Any] | None:
+    return _parsed_document(texts.of_first(count).as_far_as_it_goes(template, stop_at=_DOCUMENT_CHARS_MAX)[0])
+
+
+def _fitted_document(size: int, template: str, texts: Texts, most: int) -> dict[str, Any] | None:
     """Return a template's document with as many alerts as fit, or None if none does. JSON cannot be truncated."""
-    size = _units(whole)
     total = len(texts.data.alerts)
-    if size <= most:
-        return whole
 
     def with_first(count: int) -> dict[str, Any] | None:
-        part = _parsed_document(texts.of_first(count).as_far_as_it_goes(template)[0])
+        part = _document_of_first(count, template, texts)
         if part is None or not isinstance(part.get("content"), list):
             return None
         note = _paragraph(f"{texts.left_out(count)}: {texts.alerts_url}", texts.alerts_url)

@@ -21,6 +21,12 @@ from amfast.receivers.texts import Texts
 
 _INTERPOLATIONS: Final = 4
 """The search guesses this often from the sizes, which is enough for similar alerts. Then it halves the range."""
+_GROWTH_MAX: Final = 32
+"""The search tries at most this many times the alerts that are known to fit, so that its cost goes by the limit."""
+_CHARS_PER_UNIT_MAX: Final = 8
+"""No service counts less than one for so many characters. Telegram, which does not count markup, comes closest."""
+_STOP_AT_MIN: Final = 1 << 16
+"""A text is rendered at least this far, because white space may be taken out of it before it is cut."""
 _PIECE: Final = lazy_regex(r"<(?P<end>/?)(?P<tag>[A-Za-z][\w-]*)[^<>]*>|&#?\w{1,8};|.", re.DOTALL)
 """This matches the pieces of HTML that must not be cut in two."""
 
@@ -71,6 +77,11 @@ def cut_html(text: str, most: int) -> str:
     return f"{text[:cut_at]}…{closing}"
 
 
+def stop_at(most: int) -> int:
+    """Return the length beyond which a text surely exceeds a limit of ``most``, so that its rendering can stop."""
+    return max(_CHARS_PER_UNIT_MAX * (most + 1), _STOP_AT_MIN)
+
+
 class Limit(NamedTuple):
     """The limit of one text: ``size(text)`` must not exceed ``most``."""
 
@@ -101,7 +112,7 @@ class Limit(NamedTuple):
 def fit(texts: Texts, text: str, render: Callable[[Texts], str], limit: Limit) -> str:
     """Return ``text``, which ``render`` has made from all alerts, or a shorter one that keeps to the limit.
 
-    If even one alert is too large, its text is truncated.
+    If even one alert is too large, its text is truncated. The renderings may have been ended by :func:`stop_at`.
     """
     size = limit.size(text)
     if size <= limit.most:
@@ -117,9 +128,11 @@ def fit(texts: Texts, text: str, render: Callable[[Texts], str], limit: Limit) -
     def note(count: int) -> str:
         return limit.note(texts.left_out(count), texts.alerts_url)
 
-    count = most_alerts(
-        total, size, limit.most, lambda listed: limit.size(part(listed).rstrip() + note(listed))
-    )
+    def size_of(count: int) -> int:
+        is_stopped = len(part(count)) > stop_at(limit.most)
+        return limit.size((part(count) if is_stopped else part(count).rstrip()) + note(count))
+
+    count = most_alerts(total, size, limit.most, size_of)
     shorter = part(max(count, 1))
     if shorter == text:  # The template does not list alerts, so none is left out.
         return limit.truncate(text)
@@ -129,20 +142,22 @@ def fit(texts: Texts, text: str, render: Callable[[Texts], str], limit: Limit) -
 def most_alerts(total: int, size: int, most: int, size_of: Callable[[int], int]) -> int:
     """Return the largest number of alerts whose ``size_of`` is at most ``most``, or 0 if there is none.
 
-    All ``total`` alerts have the size ``size``, which is too large.
+    All ``total`` alerts are too large, with a size of at least ``size``.
     """
-    low, low_size = 1, size_of(1)
-    high, high_size = total, size
-    if low_size > most:
+    low, high = 1, total
+    earlier, last = (total, size), (1, size_of(1))
+    if last[1] > most:
         return 0
     guesses = 0
     while high - low > 1:
         count = (low + high) // 2
-        if guesses < _INTERPOLATIONS:
-            count = max(low + 1, low + (high - low) * (most - low_size) // (high_size - low_size))
-        guesses += 1
-        if (probed_size := size_of(count)) <= most:
-            low, low_size = count, probed_size
+        if guesses < _INTERPOLATIONS and earlier[1] != last[1]:
+            count = last[0] + (most - last[1]) * (earlier[0] - last[0]) // (earlier[1] - last[1])
+        count = max(low + 1, min(count, high - 1, low * _GROWTH_MAX))
+        guesses += count < low * _GROWTH_MAX
+        earlier, last = last, (count, size_of(count))
+        if last[1] <= most:
+            low = count
         else:
-            high, high_size = count, probed_size
+            high = count
     return low

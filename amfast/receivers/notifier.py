@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 from abc import ABC, abstractmethod
-from collections.abc import Awaitable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import fields, is_dataclass
 from functools import cache
 from typing import Any, Generic, TypeVar
@@ -19,7 +19,7 @@ from amfast.model.notification import Notification, NotifyError
 from amfast.receivers.foreign_text import DEFUSE_BY_KIND, defuse_additions
 from amfast.receivers.payload import Pause
 from amfast.receivers.texts import Texts
-from amfast.runtime.slices import in_steps
+from amfast.runtime.pausing import with_pauses
 from amfast.template import data as template_data
 from amfast.template.rendering import Renderer
 
@@ -43,11 +43,11 @@ class Notifier(ABC, Generic[C]):
 
     async def notify(self, notification: Notification) -> None:
         """Make one attempt. Raises NotifyError."""
-        data = await self.data(notification)
+        data = self.data(notification)
         if defuse := DEFUSE_BY_KIND.get(self.kind):
             defuse_additions(data, defuse)
         try:
-            await self.send(Texts(self._templates, data, notification, defuse))
+            await with_pauses(self.send(Texts(self._templates, data, notification, defuse)), self._pause)
         except NotifyError as error:
             raise error.reworded(hidden(str(error), self.secrets() | notification.secrets)) from None
         if notification.trouble:
@@ -57,9 +57,9 @@ class Notifier(ABC, Generic[C]):
         """Return all secrets that a server may have got from this integration."""
         return secrets_of(self.config).union(self._file_secrets.values(), self._sent_secrets)
 
-    def data(self, notification: Notification) -> Awaitable[template_data.Data]:
+    def data(self, notification: Notification) -> template_data.Data:
         """Build the data that templates see."""
-        return in_steps(template_data.data_in_steps(notification), self._pause)
+        return template_data.data_of(notification)
 
     @abstractmethod
     async def send(self, texts: Texts) -> None:

@@ -41,12 +41,14 @@ class OnlyChanges:
         changes = self._changes(notification)
         has_left_out = len(changes.alerts) < len(notification.alerts)
         notification.listed = frozenset(changes.alerts.hashes) if has_left_out else None
+        changes.built = notification.built
         try:
             await self._integration.notify(changes)
         finally:
             # The other notes of an attempt are containers, which the copy shares.
             notification.trouble = changes.trouble
             notification.announced_rate = changes.announced_rate
+            notification.built = changes.built
             notification.is_cut = changes.is_cut
             notification.is_edited = changes.is_edited
 

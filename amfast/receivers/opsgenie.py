@@ -13,7 +13,7 @@ from amfast.config.receivers.common import default
 from amfast.config.receivers.opsgenie import OpsgenieConfig, OpsgenieResponder
 from amfast.model.notification import NotifyError
 from amfast.receivers.fallback_texts import FallbackTexts
-from amfast.receivers.limits import Limit, utf16_units
+from amfast.receivers.limits import Limit, stop_at, utf16_units
 from amfast.receivers.pager import Pager, check, check_accepted
 from amfast.receivers.requests import Request, below, cut_to_chars, filled, in_order, json_body
 from amfast.receivers.simplified import Simplified, differences
@@ -124,7 +124,7 @@ def _details(config: OpsgenieConfig, fallback: FallbackTexts) -> dict[str, str]:
     """Build the details. If they are too large, the short ones stay whole and the long ones share what is left."""
     templates = dict(config.details)
     details = fallback.texts.data.common_labels | {
-        name: fallback.text(template) for name, template in config.details
+        name: fallback.text(template, chars_max=stop_at(_DETAILS_UNITS)) for name, template in config.details
     }
     room = _DETAILS_UNITS - utf16_units("".join(details))
     if utf16_units("".join(details.values())) <= room:

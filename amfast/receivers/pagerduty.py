@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from functools import cache
+from functools import lru_cache, partial
 from typing import Any, Final
 
 from amfast.client.answers import Answer
@@ -22,6 +22,8 @@ _TOO_MANY_1: Final = 403
 _TOO_MANY: Final = 429
 _BYTES_MAX: Final = 512_000
 _TOO_LONG: Final = f"With its details, the event has more than {_BYTES_MAX:,} bytes."
+_DETAIL_CHARS_MAX: Final = 2 * _BYTES_MAX
+"""The rendering of a detail stops here. A shorter one may still fit once its white space is read as YAML."""
 _SHORT_BYTES: Final = 1000
 """A detail of this size, such as the number of alerts, is kept as it is when others list fewer alerts."""
 _SUMMARY_LIMIT: Final = Limit(1024)
@@ -121,14 +123,15 @@ def _client(config: PagerdutyConfig, fallback: FallbackTexts) -> dict[str, str]:
 
 
 def _details(config: PagerdutyConfig, fallback: FallbackTexts) -> Any:  # noqa: ANN401 - any JSON value
-    return in_order(render_deeply(config.details, fallback.text))
+    render = partial(fallback.text, chars_max=_DETAIL_CHARS_MAX)
+    return in_order(render_deeply(config.details, render, _DETAIL_CHARS_MAX))
 
 
 def body(event: Event, config: PagerdutyConfig, fallback: FallbackTexts) -> bytes:
     """Encode an event as JSON, with as many alerts as fit. Details that cannot be sent are replaced by the reason."""
     try:
         text = json_body(event)
-        # With thousands of alerts the default details fail, because the output of toJson is limited.
+        # Details that have passed a limit of templates may keep it with fewer alerts.
         if len(text) > _BYTES_MAX or (fallback.errors and len(fallback.texts.data.alerts) > 1):
             text = _with_fewer_alerts(event, len(text), config, fallback) or text
         if len(text) <= _BYTES_MAX:
@@ -160,7 +163,7 @@ def _with_fewer_alerts(event: Event, size: int, config: PagerdutyConfig, fallbac
         if len(detail) <= _SHORT_BYTES and failed not in detail
     }
 
-    @cache
+    @lru_cache(2)  # The search ends with the count that fits and the next one.
     def part(count: int) -> bytes:
         fewer = FallbackTexts(texts.of_first(count))
         note = {"truncated": f"{texts.left_out(count)}: {texts.alerts_url}"}

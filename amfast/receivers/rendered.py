@@ -4,61 +4,84 @@ A rendered text is read as YAML: if it is a number, a boolean, null, a list or a
 A text in quotes is the text within them, which is how ``toJson`` keeps a number from becoming one.
 Any other stays as it is, also if that reading would lose a part of it, as with ``[FIRING:1] DiskFull`` or ``#ops``.
 
+The values of a long text would take ten times its size. So each mapping in it is turned into JSON as soon as it is
+read, and stands in the value as ``bytes``.
+
 See docs/development/alertmanager/notify.md, Webhook.
 """
 
 from __future__ import annotations
 
 import json
-import re
 from collections.abc import Callable, Mapping
 from typing import Any, Final
 
 from amfast.config.compose import YamlError, compose
 from amfast.config.cursor import MERGE
+from amfast.config.nodes import Mapping as MappingNode
 from amfast.config.nodes import Node, Scalar, Sequence
 from amfast.config.scalars import resolve
 from amfast.model.lazy_regex import lazy_regex
+from amfast.receivers.requests import in_order, json_body
+from amfast.runtime.pausing import pause_point
+from amfast.template.meter import OUTPUT_MAX
 
 VALUES_MAX: Final = 100_000
-"""A rendered text that has more values than this, with aliases expanded, stays a text."""
+"""A rendered text stays a text if its aliases make it this many more values than it has characters."""
+_LONG_CHARS: Final = 100_000
+"""The values of a shorter text take about a megabyte at most."""
+_VALUES_PER_STEP: Final = 200
 
 _CHAR: Final = r"[ !#-\[\]-~\xa0-\u2027\u202a-\ud7ff\ue000-\ufefe\uff00-\ufffd\U00010000-\U0010ffff]"
 _TEXT: Final = rf'"(?:{_CHAR}++|\\[\\"bfnrt]|\\u(?![dD][89a-fA-F])[0-9a-fA-F]{{4}})*+"'
 _NAME: Final = rf'"{_CHAR}{{0,500}}+"'
 _MAP: Final = rf"\{{(?:{_NAME}:{_TEXT}(?:,{_NAME}:{_TEXT})*+)?+\}}"
-_ALERT: Final = rf"\{{{_NAME}:(?:{_TEXT}|{_MAP})(?:,{_NAME}:(?:{_TEXT}|{_MAP}))*+\}}"
-_JSON: Final = rf"0|[1-9][0-9]{{0,17}}|\[(?:{_ALERT}(?:,{_ALERT})*+)?+\]"
-"""This matches numbers, and alerts as ``toJson`` writes them. JSON reads them as YAML does, and many times faster.
-
-The pattern is compiled on first use, because that takes longer than reading most configurations.
-"""
+_ALERT: Final = lazy_regex(
+    rf"(\{{{_NAME}:(?:{_TEXT}|{_MAP})(?:,{_NAME}:(?:{_TEXT}|{_MAP}))*+\}})(?:,|(\]\n*+\Z))"
+)
+"""This matches an alert of a list as ``toJson`` writes it. JSON reads that as YAML does, and many times faster."""
+_PLAIN_JSON: Final = lazy_regex(r"0|[1-9][0-9]{0,17}|\[\]")
 _QUOTED: Final = lazy_regex(r"""\s*+(?:"(?:[^"\\\n]++|\\.)*+"|'(?:[^'\n]++|'')*+')\s*+""")
 """This matches one line in quotes. YAML would join several lines."""
+_BEGINS_FLOW: Final = lazy_regex(r"\s*+[\[{]")
 _COMMENT: Final = lazy_regex(r"(?:^|\s)#")
 _HEADLINE: Final = lazy_regex(r"\s*\[(?:FIRING(?::\s*\d+)?|RESOLVED)\]")
 """The default subject begins like this. For a group without labels nothing follows, so it would be a valid list."""
 
 
-def render_deeply(value: Any, text: Callable[[str], str]) -> Any:  # noqa: ANN401 - any YAML or JSON value
-    """Return the value with all its strings and keys rendered by ``text``. Keys that are not strings are dropped."""
+def render_deeply(value: Any, text: Callable[[str], str], chars_max: int = OUTPUT_MAX) -> Any:  # noqa: ANN401 - any YAML or JSON value
+    """Return the value with all its strings and keys rendered by ``text``. Keys that are not strings are dropped.
+
+    A text of more than ``chars_max`` characters is not read, because its rendering was stopped.
+    """
     if isinstance(value, str):
-        return _meaning(text(value))
+        rendered = text(value)
+        return rendered if len(rendered) > chars_max else _meaning(rendered)
     if isinstance(value, tuple):
-        return [render_deeply(child, text) for child in value]
+        return [render_deeply(child, text, chars_max) for child in value]
     if isinstance(value, Mapping):
-        return {text(key): render_deeply(child, text) for key, child in value.items() if isinstance(key, str)}
+        return {
+            text(key): render_deeply(child, text, chars_max)
+            for key, child in value.items()
+            if isinstance(key, str)
+        }
     return value
 
 
 def _meaning(rendered: str) -> Any:  # noqa: ANN401 - any JSON value
-    if re.fullmatch(_JSON, rendered):
+    if _PLAIN_JSON.fullmatch(rendered):
         return json.loads(rendered)
+    if rendered.startswith("[{") and (alerts := _alerts_in(rendered)):
+        return alerts
     if _HEADLINE.match(rendered):
         return rendered
+    meanings = _Meanings(VALUES_MAX + len(rendered))
+    digest = meanings.in_json if len(rendered) > _LONG_CHARS else None
     try:
-        node = compose(rendered.encode("utf-8", "surrogateescape"), alone=True)
-        value = None if node is None else _Meanings().of(node)
+        node = compose(
+            rendered.encode("utf-8", "surrogateescape"), alone=True, pause=pause_point, digest=digest
+        )
+        value = None if node is None else meanings.of(node)
     except YamlError:
         return rendered
     if isinstance(value, str):
@@ -66,28 +89,61 @@ def _meaning(rendered: str) -> Any:  # noqa: ANN401 - any JSON value
     return rendered if _loses_a_comment(rendered, value) else value
 
 
+def _alerts_in(rendered: str) -> list[Any]:
+    """Return the alerts of a list that ``toJson`` has written, or none if the text is something else."""
+    alerts: list[Any] = []
+    is_long = len(rendered) > _LONG_CHARS
+    position = 1
+    while match := _ALERT.match(rendered, position):
+        alert = json.loads(match[1])
+        alerts.append(_in_json(alert) if is_long else alert)
+        if match[2]:
+            return alerts
+        position = match.end()
+        if not len(alerts) % _VALUES_PER_STEP:
+            pause_point()
+    return []
+
+
+def _in_json(value: object) -> bytes:
+    return json_body(in_order(value))[:-1]
+
+
 def _loses_a_comment(rendered: str, value: object) -> bool:
     """Return whether YAML takes words for a comment. Within a list or a mapping, a comment is probably meant."""
     if not isinstance(value, list | dict):
         return _COMMENT.search(rendered) is not None
-    text = rendered.strip()
-    return text[0] in "[{" and text[-1] not in "]}"
+    return _BEGINS_FLOW.match(rendered) is not None and rendered[-_LONG_CHARS:].rstrip()[-1:] not in "]}"
 
 
 class _Meanings:
-    """Converts YAML nodes to values, up to ``VALUES_MAX`` of them."""
+    """Converts YAML nodes to values, up to a number of them."""
 
-    def __init__(self) -> None:
-        self._values_left = VALUES_MAX
+    def __init__(self, most: int) -> None:
+        self._values_left = most
+        self._json: dict[Node, bytes] = {}
+
+    def in_json(self, node: MappingNode) -> Node:
+        """Return a node that stands for the JSON of a mapping, so that its entries need not be kept."""
+        placeholder = Scalar("", False, node.line, node.column)
+        self._json[placeholder] = _in_json(self.of(node))
+        return placeholder
 
     def of(self, node: Node) -> Any:  # noqa: ANN401 - any JSON value
         self._values_left -= 1
         if self._values_left < 0:
-            raise YamlError(f"more than {VALUES_MAX} values", node.line, node.column)
+            raise YamlError("too many values", node.line, node.column)
+        if not self._values_left % _VALUES_PER_STEP:
+            pause_point()
+        if node in self._json:
+            return self._json.pop(node)
         if isinstance(node, Scalar):
             return resolve(node.text) if node.plain else node.text
         if isinstance(node, Sequence):
             return [self.of(child) for child in node.items]
+        return self._mapping(node)
+
+    def _mapping(self, node: MappingNode) -> dict[str, Any]:
         mapping: dict[str, Any] = {}
         written_keys: set[str] = set()
         for key, child in node.entries:

@@ -89,7 +89,7 @@ def _quoted(text: str) -> bytes:
 
 def in_order(value: Any) -> Any:  # noqa: ANN401 - any JSON value
     """Return the value with the fields of all objects sorted by name, as Go writes maps."""
-    if isinstance(value, (str, int)):
+    if isinstance(value, (str, int, bytes)):
         return value
     if isinstance(value, (list, tuple)):
         return [in_order(child) for child in value]

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import hashlib
 import os
-import sys
 from dataclasses import replace
 from typing import Final
 
@@ -25,13 +24,14 @@ from amfast.receivers.payload import Pause, check_status, shown
 from amfast.receivers.requests import Request, filled, form_of
 from amfast.receivers.simplified import differences, resent
 from amfast.receivers.texts import Texts
+from amfast.runtime.pausing import pause_point
+from amfast.runtime.slices import batches
 from amfast.template.rendering import Renderer
 
 _HEADERS: Final = {"User-Agent": USER_AGENT, "Content-Type": "application/x-www-form-urlencoded"}
 _SUBJECT: Final = default("sns.default.subject")
 _MESSAGE: Final = default("sns.default.message")
 _BYTES: Final = 256 << 10
-_UNLIMITED: Final = Limit(sys.maxsize)
 _SMS_BYTES: Final = 1600
 _SUBJECT_CHARS: Final = 99
 _ERROR: Final = lazy_regex(rb"<Code>([^<]*)</Code>\s*<Message>([^<]*)</Message>")
@@ -107,7 +107,7 @@ def configured_message(config: SnsConfig, fallback: FallbackTexts) -> SnsMessage
     if topic.endswith(".fifo"):
         fields |= {"MessageGroupId": texts.group_hash, "MessageDeduplicationId": deduplication_id(texts)}
     attributes = {fallback.word(name): fallback.word(value) for name, value in config.attributes}
-    text = fallback.fitted(config.message, _UNLIMITED, _MESSAGE, required=True)
+    text = fallback.to_fit(config.message, _MESSAGE, required=True, chars_max=_BYTES)
     if utf8_bytes(text) > _room(config, attributes):
         attributes["truncated"] = "true"
         limit = Limit(_room(config, attributes), utf8_bytes)
@@ -124,8 +124,13 @@ def _room(config: SnsConfig, attributes: dict[str, str]) -> int:
 
 def deduplication_id(texts: Texts) -> str:
     """Return an id that changes with the alerts, because AWS drops a message whose id it saw within five minutes."""
-    alerts = [f"{alert.fingerprint} {alert.status} {alert.starts_at.ns}" for alert in texts.data.alerts]
-    return hashlib.sha256("\n".join([texts.group_hash, *alerts]).encode()).hexdigest()
+    digest = hashlib.sha256(texts.group_hash.encode())
+    for number, alerts in enumerate(batches(texts.data.alerts)):
+        if number:
+            pause_point()
+        for alert in alerts:
+            digest.update(f"\n{alert.fingerprint} {alert.status} {alert.starts_at.ns}".encode())
+    return digest.hexdigest()
 
 
 def acceptable(message: SnsMessage) -> SnsMessage:

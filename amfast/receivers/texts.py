@@ -9,12 +9,16 @@ from functools import cached_property
 from amfast._ext.template.escape import query_escaped
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
-from amfast.model.news import Standing, news_counted, positions_to_keep
+from amfast.model.news import Ranking, news_counted
 from amfast.model.notification import Notification, NotifyError
 from amfast.receivers.foreign_text import Defuse
+from amfast.runtime.slices import STEP_ITEMS
 from amfast.template import data as template_data
 from amfast.template import gotime
+from amfast.template.alert_lists import TemplateAlerts
 from amfast.template.errors import TemplateError
+from amfast.template.labels import KeyValues
+from amfast.template.meter import OUTPUT_MAX
 from amfast.template.quoting import bytes_of
 from amfast.template.rendering import Renderer, brief, discreet
 
@@ -24,10 +28,9 @@ def alerts_url(external_url: str, receiver: str) -> str:
     return f"{external_url}/#/alerts?receiver={query_escaped(bytes_of(receiver))}"
 
 
-def omitted(notification: Notification, count: int, total: int) -> str:
-    """Return the words that say how many alerts are left out, after those that count the news."""
+def omitted(news: str, count: int, total: int) -> str:
+    """Return the words that say how many alerts are left out, after those of ``news_counted``."""
     words = f"{count} of {total} alerts not shown"
-    news = news_counted(notification)
     return f"{news}; {words}" if news else words
 
 
@@ -36,7 +39,8 @@ def firing_labels(alerts: Alerts) -> dict[str, str]:
     firing = alerts.still_firing()
     labels = {"amfast_firing": str(len(firing))}
     if firing:
-        since = gotime.GoTime.of(min(firing.starts_ns(0, len(firing))))
+        earliest = (min(firing.starts_ns(start, STEP_ITEMS)) for start in range(0, len(firing), STEP_ITEMS))
+        since = gotime.GoTime.of(min(earliest))
         labels["amfast_firing_since"] = since.format(gotime.RFC3339_NANO)
     return labels
 
@@ -58,7 +62,6 @@ class Texts:
         self.templates = templates
         self.fixed = templates.fixed
         self._group_hash = ""
-        self._lists_all = len(data.alerts) >= len(notification.group_alerts)
 
     @property
     def is_firing(self) -> bool:
@@ -85,53 +88,40 @@ class Texts:
 
     def of_first(self, count: int, more_route_labels: Labels | None = None) -> Texts:
         """Return the texts for at most ``count`` of the alerts, those that matter most first."""
-        alerts = self.data.alerts
-        listed = template_data.TemplateAlerts(
-            alerts[position] for position in positions_to_keep(self._standings, count)
-        )
-        if isinstance(alerts, template_data.RecoveredAlerts):
-            listed = template_data.RecoveredAlerts(listed, alerts.worst_firing)
-        elif listed and not template_data.firing_of(listed) and (firing := template_data.firing_of(alerts)):
-            # The only room went to an alert that ended before it was notified, but the group must not seem to be over.
-            listed = template_data.RecoveredAlerts(listed, min(firing, key=lambda alert: alert.urgency))
-        data = replace(self.data, alerts=listed)
+        listed = self.data.alerts.abridged(self._ranking, count)
+        data = replace(self.data, alerts=listed, steps_max=template_data.steps_for(len(listed)))
         if more_route_labels:
-            data = replace(
-                data, route_labels=template_data.KeyValues({**data.route_labels, **more_route_labels})
-            )
+            data.route_labels = KeyValues({**data.route_labels, **more_route_labels})
         return Texts(self.templates, data, self.notification, self.defuse)
 
     @cached_property
-    def _standings(self) -> list[Standing]:
-        return [
-            Standing(alert.is_news, alert.status == "firing", alert.urgency, alert.need)
-            for alert in self.data.alerts
-        ]
+    def _ranking(self) -> Ranking:
+        return self.data.alerts.ranking()
+
+    @cached_property
+    def news(self) -> str:
+        """The words that count the news, for a note."""
+        return news_counted(self.notification)
 
     def as_listed(self) -> Texts:
         """Return the texts for priorities, sounds and mentions, to which a message of only recoveries is resolved."""
         if not self.notification.lists_only_recoveries:
             return self
-        data = replace(self.data, status="resolved", alerts=template_data.TemplateAlerts(self.data.alerts))
+        alerts = self.data.alerts
+        listed = TemplateAlerts.at(alerts.source, alerts.positions, alerts.unabridged)
+        data = replace(self.data, status="resolved", alerts=listed)
         return Texts(self.templates, data, self.notification, self.defuse)
 
     def left_out(self, shown: int) -> str:
         """Return the words of the note in a text that lists only so many alerts, and mark the message as cut."""
         total = len(self.data.alerts)
         self.notification.is_cut |= shown < total
-        return omitted(self.notification, total - shown, total)
+        return omitted(self.news, total - shown, total)
 
-    def rendered(self, template: str, *, html: bool = False) -> str:
-        """Render a template for people. Raises TemplateError.
-
-        A headline such as ``[FIRING:3]`` must give the size of the outage, also if only some alerts are listed.
-        """
-        text = self.templates.html(template, self.data) if html else self.templates.text(template, self.data)
-        if self._lists_all:
-            return text
-        group = self.notification.group_alerts
-        listed = len(template_data.firing_of(self.data.alerts))
-        return text.replace(f"FIRING:{listed}]", f"FIRING:{len(group.firing)}]")
+    def rendered(self, template: str, *, html: bool = False, stop_at: int = OUTPUT_MAX) -> str:
+        """Render a template. Raises TemplateError. Of a text beyond ``stop_at`` characters, one more is returned."""
+        render = self.templates.html if html else self.templates.text
+        return render(template, self.data, stop_at)
 
     def text(self, template: str) -> str:
         """Render a text template. Raises NotifyError."""
@@ -147,17 +137,19 @@ class Texts:
         except TemplateError as error:
             raise NotifyError(f"{key}: {brief(error)}", retry=False) from None
 
-    def as_far_as_it_goes(self, template: str, *, html: bool = False) -> tuple[str, str]:
+    def as_far_as_it_goes(
+        self, template: str, *, html: bool = False, stop_at: int = OUTPUT_MAX
+    ) -> tuple[str, str]:
         """Render a template. Return its output, which is partial if it failed, and the error or an empty string."""
         try:
-            return self.rendered(template, html=html), ""
+            return self.rendered(template, html=html, stop_at=stop_at), ""
         except TemplateError as error:
             return error.written, brief(error)
 
-    def html(self, template: str) -> str:
+    def html(self, template: str, stop_at: int = OUTPUT_MAX) -> str:
         """Render an HTML template, which escapes what comes from alerts. Raises NotifyError."""
         try:
-            return self.rendered(template, html=True)
+            return self.rendered(template, html=True, stop_at=stop_at)
         except TemplateError as error:
             raise NotifyError(brief(error), retry=False, suspect="template") from None
 

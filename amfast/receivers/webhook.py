@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Awaitable, Mapping
 from dataclasses import replace
 from typing import Any, Final
 
@@ -19,21 +19,26 @@ from amfast.model.lazy_regex import lazy_regex
 from amfast.model.news import MessageListing
 from amfast.model.notification import Notification, NotifyError
 from amfast.receivers.fallback_texts import SUBJECT, FallbackTexts
-from amfast.receivers.listing import listing_of
+from amfast.receivers.listing import Listings
 from amfast.receivers.message import message
 from amfast.receivers.notifier import hidden, secrets_of, text_in_file, with_parts
 from amfast.receivers.payload import JSON_HEADERS, Pause, body_text, check_status, json_object, shown
 from amfast.receivers.rendered import render_deeply
 from amfast.receivers.texts import Texts, firing_labels
-from amfast.runtime.slices import in_steps
-from amfast.template import data as template_data
+from amfast.runtime.pausing import steps_of
+from amfast.runtime.slices import STEP_BYTES, in_steps
 from amfast.template import gojson, values
+from amfast.template.alert_lists import TemplateAlerts
+from amfast.template.data import data_of
 from amfast.template.errors import TemplateError
-from amfast.template.rendering import Renderer, discreet
+from amfast.template.meter import OUTPUT_MAX
+from amfast.template.rendering import Renderer, brief, discreet
 
 _NS_PER_S: Final = 1e9
 _VERSION: Final = "4"
 """The version of the message's format."""
+_PAYLOAD_BYTES_MAX: Final = 2 * OUTPUT_MAX
+"""A payload of several long texts, or of aliases to one, lists fewer alerts before it takes more memory than this."""
 _MAY_REFUSE: Final = lazy_regex(rb'[cC]ode"(?!: ?0[,}])|false')
 """A body without these bytes need not be parsed."""
 
@@ -58,19 +63,15 @@ class Webhook:
 
     async def notify(self, notification: Notification) -> None:
         """Make one attempt. Raises NotifyError."""
-        config = self._config
-        listing = await listing_of(notification, config.max_alerts, self._pause)
         template = self._url_in_file() if self._url is None else self._url
-        data: template_data.Data | None = None  # Only templates need this, and it is costly to build.
-        if config.payload is not None or TEMPLATE_MARK in template:
-            data = await in_steps(
-                template_data.data_in_steps(_counted(notification, listing), listing=listing), self._pause
-            )
-        if config.payload is None or data is None:
-            body = await message(notification, listing, _VERSION, self._pause)
-        else:
-            body = self._payload(Texts(self._templates, data, notification))
-        url = template if data is None else self._rendered(template, data)
+        body = notification.built
+        if not isinstance(body, bytes):
+            body = await self._body(notification)
+            if len(body) > STEP_BYTES:  # A small one is quickly built again, and many of them may wait.
+                notification.built = body
+        url = template
+        if TEMPLATE_MARK in template:
+            url = await in_steps(steps_of(lambda: self._rendered(template, notification)), self._pause)
         url = self._checked(url, template)
         CALLER.set(self.kind)
         try:
@@ -99,22 +100,52 @@ class Webhook:
     def _with_secrets(self, answer: Answer, url: str) -> Answer:
         return answer._replace(secrets=answer.secrets | with_parts({url, *secrets_of(self._config)}))
 
-    def _payload(self, texts: Texts) -> bytes:
+    def _body(self, notification: Notification) -> Awaitable[bytes]:
+        if self._config.payload is not None:
+            return in_steps(steps_of(lambda: self._fitting_payload(notification)), self._pause)
+        return message(
+            notification, Listings(notification).of_at_most(self._config.max_alerts), _VERSION, self._pause
+        )
+
+    def _fitting_payload(self, notification: Notification) -> bytes:
+        """Render the payload, with half the alerts for as long as they are too many for the limits of templates."""
+        listings = Listings(notification)
+        listing = listings.of_at_most(self._config.max_alerts)
+        configured: TemplateAlerts | None = None
+        troubles: list[str] = []
+        while True:
+            count = len(listing.alerts)
+            data = data_of(_counted(notification, listing), listing=listing)
+            if configured is None:
+                configured = data.alerts
+            else:
+                data.alerts.unabridged = configured
+            texts = Texts(self._templates, data, notification)
+            fallback = FallbackTexts(texts, is_for_people=False, raises_over_limit=count > 1)
+            try:
+                body = self._payload(fallback)
+                break
+            except (TemplateError, values.FunctionError) as error:
+                reason = brief(error) if isinstance(error, TemplateError) else str(error)
+                if count == 1 or not _is_over_limit(error):
+                    raise NotifyError(f"payload: {reason}", retry=False) from None
+            listing = listings.of_at_most(count // 2)
+            troubles = [f"payload: lists only {count // 2} of {len(notification.alerts)} alerts: {reason}"]
+        if troubles := troubles + fallback.errors:
+            notification.trouble = hidden("; ".join(troubles), secrets_of(self._config))
+        return body
+
+    def _payload(self, fallback: FallbackTexts) -> bytes:
         """Render the payload. A text that fails gets a remark, unless it is the whole payload and so its structure."""
         payload = self._config.payload
-        fallback = FallbackTexts(texts, is_for_people=False)
-        render = texts.text if isinstance(payload, str) else lambda text: fallback.text(text, SUBJECT)
-        try:
-            value = render_deeply(payload, render)
-            body = f"{gojson.encode(value)}\n".encode("utf-8", "replace")
-        except (NotifyError, values.FunctionError) as error:
-            raise NotifyError(f"payload: {error}", retry=False) from None
-        is_one_template = isinstance(payload, str) and TEMPLATE_MARK in payload
-        if is_one_template and (value is None or not str(value).strip()):
+        render = (
+            fallback.texts.rendered if isinstance(payload, str) else lambda text: fallback.text(text, SUBJECT)
+        )
+        value = render_deeply(payload, render)
+        is_blank = value is None or (isinstance(value, str) and not value.strip())
+        if is_blank and isinstance(payload, str) and TEMPLATE_MARK in payload:
             raise NotifyError("payload: the template renders nothing", retry=False)
-        if fallback.errors:
-            texts.notification.trouble = hidden("; ".join(fallback.errors), secrets_of(self._config))
-        return body
+        return gojson.body(value, _PAYLOAD_BYTES_MAX)
 
     @property
     def _url_key(self) -> str:
@@ -122,7 +153,9 @@ class Webhook:
             return "url"
         return f"url_file {self._config.url_file}"
 
-    def _rendered(self, template: str, data: template_data.Data) -> str:
+    def _rendered(self, template: str, notification: Notification) -> str:
+        listing = Listings(notification).of_at_most(self._config.max_alerts)
+        data = data_of(_counted(notification, listing), listing=listing)
         try:
             return self._templates.text(template, data).strip()
         except TemplateError as error:
@@ -145,6 +178,10 @@ def _counted(notification: Notification, listing: MessageListing) -> Notificatio
         return notification
     counts = firing_labels(notification.group_alerts) | {"amfast_omitted": str(omitted)}
     return replace(notification, route_labels=dict(sorted({**notification.route_labels, **counts}.items())))
+
+
+def _is_over_limit(error: Exception) -> bool:
+    return error.is_over_limit if isinstance(error, TemplateError) else isinstance(error, values.LimitError)
 
 
 def _is_refusal(reply: Mapping[str, Any]) -> bool:

@@ -10,6 +10,7 @@ from typing import Any, Final
 from amfast._ext.template.escape import query_escaped
 from amfast.template.access import pointed_at
 from amfast.template.conversions import VALUE, is_assignable, is_nillable, typed, zero
+from amfast.template.meter import by_characters
 from amfast.template.printf import sprint, sprintf, sprintln, text
 from amfast.template.quoting import bytes_of, is_printable, text_of, valid
 from amfast.template.values import (
@@ -20,10 +21,12 @@ from amfast.template.values import (
     STRING,
     UINT8,
     UINTS,
+    Count,
     Function,
     FunctionError,
     GoKind,
     Integer,
+    LazySlice,
     Type,
     Value,
     type_of,
@@ -48,6 +51,9 @@ def _index(item: Value, *indexes: Value) -> Value:
             item = Integer(_within(data, _position(key, len(data))), UINT8)
         elif isinstance(item, list):
             item = typed(_within(item, _position(key, len(item))), go_type.elem or ANY)
+        elif isinstance(item, LazySlice):
+            length = Count.printed(item.count())
+            item = item[_within(range(length), _position(key, length))]
         elif isinstance(item, dict):
             declared = go_type.elem or ANY
             item = typed(item.get(_prepared(key, go_type.key or ANY), zero(declared)), declared)
@@ -56,7 +62,7 @@ def _index(item: Value, *indexes: Value) -> Value:
     return item
 
 
-def _within(items: Any, position: int) -> Value:  # noqa: ANN401 - bytes or a list
+def _within(items: Any, position: int) -> Value:  # noqa: ANN401 - bytes, a list or a range
     if position == len(items):
         kind = "string" if type(items) is bytes else "slice"
         raise FunctionError(f"reflect: {kind} index out of range")
@@ -97,21 +103,34 @@ def _slice(item: Value, *indexes: Value) -> Value:
         raise FunctionError("slice of untyped nil")
     if len(indexes) > _SLICE_INDEXES_MAX:
         raise FunctionError(f"too many slice indexes: {len(indexes)}")
-    if not isinstance(item, str | list):
+    if not isinstance(item, str | list | LazySlice):
         raise FunctionError(f"can't slice item of type {pointed_at(type_of(item))}")
     if isinstance(item, str) and len(indexes) == _SLICE_INDEXES_MAX:
         raise FunctionError("cannot 3-index slice a string")
+    if isinstance(item, LazySlice):
+        count = item.count()
+        _bounds(
+            tuple(Count.printed(index) if type(index) is Count else index for index in indexes),
+            Count.printed(count),
+        )
+        return item.sliced(indexes[0] if indexes else 0, indexes[1] if indexes[1:] else count)
     sequence = bytes_of(item) if isinstance(item, str) else item
-    bounds = [0, len(sequence)]
-    for number, index in enumerate(indexes):
-        bounds[number : number + 1] = [_position(index, len(sequence))]
-    for low, high in pairwise(bounds):
-        if low > high:
-            raise FunctionError(f"invalid slice index: {low} > {high}")
+    bounds = _bounds(indexes, len(sequence))
     part = sequence[bounds[0] : bounds[1]]
     if isinstance(part, bytes):
         return typed(text_of(part), type_of(item))
     return typed(part, type_of(item))
+
+
+def _bounds(indexes: tuple[Value, ...], length: int) -> list[int]:
+    """Return the bounds of a slice. Raises FunctionError unless they lie in order within the length."""
+    bounds = [0, length]
+    for number, index in enumerate(indexes):
+        bounds[number : number + 1] = [_position(index, length)]
+    for low, high in pairwise(bounds):
+        if low > high:
+            raise FunctionError(f"invalid slice index: {low} > {high}")
+    return bounds
 
 
 def _length(item: Value, in_interface: bool = False) -> int:
@@ -120,6 +139,8 @@ def _length(item: Value, in_interface: bool = False) -> int:
         return len(item) if item.isascii() else len(bytes_of(item))
     if isinstance(item, list | dict):
         return len(item)
+    if isinstance(item, LazySlice):
+        return item.count()
     if item is None:
         untyped = "reflect: call of reflect.Value.Type on zero Value"
         raise FunctionError("len of nil pointer" if in_interface else untyped)
@@ -259,7 +280,7 @@ def _html(*values: Value) -> str:
 
 
 def _js(*values: Value) -> str:
-    return "".join(map(_js_char, _shown(values)))
+    return by_characters(_js_char, _shown(values))
 
 
 def _js_char(char: str) -> str:

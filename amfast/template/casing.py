@@ -6,6 +6,7 @@ import unicodedata
 from typing import Final
 
 from amfast.model.lazy_regex import lazy_regex
+from amfast.template.meter import by_characters, pause
 from amfast.template.quoting import valid
 
 _IGNORED_MAX: Final = 31
@@ -30,16 +31,18 @@ _PARTING_LETTERS: Final = lazy_regex(
 )
 """In these scripts words have no spaces between them, so each letter counts as a word."""
 _SIGMA: Final = "\u03a3"
+_STEP_CHARS: Final = 16_384
+"""A long text is capitalized in steps of this size, with pauses between them."""
 
 
 def upper(text: str) -> str:
     """Implement Go's ``strings.ToUpper``, which maps one character to one."""
-    return text.upper() if text.isascii() else "".join(map(_upper, valid(text)))
+    return text.upper() if text.isascii() else by_characters(_upper, valid(text))
 
 
 def lower(text: str) -> str:
     """Implement Go's ``strings.ToLower``, which maps one character to one."""
-    return text.lower() if text.isascii() else "".join(map(_lower, valid(text)))
+    return text.lower() if text.isascii() else by_characters(_lower, valid(text))
 
 
 def _upper(char: str) -> str:
@@ -58,6 +61,9 @@ def title(text: str) -> str:
     parts: list[str] = []
     inside = after_middle = False
     for position, char in enumerate(text):
+        if position % _STEP_CHARS == _STEP_CHARS - 1:
+            parts = ["".join(parts)]
+            pause()
         middle = char in _MIDDLE
         if after_middle and middle:
             inside = False

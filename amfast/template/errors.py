@@ -6,6 +6,7 @@ from typing import Final
 
 from amfast.model.errors import AmfastError
 from amfast.template import nodes, quoting
+from amfast.template.values import FunctionError, LimitError, TooLongError
 
 _SHOWN_MAX: Final = 4_000
 
@@ -24,6 +25,10 @@ class TemplateError(AmfastError):
     column: int | None = None
     """Only an error of execution has a column."""
     unknown_function = ""
+    is_over_limit = False
+    """This is true if the rendering has passed a limit of work or length, which it may keep with fewer alerts."""
+    overflow: str | None = None
+    """If the text has become too long, this is what a function would have added to ``written``, as far as known."""
 
     def __init__(self, text: str) -> None:
         if len(text) > _SHOWN_MAX:
@@ -45,7 +50,7 @@ def parse_error(
     return error
 
 
-def at(tree: nodes.Tree, node: nodes.Node, message: str) -> TemplateError:
+def at(tree: nodes.Tree, node: nodes.Node, message: str, cause: FunctionError | None = None) -> TemplateError:
     """Return the error for a failure while ``node`` of ``tree`` was executed."""
     before = tree.source[: node.position]
     start = before.rfind("\n") + 1
@@ -56,4 +61,7 @@ def at(tree: nodes.Tree, node: nodes.Node, message: str) -> TemplateError:
         f"template: {location}: executing {quoting.quote(tree.name)} at <{node}>: {message}"
     )
     error.source_name, error.line, error.column = tree.parse_name, line, column
+    error.is_over_limit = isinstance(cause, LimitError)
+    if isinstance(cause, TooLongError):
+        error.overflow = cause.start
     return error

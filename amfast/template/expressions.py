@@ -10,6 +10,7 @@ from typing import Any
 from amfast.model.dataclass import dataclass
 from amfast.template import nodes
 from amfast.template.access import AccessChain, find_field, find_method, is_unexported
+from amfast.template.alert_lists import ALERTS, PLAIN_ALERTS
 from amfast.template.builtin import AND, CALL, EQ, GE, GT, LE, LEN, LT, NE, NOT, OR
 from amfast.template.conversions import VALUE, constant, conversion, is_assignable, parameter_type, wrong_call
 from amfast.template.errors import TemplateError, at
@@ -37,6 +38,8 @@ class Code:
     is_constant: bool = False
     is_read: bool = False
     """This is true if the expression only reads a field or key of a value whose type is known."""
+    is_fixed: bool = False
+    """This is true for a variable that always holds the same constant."""
     in_interface: str = _NO
     """This code says whether a nil has the type ``interface {}``. It is evaluated after the value."""
 
@@ -72,6 +75,8 @@ class Variable:
     """This is the type if it is known at compile time. It is None for a variable that is reassigned."""
     may_be_unset: bool = False
     """This is true if the pipeline that declares the variable may be skipped."""
+    is_fixed: bool = False
+    """This is true if the variable is declared with a constant and never reassigned."""
 
 
 NIL = Code("None", is_constant=True)
@@ -177,6 +182,7 @@ class Expressions:
 
     def _declaration(self, name: str, value: Code) -> Code:
         variable = Variable(name, self.local("v"), static=self.lasting(name, value.static))
+        variable.is_fixed = value.is_constant and name not in self.assigned
         self.variables.append(variable)
         return Code(f"({variable.local} := {value.text})", value.static)
 
@@ -198,7 +204,7 @@ class Expressions:
             if variable.may_be_unset:
                 maybe_unset.append(variable.local)
                 continue
-            code = Code(variable.local, variable.static, is_local=True)
+            code = Code(variable.local, variable.static, is_local=True, is_fixed=variable.is_fixed)
             container = variable.container
             break
         if code is None:
@@ -468,10 +474,14 @@ class Expressions:
             callee = str(written[0]) if written else "value"
             codes = [Code(self.constant(callee), STRING, is_constant=True), *codes]
         site = ExecutedNode(self.tree, command, self.meter)
+        if function in _SIGNS and any(code.static is INT and _is_known(code) for code in codes):
+            codes = [self._against_constant(code) for code in codes]
         compared = self._compared(function, codes)
         if compared is not None:
             return compared
         if function is LEN:
+            if codes[0].static in (ALERTS, PLAIN_ALERTS):
+                return Code(f"{codes[0].text}.count()", INT)
             if codes[0].static is not None and codes[0].static.kind in (GoKind.SLICE, GoKind.MAP):
                 return Code(f"len({codes[0].text})", INT)
             codes = [*codes, Code(codes[0].in_interface)]
@@ -487,6 +497,13 @@ class Expressions:
                 BOOL,
             )
         return Code(f"{call}({', '.join(code.text for code in codes)})", static)
+
+    def _against_constant(self, code: Code) -> Code:
+        """Return the code for an operand that is compared with a constant number (see ``values.Count``)."""
+        if _is_known(code) or code.static not in (INT, None):
+            return code
+        first, value = self.saved(code)
+        return Code(f"getattr({first}, {self.constant('in_comparison')}, {value.text})", code.static)
 
     def _compared(self, function: Function, codes: list[Code]) -> Code | None:
         """Return a Python comparison for two integers or for the equality of two strings, and otherwise None."""
@@ -550,6 +567,10 @@ class Expressions:
         first, value = self.saved(code)
         checked = f"{convert}({value.text}, {code.in_interface})"
         return Code(f"({value.text} if type({first}) is str else {checked})", STRING)
+
+
+def _is_known(code: Code) -> bool:
+    return code.is_constant or code.is_fixed
 
 
 def _static_result(owner: Type, result: Type) -> Type | None:

@@ -11,7 +11,8 @@ from collections.abc import Callable, Sequence
 from typing import Final
 
 from amfast.template import nodes
-from amfast.template.data import ALERT, DATA, POINTER
+from amfast.template.alert_lists import ALERT
+from amfast.template.data import DATA, POINTER
 from amfast.template.values import GoKind, Type
 
 _CALLS_MAX: Final = 20

@@ -12,9 +12,8 @@ from amfast.template.conversions import typed
 from amfast.template.durations import DURATION, MILLISECOND, duration
 from amfast.template.gotime import TIME, GoTime
 from amfast.template.humanize import humanize_duration
-from amfast.template.meter import STEPS_MAX
+from amfast.template.meter import function_room, spend
 from amfast.template.printf import sprint
-from amfast.template.printing import OUTPUT_MAX
 from amfast.template.quoting import whole
 from amfast.template.values import (
     ANY,
@@ -28,6 +27,7 @@ from amfast.template.values import (
     FunctionError,
     GoKind,
     Integer,
+    TooLongError,
     Type,
     TypedSlice,
     TypedString,
@@ -44,38 +44,25 @@ _STEPS_PER_ITEM: Final = 20
 _STEPS_PER_CHAR: Final = 8
 
 
-class _Join:
-    """The function ``join``. It counts what printing items costs, so that a list of strings stays cheap."""
-
-    def __init__(self) -> None:
-        self._steps = 0
-
-    def work(self) -> int:
-        steps, self._steps = self._steps, 0
-        return steps
-
-    def call(self, separator: str, items: Value) -> str:
-        go_type = type_of(items)
-        if go_type.elem is not STRING or go_type.kind is not GoKind.SLICE:
-            items = () if items is None else self._printed(items, go_type)
-        text = joined(separator, items, OUTPUT_MAX)
-        if text is None:
-            raise FunctionError(f"join: the text is too long (at most {OUTPUT_MAX} characters)")
-        return text if text.isascii() else whole(text)
-
-    def _printed(self, items: Value, go_type: Type) -> list[str]:
-        if go_type.kind is not GoKind.SLICE:
-            raise FunctionError(f"join expects a slice or array, got {go_type}")
-        texts = []
-        for item in items:
-            texts.append(sprint([typed(item, go_type.elem or ANY)]))
-            self._steps += _STEPS_PER_ITEM + len(texts[-1]) * _STEPS_PER_CHAR
-            if self._steps > STEPS_MAX:
-                raise FunctionError("join: the items take too long to print")
-        return texts
+def _join(separator: str, items: Value) -> str:
+    go_type = type_of(items)
+    if go_type.elem is not STRING or go_type.kind is not GoKind.SLICE:
+        items = () if items is None else _printed(items, go_type)
+    text = joined(separator, items, function_room())
+    if text is None:
+        raise TooLongError(f"join: the text is too long (at most {function_room()} characters)")
+    return text if text.isascii() else whole(text)
 
 
-_JOIN: Final = _Join()
+def _printed(items: Value, go_type: Type) -> list[str]:
+    """Print the items for ``join``. Only this is charged for, so that a list of strings stays cheap."""
+    if go_type.kind is not GoKind.SLICE:
+        raise FunctionError(f"join expects a slice or array, got {go_type}")
+    texts = []
+    for item in items:
+        texts.append(sprint([typed(item, go_type.elem or ANY)]))
+        spend(_STEPS_PER_ITEM + len(texts[-1]) * _STEPS_PER_CHAR)
+    return texts
 
 
 def _add_duration(first: Value, second: Value) -> Integer:
@@ -158,11 +145,11 @@ FUNCTIONS: Final[Mapping[str, Function]] = {
         ("humanizeDuration", (ANY,), STRING, humanize_duration),
         ("toDate", (STRING, STRING), TIME, _date_or_zero),
         ("mustToDate", (STRING, STRING), TIME, timeparsing.parse),
-        ("toJson", (ANY,), STRING, gojson.encode),
         ("base64encode", (STRING,), STRING, encodings.base64_encode),
         ("base64decode", (STRING,), STRING, encodings.base64_decode),
     ),
-    "join": Function("join", (STRING, ANY), STRING, _JOIN.call, work=_JOIN.work),
+    "join": Function("join", (STRING, ANY), STRING, _join, spends=True),
+    "toJson": Function("toJson", (ANY,), STRING, gojson.encode, spends=True),
     "match": Function("match", (STRING, STRING), BOOL, regexes.matches, work=regexes.work),
     "reReplaceAll": Function(
         "reReplaceAll", (STRING, STRING, STRING), STRING, regexes.replace_all, work=regexes.work

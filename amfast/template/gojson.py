@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import io
 import json
 import math
 from collections.abc import Callable, Iterable
@@ -12,9 +13,22 @@ from typing import Any, Final
 from amfast.model.lazy_regex import lazy_regex
 from amfast.template.floats import format_float
 from amfast.template.gotime import TIME, GoTime
-from amfast.template.printing import DEPTH_MAX, OUTPUT_MAX, is_nil
+from amfast.template.meter import function_room, pause, spend
+from amfast.template.printing import DEPTH_MAX, is_nil
 from amfast.template.quoting import bytes_of, whole
-from amfast.template.values import INTS, STRING, UINTS, FunctionError, GoKind, Type, Value, type_of
+from amfast.template.values import (
+    ANY,
+    INTS,
+    STRING,
+    UINTS,
+    Count,
+    FunctionError,
+    GoKind,
+    TooLongError,
+    Type,
+    Value,
+    type_of,
+)
 
 _encode: Final = json.JSONEncoder(
     ensure_ascii=False, separators=(",", ":"), check_circular=False, allow_nan=False
@@ -24,22 +38,46 @@ _ESCAPES: Final = [(char, f"\\u{ord(char):04x}") for char in "<>&\u2028\u2029"]
 """Go's encoder escapes these characters, and Python's does not."""
 _ALL_DIGITS: Final = range(-6, 21)
 """Numbers with these decimal exponents are written without an exponent."""
+_START_BYTES: Final = 1 << 18
+"""Of JSON that is too long, so much is kept for a text that is cut anyway."""
+_CHARS_PER_STEP: Final = 3
+_STEPS_PER_PART: Final = 15
+_UNCHARGED_STEPS_MAX: Final = 20_000
+"""A long value is charged for in portions of this size, with a pause after each."""
 
 
 def encode(value: Value) -> str:
     """Return compact JSON with sorted map keys, and with the characters of HTML escaped in strings.
 
-    Raises FunctionError with Go's text for what JSON cannot hold (NaN, functions), and for what is longer than
-    OUTPUT_MAX or nested deeper than DEPTH_MAX.
+    Raises FunctionError with Go's text for what JSON cannot hold (NaN, functions), and for what is too long or nested
+    deeper than DEPTH_MAX.
     """
-    simple = _simple(type_of(value))
-    if simple is not None:
-        text = _encode(simple(value))
-        if len(text) <= OUTPUT_MAX and (text.isascii() or _SURROGATE.search(text) is None):
-            return escaped(text)
-    writer = _GoJsonWriter()
-    writer.value(value, type_of(value), 0)
-    return "".join(writer.parts)
+    go_type = type_of(value)
+    room = function_room()
+    text = _simply(value, _simple(go_type))
+    if text is not None and len(text) <= room:
+        spend(len(text) // _CHARS_PER_STEP)
+        return text
+    writer = _GoJsonWriter(room)
+    writer.value(value, go_type, 0)
+    writer.settle()
+    return writer.written.getvalue().decode()
+
+
+def body(value: Value, room: int) -> bytes:
+    """Return the JSON of :func:`encode` and a newline, in at most ``room`` bytes. ``bytes`` in it are JSON already."""
+    writer = _GoJsonWriter(room)
+    writer.value(value, ANY, 0)
+    writer.written.write(b"\n")
+    return writer.written.getvalue()
+
+
+def _simply(value: Value, simple: Simple | None) -> str | None:
+    """Return the JSON from Python's fast encoder, or None if that would not be Go's."""
+    if simple is None:
+        return None
+    text = _encode(simple(value))
+    return escaped(text) if text.isascii() or _SURROGATE.search(text) is None else None
 
 
 def quote(text: str) -> str:
@@ -71,17 +109,33 @@ def number(value: float, bits: int = 64) -> str:
 
 
 class _GoJsonWriter:
-    def __init__(self) -> None:
-        self.parts: list[str] = []
-        self._room = OUTPUT_MAX
+    def __init__(self, room: int) -> None:
+        self.written = io.BytesIO()
+        self._room = room
+        self._steps = 0
 
     def _write(self, text: str) -> None:
-        self._room -= len(text)
-        if self._room < 0:
-            raise FunctionError(f"the JSON is too long (at most {OUTPUT_MAX} characters)")
-        self.parts.append(text)
+        self._write_bytes(text.encode())
+
+    def _write_bytes(self, part: bytes) -> None:
+        self.written.write(part)
+        if self.written.tell() > self._room:
+            start = self.written.getvalue()[:_START_BYTES].decode("utf-8", "ignore")
+            raise TooLongError(f"the JSON is too long (at most {self._room} bytes)", start)
+        self._steps += _STEPS_PER_PART + len(part) // _CHARS_PER_STEP
+        if self._steps > _UNCHARGED_STEPS_MAX:
+            self.settle()
+            pause()
+
+    def settle(self) -> None:
+        """Charge for what was written since the last call."""
+        steps, self._steps = self._steps, 0
+        spend(steps)
 
     def value(self, value: Value, go_type: Type, depth: int) -> None:
+        if type(value) is bytes:
+            self._write_bytes(value)
+            return
         if depth > DEPTH_MAX:
             raise FunctionError(f"values are nested too deeply for JSON (at most {DEPTH_MAX} levels)")
         if go_type.kind is GoKind.INTERFACE:
@@ -116,11 +170,15 @@ class _GoJsonWriter:
         if elem is not None and elem.kind is GoKind.UINT8:
             self._write(f'"{base64.b64encode(bytes(value)).decode()}"')
             return
+        simple = None if elem is None else _simple(elem, 1)
+        separator = ""
         self._write("[")
-        for position, item in enumerate(value):
-            if position:
-                self._write(",")
-            self.value(item, elem or type_of(item), depth + 1)
+        for item in value:
+            text = _simply(item, simple)
+            self._write(separator + (text or ""))
+            if text is None:
+                self.value(item, elem or type_of(item), depth + 1)
+            separator = ","
         self._write("]")
 
     def _map(self, value: Value, go_type: Type, depth: int) -> None:
@@ -160,7 +218,8 @@ _SIMPLE_DEPTH_MAX: Final = 5
 def _simple(go_type: Type, depth: int = 0) -> Simple | None:  # noqa: PLR0911 - a case for each kind
     """Return a function that prepares a value for Python's fast encoder, or None if its output would not be Go's.
 
-    This works for strings and times, and for lists, maps and structs of them, such as alerts.
+    This works for strings and times, and for lists, maps and structs of them, such as an alert. A list of alerts may be
+    of any length, and so is written one by one.
     """
     if go_type is STRING or go_type is TIME:
         return str if go_type is STRING else _time_text
@@ -170,8 +229,8 @@ def _simple(go_type: Type, depth: int = 0) -> Simple | None:  # noqa: PLR0911 - 
         return _simple_struct(go_type, depth)
     inner = None if go_type.elem is None else _simple(go_type.elem, depth + 1)
     match go_type.kind:
-        case GoKind.SLICE if inner is not None:
-            return lambda value: None if is_nil(value, go_type) else [inner(element) for element in value]
+        case GoKind.SLICE if go_type.elem is STRING:
+            return lambda value: None if is_nil(value, go_type) else list(value)
         case GoKind.MAP if go_type.key is go_type.elem is STRING:
 
             def in_order(pairs: Value) -> dict[str, str] | None:
@@ -214,7 +273,7 @@ def _scalar(value: Value, go_type: Type) -> str:
     if kind is GoKind.BOOL:
         return "true" if value else "false"
     if kind in INTS or kind in UINTS:
-        return str(int(value))
+        return str(Count.printed(value))
     if kind in (GoKind.FLOAT32, GoKind.FLOAT64):
         return number(value, 32 if kind is GoKind.FLOAT32 else 64)
     raise FunctionError(f"json: unsupported type: {go_type.name}")

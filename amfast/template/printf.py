@@ -1,7 +1,7 @@
 """Formats with verbs, as Go's fmt does (print.go).
 
 Whatever is wrong with a format shows in the text (``%!d(string=hi)``, ``%!(EXTRA int=3)``); FunctionError is raised
-only when the text would be longer than ``printing.OUTPUT_MAX`` or a value is nested too deeply.
+only when the text would be too long or a value is nested too deeply.
 """
 
 from __future__ import annotations

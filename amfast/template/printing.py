@@ -6,23 +6,27 @@ import math
 from typing import Final
 
 from amfast.template import verbs
+from amfast.template.meter import function_room, spend
 from amfast.template.quoting import bytes_of, text_of, whole
 from amfast.template.values import (
     BYTES,
     INTS,
     UINT8,
     UINTS,
+    Count,
     Function,
     FunctionError,
     GoKind,
+    TooLongError,
     Type,
     Value,
     type_of,
 )
 from amfast.template.verbs import Flags
 
-OUTPUT_MAX: Final = 1 << 20
-"""One call may print this many characters."""
+_LOOSE_PARTS_MAX: Final = 1024
+"""So many names, values and brackets are joined and charged for at a time, as each is an object until then."""
+_STEPS_PER_PART: Final = 5
 DEPTH_MAX: Final = 100
 """Values may nest this deeply."""
 
@@ -62,22 +66,27 @@ def _order(key: Value) -> tuple[str, Value]:
 class Printer:
     """Prints values one after the other into one text, under ``flags``, which the caller sets before each.
 
-    Printing raises FunctionError when the text gets longer than OUTPUT_MAX or values nest deeper than DEPTH_MAX.
+    Printing raises FunctionError when the text gets too long or values nest deeper than DEPTH_MAX.
     """
 
     def __init__(self) -> None:
         self.flags = Flags()
         self._parts: list[str] = []
-        self._room = OUTPUT_MAX
+        self._joined = 0
+        self._room = function_room()
         self._erring = False
 
     def write(self, text: str) -> None:
         self._room -= len(text)
         if self._room < 0:
-            raise FunctionError(
-                f"the text is too long (at most {OUTPUT_MAX} characters can be printed at once)"
+            raise TooLongError(
+                f"the text is too long (at most {function_room()} characters can be printed at once)"
             )
         self._parts.append(text)
+        if len(self._parts) - self._joined == _LOOSE_PARTS_MAX:
+            self._parts[self._joined :] = ["".join(self._parts[self._joined :])]
+            self._joined += 1
+            spend(_LOOSE_PARTS_MAX * _STEPS_PER_PART)
 
     def text(self) -> str:
         return whole("".join(self._parts))
@@ -161,7 +170,7 @@ class Printer:
         return None
 
     def _integer(self, value: int, verb: str, *, signed: bool) -> str | None:
-        value = int(value)
+        value = Count.printed(value)
         if verb == "v" and self.flags.sharp_v and not signed:
             return self._with_sharp(value, sharp=True)
         base = _INTEGER_BASES.get(verb)

@@ -10,10 +10,10 @@ import re2
 
 from amfast.matching.regex import PatternError
 from amfast.model.lazy_regex import lazy_regex
-from amfast.template.printing import OUTPUT_MAX
+from amfast.template.meter import function_room, pause
 from amfast.template.quoting import bytes_of, can_backquote, quote, text_of, valid, whole
 from amfast.template.re2_patterns import compiled
-from amfast.template.values import FunctionError
+from amfast.template.values import FunctionError, LimitError, TooLongError
 
 T = TypeVar("T")
 
@@ -24,6 +24,7 @@ PATTERNS_REMEMBERED: Final = 32
 WORK_MAX: Final = 2_000_000_000
 """This limits searches times bytes of text times instructions of the pattern, their cost at worst."""
 _WORK_PER_STEP: Final = 200
+_MATCHES_PER_STEP: Final = 256
 _COMPILING_STEPS: Final = 1_000
 _MEMORY_MAX: Final = 4 << 20
 _RESULTS_REMEMBERED: Final = 64
@@ -83,7 +84,7 @@ def matches(pattern: str, text: str) -> tuple[bool, int]:
     subject = valid(text).encode()
     work = len(subject) * regexp.programsize
     if work > WORK_MAX:
-        raise FunctionError(f"match: the pattern is too much work for {len(subject)} bytes")
+        raise LimitError(f"match: the pattern is too much work for {len(subject)} bytes")
     return regexp.search(subject) is not None, work // _WORK_PER_STEP
 
 
@@ -159,7 +160,7 @@ class _Replacing:
         self._source = bytes_of(text)
         self._offsets = None if self._subject == self._source else _offsets(text)
         self._out: list[bytes] = []
-        self._room = OUTPUT_MAX
+        self._room = function_room()
 
     def run(self) -> tuple[str, int]:
         """Return the new text, and the steps that it has cost."""
@@ -168,13 +169,13 @@ class _Replacing:
         while position <= len(subject):
             work += (len(subject) - position) * self._instructions
             if work > WORK_MAX:
-                raise FunctionError(
-                    f"reReplaceAll: {count} matches in {len(subject)} bytes are too much work"
-                )
+                raise LimitError(f"reReplaceAll: {count} matches in {len(subject)} bytes are too much work")
             match = self._pattern.search(subject, position)
             if match is None:
                 break
             count += 1
+            if not count % _MATCHES_PER_STEP:
+                pause()
             start, end = match.span()
             self._copy(last_end, start)
             if end > last_end or start == 0:
@@ -193,7 +194,7 @@ class _Replacing:
     def _write(self, data: bytes) -> None:
         self._room -= len(data)
         if self._room < 0:
-            raise FunctionError(f"reReplaceAll: the text is too long (at most {OUTPUT_MAX} bytes)")
+            raise TooLongError(f"reReplaceAll: the text is too long (at most {function_room()} bytes)")
         self._out.append(data)
 
     def _expand(self, match: re2._Match) -> None:

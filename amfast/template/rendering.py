@@ -2,23 +2,19 @@
 
 from __future__ import annotations
 
-import asyncio
 import difflib
 import hashlib
 import re
 from collections.abc import Callable, Sequence
-from concurrent.futures import Executor, ThreadPoolExecutor
 from functools import cached_property
-from typing import Final, TypeVar
+from typing import Final
 
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.model.errors import drop_frames
 from amfast.template import builtin, functions, gotime, quoting, templates, values
 from amfast.template.data import Data
 from amfast.template.errors import TemplateError
-from amfast.template.meter import Meter
-
-T = TypeVar("T")
+from amfast.template.meter import OUTPUT_MAX, Meter
 
 NESTED_MAX: Final = 16
 """Route labels may refer to one another in a chain of this length."""
@@ -57,7 +53,7 @@ def discreet(error: TemplateError) -> str:
 
 
 class Renderer:
-    """Renders texts. It is not thread-safe."""
+    """Renders texts. A long rendering pauses, and others may run meanwhile. It is not thread-safe."""
 
     def __init__(
         self,
@@ -74,9 +70,6 @@ class Renderer:
         """This caches the output of texts that do not depend on the data, as many default ones do not."""
         self._sources = (*built_in, *sources)
         self._current = _Current(now)
-        self._thread: Executor | None = None
-        self._copy: Renderer | None = None
-        """This renderer is used only in the thread of :meth:`aside`."""
         if sources:
             self._templates  # noqa: B018 - compiles them, so that errors show now
 
@@ -97,28 +90,20 @@ class Renderer:
             return ""
         return hashlib.sha256(ascii(user_sources).encode()).hexdigest()[:_DIGEST_CHARS]
 
-    async def aside(self, work: Callable[[Renderer], T]) -> T:
-        """Run long work in a thread, with a copy of this renderer. Calls run one after the other."""
-        if self._thread is None:
-            self._thread = ThreadPoolExecutor(1, "templates")
-        return await asyncio.get_running_loop().run_in_executor(self._thread, self._with_copy, work)
+    def text(self, text: str, data: Data, stop_at: int = OUTPUT_MAX) -> str:
+        """Render a text. Raises TemplateError.
 
-    def _with_copy(self, work: Callable[[Renderer], T]) -> T:
-        if self._copy is None:
-            self._copy = Renderer(self._sources, self.now)
-        return work(self._copy)
-
-    def text(self, text: str, data: Data) -> str:
-        """Render a text. Raises TemplateError."""
+        With ``stop_at``, the rendering of a longer text is stopped, and its first ``stop_at + 1`` characters returned.
+        """
         if (fixed := self.fixed.get(text)) is not None:
             return fixed
         if TEMPLATE_MARK not in text:
             return text
-        return self._render(self._templates.text, text, data)
+        return self._render(self._templates.text, text, data, stop_at)
 
-    def html(self, text: str, data: Data) -> str:
+    def html(self, text: str, data: Data, stop_at: int = OUTPUT_MAX) -> str:
         """Render HTML: what comes from data is escaped for the context in which it stands. Raises TemplateError."""
-        return "" if not text else self._render(self._templates.html, text, data)
+        return "" if not text else self._render(self._templates.html, text, data, stop_at)
 
     def problem(self, text: str, *, is_html: bool = False) -> str | None:
         """Return why a text can never be rendered: it is malformed, or uses an unknown template or field."""
@@ -137,26 +122,28 @@ class Renderer:
 
     def route_labels(self, data: Data) -> tuple[dict[str, str], dict[str, TemplateError]]:
         """Render the labels of a route with the data. Return them, and the errors of those that failed."""
-        current = self._current
-        current.labels = labels = _RouteLabels(data, self._templates.text)
+        meter = self._current.meter
+        meter.scope = labels = _RouteLabels(data, self._templates.text)
         rendered: dict[str, str] = {}
         failed: dict[str, TemplateError] = {}
-        for name in data.route_labels:
-            try:
-                rendered[name] = labels.get(name)
-            except TemplateError as error:
-                drop_frames(error)
-                failed[name] = error
-        current.labels = None
+        try:
+            for name in data.route_labels:
+                try:
+                    rendered[name] = labels.get(name)
+                except TemplateError as error:
+                    drop_frames(error)
+                    failed[name] = error
+        finally:
+            meter.scope = None
         return rendered, failed
 
-    def _render(self, run: Callable[[str, Data], str], text: str, data: Data) -> str:
-        current = self._current
-        current.rendering = run, data
+    def _render(self, run: Callable[[str, Data, int], str], text: str, data: Data, stop_at: int) -> str:
+        meter = self._current.meter
+        meter.scope = data, run
         try:
-            return run(text, data)
+            return run(text, data, stop_at)
         finally:
-            current.rendering = current.labels = None
+            meter.scope = None
 
 
 class _Current:
@@ -169,8 +156,7 @@ class _Current:
     def __init__(self, now: Callable[[], gotime.GoTime]) -> None:
         self._now = now
         self.meter = Meter()
-        self.labels: _RouteLabels | None = None
-        self.rendering: tuple[Callable[[str, Data], str], Data] | None = None
+        """Its ``scope`` has the route labels of the rendering under way, or the arguments from which to make them."""
 
     def now(self) -> gotime.GoTime:
         self.meter.vary()
@@ -178,14 +164,15 @@ class _Current:
 
     def route_label(self, name: str) -> str:
         """Implement ``routeLabels``. Few templates call it, so the labels are prepared only here."""
-        self.meter.vary()
-        if self.labels is None:
-            if self.rendering is None:
-                return ""
-            run, data = self.rendering
-            self.labels = _RouteLabels(data, run)
+        meter = self.meter
+        meter.vary()
+        if meter.scope is None:
+            return ""
+        if isinstance(meter.scope, tuple):
+            meter.scope = _RouteLabels(*meter.scope)
+        labels: _RouteLabels = meter.scope
         try:
-            return self.labels.get(name)
+            return labels.get(name)
         except TemplateError as error:
             raise values.FunctionError(str(error)) from None
 

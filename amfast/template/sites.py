@@ -33,6 +33,7 @@ from amfast.template.values import (
     UINTS,
     Function,
     FunctionError,
+    LazySlice,
     Type,
     TypedSlice,
     Value,
@@ -51,9 +52,9 @@ class ExecutedNode:
     node: Node
     meter: Meter
 
-    def error(self, message: str) -> TemplateError:
+    def error(self, message: str, cause: FunctionError | None = None) -> TemplateError:
         """Return an error that is located at this node."""
-        return at(self.tree, self.node, message)
+        return at(self.tree, self.node, message, cause)
 
     def check_limits(self) -> None:
         """Raise TemplateError if the rendering has exceeded its limits."""
@@ -77,11 +78,12 @@ def calling(
     call = function.call
     if function.work is not None:
         call = _working(call, function.work, site.meter)
-    shows = function.work is None and function.result is STRING and ANY in function.parameters
+    is_charged = function.spends or function.work is not None
+    shows = not is_charged and function.result is STRING and ANY in function.parameters
 
     def failure(error: Exception) -> Exception:
         if isinstance(error, FunctionError):
-            return site.error(f"error calling {name}: {error}")
+            return site.error(f"error calling {name}: {error}", error)
         return error
 
     return FunctionCallSite(
@@ -113,7 +115,7 @@ def printing(site: ExecutedNode, action: ActionNode) -> Callable[[Value], str]:
         try:
             shown = text(value)
         except FunctionError as error:
-            raise site.error(str(error)) from None
+            raise site.error(str(error), error) from None
         steps_per_char = _STEPS_PER_PART if _has_parts(value) else 1
         meter.until_check -= 50 + len(shown) * steps_per_char
         return shown
@@ -145,7 +147,7 @@ def looping(site: ExecutedNode, *, pairs: bool) -> Callable[[Value], Iterable[An
         if value is None:
             return None
         go_type = type_of(value)
-        if isinstance(value, list):
+        if isinstance(value, list | LazySlice):
             elements = _items(value, go_type)
             entries = enumerate(elements) if pairs else elements
             return entries if value else None
@@ -164,7 +166,7 @@ def looping(site: ExecutedNode, *, pairs: bool) -> Callable[[Value], Iterable[An
     return items
 
 
-def _items(values: list[Value], go_type: Type) -> Iterable[Value]:
+def _items(values: Iterable[Value], go_type: Type) -> Iterable[Value]:
     declared = go_type.elem or ANY
     if needs_typing(declared):
         return [typed(value, declared) for value in values]

@@ -24,6 +24,8 @@ from amfast.template.values import Function, Value
 _NOWHERE: Final = DotNode(0)
 _CACHED_MAX: Final = 2_000
 """The cache holds this many compiled texts, which is more than a configuration has."""
+_WRITTEN_MAX: Final = 1 << 20
+"""An error keeps so much of the output before it, which is more than any service shows."""
 _FIXED_DEPTH_MAX: Final = 3
 """The depth to which nested templates are searched for fixed text."""
 _SOURCES_CACHED: Final = 4
@@ -94,15 +96,18 @@ class Templates:
             templates._add(templates._definitions, _parsed(name, text, frozenset(templates._functions)))
         return templates
 
-    def text(self, text: str, data: Value) -> str:
-        """Return ``text`` rendered with ``data`` as its dot. Raises TemplateError."""
+    def text(self, text: str, data: Value, stop_at: int = OUTPUT_MAX) -> str:
+        """Return ``text`` rendered with ``data`` as its dot. Raises TemplateError.
+
+        With ``stop_at``, a text that has more characters is no error, and only one more is returned.
+        """
         if not text:
             return ""
         prepared = self._texts.get(text)
         if prepared is None:
             prepared = _keep(self._texts, text, _direct(self._prepared(text)))
         if prepared.fixed is None:
-            return self._rendered(prepared, data)
+            return self._rendered(prepared, data, stop_at)
         if len(self.fixed) >= _CACHED_MAX:
             self.fixed.clear()
             self.fixed[""] = ""
@@ -135,14 +140,14 @@ class Templates:
         if text not in self._html_texts:
             _keep(self._html_texts, text, self._escaped(text))
 
-    def html(self, text: str, data: Value) -> str:
+    def html(self, text: str, data: Value, stop_at: int = OUTPUT_MAX) -> str:
         """Return ``text``, which is HTML, rendered so that no value can be markup or code. Raises TemplateError."""
         if not text:
             return ""
         prepared = self._html_texts.get(text)
         if prepared is None:
             prepared = _keep(self._html_texts, text, self._escaped(text))
-        return self._rendered(prepared, data)
+        return self._rendered(prepared, data, stop_at)
 
     def _add(self, definitions: dict[str, _Definition], trees: Mapping[str, Tree]) -> None:
         for name, tree in trees.items():
@@ -170,21 +175,23 @@ class Templates:
         }
         return _Prepared(escaped[""], escaped, is_apart=True)
 
-    def _rendered(self, prepared: _Prepared, data: Value) -> str:
+    def _rendered(self, prepared: _Prepared, data: Value, stop_at: int) -> str:
         mark = None if prepared.is_apart else getattr(data, "mark", None)
         main = prepared.main
         run = RenderRun(prepared.definitions, data, mark)
         meter = self._meter
-        outer = meter.enter(run.output)
+        outer = meter.enter(run.output, min(stop_at, OUTPUT_MAX), getattr(data, "steps_max", 0))
         try:
             main[type(data)](run, data)
-            if meter.until_check < 0 or length_from(run.output, 0) > OUTPUT_MAX:
+            if meter.until_check < 0 or length_from(run.output, 0) > meter.size_max:
                 first_node = main.tree.root.nodes[0] if main.tree.root.nodes else _NOWHERE
                 meter.check_limits(main.tree, first_node)
             text = "".join(run.output)
         except TemplateError as error:
-            fitting = sum(length <= OUTPUT_MAX for length in accumulate(map(len, run.output)))
-            error.written = whole("".join(run.output[:fitting]))
+            if error.overflow is not None and stop_at < OUTPUT_MAX:
+                # Ellipses stand for what a function has not given.
+                return _beginning([*run.output, error.overflow], stop_at + 1).ljust(stop_at + 1, "…")
+            error.written = _beginning(run.output, _WRITTEN_MAX)
             raise
         except RecursionError:
             raise TemplateError(f"template: exceeded maximum template depth ({DEPTH_MAX})") from None
@@ -193,6 +200,12 @@ class Templates:
         finally:
             meter.leave(outer)
         return text if text.isascii() else whole(text)
+
+
+def _beginning(parts: list[str], length: int) -> str:
+    """Return at most so many characters of the output, without joining all of it."""
+    needed = 1 + sum(written < length for written in accumulate(map(len, parts)))
+    return whole("".join(parts[:needed])[:length])
 
 
 @lru_cache(_SOURCES_CACHED)

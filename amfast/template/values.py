@@ -14,11 +14,13 @@ Inside a slice, a map or a struct whose Go type says what is in it, a value need
 An object with ``go_type`` is an instance of its kind's Python class: an ``Integer`` is an ``int``, a ``TypedString`` a
 ``str``, a ``TypedSlice`` a ``list``, a ``TypedMap`` a ``dict``. A struct is any object whose attributes are its fields,
 and a pointer to a struct is the struct. So ``isinstance`` gives the kind, and ``type_of`` the Go type.
+Lists of alerts are no ``list`` but a ``LazySlice``.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from abc import abstractmethod
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import field
 from enum import Enum
 from functools import cache
@@ -120,6 +122,8 @@ class Function:
     """Each 16 characters of the arguments cost this many steps."""
     work: Callable[[], int] | None = None
     """This returns the steps that the last call took beyond those charged for the lengths of its arguments."""
+    spends: bool = False
+    """If this is true, the function charges for its result itself, while it makes it."""
     fault: str = ""
     """This is Go's error if templates cannot call the function even with the right arguments, or empty."""
 
@@ -138,6 +142,18 @@ def _function_type(parameters: tuple[Type, ...], result: Type, variadic: bool) -
 
 class FunctionError(Exception):
     """The error that a Go function returned, as its text alone."""
+
+
+class LimitError(FunctionError):
+    """A rendering has passed a limit of amfast's own, which it may keep with fewer alerts."""
+
+
+class TooLongError(LimitError):
+    """A text has become too long. ``start`` is its beginning, if a function can give that."""
+
+    def __init__(self, text: str, start: str = "") -> None:
+        super().__init__(text)
+        self.start = start
 
 
 INVALID: Final = Type("<nil>", GoKind.INVALID)
@@ -187,6 +203,85 @@ class Integer(int):
         new = super().__new__(cls, value)
         new.go_type = go_type
         return new
+
+
+class Count(int):
+    """The length of an abridged list (``alert_lists.py``). Its value counts the listed items, and it prints as all."""
+
+    in_all: int
+    in_comparison: int
+    """What is compared with a constant or with another count. For a slice that is the value, as it may place commas."""
+
+    def __new__(cls, listed: int, in_all: int, *, is_of_slice: bool) -> Self:
+        new = super().__new__(cls, listed)
+        new.in_all = in_all
+        new.in_comparison = listed if is_of_slice else in_all
+        new._is_of_slice = is_of_slice
+        return new
+
+    _is_of_slice: bool
+
+    @staticmethod
+    def printed(number: int) -> int:
+        """Return the number that stands for an integer in a text."""
+        return number.in_all if type(number) is Count else int(number)
+
+    def __str__(self) -> str:
+        return str(self.in_all)
+
+    def __bool__(self) -> bool:
+        return self.in_comparison > 0
+
+    def _minus(self, other: Value) -> int:
+        if type(other) is Count and not (self._is_of_slice or other._is_of_slice):  # noqa: SLF001 - the same class
+            return self.in_all - other.in_all
+        return int(self) - int(other)
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, int) and self._minus(other) == 0
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+    def __lt__(self, other: int) -> bool:
+        return self._minus(other) < 0
+
+    def __le__(self, other: int) -> bool:
+        return self._minus(other) <= 0
+
+    def __gt__(self, other: int) -> bool:
+        return self._minus(other) > 0
+
+    def __ge__(self, other: int) -> bool:
+        return self._minus(other) >= 0
+
+    __hash__ = int.__hash__
+
+
+TYPES[Count] = INT
+
+
+class LazySlice:
+    """A slice whose items are made when they are read."""
+
+    __slots__ = ()
+
+    @abstractmethod
+    def __len__(self) -> int: ...
+
+    @abstractmethod
+    def __iter__(self) -> Iterator[Value]: ...
+
+    @abstractmethod
+    def __getitem__(self, index: int) -> Value: ...
+
+    @abstractmethod
+    def count(self) -> int:
+        """Return what a template gets from ``len``."""
+
+    @abstractmethod
+    def sliced(self, start: int, end: int) -> Self:
+        """Return what a template gets from ``slice``."""
 
 
 class TypedString(str):

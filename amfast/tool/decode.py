@@ -12,7 +12,9 @@ from typing import Any, Final, NoReturn
 from amfast.model.errors import AmfastError
 from amfast.model.labels import make_labels
 from amfast.template import gotime
-from amfast.template.data import Data, DataItself, KeyValues, TemplateAlert, TemplateAlerts
+from amfast.template.alert_lists import TemplateAlert, TemplateAlerts
+from amfast.template.data import Data, DataItself
+from amfast.template.labels import KeyValues
 from amfast.template.timeparsing import parse
 from amfast.template.values import FunctionError
 

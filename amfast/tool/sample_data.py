@@ -5,7 +5,9 @@ from __future__ import annotations
 from typing import Final
 
 from amfast.template import gotime
-from amfast.template.data import Data, DataItself, KeyValues, TemplateAlert, TemplateAlerts
+from amfast.template.alert_lists import TemplateAlert, TemplateAlerts
+from amfast.template.data import Data, DataItself
+from amfast.template.labels import KeyValues
 
 _MINUTE_NS: Final = 60_000_000_000
 _GENERATOR: Final = "https://generatorurl.com"

@@ -318,7 +318,7 @@ def _written(flushed: SnapshotAlerts) -> list[object]:
     written = flushed.json()
     while not written.advance(100):
         pass
-    alerts = json.loads(b"[" + written.alerts + b"]")
+    alerts = json.loads(b"[" + written.take() + b"]")
     assert len(alerts) == len(flushed)
     return [alerts, json.loads(written.common_labels), json.loads(written.common_annotations)]
 

@@ -21,12 +21,12 @@ from amfast.model.alert import Alert
 from amfast.model.labels import Labels, labels_order, make_labels
 from amfast.model.notification import Notification
 from amfast.model.timestamp import NS, ZERO, Time
-from amfast.template.data import Data
+from amfast.template.data import Data, data_of
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.plain_mail_server import PostOffice
 from tests.support.reference import StableAlertmanager
 from tests.support.sink import Sink
-from tests.support.templates import Mail, data_of, renderer
+from tests.support.templates import Mail, renderer
 
 KINDS = ("slack", "pagerduty", "opsgenie", "email")
 SUBJECT = '{{ template "email.default.subject" . }}'

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Container, Iterator
+from collections.abc import Container, Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import Generic, TypeVar
+from typing import TypeVar
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.model.alert import Alert
@@ -110,8 +110,22 @@ class PlainAlerts:
     def json(self) -> PlainJson:
         return PlainJson(self)
 
-    def convert(self, make: Make[T]) -> PlainMade[T]:
-        return PlainMade(self, make)
+    def at(self, positions: Sequence[int]) -> PlainAlerts:
+        return PlainAlerts(tuple(self.alerts[position] for position in positions), self.now_ns)
+
+    def made_at(self, position: int, make: Make[T]) -> T:
+        one = self.alerts[position]
+        return make(
+            dict(one.labels),
+            dict(one.annotations),
+            (one.starts_at.ns, one.starts_at.offset_s),
+            (one.ends_at.ns, one.ends_at.offset_s) if one.resolved_at(self.now_ns) else None,
+            one.generator_url,
+            one.fingerprint,
+        )
+
+    def values_of(self, name: str) -> Iterator[str]:
+        return (one.labels.get(name, "") for one in self.alerts)
 
     def common(self) -> tuple[Labels, Labels]:
         written = self.json()
@@ -127,8 +141,7 @@ class PlainJson:
     def advance(self, _step_bytes: int) -> bool:
         return True
 
-    @property
-    def alerts(self) -> bytes:
+    def take(self) -> bytes:
         return encode_json([_as_json(one, self.source.now_ns) for one in self.source.alerts])[1:-1]
 
     @property
@@ -138,39 +151,6 @@ class PlainJson:
     @property
     def common_annotations(self) -> bytes:
         return encode_json(_common([one.annotations for one in self.source.alerts]))
-
-
-@dataclass(frozen=True)
-class PlainMade(Generic[T]):
-    """The objects that a function makes of the alerts."""
-
-    source: PlainAlerts
-    make: Make[T]
-
-    def advance(self, _step_items: int) -> bool:
-        return True
-
-    @property
-    def objects(self) -> list[T]:
-        return [
-            self.make(
-                dict(one.labels),
-                dict(one.annotations),
-                (one.starts_at.ns, one.starts_at.offset_s),
-                (one.ends_at.ns, one.ends_at.offset_s) if one.resolved_at(self.source.now_ns) else None,
-                one.generator_url,
-                one.fingerprint,
-            )
-            for one in self.source.alerts
-        ]
-
-    @property
-    def common_labels(self) -> dict[str, str]:
-        return _common([one.labels for one in self.source.alerts])
-
-    @property
-    def common_annotations(self) -> dict[str, str]:
-        return _common([one.annotations for one in self.source.alerts])
 
 
 def _as_json(one: Alert, now_ns: int) -> dict[str, object]:

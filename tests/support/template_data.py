@@ -8,7 +8,7 @@ from collections.abc import Mapping as MappingLike
 from pathlib import Path
 from typing import Any
 
-from amfast.template import data, gotime
+from amfast.template import alert_lists, data, gotime, labels
 from amfast.template.functions import FUNCTIONS
 from amfast.template.values import (
     ANY,
@@ -150,12 +150,12 @@ NAMED_TYPES = {
     **{f"map[string]{one}": mapped(STRING, one) for one in (INT, BOOL)},
     "map[int]string": mapped(INT, STRING),
     "Data": data.DATA,
-    "Alert": data.ALERT,
-    "Alerts": data.ALERTS,
-    "KV": data.KV,
-    "Pair": data.PAIR,
-    "Pairs": data.PAIRS,
-    "Strings": data.WORDS,
+    "Alert": alert_lists.ALERT,
+    "Alerts": alert_lists.ALERTS,
+    "KV": labels.KV,
+    "Pair": labels.PAIR,
+    "Pairs": labels.PAIRS,
+    "Strings": labels.WORDS,
     "Color": COLOR,
     "Word": NAMED,
     "Count": COUNT,
@@ -247,9 +247,15 @@ def whole(go_type: Type, raw: Any) -> Value:
 
 CLASSES = {
     one.go_type: one
-    for one in (data.Words, data.Pairs, data.KeyValues, data.PlainAlerts, data.TemplateAlerts)
+    for one in (
+        labels.Words,
+        labels.Pairs,
+        labels.KeyValues,
+        alert_lists.PlainAlerts,
+        alert_lists.TemplateAlerts,
+    )
 }
-STRUCTS = {data.DATA: data.Data, data.ALERT: data.TemplateAlert, data.PAIR: data.Pair}
+STRUCTS = {data.DATA: data.Data, alert_lists.ALERT: alert_lists.TemplateAlert, labels.PAIR: labels.Pair}
 MAKERS = {
     GoKind.SLICE: items,
     GoKind.MAP: pairs,

@@ -10,9 +10,8 @@ from html.parser import HTMLParser
 from pathlib import Path
 from typing import Any
 
-from amfast.model.notification import Notification
 from amfast.template import gotime
-from amfast.template.data import Data, data_in_steps
+from amfast.template.data import Data
 from amfast.template.loading import load_templates
 from amfast.template.rendering import Renderer
 from amfast.tool.decode import decode
@@ -26,15 +25,6 @@ _INLINE = ("a", "span")
 def renderer(*globs: str | Path) -> Renderer:
     """The built-in templates and those of files, at the time at which virtual clocks start."""
     return load_templates([str(glob) for glob in globs], lambda: gotime.GoTime(START_NS))
-
-
-def data_of(notification: Notification) -> Data:
-    steps = data_in_steps(notification)
-    while True:
-        try:
-            next(steps)
-        except StopIteration as end:
-            return end.value
 
 
 def data_of_case(case: dict[str, Any]) -> Data:

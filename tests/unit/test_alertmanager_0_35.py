@@ -23,6 +23,7 @@ from amfast.mute.intervals import IntervalsByName
 from amfast.receivers.factory import build
 from amfast.receivers.mail.pool import SmtpPool
 from amfast.receivers.rendered import render_deeply
+from amfast.template.data import data_of
 from amfast.template.errors import TemplateError
 from amfast.web.ports import AlertFilter, SummaryPage
 from tests.support.alert_side import AlertSide, post
@@ -30,7 +31,7 @@ from tests.support.alerts import alert
 from tests.support.coordinated_node import Node, Sink
 from tests.support.corpus import framed
 from tests.support.http import GivenHttp, at_once, notification, notify
-from tests.support.templates import data_of, renderer
+from tests.support.templates import renderer
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
 
 JSON = {"content-type": "application/json"}

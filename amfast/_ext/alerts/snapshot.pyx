@@ -6,7 +6,7 @@ The group goes on changing. So a snapshot copies the state of each alert and hol
 
 cimport cython
 from cpython.bytes cimport PyBytes_FromStringAndSize
-from libc.stdint cimport int64_t, uint8_t, uint32_t, uint64_t
+from libc.stdint cimport uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport free, malloc, realloc
 from libc.string cimport memcpy
 
@@ -393,6 +393,16 @@ cdef class SnapshotAlerts:
             indexes[i] = self._index(i)
         return self._select(indexes, count)
 
+    def at(self, positions):
+        cdef uint32_t i, position, size = len(positions)
+        cdef SnapshotAlerts selection = self._select(<uint32_t*>memory(size * sizeof(uint32_t)), size)
+        for i in range(size):
+            position = positions[i]
+            if position >= self.size:
+                raise IndexError(position)
+            selection.indexes[i] = self._index(position)
+        return selection
+
     cpdef SnapshotAlerts still_firing(self):
         cdef Seen* seen = self._seen()
         return self.without([i for i in range(self.size) if seen[self._index(i)].has_ended])
@@ -497,14 +507,44 @@ cdef class SnapshotAlerts:
     def json(self):
         return SnapshotJson(self)
 
-    def convert(self, make):
-        return SnapshotObjects(self, make)
+    def made_at(self, uint32_t i, make):
+        if i >= self.size:
+            raise IndexError(i)
+        cdef Table table = self.snapshot.table
+        cdef Seen* seen = &self._seen_with_texts()[self._index(i)]
+        cdef const uint32_t* labels = self.snapshot.pairs + seen.first
+        return make(
+            table._texts(labels, seen.labels_size),
+            table._texts(labels + seen.labels_size, seen.notes_size),
+            (total_ns(&seen.starts), seen.starts.offset_s),
+            (total_ns(&seen.ends), seen.ends.offset_s) if seen.has_ended else None,
+            "" if seen.url == NOTHING else table.pool.value_text(seen.url),
+            seen.fingerprint,
+        )
+
+    def values_of(self, str name not None):
+        cdef Pool pool = self.snapshot.table.pool
+        cdef Seen* all_seen = self._seen_with_texts()
+        cdef Seen* seen
+        cdef uint32_t i, pair, last_pair = NOTHING
+        cdef str value, last_value = ""
+        for i in range(self.size):
+            seen = &all_seen[self._index(i)]
+            value = ""
+            for pair in self.snapshot.pairs[seen.first : seen.first + seen.labels_size]:
+                if pair == last_pair or pool.name_texts[pool.pairs[pair].name] == name:
+                    if pair != last_pair:
+                        last_pair, last_value = pair, pool.value_text(pair)
+                    value = last_value
+                    break
+            yield value
 
     def common(self):
-        cdef SnapshotObjects walk = SnapshotObjects(self, None)
+        cdef SnapshotWalk walk = SnapshotWalk(self)
+        cdef Table table = self.snapshot.table
         while walk.next < self.size:
             walk.step()
-        return walk.common_labels, walk.common_annotations
+        return table._texts(walk.labels, walk.labels_size), table._texts(walk.notes, walk.notes_size)
 
 
 @cython.no_gc_clear
@@ -517,7 +557,7 @@ cdef class SnapshotWalk:
     cdef uint32_t* notes
     cdef uint32_t labels_size, notes_size
 
-    def __cinit__(self, SnapshotAlerts chosen not None, *_):
+    def __cinit__(self, SnapshotAlerts chosen not None):
         cdef Seen* first
         self.chosen = chosen
         if chosen.size:
@@ -544,44 +584,6 @@ cdef class SnapshotWalk:
 
 
 @cython.final
-cdef class SnapshotObjects(SnapshotWalk):
-    """Makes an object of each alert, some at a time."""
-
-    cdef object make
-    cdef readonly list objects
-
-    def __init__(self, _, make):
-        self.make = make
-        self.objects = []
-
-    def advance(self, int64_t step_items):
-        cdef Table table = self.chosen.snapshot.table
-        cdef Seen* seen
-        cdef const uint32_t* labels
-        while self.next < self.chosen.size and step_items > 0:
-            seen = self.step()
-            labels = self.chosen.snapshot.pairs + seen.first
-            self.objects.append(self.make(
-                table._texts(labels, seen.labels_size),
-                table._texts(labels + seen.labels_size, seen.notes_size),
-                (total_ns(&seen.starts), seen.starts.offset_s),
-                (total_ns(&seen.ends), seen.ends.offset_s) if seen.has_ended else None,
-                "" if seen.url == NOTHING else table.pool.value_text(seen.url),
-                seen.fingerprint,
-            ))
-            step_items -= 1 + seen.labels_size + seen.notes_size
-        return self.next == self.chosen.size
-
-    @property
-    def common_labels(self):
-        return self.chosen.snapshot.table._texts(self.labels, self.labels_size)
-
-    @property
-    def common_annotations(self):
-        return self.chosen.snapshot.table._texts(self.notes, self.notes_size)
-
-
-@cython.final
 cdef class SnapshotJson(SnapshotWalk):
     """Writes the JSON of the alerts in a message, some at a time."""
 
@@ -600,9 +602,10 @@ cdef class SnapshotJson(SnapshotWalk):
             write_alert(&self.text, snapshot.table.pool, self.step(), snapshot.pairs, &self.second, follows)
         return self.next == self.chosen.size
 
-    @property
-    def alerts(self):
-        return PyBytes_FromStringAndSize(<const char*>self.text.bytes, self.text.size)
+    def take(self):
+        written = PyBytes_FromStringAndSize(<const char*>self.text.bytes, self.text.size)
+        self.text.size = 0
+        return written
 
     @property
     def common_labels(self):

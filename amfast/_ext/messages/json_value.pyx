@@ -57,6 +57,8 @@ cdef int write_value(Text* text, value, quote, int depth) except -1:
         if not isfinite(value):
             raise ValueError(f"JSON has no {value}")
         return write_bytes(text, float.__repr__(value).encode())
+    if type(value) is bytes:
+        return write_bytes(text, value)
     if depth == DEPTH_MAX:
         raise RecursionError("maximum recursion depth exceeded while writing JSON")
     if isinstance(value, dict):

@@ -1,8 +1,8 @@
-def webhook_message(
-    written: object, notification: object, receiver: str, included: int, is_firing: bool, version: str
-) -> bytes:
-    """Return the message and a newline. ``written`` has the JSON of the included alerts (``flush_alerts.AlertsJson``).
+def before_alerts(receiver: str, is_firing: bool) -> bytes:
+    """Return the start of a message, up to its first alert. ``receiver`` is the quoted name of the receiver."""
 
-    ``receiver`` is the quoted name of the receiver, and ``included`` is the number of alerts that were not truncated.
-    Raises UnicodeEncodeError for a lone surrogate.
+def after_alerts(written: object, notification: object, included: int, version: str) -> bytes:
+    """Return the rest of a message and a newline. ``written`` has the common pairs (``flush_alerts.AlertsJson``).
+
+    ``included`` is the number of alerts that were not truncated. Raises UnicodeEncodeError for a lone surrogate.
     """

@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""Writes the JSON message of a webhook (docs/development/alertmanager/notify.md, Webhook)."""
+"""Writes what stands around the alerts in the message of a webhook (docs/development/alertmanager/notify.md, Webhook)."""
 
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize
 from libc.stdio cimport snprintf
@@ -32,21 +32,27 @@ cdef int put_labels(Text* text, labels) except -1:
     return put_bytes(text, b"}", 1)
 
 
-def webhook_message(written, notification, str receiver, Py_ssize_t included, bint is_firing, str version):
+def before_alerts(str receiver, bint is_firing):
     cdef Text text = Text(NULL, 0, 0)
-    cdef bytes alerts = written.alerts
-    cdef bytes common_labels = written.common_labels
-    cdef bytes common_notes = written.common_annotations
-    cdef char[NUMBER_BYTES] left_out
     try:
-        reserve(&text, FRAME_BYTES + len(alerts) + len(common_labels) + len(common_notes))
         put_bytes(&text, b'{"receiver":', 12)
         put_text(&text, receiver)
         if is_firing:
             put_bytes(&text, b',"status":"firing","alerts":[', 29)
         else:
             put_bytes(&text, b',"status":"resolved","alerts":[', 31)
-        put_bytes(&text, PyBytes_AS_STRING(alerts), len(alerts))
+        return PyBytes_FromStringAndSize(<const char*>text.bytes, text.size)
+    finally:
+        free(text.bytes)
+
+
+def after_alerts(written, notification, Py_ssize_t included, str version):
+    cdef Text text = Text(NULL, 0, 0)
+    cdef bytes common_labels = written.common_labels
+    cdef bytes common_notes = written.common_annotations
+    cdef char[NUMBER_BYTES] left_out
+    try:
+        reserve(&text, FRAME_BYTES + len(common_labels) + len(common_notes))
         put_bytes(&text, b'],"notification_reason":', 24)
         put_text(&text, notification.reason)
         put_bytes(&text, b',"groupLabels":', 15)

@@ -1,5 +1,5 @@
-from collections.abc import Iterable, Mapping
-from typing import Any, final
+from collections.abc import Mapping
+from typing import final
 
 @final
 class Pair:
@@ -17,6 +17,3 @@ def sorted_pairs(labels: Mapping[str, str]) -> list[Pair]:
 
 def sorted_values(labels: Mapping[str, str]) -> list[str]:
     """Return the values in the order of their names, with that of ``alertname`` first."""
-
-def with_status(alerts: Iterable[Any], status: str) -> list[Any]:
-    """Return the alerts that have the status."""

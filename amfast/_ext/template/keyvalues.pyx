@@ -48,7 +48,3 @@ def sorted_pairs(labels):
 
 def sorted_values(labels):
     return [labels[name] for name in names_of(labels)]
-
-
-def with_status(alerts, str status not None):
-    return [alert for alert in alerts if alert.status == status]

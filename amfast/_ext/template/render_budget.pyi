@@ -3,7 +3,7 @@ from typing import Any, TypeAlias, final
 
 from typing_extensions import disjoint_base
 
-_Outer: TypeAlias = tuple[list[str], int, int, int]
+_Outer: TypeAlias = tuple[list[str], int, int, int, int]
 """The saved state of a rendering that waits for a nested one."""
 
 @disjoint_base
@@ -21,17 +21,32 @@ class RenderBudget:
     parts_counted: int
     """The number of parts of the output whose characters are counted in ``size``."""
     size: int
+    size_max: int
+    """The number of characters beyond which the rendering is stopped."""
+    steps_allowed: int
+    """The steps that the rendering was given in all."""
+    scope: Any
+    """What the functions of templates need to know of the rendering. The renderer sets it."""
     varying_uses: int
     """This number grows when a template uses a value that is not the same each time, such as the current time."""
 
     def __init__(self, steps_max: int, check_interval: int) -> None:
         """``steps_max`` is the budget of one rendering, and ``check_interval`` the steps between two checks."""
 
-    def enter(self, output: list[str]) -> _Outer | None:
-        """Begin a rendering. A nested one shares the budget of the rendering that started it."""
+    def enter(self, output: list[str], size_max: int, steps_max: int) -> _Outer | None:
+        """Begin a rendering, with the usual steps if ``steps_max`` is 0. A nested one shares those of the outer one."""
 
     def leave(self, outer: _Outer | None) -> None:
         """End a rendering. ``outer`` is what ``enter`` returned."""
+
+    def set_aside(self) -> object:
+        """Return the state of the rendering under way, and become free for another one."""
+
+    def take_up(self, state: object) -> None:
+        """Go on with a rendering that was set aside."""
+
+def running() -> Any:  # noqa: ANN401 - the subclass that the templates use
+    """Return the budget of the rendering under way, or None."""
 
 @final
 class RenderRun:

@@ -38,31 +38,57 @@ cpdef Py_ssize_t length_from(list output, Py_ssize_t start) except -1:
     return length
 
 
+cdef object budget_in_use = None
+
+
+def running():
+    return budget_in_use
+
+
 cdef class RenderBudget:
-    cdef public long long until_check, in_reserve, varying_uses
-    cdef public Py_ssize_t parts_counted, size
+    cdef public long long until_check, in_reserve, varying_uses, steps_allowed
+    cdef public Py_ssize_t parts_counted, size, size_max
     cdef public int depth
     cdef public list output
+    cdef public object scope
     cdef long long steps_max, check_interval
 
     def __init__(self, long long steps_max, long long check_interval):
         self.steps_max, self.check_interval = steps_max, check_interval
 
-    def enter(self, list output not None):
+    def enter(self, list output not None, Py_ssize_t size_max, long long steps_max):
+        global budget_in_use
         outer = None
         if self.output is None:
+            self.steps_allowed = steps_max or self.steps_max
             self.until_check = self.check_interval
-            self.in_reserve = self.steps_max - self.check_interval
+            self.in_reserve = self.steps_allowed - self.check_interval
             self.depth = 0
+            budget_in_use = self
         else:
-            outer = self.output, self.parts_counted, self.size, self.depth
-        self.output, self.parts_counted, self.size = output, 0, 0
+            outer = self.output, self.parts_counted, self.size, self.size_max, self.depth
+        self.output, self.parts_counted, self.size, self.size_max = output, 0, 0, size_max
         return outer
 
     def leave(self, outer):
-        self.output = None
-        if outer is not None:
-            self.output, self.parts_counted, self.size, self.depth = outer
+        global budget_in_use
+        if outer is None:
+            self.output = budget_in_use = None
+        else:
+            self.output, self.parts_counted, self.size, self.size_max, self.depth = outer
+
+    def set_aside(self):
+        text = self.output, self.parts_counted, self.size, self.size_max, self.depth
+        state = text, self.scope, self.until_check, self.in_reserve, self.steps_allowed
+        self.leave(None)
+        self.scope = None
+        return state
+
+    def take_up(self, state):
+        global budget_in_use
+        text, self.scope, self.until_check, self.in_reserve, self.steps_allowed = state
+        self.leave(text)
+        budget_in_use = self
 
 
 @cython.final

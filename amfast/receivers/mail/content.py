@@ -5,7 +5,7 @@ from __future__ import annotations
 import html
 import re
 import socket
-from functools import cache, lru_cache
+from functools import cache, cached_property, lru_cache
 from typing import Final
 
 from xxhash import xxh3_64_intdigest
@@ -17,8 +17,9 @@ from amfast.model.lazy_regex import lazy_regex
 from amfast.model.timestamp import NS
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, most_alerts
+from amfast.receivers.mail import mime
 from amfast.receivers.mail.client import Format
-from amfast.receivers.mail.mime import body, header, header_address
+from amfast.receivers.mail.mime import header, header_address
 from amfast.receivers.requests import cut_to_chars
 from amfast.receivers.texts import Texts, firing_labels, omitted
 from amfast.template.gotime import GoTime
@@ -60,33 +61,30 @@ class Content:
         self._headers = _headers(config, self._fallback, index)
         self._headers["From"] = _with_address(self._headers.get("From", ""), sender, has_utf8=form.has_utf8)
         self._last: tuple[object, bytes] = None, b""
-        """What was last encoded, and its message. The one that was measured is usually the one that is sent."""
+        """What was last encoded, and its message, if that is small. The one that was measured is usually sent."""
         self.errors = self._fallback.errors
         """This lists what kept the message from being as configured."""
 
     def message(self) -> bytes:
         """Render the message. If all alerts are too many for a template or the server, it lists the first ones."""
-        count = self._total
         size_max = self._form.size_max
-        parts = self._parts(self._fallback)
-        if self.errors and count > SHORTENED_ALERTS:
-            count = SHORTENED_ALERTS
-            message = self._of_first(count)
-        else:
-            message = self._encoded(parts) if parts else self._truncated(DEFAULT_BYTES_MAX)
+        count, message = self._of_all()
         room = size_max - min(_TRACE_BYTES, size_max // 10)
         if size_max and len(message) > room:
-            self.errors.append(
-                f"the mail would have {len(message)} bytes, and is cut to {size_max} for the server"
-            )
-            if count > 1:
-                count = most_alerts(count, len(message), room, lambda listed: len(self._of_first(listed)))
-            else:
-                count = 0
+            size, message = len(message), b""  # The search must not hold this message beside its own.
+            self.errors.append(f"the mail would have {size} bytes, and is cut to {size_max} for the server")
+            count = most_alerts(count, size, room, self._size_of_first) if count > 1 else 0
             message = self._of_first(count) if count else self._truncated(room)
         if (count or 1) < self._total:
             self.errors.append(self._texts.left_out(count or 1))
         return message
+
+    def _of_all(self) -> tuple[int, bytes]:
+        """Render the message with all alerts that its templates can take, and return their number with it."""
+        parts = self._parts(self._fallback)
+        if self.errors and self._total > SHORTENED_ALERTS:
+            return SHORTENED_ALERTS, self._of_first(SHORTENED_ALERTS)
+        return self._total, self._encoded(parts) if parts else self._truncated(DEFAULT_BYTES_MAX)
 
     def _of_first(self, count: int) -> bytes:
         """Render some alerts. The note about the others comes first, because mail programs clip long mails."""
@@ -98,17 +96,27 @@ class Content:
         if (markup := parts.get("html")) and _DEFAULT_MARK not in markup:
             body_tag = _BODY_TAG.search(markup)
             at = body_tag.end() if body_tag else 0
-            parts["html"] = f'{markup[:at]}<p><a href="{html.escape(url)}">{words}</a></p>\n{markup[at:]}'
+            start = markup[:at]
+            parts["html"] = markup.replace(
+                start, f'{start}<p><a href="{html.escape(url)}">{words}</a></p>\n', 1
+            )
+            del markup
         if not parts:
             return self._truncated(DEFAULT_BYTES_MAX)
         return self._encoded(parts, f" ({words})")
 
+    def _size_of_first(self, count: int) -> int:
+        return len(self._of_first(count))
+
     def _texts_of_first(self, count: int) -> Texts:
         """Return the texts of some alerts, with the figures of all as route labels for the default HTML."""
-        figures = firing_labels(self._texts.notification.group_alerts)
-        words = omitted(self._texts.notification, self._total - count, self._total)
-        figures |= {"amfast_alerts": str(self._total), "amfast_omitted": words}
+        words = omitted(self._texts.news, self._total - count, self._total)
+        figures = self._firing_labels | {"amfast_alerts": str(self._total), "amfast_omitted": words}
         return self._texts.of_first(count, figures)
+
+    @cached_property
+    def _firing_labels(self) -> dict[str, str]:
+        return firing_labels(self._texts.notification.group_alerts)
 
     def _parts(self, fallback: FallbackTexts) -> Parts:
         """Render the parts. There are none if the default HTML is all there is, and has no room for a single alert.
@@ -154,7 +162,8 @@ class Content:
             return self._size_with(markup) if markup else too_large
 
         if not default_of_first(1):
-            return fallback.html(template, _HTML)
+            # If the template fails for more alerts, the mail is rendered again, so it needs no substitute yet.
+            return fallback.html(template, _HTML if count <= SHORTENED_ALERTS else "")
         too_large = 2 * DEFAULT_BYTES_MAX
         listed = 0
         if count > 1:
@@ -180,10 +189,13 @@ class Content:
         """Encode the message, with ``note`` appended to its subject."""
         headers = self._headers | {"Subject": self._headers["Subject"] + note}
         content = headers, list(parts.items())
-        if content != self._last[0]:
-            lines = [header(name, value, has_utf8=self._form.has_utf8) for name, value in headers.items()]
-            self._last = content, b"".join([*lines, body(parts.items())])
-        return self._last[1]
+        if content == self._last[0]:
+            return self._last[1]
+        lines = [header(name, value, has_utf8=self._form.has_utf8) for name, value in headers.items()]
+        message = mime.message(lines, parts.items())
+        if len(message) <= DEFAULT_BYTES_MAX:
+            self._last = content, message
+        return message
 
 
 def _headers(config: EmailConfig, fallback: FallbackTexts, index: int) -> dict[str, str]:

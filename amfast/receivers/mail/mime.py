@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import io
 import re
 from collections.abc import Iterable
 from string import ascii_letters, digits
@@ -11,6 +12,8 @@ from amfast._ext.template.escape import quoted_printable
 from amfast.config.mailboxes import ascii_address, mailboxes
 from amfast.model.lazy_regex import lazy_regex
 from amfast.receivers.requests import cut_to_chars
+from amfast.runtime.pausing import pause_point
+from amfast.runtime.slices import STEP_BYTES
 from amfast.template.quoting import bytes_of
 
 _LINE_CHARS: Final = 76
@@ -122,23 +125,37 @@ def _quoted(name: str) -> str:
     return '"' + re.sub(r'([\\"])', r"\\\1", name) + '"'
 
 
-def body(parts: Iterable[tuple[str, str]]) -> bytes:
-    """Return the MIME headers and the body. Each part is a subtype of ``text`` and its content."""
-    pieces = [
+def message(headers: Iterable[bytes], parts: Iterable[tuple[str, str]]) -> bytes:
+    """Return the headers, those of MIME, and the body. Each part is a subtype of ``text`` and its content."""
+    written = io.BytesIO()
+    written.writelines(headers)
+    written.write(
         f'MIME-Version: 1.0\r\nContent-Type: multipart/alternative; boundary="{_BOUNDARY}"\r\n\r\n'.encode()
-    ]
+    )
     for subtype, text in parts:
         head = (
             f"--{_BOUNDARY}\r\nContent-Type: text/{subtype}; charset=UTF-8\r\n"
             "Content-Transfer-Encoding: quoted-printable\r\n\r\n"
         )
-        pieces += (head.encode(), _quoted_printable(text), b"\r\n")
-    pieces.append(f"--{_BOUNDARY}--\r\n".encode())
-    return b"".join(pieces)
+        written.write(head.encode())
+        _write_quoted_printable(written, text)
+        written.write(b"\r\n")
+    written.write(f"--{_BOUNDARY}--\r\n".encode())
+    return written.getvalue()
 
 
-def _quoted_printable(text: str) -> bytes:
-    """Encode text in lines of at most 76 characters. CR, LF and CRLF each count as one line break."""
-    if "\r" in text:
-        text = text.replace("\r\n", "\n").replace("\r", "\n")
-    return quoted_printable(text.encode() if text.isascii() else bytes_of(text))
+def _write_quoted_printable(written: io.BytesIO, text: str) -> None:
+    """Encode text in lines of at most 76 characters. CR, LF and CRLF each count as one line break.
+
+    A long text is encoded some lines at a time, so that it is not copied whole.
+    """
+    start = 0
+    while start < len(text):
+        if start:
+            pause_point()
+        end = text.find("\n", start + STEP_BYTES) + 1 or len(text)
+        lines = text[start:end]
+        if "\r" in lines:
+            lines = lines.replace("\r\n", "\n").replace("\r", "\n")
+        written.write(quoted_printable(lines.encode() if lines.isascii() else bytes_of(lines)))
+        start = end

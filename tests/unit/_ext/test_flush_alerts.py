@@ -96,18 +96,21 @@ def test_a_snapshot_has_what_the_plain_twin_has(count: int) -> None:
                 right.resolved,
             ), SEED
             actual, expected = mine.json(), right.json()
+            taken = b""
             while not actual.advance(rng.choice((1, 1000))):
-                pass
-            assert actual.alerts == expected.alerts, SEED
+                taken += actual.take()
+            assert taken + actual.take() == expected.take(), SEED
             assert actual.common_labels == expected.common_labels, SEED
             assert actual.common_annotations == expected.common_annotations, SEED
             assert mine.common() == right.common(), SEED
-            made, twins = mine.convert(lambda *parts: parts), right.convert(lambda *parts: parts)
-            while not made.advance(rng.choice((1, 7))):
-                pass
-            assert made.objects == twins.objects, SEED
-            assert made.common_labels == twins.common_labels, SEED
-            assert made.common_annotations == twins.common_annotations, SEED
+            positions = rng.sample(range(len(right)), len(right) // 2)
+            assert tuple(mine.at(positions)) == right.at(positions).alerts, SEED
+            for position in positions:
+                assert mine.made_at(position, lambda *parts: parts) == right.made_at(
+                    position, lambda *parts: parts
+                ), SEED
+            for name in {"missing", *(name for one in right for name in one.labels)}:
+                assert list(mine.values_of(name)) == list(right.values_of(name)), SEED
 
 
 def test_the_restored_alerts_are_those_from_disk_that_were_last_received_before_a_time() -> None:
@@ -148,7 +151,7 @@ def test_a_snapshot_stays_as_it_was_when_its_alerts_are_posted_anew_or_forgotten
     assert (one.labels, one.annotations, one.ends_at) == (before.labels, before.annotations, ZERO)
     actual = seen.json()
     assert actual.advance(1)
-    (written,) = json.loads(b"[" + actual.alerts + b"]")
+    (written,) = json.loads(b"[" + actual.take() + b"]")
     assert (written["status"], written["annotations"]) == ("firing", {"summary": "before"})
 
 

@@ -52,7 +52,7 @@ def test_a_label_over_what_alerts_have_in_common_makes_no_value_of_any_alert(
 ) -> None:
     async def main(clock: VirtualClock) -> None:
         side = with_label(clock, monkeypatch, "{{ .CommonAnnotations.team }}, {{ .Status }}")
-        monkeypatch.setattr("amfast.template.data.data_in_steps", None)
+        monkeypatch.setattr("amfast.template.alert_lists._alert", None)
         assert owner_in(side.queries.groups(AlertFilter()))[0] == "storage, firing"
 
     run_virtual(main)
@@ -60,7 +60,11 @@ def test_a_label_over_what_alerts_have_in_common_makes_no_value_of_any_alert(
 
 def test_a_label_over_all_alerts_is_worked_out_in_steps(monkeypatch: pytest.MonkeyPatch) -> None:
     async def main(clock: VirtualClock) -> None:
-        side = with_label(clock, monkeypatch, "{{ len .Alerts }} {{ (index .Alerts 0).Labels.instance }}")
+        side = with_label(
+            clock,
+            monkeypatch,
+            "{{ len .Alerts }} {{ (index .Alerts 0).Labels.instance }}{{ range .Alerts }}{{ end }}",
+        )
         owner, portions = owner_in(side.queries.groups(AlertFilter()))
         assert owner == "5000 0000"
         assert portions > 10

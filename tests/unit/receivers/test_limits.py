@@ -11,9 +11,10 @@ from amfast.model.alert import Alert
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, markdown_note, most_alerts, utf8_bytes, utf16_units
 from amfast.receivers.texts import Texts
+from amfast.template.data import data_of
 from tests.support.http import notification
 from tests.support.services.outage import pod, pods, pods_omitted, pods_shown
-from tests.support.templates import data_of, renderer
+from tests.support.templates import renderer
 
 LIST = "{{ range .Alerts }}{{ .Annotations.description }}\n{{ end }}"
 LINK = "http://am.example/base/#/alerts?receiver=team%5C.a+%5C%28x%5C%29"

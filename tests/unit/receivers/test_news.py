@@ -12,11 +12,12 @@ from amfast.model.notification import Notification
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit
 from amfast.receivers.texts import Texts
+from amfast.template.data import data_of
 from tests.support.aws import environment
 from tests.support.http import notification
 from tests.support.services.any_kind import KINDS, change, seen_by_people
 from tests.support.services.outage import pod, pods, pods_omitted, pods_shown
-from tests.support.templates import data_of, renderer
+from tests.support.templates import renderer
 
 LIST = "{{ range .Alerts }}{{ .Annotations.description }}\n{{ end }}"
 NAMES = "{{ range .Alerts }}{{ .Labels.pod }} {{ end }}"

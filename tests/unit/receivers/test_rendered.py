@@ -140,7 +140,8 @@ def test_numbers_are_read_as_in_yaml(text):
 def is_read_as_yaml(text):
     quickly = rendered(text)
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(module, "_JSON", re.compile("never"))
+        patch.setattr(module, "_ALERT", re.compile("never"))
+        patch.setattr(module, "_PLAIN_JSON", re.compile("never"))
         assert quickly == rendered(text)
 
 

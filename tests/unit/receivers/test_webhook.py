@@ -364,11 +364,11 @@ def test_a_payload_over_many_alerts_is_made_in_steps() -> None:
     async def pause() -> None:
         pauses.append(None)
 
-    config = WebhookConfig(url=Secret("http://h/"), payload="{{ len .Alerts }}")
+    config = WebhookConfig(url=Secret("http://h/"), payload="{{ range .Alerts }}{{ end }}{{ len .Alerts }}")
     http = FakeHttp()
-    many = (alert(n=str(n)) for n in range(2 * STEP_ITEMS))
+    many = (alert(n=str(n)) for n in range(20 * STEP_ITEMS))
     asyncio.run(Webhook(config, 0, http, renderer(), pause).notify(notification(*many)))
-    assert http.posts[0]["body"] == b"%d\n" % (2 * STEP_ITEMS)
+    assert http.posts[0]["body"] == b"%d\n" % (20 * STEP_ITEMS)
     assert len(pauses) >= 2
 
 

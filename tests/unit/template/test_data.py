@@ -7,11 +7,11 @@ from typing import Any
 import pytest
 
 from amfast.model.notification import Notification
-from amfast.template.data import Data
+from amfast.template.data import Data, data_of
 from amfast.template.errors import TemplateError
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert
-from tests.support.templates import data_of, renderer
+from tests.support.templates import renderer
 from tests.support.virtual import START_NS
 
 

@@ -9,9 +9,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from amfast.model.timestamp import NS
-from amfast.template import content, data, durations, gojson, gotime, printf, quoting, values
+from amfast.template import content, durations, gojson, gotime, printf, quoting, values
 from amfast.template.functions import FUNCTIONS, timed
 from amfast.template.gotime import GoTime
+from amfast.template.labels import PAIRS, KeyValues
 from amfast.template.values import FunctionError, GoKind, Integer, Type, TypedMap, TypedSlice
 from tests.support.go_values import Pair, go_string
 
@@ -143,15 +144,12 @@ def test_values_are_json_as_go_writes_it(value, text):
     st.dictionaries(st.text(), st.text(alphabet=st.characters() | st.sampled_from("<>&\u2028\udcc3\udca4")))
 )
 def test_what_python_encodes_as_a_whole_is_what_the_parts_make(labels):
-    alerts = [data.Pair(name, text) for name, text in labels.items()]
-    for value in (
-        data.KeyValues(labels),
-        TypedSlice(alerts, data.PAIRS),
-        TypedSlice((), data.PAIRS, nil=True),
-    ):
-        writer = gojson._GoJsonWriter()
-        writer.value(value, value.go_type, 0)
-        assert gojson.encode(value) == "".join(writer.parts)
+    alerts = [Pair(name, text) for name, text in labels.items()]
+    for value in (KeyValues(labels), TypedSlice(alerts, PAIRS), TypedSlice((), PAIRS, nil=True)):
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setattr(gojson, "_simple", lambda *_: None)
+            in_parts = gojson.encode(value)
+        assert gojson.encode(value) == in_parts
 
 
 @pytest.mark.parametrize(

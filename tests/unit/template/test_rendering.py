@@ -10,8 +10,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from amfast.template import gotime
-from amfast.template.data import Data, KeyValues
+from amfast.template.data import Data
 from amfast.template.errors import TemplateError
+from amfast.template.labels import KeyValues
 from amfast.template.rendering import NESTED_MAX, Renderer, problem
 from tests.support.templates import renderer
 

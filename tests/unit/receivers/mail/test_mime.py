@@ -8,7 +8,7 @@ from email.message import EmailMessage
 
 import pytest
 
-from amfast.receivers.mail.mime import body, header
+from amfast.receivers.mail.mime import header, message
 
 LINE_MAX = 78
 
@@ -92,7 +92,7 @@ def test_a_subject_without_end_is_cut() -> None:
     ],
 )
 def test_a_part_is_read_as_it_was_written(text: str) -> None:
-    mail = read(body([("plain", text), ("html", "<p>")]))
+    mail = read(message([], [("plain", text), ("html", "<p>")]))
     plain, html = mail.iter_parts()
     assert plain.get_content().replace("\r\n", "\n") == text
     assert (plain.get_content_type(), html.get_content_type()) == ("text/plain", "text/html")
@@ -100,5 +100,5 @@ def test_a_part_is_read_as_it_was_written(text: str) -> None:
 
 
 def test_every_kind_of_line_break_is_one() -> None:
-    (part,) = read(body([("plain", "a\r\nb\rc\nd")])).iter_parts()
+    (part,) = read(message([], [("plain", "a\r\nb\rc\nd")])).iter_parts()
     assert part.get_content() == "a\r\nb\r\nc\r\nd"

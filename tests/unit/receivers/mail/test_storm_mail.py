@@ -13,11 +13,12 @@ from amfast.receivers.mail.client import Format
 from amfast.receivers.mail.content import Content
 from amfast.receivers.texts import Texts
 from amfast.template import gotime, zones
+from amfast.template.data import data_of
 from tests.support.alerts import alert, at
 from tests.support.http import notification
 from tests.support.services.any_kind import change, receiver_of
 from tests.support.services.outage import pod, pods, pods_omitted, pods_shown
-from tests.support.templates import Mail, data_of, renderer
+from tests.support.templates import Mail, renderer
 from tests.unit.receivers.mailing import mailed
 
 
