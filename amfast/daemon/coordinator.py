@@ -51,6 +51,7 @@ from amfast.notify.reading.health import IntegrationHealth, health_of
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget
 from amfast.notify.sending.fallback import FallbackSettings
 from amfast.notify.sending.outgoing import Outgoing
+from amfast.notify.sending.progress import MessageState
 from amfast.notify.traced import TracedPipeline
 from amfast.notify.view.stages import Stage
 from amfast.queries.alert_queries import AlertQueries
@@ -255,8 +256,8 @@ class Coordinator:
 
     async def _log_hanging(self) -> float:
         for batch in batches(list(self._parts.context.outbox.sending.values())):
-            for sending in [sending for by_group in batch for sending in by_group.values()]:
-                if isinstance(sending, Outgoing):
+            for sending in [sending for of_key in batch for sending in of_key]:
+                if isinstance(sending, Outgoing) and sending.state is MessageState.ATTEMPTING:
                     sending.note_if_hanging(is_down=False)
             await self._parts.clock.pause()
         return 0.0 if self._parts.context.outbox.sending else UNTIL_WOKEN

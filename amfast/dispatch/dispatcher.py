@@ -17,6 +17,7 @@ from amfast.dispatch.flush_timers import SPACING_US, Entry, FlushTimers
 from amfast.dispatch.group import Group, GroupContext, GroupRoute
 from amfast.dispatch.group_details import GroupDetails, recorded_route
 from amfast.dispatch.group_list import GroupList
+from amfast.dispatch.group_state import RunningFlush
 from amfast.dispatch.group_timer import GroupTiming
 from amfast.dispatch.pagers import Muting, PagerBook
 from amfast.dispatch.route import Route
@@ -97,6 +98,7 @@ class Dispatcher:
             flush_clock,
             timing,
             FlushTimers(flush_clock, FEW),
+            FlushTimers(flush_clock, MANY),
             FlushTimers(flush_clock, MANY),
             log,
             self._groups.forget,
@@ -328,14 +330,20 @@ class Dispatcher:
         self._cancelled += [timers.clear() for timers in all_timers]  # Flushes may have set timers meanwhile.
         end_waits()
         flushing = context.flushing
+        for flushes in batches(list(flushing.items())):
+            for running, group in flushes:
+                # A flush that waits in line finds its group halted, and ends.
+                group.resume_flush(running.number, is_urgent=True)
+            await self._clock.pause()
+        self._cancelled.append(context.resumptions.clear())
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(ANSWER_S):
                 while flushing:
-                    await asyncio.wait([next(reversed(flushing))])
-        while latest := list(islice(reversed(flushing.items()), FEW)):
-            for _, group in latest:
+                    await _until_ended([next(reversed(flushing))])
+        while latest := dict(islice(reversed(flushing.items()), FEW)):
+            for group in latest.values():
                 group.cut_off()
-            await asyncio.wait([task for task, _ in latest])
+            await _until_ended(latest)
         if is_reload:
             await self._note_firing()
 
@@ -376,3 +384,8 @@ class Dispatcher:
         ):
             full_name = f"alertmanager_dispatcher_aggregation_group_{name}_total"
             yield single(full_name, "counter", f"Always 0: {why}.", 0)
+
+
+async def _until_ended(flushes: Iterable[RunningFlush]) -> None:
+    """Wait for flushes of halted groups. Those line up no more, so each has a task."""
+    await asyncio.wait([running.task for running in flushes if running.task is not None])

@@ -135,6 +135,13 @@ class FlushedGroup(Protocol):
         """Note that the flush with this number waits for nothing but destinations, so the next may begin beside it."""
         ...
 
+    def resume_flush(self, number: int, /, *, is_urgent: bool) -> None:
+        """Call the :data:`Rest` of the flush with this number, unless that has a task: its wait in line is over.
+
+        Thousands may be woken together, so those that are not urgent get their tasks a few at a time.
+        """
+        ...
+
     def renew(self, flush: Flush, alerts: Alerts, /) -> Awaitable[tuple[Flush, Alerts]]:
         """Give the flush and its alerts as they would be if the flush began now."""
         ...
@@ -165,6 +172,9 @@ class DetachedGroup:
 
     def begin_delivering(self, _number: int) -> None:
         """No other flush waits for this one."""
+
+    def resume_flush(self, _number: int, /, *, is_urgent: bool) -> None:
+        """Whoever runs this flush awaits it with :func:`finished`, so it keeps its task."""
 
     async def renew(self, flush: Flush, alerts: Alerts) -> tuple[Flush, Alerts]:
         return flush, alerts
@@ -328,8 +338,22 @@ RenderLabels = Callable[[Flush, Alerts], Generator[None, None, tuple[Labels, Seq
 """Renders the route labels of a flush in steps. It gives the labels, and an error for each that is left out."""
 
 
-Rest = Callable[[], Awaitable[frozenset[int]]]
-"""The part of a flush that has to wait for something. It gives and raises what :class:`FlushPipeline` does."""
+Rest = Callable[[], Awaitable["Outcome"]]
+"""The part of a flush that has to wait for something. Raises NotifyError if an integration has failed."""
+Outcome = frozenset[int] | Rest
+"""The hashes of the alerts whose resolution is pending, or what is left to do before those are known.
+
+A rest gives a further rest when its message has to wait in line at a destination. That one has to be called exactly
+once, at any time, and first waits for whatever is left of the wait. A group calls it only when it is told to
+(:meth:`FlushedGroup.resume_flush`). So a flush that waits has no task and no frames, which would double its memory.
+"""
+
+
+async def finished(outcome: Outcome) -> frozenset[int]:
+    """Do all that is left of a flush in the present task, and give the pending resolutions."""
+    while not isinstance(outcome, frozenset):
+        outcome = await outcome()
+    return outcome
 
 
 class Staged(NamedTuple):
@@ -338,12 +362,12 @@ class Staged(NamedTuple):
     flush: Flush
     wait_s: float
     """The peer wait, which counts from ``Flush.began_us``; 0 if there is nothing to wait for."""
-    deliver: Callable[[], frozenset[int] | Rest]
+    deliver: Callable[[], Outcome]
     """Is called after that wait. For most flushes nothing is due, and it gives the pending resolutions at once."""
     end: Callable[[], None] | None
     """Is called when the flush is over, in whatever way."""
 
-    async def finish(self, clock: Clock, least_wait_s: float = 0.0) -> frozenset[int]:
+    async def finish(self, clock: Clock, least_wait_s: float = 0.0) -> Outcome:
         """Wait for what is left of the peer wait, and deliver."""
         if self.wait_s:
             began_us = self.flush.began_us
@@ -390,9 +414,6 @@ class FlushPipeline(Protocol):
         """The wall time of a group's last notification by any node; 0 if there was none."""
         ...
 
-    def __call__(self, flush: Flush, alerts: Alerts, /) -> Awaitable[frozenset[int]]:
-        """Send the notifications that are due, and give the hashes of the alerts whose resolution is pending.
-
-        Raises NotifyError if an integration has failed.
-        """
+    def __call__(self, flush: Flush, alerts: Alerts, /) -> Awaitable[Outcome]:
+        """Send the notifications that are due. Raises NotifyError if an integration has failed."""
         ...

@@ -25,6 +25,7 @@ from amfast.dispatch.flush import (
     Flush,
     FlushedGroup,
     FlushPipeline,
+    Outcome,
     PagerTimers,
     RenderLabels,
     Rest,
@@ -42,6 +43,7 @@ from amfast.dispatch.group_state import (
     Awaited,
     GroupState,
     PeerWait,
+    Resumption,
     RunningFlush,
 )
 from amfast.dispatch.group_timer import GroupTiming
@@ -77,6 +79,8 @@ class GroupContext:
     """Cancels fewer flushes together than the timers start, as a cancelled one cannot pause."""
     turns: FlushTimers
     """Ends the peer waits. Among the timers that start flushes, each would wait for a storm of the other."""
+    resumptions: FlushTimers
+    """Gives tasks to the flushes that were woken in line, as all are when an outage ends."""
     log: logging.Logger
     on_empty: Callable[[Group], None]
     render_labels: RenderLabels
@@ -88,10 +92,10 @@ class GroupContext:
     """Gives :attr:`Group.pager` as it would be with another first alert; None if routing that takes too long."""
     is_shared_copy: Callable[[StoredAlert], bool] = lambda _alert: False
     """Says whether the node has an alert only because it shares alerts."""
-    flushing: dict[asyncio.Task[None], Group] = field(default_factory=dict)
-    """The flushes that have a task, in the order in which they got it."""
+    flushing: dict[RunningFlush, Group] = field(default_factory=dict)
+    """The flushes that have a task or wait in line, in the order in which they got their first task."""
     peer_waits: dict[Group, PeerWait] = field(default_factory=dict)
-    """The groups whose flush waits for the peers without one."""
+    """The groups whose flush waits for the peers without a task."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -289,10 +293,10 @@ class Group(GroupSchedule):
             return
         context = self._shared.context
         latest = self._running[-1]
-        if (peer_wait := context.peer_waits.pop(self, None)) is not None and latest.staged is not None:
+        if (peer_wait := context.peer_waits.pop(self, None)) is not None:
             # No timer of the dispatcher fires any more, and it waits only for tasks.
             peer_wait.due_us = None
-            self._deliver_in_task(latest, partial(latest.staged.finish, context.clock))
+            self._deliver_in_task(latest, partial(peer_wait.staged.finish, context.clock))
         turn_us = latest.began_us + int(context.timing.cluster_wait_s() * (1 + STAGGER) * 1e6)
         if latest.is_late or (is_reload and context.clock.monotonic_us() < turn_us):
             self._cut_off(latest)
@@ -425,21 +429,20 @@ class Group(GroupSchedule):
         if (staged := pipeline.stage_at_once(flush, alerts)) is None:
             self._in_task(running, partial(self._take_long_way, running, due_us))
             return
-        running.staged = staged
+        running.flush, running.end = staged.flush, staged.end
         self._note_snapshot(running, snapshot, alerts, now_ns)
         if staged.wait_s:
             # The flush keeps its snapshot, so an alert that ends meanwhile still goes out if no peer sends it.
-            peer_wait = context.peer_waits[self] = PeerWait(self._on_turn)
+            peer_wait = context.peer_waits[self] = PeerWait(self._on_turn, staged)
             context.turns.put(running.began_us + int(staged.wait_s * 1e6), peer_wait)
         else:
             self._deliver(running, staged)
 
     def _on_turn(self) -> None:
-        del self._shared.context.peer_waits[self]
+        staged = self._shared.context.peer_waits.pop(self).staged
         (running,) = self._running
         try:
-            if running.staged is not None:
-                self._deliver(running, running.staged)
+            self._deliver(running, staged)
         except Exception as defect:  # noqa: BLE001 - a defect must not end the group
             self._on_defect(running, defect)
 
@@ -454,29 +457,43 @@ class Group(GroupSchedule):
     def _deliver_in_task(self, running: RunningFlush, rest: Rest) -> None:
         if running.snapshot is not None:
             running.snapshot.hold_texts()  # A message may outlast the flush, as in the list of failed attempts.
-        self._in_task(running, partial(self._deliver_rest, running, rest))
+        self._in_task(running, rest)
         self._set_deadline(running)
 
-    async def _deliver_rest(self, running: RunningFlush, rest: Rest) -> None:
-        pending = await rest()
-        if running.staged is not None:
-            self._conclude(running, running.staged.flush, pending)
-
-    async def _take_long_way(self, running: RunningFlush, due_us: int) -> None:
-        """Take the alerts through the receiver's pipeline, and forget those whose resolution was notified."""
+    def resume_flush(self, number: int, /, *, is_urgent: bool) -> None:
+        """See :class:`amfast.dispatch.flush.FlushedGroup`."""
         context = self._shared.context
+        for running in self._running:
+            if running.number != number or running.rest is None:
+                continue
+            if is_urgent:
+                rest, running.rest = running.rest, None
+                running.task = asyncio.get_running_loop().create_task(self._run_flush(running, rest))
+            else:
+                context.resumptions.put(context.clock.monotonic_us(), Resumption(self, number))
+
+    async def _take_long_way(self, running: RunningFlush, due_us: int) -> Outcome:
+        """Take the alerts through the receiver's pipeline."""
         now_ns = self._time_of_flush_ns(due_us)
         flush, snapshot = await self._prepare(now_ns, running.deadline_us, running.began_us, running.number)
         alerts = snapshot.alerts()
-        flush = self._with_unusual(flush, running)._replace(is_out_of_turn=running.is_out_of_turn)
+        flush = running.flush = self._with_unusual(flush, running)._replace(
+            is_out_of_turn=running.is_out_of_turn
+        )
         self._note_snapshot(running, snapshot, alerts, now_ns)
-        pending = await self._shared.pipeline(flush, alerts)
-        if self.escalation is not NO_ESCALATION:
+        return await self._shared.pipeline(flush, alerts)
+
+    async def _after_success(self, running: RunningFlush, pending: frozenset[int]) -> None:
+        """Ask for the flush that an escalation needs, and forget the alerts whose resolution was notified."""
+        context = self._shared.context
+        if (flush := running.flush) is None or running.snapshot is None:
+            return
+        if self._shared.pipeline.min_age_ns and self.escalation is not NO_ESCALATION:
             watch_us = self.watch_after(context.clock.monotonic_us() + MARGIN_US, self.escalation)
             if watch_us:
                 self.flush_by(watch_us)
         if context.on_flushed is not None:
-            await context.on_flushed(self, flush, alerts)
+            await context.on_flushed(self, flush, running.snapshot.alerts())
         self._conclude(running, flush, pending)
 
     def _with_unusual(self, flush: Flush, running: RunningFlush) -> Flush:
@@ -594,7 +611,7 @@ class Group(GroupSchedule):
             info,
             self._shared.interval_us,
             route.shifts,
-            self._pager_of,
+            self._pager_of if self._shared.pipeline.min_age_ns else None,
         )
 
     async def _prepare(
@@ -653,16 +670,22 @@ class Group(GroupSchedule):
             self._end_flush(running, has_failed=True)
             self._go_on(is_latest=True)
 
-    def _in_task(self, running: RunningFlush, work: Callable[[], Awaitable[None]]) -> None:
-        task = running.task = asyncio.get_running_loop().create_task(self._run_flush(running, work))
-        self._shared.context.flushing[task] = self
+    def _in_task(self, running: RunningFlush, rest: Rest) -> None:
+        running.task = asyncio.get_running_loop().create_task(self._run_flush(running, rest, is_new=True))
+        self._shared.context.flushing[running] = self
 
-    async def _run_flush(self, running: RunningFlush, work: Callable[[], Awaitable[None]]) -> None:
+    async def _run_flush(self, running: RunningFlush, rest: Rest, *, is_new: bool = False) -> None:
         """Do the rest of a flush, log what goes wrong, and go on with the next flush or end the group."""
         has_failed = True
         try:
-            await self._shared.context.clock.pause()
-            await work()
+            if is_new:
+                # A resumed flush may hold a turn, which only its rest gives back. So it must not be cancelled here.
+                await self._shared.context.clock.pause()
+            outcome = await rest()
+            if not isinstance(outcome, frozenset):
+                running.task, running.rest = None, outcome
+                return
+            await self._after_success(running, outcome)
             has_failed = False
         except NotifyError as error:
             # The delivery has logged it, and the traceback refers to the error itself.
@@ -677,7 +700,8 @@ class Group(GroupSchedule):
         except Exception as defect:  # noqa: BLE001 - a defect must not end the group
             self._log_failure(f"{type(defect).__name__}: {defect}")
         finally:
-            self._end_flush(running, has_failed=has_failed)
+            if running.rest is None:
+                self._end_flush(running, has_failed=has_failed)
         self._go_on(is_latest=running.number == self._flushes)
 
     def _end_flush(self, running: RunningFlush, *, has_failed: bool) -> None:
@@ -685,12 +709,12 @@ class Group(GroupSchedule):
         position = self._running.index(running)
         self._running = self._running[:position] + self._running[position + 1 :]
         if running.task is not None:
-            del self._shared.context.flushing[running.task]
-        staged = running.staged
+            del self._shared.context.flushing[running]
+        end = running.end
         # A cancelled task keeps the frames that refer to this object, and the heap of deadlines may keep it too.
-        running.task = running.staged = running.due_us = None
-        if staged is not None and staged.end is not None:
-            attempt(staged.end)
+        running.task = running.flush = running.end = running.due_us = None
+        if end is not None:
+            attempt(end)
 
     def _go_on(self, *, is_latest: bool) -> None:
         """After a flush: end the group if it is empty, or else begin the flush that is overdue, or rest."""

@@ -10,7 +10,7 @@ from typing import Final
 from amfast._ext.alerts.snapshot import Snapshot
 from amfast._ext.alerts.table import StoredAlert
 from amfast.dispatch.blips import NO_BLIPS, Blips
-from amfast.dispatch.flush import NO_ESCALATION, Escalation, Staged
+from amfast.dispatch.flush import NO_ESCALATION, Escalation, Flush, FlushedGroup, Rest, Staged
 from amfast.model.dataclass import dataclass
 from amfast.model.named_tuple import NamedTuple
 
@@ -94,10 +94,14 @@ class RunningFlush:
     is_out_of_turn: bool = False
     """See :attr:`amfast.dispatch.flush.Flush.is_out_of_turn`."""
     task: asyncio.Task[None] | None = None
-    """A flush on the short way gets one only when it has something to send."""
+    """A flush on the short way gets one only when it has something to send, and none has one while it waits in line."""
+    rest: Rest | None = None
+    """This is set while the flush waits in line at a destination."""
     snapshot: Snapshot | None = None
-    staged: Staged | None = None
-    """This is set on the short way, where the group and not the pipeline does the peer wait."""
+    flush: Flush | None = None
+    """These two are set once the alerts are taken."""
+    end: Callable[[], None] | None = None
+    """See :attr:`amfast.dispatch.flush.Staged.end`. On the long way the pipeline calls that itself."""
     held: tuple[StoredAlert, ...] = ()
     """Keeps the alerts of its snapshots in the table when another flush removes them from the group."""
     due_us: int | None = None
@@ -119,4 +123,17 @@ class PeerWait:
     """The timer of a flush that waits for its turn among the peers without a task."""
 
     tick: Callable[[], None]
+    staged: Staged
     due_us: int | None = None
+
+
+@dataclass(slots=True, eq=False)
+class Resumption:
+    """The timer of a flush whose wait in line is over, and which has yet to get a task."""
+
+    group: FlushedGroup
+    number: int
+    due_us: int | None = None
+
+    def tick(self) -> None:
+        self.group.resume_flush(self.number, is_urgent=True)

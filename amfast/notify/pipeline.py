@@ -2,18 +2,25 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from functools import partial
 from itertools import filterfalse
 from typing import ClassVar, Final
 
-from amfast.dispatch.flush import STAGGER, Background, Flush, Staged, YoungAlerts, spacing_ns
+from amfast.dispatch.flush import (
+    STAGGER,
+    Background,
+    Flush,
+    Outcome,
+    Staged,
+    YoungAlerts,
+    spacing_ns,
+)
 from amfast.dispatch.flush import Rest as RestOfFlush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.news import only
-from amfast.model.notification import Integration, NotifyError
+from amfast.model.notification import Integration
 from amfast.model.pace import Destination
 from amfast.notify.decision.rules import begun_anew, has_muted_news
 from amfast.notify.decision.terms import listed_ago_ns
@@ -22,6 +29,7 @@ from amfast.notify.log.log_keys import IntegrationName
 from amfast.notify.log.record import NO_HASHES, latest
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget, Rest
 from amfast.notify.sending.fallback import Fallback, FallbackSettings
+from amfast.notify.sending.side_by_side import SideBySide, combined
 from amfast.notify.unannounced import Announced, Departures
 from amfast.notify.view.stages import Stage
 from amfast.runtime.slices import completed, exhaust, in_steps
@@ -78,7 +86,7 @@ class Pipeline:
     def all_deliveries(self) -> Sequence[Delivery]:
         return self._all_deliveries
 
-    async def __call__(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
+    async def __call__(self, flush: Flush, alerts: Alerts) -> Outcome:
         """Run one flush."""
         context = self.context
         context.counts.long_flushes += 1
@@ -92,19 +100,20 @@ class Pipeline:
             await in_steps(departures.sorting_out(alerts, flush.now_ns), context.clock.pause)
         flush, alerts = await self._run_stages(flush, alerts, is_counted=True)
         staged = self._staged(flush, alerts, departures)
+        return await self._to_end(partial(staged.finish, context.clock, least_wait_s), flush, staged.end)
+
+    async def _to_end(self, rest: RestOfFlush, flush: Flush, end: Callable[[], None] | None) -> Outcome:
+        """Do the rest of a flush on the long way. ``end`` is :attr:`amfast.dispatch.flush.Staged.end`."""
+        unconfirmed = flush.unusual.unconfirmed
+        outcome: Outcome = NO_HASHES
         try:
-            pending = await staged.finish(context.clock, least_wait_s)
+            outcome = await rest()
         finally:
-            if staged.end is not None:
-                staged.end()
-        if flush.unusual.unconfirmed:
-            return pending.union(
-                *[
-                    flush.unusual.unconfirmed & each.record(flush).told_or_owed
-                    for each in self._all_deliveries
-                ]
-            )
-        return pending
+            if end is not None and isinstance(outcome, frozenset):
+                end()
+        if not isinstance(outcome, frozenset):
+            return partial(self._to_end, outcome, flush, end) if end is not None or unconfirmed else outcome
+        return outcome | (unconfirmed & self._told_or_owed(flush)) if unconfirmed else outcome
 
     def stage_at_once(self, flush: Flush, alerts: Alerts) -> Staged | None:
         context = self.context
@@ -168,7 +177,7 @@ class Pipeline:
         wait_s = context.cluster_wait_s()
         return Staged(flush, wait_s, partial(self._deliver, flush, alerts, wait_s * STAGGER), end)
 
-    def _deliver(self, flush: Flush, alerts: Alerts, stagger_s: float) -> frozenset[int] | RestOfFlush:
+    def _deliver(self, flush: Flush, alerts: Alerts, stagger_s: float) -> Outcome:
         """See :attr:`amfast.dispatch.flush.Staged.deliver`."""
         if self.fallback is not None:
             runs = self.fallback.begin(flush, alerts, self._renew, stagger_s)
@@ -180,16 +189,11 @@ class Pipeline:
                 rests.append(rest)
             elif rest:
                 pending |= rest
-        return partial(self._deliver_to_all, rests, pending, stagger_s) if rests else pending
-
-    async def _deliver_to_all(
-        self, rests: Sequence[Rest], pending: frozenset[int], stagger_s: float
-    ) -> frozenset[int]:
-        """No integration waits for another, and a failure is raised only when all have ended."""
-        if len(rests) == 1:
-            return pending | await rests[0](self._renew, stagger_s, None)
-        delivering = [self._deliver_in_task(rest, stagger_s) for rest in rests]
-        return pending | _combined(await asyncio.gather(*delivering, return_exceptions=True))
+        if len(rests) == 1 and not pending:
+            return partial(rests[0], self._renew, stagger_s, None)
+        if not rests:
+            return pending
+        return SideBySide([partial(self._deliver_in_task, rest, stagger_s) for rest in rests], pending)
 
     async def _after_settling(self, flush: Flush, before: Alerts) -> tuple[Flush, Alerts]:
         """Take the alerts anew. Those that have ended while the cluster settled stay due."""
@@ -207,9 +211,7 @@ class Pipeline:
                         delivery.key(flush), flush, flush.unusual.acknowledged.hashes
                     )
 
-    def _in_place_of_earlier(
-        self, conclude: _Conclude, flush: Flush, alerts: Alerts
-    ) -> frozenset[int] | RestOfFlush:
+    def _in_place_of_earlier(self, conclude: _Conclude, flush: Flush, alerts: Alerts) -> Outcome:
         """Conclude a flush that sends nothing, once earlier flushes have ceased to deliver."""
         for delivery in self._all_deliveries:
             if delivery.outgoing(delivery.key(flush)) is not None:
@@ -358,7 +360,7 @@ class Pipeline:
     def _step(self, stage: Stage) -> Step:
         return stage.__call__
 
-    async def _deliver_in_task(self, rest: Rest, stagger_s: float) -> frozenset[int]:
+    async def _deliver_in_task(self, rest: Rest, stagger_s: float) -> Outcome:
         await self.context.clock.pause()  # A new task would otherwise overtake the flushes that wait.
         return await rest(self._renew, stagger_s, None)
 
@@ -406,20 +408,4 @@ class Pipeline:
 async def _combining(
     runs: Callable[[], Awaitable[Sequence[frozenset[int] | BaseException]]],
 ) -> frozenset[int]:
-    return _combined(await runs())
-
-
-def _combined(outcomes: Sequence[frozenset[int] | BaseException]) -> frozenset[int]:
-    """The pending resolutions of all integrations. Raises NotifyError with the errors of all that have failed."""
-    pending: frozenset[int] = frozenset()
-    failures = []
-    for outcome in outcomes:
-        if isinstance(outcome, NotifyError):
-            failures.append(str(outcome.with_traceback(None)))
-        elif isinstance(outcome, BaseException):
-            raise outcome
-        else:
-            pending |= outcome
-    if failures:
-        raise NotifyError("; ".join(failures), retry=False)
-    return pending
+    return combined(await runs())

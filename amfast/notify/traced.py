@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from functools import partial
 
-from amfast.dispatch.flush import Flush
+from amfast.dispatch.flush import Flush, Outcome
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, Notification, NotifyError
 from amfast.notify.decision.due import Due
@@ -16,6 +16,7 @@ from amfast.notify.log.log_keys import Key
 from amfast.notify.pipeline import Pipeline, Step
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget, Renew, Rest, Watch
 from amfast.notify.sending.outgoing import Outgoing, Refresh
+from amfast.notify.sending.progress import RunEnd
 from amfast.notify.view.stages import Stage
 from amfast.runtime.tracing import Attribute, CurrentTracer
 
@@ -33,7 +34,7 @@ class _TracedDelivery(Delivery):
 
     async def _deliver_whole(
         self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float, watch: Watch | None
-    ) -> frozenset[int]:
+    ) -> Outcome:
         rest = super().begin(flush, alerts)
         return rest if isinstance(rest, frozenset) else await rest(renew, stagger_s, watch)
 
@@ -46,7 +47,7 @@ class _TracedDelivery(Delivery):
                 span.event("notify.DedupStage.Exec nflog needs update")
             return due
 
-    async def _attempt(self, outgoing: Outgoing, refresh: Refresh) -> bool:
+    async def _attempt(self, outgoing: Outgoing, refresh: Refresh) -> RunEnd:
         attributes: dict[str, Attribute] = {
             "alerting.group.name": outgoing.flush.receiver,
             "alerting.integration.name": self.integration.kind,
@@ -55,10 +56,12 @@ class _TracedDelivery(Delivery):
         }
         with self.context.tracing.span("notify.RetryStage.Exec", attributes, stays=True) as span:
             try:
-                return await super()._attempt(outgoing, refresh)
+                while (end := await super()._attempt(outgoing, refresh)) is RunEnd.IN_LINE:
+                    pass  # The spans end with their task, so the message waits in this one.
             except NotifyError as error:
                 span.fail(str(error))
                 raise
+            return end
 
     def _write_log(self, due: Due, notification: Notification, due_us: int, sent_us: int) -> int:
         with self.context.tracing.span(
@@ -76,7 +79,7 @@ class TracedPipeline(Pipeline):
     _skips_idle_stages = False
     """Alertmanager's traces have a span for every stage, so there is no short way either."""
 
-    async def __call__(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
+    async def __call__(self, flush: Flush, alerts: Alerts) -> Outcome:
         tracing = self.context.tracing
         count = {"alerting.alerts.count": len(alerts)}
         group: dict[str, Attribute] = {"alerting.aggregation_group.key": flush.group_key, **count}

@@ -8,7 +8,7 @@ import random
 from collections.abc import Callable
 
 from amfast._ext.alerts.table import ALL_MARKS
-from amfast.dispatch.flush import DetachedGroup, Flush
+from amfast.dispatch.flush import DetachedGroup, Flush, finished
 from amfast.model.alert import Alert
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
@@ -150,7 +150,7 @@ class Node:
             next_us=self.clock.monotonic_us() + int(timeout_s * 1e6),
         )
         async with asyncio.timeout(timeout_s):
-            await self.pipeline(flush, PlainAlerts(alerts, flush.now_ns))
+            await finished(await self.pipeline(flush, PlainAlerts(alerts, flush.now_ns)))
 
     def jam(self) -> None:
         """Have the first integration's destination be dead, with no room for a further attempt."""

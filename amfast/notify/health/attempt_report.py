@@ -15,6 +15,7 @@ from amfast.notify.health.failed_addresses import FailedAddresses
 from amfast.notify.health.failing import note_overdue, outage_of, was_sent
 from amfast.notify.health.failure_log import NOTHING_WRITTEN, LoggedOutage, end_outage, logged_outage
 from amfast.notify.health.metrics import IntegrationCounts
+from amfast.notify.log.log_keys import Key
 from amfast.notify.queue.destination_queue import PAUSE_MAX_S
 from amfast.notify.queue.outage import Outage
 
@@ -27,10 +28,26 @@ _SHORT_PAUSE_S: Final = 10.0
 """The node finds a service's limit by being refused. So one refusal with a pause up to this long is no failure."""
 _ONLY_PEERS: Final = "has failed repeatedly at this node, and only peers have delivered"
 _ONLY_RESOLUTIONS: Final = "has taken only resolutions since it refused a message"
+_NO_ATTEMPT: Final = Attempt()
+"""The messages that have made no attempt yet share this one, which is never changed."""
 
 
 class AttemptReport:
     """Reports on what one flush does to deliver to one integration."""
+
+    __slots__ = (
+        "_attempts",
+        "_context",
+        "_counts",
+        "_failed_addresses",
+        "_flush",
+        "_integration",
+        "_logged_error",
+        "_paused_until_us",
+        "attempt",
+        "is_failing",
+        "is_unanswered",
+    )
 
     def __init__(
         self,
@@ -47,15 +64,19 @@ class AttemptReport:
         self._counts = counts
         self._context = context
         self._flush = flush
-        self._key = flush.group_key.encode(), flush.receiver, integration.kind, integration.index
-        """Names the group, and the integration's outage. That of a fallback has the fallback's own name."""
-        self.attempt = Attempt()
+        self.attempt = _NO_ATTEMPT
         self._logged_error = ""
         self._paused_until_us = 0
         """The end of a pause that the destination has asked for. Unlike a back-off, it outlasts the flush."""
         self.is_failing = False
         self.is_unanswered = False
         """Whether an attempt is under way, or was cut off."""
+
+    @property
+    def _key(self) -> Key:
+        """Names the group, and the integration's outage. That of a fallback has the fallback's own name."""
+        flush, integration = self._flush, self._integration
+        return flush.group_key.encode(), flush.receiver, integration.kind, integration.index
 
     def go_on(self, attempt: Attempt) -> None:
         """Continue the failed attempts of an earlier flush, whose error has been reported."""
@@ -67,6 +88,8 @@ class AttemptReport:
         """Report that an attempt begins."""
         self._counts.requests += 1
         self.is_unanswered = True
+        if self.attempt is _NO_ATTEMPT:
+            self.attempt = Attempt()
         entry = self._context.nflog.peek(self._key)
         self.attempt.entry_ns = 0 if entry is None else entry.timestamp_ns
         now_us = self._context.clock.monotonic_us()

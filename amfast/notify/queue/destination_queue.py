@@ -9,8 +9,9 @@ import asyncio
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable
 from dataclasses import field
+from functools import partial
 from operator import attrgetter
-from typing import Final
+from typing import Final, Protocol
 
 from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US
 from amfast.model.dataclass import dataclass
@@ -98,14 +99,20 @@ class Traffic:
         return len(self.under_way_us)
 
 
-@dataclass(slots=True)
-class _Queued:
-    """A ticket's stay in the queue."""
+class Waiter(Protocol):
+    """Whoever has put a ticket into a queue."""
 
+    def on_wait_over(self, *, has_turn: bool) -> None:
+        """The ticket has left the queue. Without a turn, its message has to look at its alerts and come again."""
+
+
+@dataclass(slots=True)
+class _WaitingTask:
     answer: asyncio.Future[bool]
-    """True gives the turn. False asks the notification to look at its alerts, and to come again."""
-    back_off: Timer | None = None
-    """Puts the ticket in line. This is None once it stands there."""
+
+    def on_wait_over(self, *, has_turn: bool) -> None:
+        if not self.answer.done():
+            self.answer.set_result(has_turn)
 
 
 class DestinationQueue:
@@ -114,7 +121,9 @@ class DestinationQueue:
     def __init__(self, traffic: Traffic) -> None:
         self._traffic = traffic
         self._clock = traffic.clock
-        self.tickets: dict[Ticket, _Queued] = {}
+        self.tickets: dict[Ticket, Waiter] = {}
+        self._back_offs: dict[Ticket, Timer] = {}
+        """For the tickets that do not stand in line yet, the timers that put them there."""
         self.in_line = 0
         """How many of the tickets wait for nothing but their turn."""
         self._line = Line(self.tickets)
@@ -143,10 +152,8 @@ class DestinationQueue:
         self._trial: Ticket | None = None
         """The ticket that has last got a turn within a pause."""
         self.outage = Outage()
-        self._left_us = 0
-        """When a ticket last left the queue, or its attempt ended."""
-        self._dead_turn_us = 0
-        """While the destination is dead, its next attempt waits for this time; see ``SPACING_US``."""
+        self._left_us = self._dead_turn_us = 0
+        """When a ticket last left the queue or its attempt ended, and when a dead destination gets its next attempt."""
         self._probe_timer: Timer | None = None
         self.worked_us = 0
         """When the service last took a message of any node, or refused one only as too many."""
@@ -233,27 +240,37 @@ class DestinationQueue:
         self._begin(ticket, now_us)
         return True
 
-    async def turn(self, ticket: Ticket, not_before_us: int) -> bool:
-        """Wait for a turn, which :meth:`end` or :meth:`on_delivered` has to end. False if :meth:`wake` comes first."""
+    def enter(self, ticket: Ticket, not_before_us: int, waiter: Waiter) -> None:
+        """Have a ticket wait for a turn, which :meth:`end` or :meth:`on_delivered` has to end, or for :meth:`wake`."""
         now_us = self._clock.monotonic_us()
         self._forget_refusal_if_idle(now_us)
-        queued = self.tickets[ticket] = _Queued(asyncio.get_running_loop().create_future())
+        self.tickets[ticket] = waiter
         if (back_off_us := not_before_us - now_us) > 0:
-            queued.back_off = self._clock.call_later(back_off_us / 1e6, lambda: self._line_up(ticket))
+            self._back_offs[ticket] = self._clock.call_later(
+                back_off_us / 1e6, partial(self._line_up, ticket)
+            )
         else:
             self._line_up(ticket)
+
+    async def turn(self, ticket: Ticket, not_before_us: int) -> bool:
+        """Do as :meth:`enter` does, and wait in the present task. False if the wait has ended without a turn."""
+        waiter = _WaitingTask(asyncio.get_running_loop().create_future())
+        self.enter(ticket, not_before_us, waiter)
         try:
-            return await queued.answer
+            return await waiter.answer
         except asyncio.CancelledError:
-            if ticket.began_us:
-                self.end(ticket, is_counted=False)
-            self.wake(ticket)
+            self.withdraw(ticket)
             raise
+
+    def withdraw(self, ticket: Ticket) -> None:
+        """Take a ticket out of the queue, or give back the turn that it has just got."""
+        if ticket.began_us:
+            self.end(ticket, is_counted=False)
+        self.wake(ticket)
 
     def is_in_line(self, ticket: Ticket) -> bool:
         """Whether a ticket waits for nothing but its turn."""
-        queued = self.tickets.get(ticket)
-        return queued is not None and queued.back_off is None
+        return ticket in self.tickets and ticket not in self._back_offs
 
     def wake(self, ticket: Ticket) -> None:
         """End the wait of a ticket without a turn."""
@@ -281,10 +298,8 @@ class DestinationQueue:
             self._extra_spacing_s = PAUSE_MIN_S
 
     def _line_up(self, ticket: Ticket) -> None:
-        queued = self.tickets[ticket]
-        if queued.back_off is not None:
-            queued.back_off.cancel()
-            queued.back_off = None
+        if (back_off := self._back_offs.pop(ticket, None)) is not None:
+            back_off.cancel()
         self.in_line += 1
         self._newest_us = max(self._newest_us, ticket.claim.queued_us)
         line = self._extras if ticket.claim.is_extra else self._line
@@ -298,21 +313,20 @@ class DestinationQueue:
 
     def _probe(self) -> None:
         """End the back-off of the most urgent ticket, as nothing has tried the failing destination for a while."""
-        probes = [ticket for ticket in self.tickets if ticket.claim.may_probe and not self.is_in_line(ticket)]
+        probes = [ticket for ticket in self._back_offs if ticket.claim.may_probe]
         ticket = min(probes, key=attrgetter("reserves", "claim.order_us"), default=None)
         if self.outage.failures and ticket is not None:
             self._line_up(ticket)
             self._probe_later()
 
     def _take_out(self, ticket: Ticket, *, has_turn: bool) -> None:
-        queued = self.tickets.pop(ticket)
+        waiter = self.tickets.pop(ticket)
         self._left_us = self._clock.monotonic_us()
-        if queued.back_off is None:
+        if (back_off := self._back_offs.pop(ticket, None)) is None:
             self.in_line -= 1
         else:
-            queued.back_off.cancel()
-        if not queued.answer.done():
-            queued.answer.set_result(has_turn)
+            back_off.cancel()
+        waiter.on_wait_over(has_turn=has_turn)
 
     def _give_turns(self) -> None:
         now_us = self._clock.monotonic_us()

@@ -16,6 +16,7 @@ NOTICED_US: Final = 2_000_000
 """A destination that is down shows that within this time. What has waited longer before has waited for its turn."""
 _FAILURE_VALID_US: Final = 100_000_000
 """A failed attempt shows for this long that a service is down. That is longer than any back-off."""
+_UNKNOWN_ERROR: Final = NotifyError("the service was down", retry=True)
 
 
 @dataclass(slots=True)
@@ -28,6 +29,8 @@ class Outage:
     refusals: int = 0
     """So many were refused as too many. They are not among the failures."""
     error: str = ""
+    shared_error: NotifyError = _UNKNOWN_ERROR
+    """Stands for ``error`` in all the messages that have made no attempt of their own, which may be thousands."""
     first_began_us: int = 0
     first_ended_us: int = 0
     last_began_us: int = 0
@@ -53,7 +56,9 @@ class Outage:
         self.last_ended_us = now_us
         self.is_of_several |= error.retry and self.failures > own_failures
         self.failures += 1
-        self.error = str(error)
+        if str(error) != self.error:
+            self.error = str(error)
+            self.shared_error = NotifyError(self.error, retry=True) if self.error else _UNKNOWN_ERROR
         self.refusing_since_us = 0
 
     def spans(self, ticket: Ticket) -> bool:

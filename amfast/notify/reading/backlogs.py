@@ -30,8 +30,8 @@ async def backlogs(
         return False
 
     integrations: set[IntegrationName] = set()
-    for key, by_group in list(outbox.sending.items()):
-        for sending in list(by_group.values()):
+    for key, of_key in list(outbox.sending.items()):
+        for sending in of_key:
             if key[1:] not in integrations and sending.is_backlog and await has_unmuted_news(sending):
                 integrations.add(key[1:])
         await clock.pause()

@@ -13,7 +13,7 @@ from dataclasses import replace
 from typing import Final
 
 from amfast._ext.alerts.table import StoredAlert
-from amfast.dispatch.flush import TIMER_RESOLUTION_US, DetachedGroup, Unusual
+from amfast.dispatch.flush import TIMER_RESOLUTION_US, DetachedGroup, Unusual, finished
 from amfast.dispatch.group import Group
 from amfast.dispatch.snapshots import take_held_snapshot
 from amfast.events import Recording
@@ -240,7 +240,7 @@ class DryRun:
         pipeline = self._pipeline
         if scope.positions is not None:
             pipeline = self._pipeline_for(scope.positions, pipeline.context)
-        pending = await pipeline(flush, alerts)
+        pending = await finished(await pipeline(flush, alerts))
         is_for_all = not scope.only_for and len(pipeline.deliveries) == len(self._integrations)
         if alerts is self._remaining:  # Those of a flush under way are only a part of the group.
             self.escalation = group.escalation

@@ -77,7 +77,16 @@ def _group_route(
         not_before_us=0,
     )
     context = GroupContext(
-        clock, timing, timers, timers, NO_LOG, lambda _group: None, _unrendered, Recording(), store.arrivals
+        clock,
+        timing,
+        timers,
+        timers,
+        timers,
+        NO_LOG,
+        lambda _group: None,
+        _unrendered,
+        Recording(),
+        store.arrivals,
     )
     details = GroupDetails(route, clock, _unrendered)
     return GroupRoute(

@@ -10,8 +10,9 @@ from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
 
 from amfast.config.extra import ReceiverExtra
-from amfast.dispatch.flush import STAGGER, Flush
+from amfast.dispatch.flush import STAGGER, Flush, Outcome, finished
 from amfast.events import Delivered, GroupInfo, Notified, wait_details, warning_details
+from amfast.model.dataclass import dataclass
 from amfast.model.flush_alerts import Alerts
 from amfast.model.named_tuple import NamedTuple
 from amfast.model.notice import CHATS
@@ -38,13 +39,14 @@ from amfast.notify.log.receiver_data import (
 from amfast.notify.log.record import NO_HASHES, Hashes, Record
 from amfast.notify.sending.message import build_notification, carried_receiver_data, texts_to_log
 from amfast.notify.sending.outgoing import Outgoing, Refresh
+from amfast.notify.sending.progress import RunEnd
 from amfast.notify.unannounced import record_named
 
 Renew = Callable[[Flush, Alerts], Awaitable[tuple[Flush, Alerts]]]
 """Gives a flush, and those of its alerts that pass the stages, as they are now."""
 Watch = Callable[[Outgoing], None]
 """Is called with each notification before its attempts begin."""
-Rest = Callable[[Renew, float, Watch | None], Awaitable[Hashes]]
+Rest = Callable[[Renew, float, Watch | None], Awaitable[Outcome]]
 """The part of :meth:`Delivery.deliver` that has to wait for something."""
 
 
@@ -171,7 +173,7 @@ class Delivery(DeliveryRecords):
         be older than what the peers have notified meanwhile.
         """
         rest = self.begin(flush, alerts)
-        return rest if isinstance(rest, frozenset) else await rest(renew, stagger_s, watch)
+        return rest if isinstance(rest, frozenset) else await finished(await rest(renew, stagger_s, watch))
 
     def begin(self, flush: Flush, alerts: Alerts) -> Hashes | Rest:
         """Do as much of :meth:`deliver` as needs no wait. For most flushes that is all, so they need no task."""
@@ -181,8 +183,8 @@ class Delivery(DeliveryRecords):
         if flush.unusual.is_standby and alerts.firing and (told := self._left_to_peer(flush, key)):
             # The resolutions that the peer has yet to send are kept, in case it dies.
             return self._to_keep(key) | told.intersection((*alerts.resolved, *flush.muted_resolved))
-        sending = self.context.outbox.sending
-        if sending and flush.group in sending.get(key, ()):
+        outbox = self.context.outbox
+        if outbox.sending and outbox.sending_of(key, flush) is not None:
             return partial(self._go_on, flush, alerts)
         if (due := self._deduplicate(key, flush, alerts)) is not None:
             return partial(self._send, alerts, due)
@@ -190,34 +192,60 @@ class Delivery(DeliveryRecords):
 
     async def _go_on(
         self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float, watch: Watch | None
-    ) -> Hashes:
+    ) -> Outcome:
         """Deliver in place of an earlier flush."""
         if await self.take_over(flush):
             flush, alerts = await self._renew_owing(flush, alerts, renew)
-        return await self.deliver(flush, alerts, renew, stagger_s, watch)
+        rest = self.begin(flush, alerts)
+        return rest if isinstance(rest, frozenset) else await rest(renew, stagger_s, watch)
 
     async def _send(
         self, alerts: Alerts, first_due: Due, renew: Renew, stagger_s: float, watch: Watch | None
-    ) -> Hashes:
-        context = self.context
+    ) -> Outcome:
         key, flush = first_due.case.key, first_due.case.flush
         due: Due | None = first_due
         if stagger_s:
             flush, due = await self._stagger(flush, first_due, renew, stagger_s)
-        elif context.nflog.has_peer_delivered(key, first_due.case.record.entry):
+        elif self.context.nflog.has_peer_delivered(key, first_due.case.record.entry):
             due = self._deduplicate(key, flush, alerts)
-        if due is not None:
-            due = await self._notify(due, renew, watch)
-        pending = self._mark_done(key, flush, alerts)
         if due is None:
-            return pending
+            return self._mark_done(key, flush, alerts)
+        if (outgoing := self._set_out(due)) is None:
+            return await self._after_entry(due, flush, alerts, renew, watch)
+        if watch is not None:
+            watch(outgoing)
+        return await self.see_through(outgoing, flush, alerts, renew, watch)
+
+    async def see_through(
+        self, outgoing: Outgoing, flush: Flush, alerts: Alerts, renew: Renew, watch: Watch | None
+    ) -> Outcome:
+        """Take a message as far as its next wait in line, or to its end and its entry of the log."""
+        end = await self._attempt(outgoing, partial(self._refresh, renew))
+        if end is RunEnd.IN_LINE:
+            return InLine(self, outgoing, flush, alerts, renew, watch)
+        due = outgoing.due
+        if end is RunEnd.NOT_DUE:
+            return self._mark_done(due.key, flush, alerts)
+        sent_us = outgoing.ticket.began_us or self.context.clock.monotonic_us()
+        at_ns = self._write_log(due, outgoing.notification, outgoing.due_us, sent_us)
+        if due.sent_alerts and (group := due.case.flush.group_info) is not None:
+            self._report(outgoing, group, at_ns)
+        return await self._after_entry(due, flush, alerts, renew, watch)
+
+    async def _after_entry(
+        self, due: Due, flush: Flush, alerts: Alerts, renew: Renew, watch: Watch | None
+    ) -> Outcome:
+        """End the delivery of a flush that began with ``alerts``, now that the log has the entry for ``due``."""
+        key = due.case.key
+        pending = self._mark_done(key, flush, alerts)
         missed = due.case.missed
         if missed and not missed.isdisjoint(alerts.resolved):
             # This flush has found them over, so their resolution is due as well.
-            return await self.deliver(*await renew(flush, alerts), renew, 0.0, watch)
+            rest = self.begin(*await renew(flush, alerts))
+            return rest if isinstance(rest, frozenset) else await rest(renew, 0.0, watch)
         if due.resolved:
             # The group is about to forget the resolved alerts, and a crash must not lose the entry too.
-            await context.nflog.wait_written()
+            await self.context.nflog.wait_written()
             pending = self._to_keep(key)
         return pending | missed if missed else pending
 
@@ -307,7 +335,7 @@ class Delivery(DeliveryRecords):
 
     def outgoing(self, key: Key) -> Outgoing | None:
         """The notification of a group that is on its way; None if there is none."""
-        sending = next(iter(self.context.outbox.sending.get(key, {}).values()), None)
+        sending = next(iter(self.context.outbox.sending.get(key, ())), None)
         return sending if isinstance(sending, Outgoing) else None
 
     def _deduplicate(self, key: Key, flush: Flush, alerts: Alerts, *, are_stale: bool = False) -> Due | None:
@@ -342,11 +370,10 @@ class Delivery(DeliveryRecords):
             case.flush.group.flush_by(context.clock.monotonic_us() + case.look_again_us)
         return due
 
-    async def _notify(self, due: Due, renew: Renew, watch: Watch | None) -> Due | None:
-        """Notify and write the log. Gives what was due in the end, or None if a wait has left nothing."""
+    def _set_out(self, due: Due) -> Outgoing | None:
+        """Make the message for what is due. If that has no alerts to send, write its entry at once and give None."""
         context, integration = self.context, self.integration
         key, flush = due.case.key, due.case.flush
-        due_us = context.clock.monotonic_us()
         counts = context.counts.of(integration.kind, flush.receiver)
         counts.notifications += 1
         notification = build_notification(due, context.external_url)
@@ -354,34 +381,24 @@ class Delivery(DeliveryRecords):
             # The entry that is about to be replaced shows whether a peer has delivered what failed here.
             if key not in context.outbox.sending and (failed := self.attempts.mark_done(flush.group_key)):
                 self._abandon(key, flush, failed)
-            self._write_log(due, notification, due_us, due_us)
-            return due
+            now_us = context.clock.monotonic_us()
+            self._write_log(due, notification, now_us, now_us)
+            return None
         destination = self.destination
         if not isinstance(destination, Destination):
             destination = destination(notification)
         report = AttemptReport(integration, self.attempts, self.failed_addresses, counts, context, flush)
-        outgoing = Outgoing(integration, destination, self._room, context, report, due, notification)
-        if watch is not None:
-            watch(outgoing)
-        if not await self._attempt(outgoing, partial(self._refresh, renew)):
-            return None
-        due, notification = outgoing.due, outgoing.notification
-        sent_us = outgoing.ticket.began_us or context.clock.monotonic_us()
-        at_ns = self._write_log(due, notification, due_us, sent_us)
-        if notification.alerts and (group := due.case.flush.group_info) is not None:
-            self._report(outgoing, group, at_ns)
-        return due
+        return Outgoing(integration, destination, self._room, context, report, due, notification)
 
-    async def _refresh(self, renew: Renew, before: Due) -> tuple[Due, Notification] | None:
+    async def _refresh(self, renew: Renew, before: Due) -> Due | None:
         """See :data:`amfast.notify.sending.outgoing.Refresh`."""
         key, flush = before.key, before.case.flush
         has_peer_delivered = self.context.nflog.has_peer_delivered(key, before.entry)
         if has_peer_delivered and self._deduplicate(key, flush, before.alerts, are_stale=True) is None:
             return None  # What has changed since the peer's message is left to the next flush.
-        due = self._deduplicate(key, *await renew(flush, before.alerts))
-        return None if due is None else (due, build_notification(due, self.context.external_url))
+        return self._deduplicate(key, *await renew(flush, before.alerts))
 
-    def _attempt(self, outgoing: Outgoing, refresh: Refresh) -> Awaitable[bool]:
+    def _attempt(self, outgoing: Outgoing, refresh: Refresh) -> Awaitable[RunEnd]:
         return outgoing.run(refresh)
 
     def _write_log(self, due: Due, notification: Notification, due_us: int, sent_us: int) -> int:
@@ -457,3 +474,18 @@ class Delivery(DeliveryRecords):
             if notification.listed is not None:
                 delivered = delivered.with_only(notification.listed)
             recording.to_history(delivered)
+
+
+@dataclass(slots=True, eq=False)
+class InLine:
+    """The rest of a delivery whose message waits in line. A ``partial`` would take four times the memory."""
+
+    delivery: Delivery
+    outgoing: Outgoing
+    flush: Flush
+    alerts: Alerts
+    renew: Renew
+    watch: Watch | None
+
+    def __call__(self) -> Awaitable[Outcome]:
+        return self.delivery.see_through(self.outgoing, self.flush, self.alerts, self.renew, self.watch)

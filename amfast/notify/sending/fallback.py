@@ -11,7 +11,7 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
 from typing import Any, Final
 
-from amfast.dispatch.flush import AwaitedFallback, Flush
+from amfast.dispatch.flush import AwaitedFallback, Flush, finished
 from amfast.model.flush_alerts import Alerts
 from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import receiver_seen
@@ -258,7 +258,7 @@ class Fallback:
     async def _first(self, watched: Watched, rest: Rest, renew: Renew, stagger_s: float) -> frozenset[int]:
         flush, alerts = watched.flush, watched.alerts
         await self._context.clock.pause()  # A new task would otherwise overtake the flushes that wait.
-        pending = await rest(renew, stagger_s, watched.watch)
+        pending = await finished(await rest(renew, stagger_s, watched.watch))
         watched.outgoing = None
         self.forget(watched.delivery, flush, alerts)
         return pending

@@ -31,7 +31,8 @@ from amfast.notify.health.failure_log import (
 from amfast.notify.log.nflog import COLLISION_NS
 from amfast.notify.sending.delivery import Delivery
 from amfast.notify.sending.outbox import DeferredError
-from amfast.notify.sending.outgoing import ANSWER_MIN_S, DeliveryFailure, Outgoing
+from amfast.notify.sending.outgoing import ANSWER_MIN_S, Outgoing
+from amfast.notify.sending.progress import DeliveryFailure
 
 UNANSWERED_S: Final = 5.0
 """A notification counts as undelivered once it has waited or had no answer for this long.

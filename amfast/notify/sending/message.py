@@ -65,6 +65,19 @@ def build_notification(due: Due, external_url: str) -> Notification:
     )
 
 
+def renewed_notification(sent: Notification, before: Due, due: Due) -> Notification:
+    """The notification for what is ``due`` after a wait. ``sent`` was that for what was due ``before``."""
+    fresh = build_notification(due, sent.external_url)
+    if due.entry is not before.entry:
+        return fresh
+    fresh.kept = sent.kept
+    if (due.firing, due.resolved) != (before.firing, before.resolved):
+        return fresh
+    # It is the same message, so those who have it get no copy, and a mail keeps its Message-ID.
+    fresh.done, fresh.now_ns, fresh.is_edited = sent.done, sent.now_ns, sent.is_edited
+    return fresh
+
+
 def kept_texts(receiver_data: bytes) -> dict[str, str]:
     """What an integration has stored in an entry of the log, without the node's own notes."""
     return {name: text for name, text in texts_in(receiver_data).items() if name not in NOTES}

@@ -11,7 +11,7 @@ from functools import cached_property, partial
 from typing import Final, Protocol
 
 from amfast._ext.codec.pb import EntryFields
-from amfast.dispatch.flush import STAGGER, Flush, FlushedGroup
+from amfast.dispatch.flush import STAGGER, Flush
 from amfast.model.dataclass import dataclass
 from amfast.model.metric import Family
 from amfast.model.notification import NotifyError
@@ -99,8 +99,8 @@ class Outbox:
         self._swept_from = _SWEPT_FROM
         self.began = Signal()
         """This is sent when a notification sets out while no other is on its way."""
-        self.sending: dict[Key, dict[FlushedGroup, Sending]] = {}
-        """Two routes with the same matchers and receiver have one key, so there may be more than one group."""
+        self.sending: dict[Key, tuple[Sending, ...]] = {}
+        """Two routes with the same matchers and receiver have one key, so it may have several messages."""
         self.waiting: dict[Key, Waiting] = {}
         self.inheritance = Inheritance(clock, nflog)
         self._integrations: Mapping[IntegrationName, tuple[Destination, bool]] = {}
@@ -138,8 +138,8 @@ class Outbox:
         for waiting in self.waiting.values():
             if waiting.queue is not None and waiting.queue.tickets:
                 waiting.queue.is_emptied_by_reload = True
-        for by_group in self.sending.values():
-            for sending in by_group.values():
+        for of_key in self.sending.values():
+            for sending in of_key:
                 sending.end_for_reload()
 
     def on_flushing_again(self) -> None:
@@ -186,7 +186,7 @@ class Outbox:
                 self.on_named(due.key, hashes)
 
     def _look_again(self, key: Key) -> None:
-        for sending in self.sending.get(key, {}).values():
+        for sending in self.sending.get(key, ()):
             sending.look_again()
 
     def note(self, flush: Flush, due: Due) -> Waiting:
@@ -215,7 +215,7 @@ class Outbox:
         An attempt that is under way gets its answer first. Raises DeferredError if a later flush has come first.
         """
         has_waited = False
-        while (sending := self.sending.get(key, {}).get(flush.group)) is not None:
+        while (sending := self.sending_of(key, flush)) is not None:
             if sending.due.case.flush.number > flush.number:
                 raise DeferredError
             flush.group.begin_delivering(flush.number)
@@ -223,18 +223,26 @@ class Outbox:
             has_waited = True
         return has_waited
 
-    def add(self, key: Key, group: FlushedGroup, sending: Sending) -> None:
-        """Note that a notification of a group is on its way."""
+    def sending_of(self, key: Key, flush: Flush) -> Sending | None:
+        """The notification that the group of a flush has on its way for a key; None if there is none."""
+        for sending in self.sending.get(key, ()):
+            if sending.due.case.flush.group is flush.group:
+                return sending
+        return None
+
+    def add(self, key: Key, sending: Sending) -> None:
+        """Note that a notification is on its way."""
         if not self.sending:
             self.began.send()
-        self.sending.setdefault(key, {})[group] = sending
+        self.sending[key] = (*self.sending.get(key, ()), sending)
 
-    def remove(self, key: Key, group: FlushedGroup) -> None:
+    def remove(self, key: Key, sending: Sending) -> None:
         """Take back what :meth:`add` has noted."""
-        by_group = self.sending[key]
-        del by_group[group]
-        if not by_group:
+        of_key = self.sending[key]
+        if len(of_key) == 1:
             del self.sending[key]
+        else:
+            self.sending[key] = tuple(other for other in of_key if other is not sending)
 
     def _sweep(self) -> None:
         """Forget idle queues and the notifications of groups that are gone, whenever their number has doubled."""

@@ -9,11 +9,10 @@ import asyncio
 import math
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
-from typing import Final, Literal
+from typing import Final
 
 from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US, Flush
 from amfast.model.errors import drop_frames
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notice import Notice
 from amfast.model.notification import ANSWER_S, MAIL_MIN_S, Integration, Notification, NotifyError
 from amfast.model.pace import ChatOf, Destination
@@ -26,11 +25,21 @@ from amfast.notify.log.record import Partial
 from amfast.notify.queue.destination_queue import DestinationQueue
 from amfast.notify.queue.line import Ticket
 from amfast.notify.queue.outage import Outage
-from amfast.notify.queue.urgency import RESERVES_OF_OLD_NEWS, is_firing_news, order_in_line, ranking
+from amfast.notify.queue.urgency import RESERVES_OF_OLD_NEWS, is_firing_news, ranking
 from amfast.notify.sending.back_off import back_off, follows_pause
+from amfast.notify.sending.message import build_notification, renewed_notification
 from amfast.notify.sending.notices import attempt_notice
 from amfast.notify.sending.outbox import DeferredError
-from amfast.notify.sending.progress import FlushWait, MessageState, Retrying, Takeover, Waiting
+from amfast.notify.sending.progress import (
+    DeliveryFailure,
+    FlushWait,
+    MessageState,
+    Retrying,
+    RunEnd,
+    Takeover,
+    Waiting,
+    failure_without_error,
+)
 from amfast.notify.sending.storm import StormWatcher
 from amfast.runtime.slices import in_steps
 
@@ -39,28 +48,17 @@ ANSWER_MIN_S: Final = 10.0
 _AUTH_FAILURES: Final = 3
 """After this many attempts, wrong credentials are not those of a file that is being replaced."""
 _LINED_UP_US: Final = 400_000
-_HEAD_START_US: Final = 5_000_000
-"""Groups with new keys are all notified again. This puts those first whose alerts had not been notified yet."""
 _IN_STEP_US: Final = 1_000_000
 """A mail belongs to a flush also if it is this much older: the clocks differ, and a peer may have begun earlier."""
 _FRESH_US: Final = 100_000
 """After a shorter wait the alerts are not taken anew, so that a crowd at a fast server costs no second snapshot."""
+_LONG_LINE: Final = 4
+"""A message that finds so many others in its queue holds no body while it waits, or they would fill the memory."""
 _NOBODY: Final[frozenset[str]] = frozenset()
 
 
-class DeliveryFailure(NamedTuple):
-    """Why a notification is not delivered yet."""
-
-    since_us: int
-    error: str
-    sign: Literal["error", "no answer", "pace"]
-    """What the node has seen. Behind a destination that fails for other notifications, that is "no answer" too."""
-    is_final: bool = False
-    """Whether a retry cannot help."""
-
-
-Refresh = Callable[[Due], Awaitable[tuple[Due, Notification] | None]]
-"""Gives the notification that is due now, or None if there is none."""
+Refresh = Callable[[Due], Awaitable[Due | None]]
+"""Gives what is due now, or None if nothing is."""
 
 
 class Outgoing:
@@ -71,6 +69,7 @@ class Outgoing:
         "_context",
         "_destination",
         "_integration",
+        "_notification",
         "_of_message",
         "_report",
         "_room",
@@ -80,7 +79,7 @@ class Outgoing:
         "_wait",
         "_watcher",
         "due",
-        "notification",
+        "due_us",
         "state",
         "ticket",
     )
@@ -97,17 +96,19 @@ class Outgoing:
     ) -> None:
         self.state = MessageState.NEW
         self.due = due
-        self.notification = notification
+        self._notification: Notification | None = notification
+        """This is None while the message waits in a long line."""
         self._of_message = destination
         self._room = room
-        self._destination = destination if destination.is_edit is None else self._next_destination()
+        self._destination = self._next_destination()
         """That of the present ticket. It is another than that of the message while an edit is to be made."""
         self.ticket = Ticket(self._destination.pace, RESERVES_OF_OLD_NEWS)
         """The first one has no rank, and begins at once only if a repeat could."""
         self._integration = integration
         self._context = context
         self._report = report
-        self._began_us = context.clock.monotonic_us()
+        self.due_us = self._began_us = context.clock.monotonic_us()
+        """The second of these goes back to an earlier flush if this one goes on with its attempts."""
         self._served: frozenset[str] | None = _NOBODY if integration.kind == "email" else None
         """The recipients who have had this flush's mail, and get no retry while another is refused.
 
@@ -122,35 +123,54 @@ class Outgoing:
 
     # The way of a message that is delivered at once
 
-    async def run(self, refresh: Refresh) -> bool:
-        """Deliver the notification. True if the log has to get an entry, and False if nothing is due any more.
+    async def run(self, refresh: Refresh) -> RunEnd:
+        """Deliver the notification, or go as far as its next wait in line. The next call goes on from there.
 
         Raises NotifyError for an error that a retry cannot mend, and DeferredError if a later flush has to go on.
         """
         outbox = self._context.outbox
         key, flush = self.due.case.key, self.due.case.flush
-        flush.group.begin_delivering(flush.number)
-        if key in outbox.sending and await outbox.take_over(key, flush):
-            self._begin_wait()
-        outbox.add(key, flush.group, self)
+        if self.state is MessageState.NEW:
+            flush.group.begin_delivering(flush.number)
+            if key in outbox.sending and await outbox.take_over(key, flush):
+                self._begin_wait()
+            outbox.add(key, self)
         self._task = asyncio.current_task(outbox.loop)
         try:
             while self.state is not MessageState.DELIVERED:
-                if (queue := self._begin_at_once() or await self._get_turn(refresh)) is None:
+                queue = None if self.state is MessageState.QUEUED else self._begin_at_once()
+                if queue is None and (queue := await self._get_turn(refresh)) is None:
+                    if self.state is MessageState.QUEUED:
+                        return RunEnd.IN_LINE
                     # Without send_resolved, the end of a group is only logged.
-                    return not self.notification.alerts
+                    return RunEnd.NOT_DUE if self.due.sent_alerts else RunEnd.TO_LOG
                 await self._attempt(queue)
         except BaseException as error:
+            self.state = MessageState.ENDED
             self._end_with(error)
             raise
         finally:
-            outbox.remove(key, flush.group)
-            if self.state is not MessageState.DELIVERED:
-                self.state = MessageState.ENDED
             self._task = None  # The task's error would refer to this object.
-            if self._takeover is not None:
-                self._let_successor_go(self._takeover)
-        return True
+            if self.state is not MessageState.QUEUED:
+                self._end()
+        return RunEnd.TO_LOG
+
+    def _end(self) -> None:
+        self._context.outbox.remove(self.due.case.key, self)
+        if self.state is not MessageState.DELIVERED:
+            self.state = MessageState.ENDED
+        if self._notification is not None:
+            self._notification.built = None  # The next flush may be about to build its own.
+        if self._takeover is not None:
+            self._let_successor_go(self._takeover)
+
+    @property
+    def notification(self) -> Notification:
+        """What the integration gets for :attr:`due`."""
+        if self._notification is None:
+            self._notification = build_notification(self.due, self._context.external_url)
+            self._notification.now_ns, self._notification.kept = self._begin_wait().made_ns, {}
+        return self._notification
 
     def _begin_at_once(self) -> DestinationQueue | None:
         """Take a turn if that needs neither a wait nor a rank, and give its queue."""
@@ -227,7 +247,8 @@ class Outgoing:
     # Waiting
 
     def _next_destination(self) -> Destination:
-        return self._of_message.of_attempt(self.notification)
+        of_message = self._of_message
+        return of_message if of_message.is_edit is None else of_message.of_attempt(self.notification)
 
     def _begin_wait(self) -> FlushWait:
         if self._wait is None:
@@ -242,117 +263,159 @@ class Outgoing:
         return self._context.outbox.note(self.flush, self.due)
 
     async def _get_turn(self, refresh: Refresh) -> DestinationQueue | None:
-        """Wait for a turn, with the notification that is due then, and give its queue.
+        """Give the queue at which the message has a turn, with the notification that is due then.
 
-        None means that no turn is needed any more: nothing is due, or what is due has no alerts to send.
+        None means that it has lined up and is ``QUEUED``, or else that no turn is needed any more: nothing is due, or
+        what is due has no alerts to send.
         """
+        context = self._context
+        wait = self._begin_wait()
+        has_turn = False
         try:
-            return await self._wait_for_turn(refresh)
-        finally:
-            self._leave_watcher()
-
-    async def _wait_for_turn(self, refresh: Refresh) -> DestinationQueue | None:
-        context = self._context
-        wait = self._prepare()
-        rank = await in_steps(ranking(self.due), context.clock.pause)
-        while True:
-            self._defer_if_replaced()
-            self._destination = self._next_destination()
-            has_turn = await self._line_up(wait, rank)
-            keeps_turn = False
-            rank_before = rank
-            try:
+            if self.state is MessageState.QUEUED:
+                rank = self.ticket.claim.rank
+                has_turn = await self._leave_line(wait)
+            else:
+                self.state = MessageState.PREPARING
+                rank = await in_steps(ranking(self.due), context.clock.pause)
+                self._line_up(wait, rank)
+            while self.state is not MessageState.QUEUED:
                 self._defer_if_replaced()
+                rank_before = rank
                 if self._is_stale(wait):
-                    if not (await self._take_anew(wait, refresh) and self.notification.alerts):
-                        return None
+                    if not (await self._take_anew(wait, refresh) and self.due.sent_alerts):
+                        break
                     rank = await in_steps(ranking(self.due), context.clock.pause)
-                # If its news has become less urgent meanwhile, the turn belongs to another notification.
-                keeps_turn = has_turn and rank <= rank_before and not self._is_held()
-                keeps_turn = keeps_turn and self._next_destination() == self._destination
-                keeps_turn = keeps_turn and not (self._watcher is not None and self._watcher.replaces(self))
-                if keeps_turn:
-                    return self.queue
-            finally:
-                if has_turn and not keeps_turn:
-                    self.queue.end(self.ticket, is_counted=False)
-                    context.outbox.report_use(self._destination)
+                if has_turn:
+                    has_turn = False
+                    # If its news has become less urgent meanwhile, the turn belongs to another notification.
+                    if rank <= rank_before and self._can_use_turn():
+                        return self.queue
+                    self._give_turn_back()
+                self._line_up(wait, rank)
+            return None
+        finally:
+            if has_turn:
+                self._give_turn_back()
+            if self.state is not MessageState.QUEUED:
+                self._leave_watcher()
 
-    async def _line_up(self, wait: FlushWait, rank: int) -> bool:
-        """Stand in the destination's queue. False if the wait has ended without a turn."""
-        context = self._context
+    def _can_use_turn(self) -> bool:
+        if self._is_held() or self._next_destination() != self._destination:
+            return False
+        return not (self._watcher is not None and self._watcher.replaces(self))
+
+    def _give_turn_back(self) -> None:
+        self.queue.end(self.ticket, is_counted=False)
+        self._context.outbox.report_use(self._destination)
+
+    def _line_up(self, wait: FlushWait, rank: int) -> None:
+        """Enter the destination's queue and become ``QUEUED``, unless the message has to look at its alerts first."""
+        self._defer_if_replaced()
+        self._destination = self._next_destination()
         queue = self.queue
-        if not self._has_peer_delivered():
-            waiting = self._note_waiting()
-            if waiting.queue is not queue:
-                if waiting.queue is not None and waiting.retrying is not None:
-                    waiting.retrying = waiting.retrying._replace(not_before_us=0)  # That was another's pause.
-                waiting.queue, waiting.spent_us = queue, 0
-            has_worked_since = 0 < self.ticket.began_us < queue.worked_us
-            if waiting.down_error is not None and has_worked_since and _never_left(wait.error):
-                # The outage has ended while its attempt hung, so it looks at its alerts as those in the queue did.
-                self.ticket = Ticket(self._destination.pace)
-                wait.not_before_us = 0
-                return False
-            if waiting.retrying is not None:
-                self._began_us, attempt, wait.error, wait.not_before_us = waiting.retrying
-                self._report.go_on(attempt)
-                waiting.retrying = None
-            ticket = self.ticket = self._next_ticket(wait, waiting, rank)
-            waiting.down_error = self._down_error(is_down=queue.is_down_for(ticket))
-            wait.keeps_place = False
-            has_turn = await self._turn(queue, waiting, max(wait.not_before_us, self._enter_watcher()))
+        if self._has_peer_delivered():
+            self._wait_for_peers(wait)
+            return
+        waiting = wait.waiting = self._note_waiting()
+        if waiting.queue is not queue:
+            if waiting.queue is not None and waiting.retrying is not None:
+                waiting.retrying = waiting.retrying._replace(not_before_us=0)  # That was another's pause.
+            waiting.queue, waiting.spent_us = queue, 0
+        has_worked_since = 0 < self.ticket.began_us < queue.worked_us
+        if waiting.down_error is not None and has_worked_since and _never_left(wait.error):
+            # The outage has ended while its attempt hung, so it looks at its alerts as those in the queue did.
+            self.ticket = Ticket(self._destination.pace)
+            wait.not_before_us = 0
+            return
+        if waiting.retrying is not None:
+            self._began_us, attempt, wait.error, wait.not_before_us = waiting.retrying
+            self._report.go_on(attempt)
+            waiting.retrying = None
+        ticket = self.ticket = waiting.next_ticket(
+            self.due, rank, self._destination.pace, wait, self._began_us
+        )
+        waiting.down_error = self._down_error(is_down=queue.is_down_for(ticket))
+        wait.keeps_place = False
+        not_before_us = max(wait.not_before_us, self._enter_watcher())
+        if waiting.hold is not None:
+            not_before_us = max(not_before_us, self._watch_hold(wait, waiting))
+        if len(queue.tickets) >= _LONG_LINE:
+            self._let_notification_go(wait)
+        self.state = MessageState.QUEUED
+        queue.enter(ticket, not_before_us, self)
+
+    def _let_notification_go(self, wait: FlushWait) -> None:
+        """Hold no body, and no notification either unless an attempt has left notes in it."""
+        if (notification := self._notification) is None:
+            return
+        notification.built = None
+        if not (notification.kept or notification.done or notification.is_edited):
+            self._notification, wait.made_ns = None, notification.now_ns
+
+    def on_wait_over(self, *, has_turn: bool) -> None:
+        """See :class:`amfast.notify.queue.destination_queue.Waiter`."""
+        if (woken := self._begin_wait().woken) is not None and not woken.done():
+            woken.set_result(None)
+        flush = self.flush
+        flush.group.resume_flush(flush.number, is_urgent=has_turn or self._takeover is not None)
+
+    @property
+    def has_to_wait(self) -> bool:
+        """Whether :meth:`run` would only wait now."""
+        return self.ticket in self.queue.tickets and not self.flush.group.is_halted
+
+    def report_wake_to(self, woken: asyncio.Future[None] | None) -> None:
+        """Have a future completed when the present wait in line is over. None takes that back."""
+        self._begin_wait().woken = woken
+
+    async def _leave_line(self, wait: FlushWait) -> bool:
+        """Wait until the ticket has left the queue, if it has not. True if it has got a turn."""
+        queue, ticket = self.queue, self.ticket
+        try:
+            if self.has_to_wait:
+                wait.woken = self._context.outbox.loop.create_future()
+                await wait.woken
+            queue.wake(ticket)  # It is still there if its group has halted.
+        except asyncio.CancelledError:
+            queue.withdraw(ticket)
+            raise
+        finally:
+            self.state = MessageState.PREPARING
+            if wait.hold_timer is not None:
+                wait.hold_timer.cancel()
+            wait.woken = wait.hold_timer = None
+        if wait.waiting is not None:
             is_down = ticket.has_outlasted_outage or queue.is_down_for(ticket)
-            waiting.down_error = self._down_error(is_down=is_down)
-            if has_turn or self._takeover is not None or wait.keeps_place:
-                return has_turn
+            wait.waiting.down_error = self._down_error(is_down=is_down)
+        if not (ticket.began_us or self._takeover is not None or wait.keeps_place):
             if ticket.has_outlasted_outage:
                 wait.attempts_in_outage = self._report.attempt.number
-        # A peer has delivered, or an outage is over. All nodes learn that together, so they take turns again.
-        peer_wait_s = (1 + STAGGER) * context.cluster_wait_s()
-        wait.not_before_us = context.clock.monotonic_us() + int(peer_wait_s * 1e6)
-        return False
+            self._wait_for_peers(wait)
+        return ticket.began_us > 0
 
-    def _next_ticket(self, wait: FlushWait, waiting: Waiting, rank: int) -> Ticket:
-        if not waiting.claim.queued_us:
-            waiting.claim = waiting.claim._replace(queued_us=self._began_us)
-        order_us, reserves = order_in_line(rank, waiting.since_us, is_reminder=self.due.is_only_reminder)
-        if waiting.was_owed_before:
-            order_us -= _HEAD_START_US
-        claim = waiting.claim._replace(
-            order_us=order_us,
-            rank=rank,
-            is_extra=wait.is_extra,
-            may_probe=wait.may_probe,
-            has_notices=self.due.case.role.has_storm_notices,
-        )
-        wait.may_probe = False
-        return Ticket(self._destination.pace, reserves, claim, waiting.spent_us)
+    def _wait_for_peers(self, wait: FlushWait) -> None:
+        """A peer has delivered, or an outage is over. All nodes learn that together, so they take turns again."""
+        peer_wait_s = (1 + STAGGER) * self._context.cluster_wait_s()
+        wait.not_before_us = self._context.clock.monotonic_us() + int(peer_wait_s * 1e6)
 
-    async def _turn(self, queue: DestinationQueue, waiting: Waiting, not_before_us: int) -> bool:
-        """Wait for a turn of the present ticket. False if the wait has ended without one."""
+    def _watch_hold(self, wait: FlushWait, waiting: Waiting) -> int:
+        """Give the time until which a hold keeps the message back, and have it look again at the hold's first turn."""
         clock = self._context.clock
         held_until_us = self._context.outbox.held_until_us(self.due.key)
-        first_turn = None
         first_turn_us = 0 if waiting.hold is None else waiting.hold.first_turn_us
         left_us = first_turn_us - clock.monotonic_us()
         if held_until_us != first_turn_us and left_us > TIMER_RESOLUTION_US:
             # In a rollout each node is the last for a while, and all would keep that same peer wait.
-            first_turn = clock.call_later(left_us / 1e6, self.look_again)
-        self.state = MessageState.QUEUED
-        try:
-            return await queue.turn(self.ticket, max(not_before_us, held_until_us))
-        finally:
-            self.state = MessageState.PREPARING
-            if first_turn is not None:
-                first_turn.cancel()
+            wait.hold_timer = clock.call_later(left_us / 1e6, self.look_again)
+        return held_until_us
 
     def _down_error(self, *, is_down: bool) -> NotifyError | None:
         """See :attr:`amfast.notify.sending.progress.Waiting.down_error`."""
         error = self._error
         if not (is_down or (error is not None and error.is_partial)):
             return None
-        return error or NotifyError(self.queue.outage.error or "the service was down", retry=True)
+        return error or self.queue.outage.shared_error
 
     def _is_held(self) -> bool:
         """Whether it waits for a fallback's time, or for a peer's word on alerts that ended in the peer wait."""
@@ -373,15 +436,8 @@ class Outgoing:
         wait.looked_us = self._context.clock.monotonic_us()
         if fresh is None:
             return False
-        before = self.due
-        sent = self.notification
-        self.due, self.notification = fresh
-        if self.due.entry is before.entry:
-            self.notification.kept = sent.kept
-            if (self.due.firing, self.due.resolved) == (before.firing, before.resolved):
-                # It is the same message, so those who have it get no copy, and a mail keeps its Message-ID.
-                self.notification.done, self.notification.now_ns = sent.done, sent.now_ns
-                self.notification.is_edited = sent.is_edited
+        self._notification = renewed_notification(self.notification, self.due, fresh)
+        self.due = fresh
         return True
 
     def look_again(self) -> None:
@@ -577,6 +633,8 @@ class Outgoing:
             takeover = Takeover(self._context.clock.call_later(max(left_s, 0), self._cut_off))
             self._takeover = takeover
             self.look_again()
+            if self.state is MessageState.QUEUED:
+                self.on_wait_over(has_turn=False)  # It may have been woken before, and still wait for a task.
         await takeover.ended.wait()
 
     def _cut_off(self) -> None:
@@ -717,17 +775,9 @@ class Outgoing:
         waiting_since_us = since_us if is_held else self._began_us
         if now_us - waiting_since_us < patience_us:
             return None
-        return self._failure_without_error(since_us)
-
-    def _failure_without_error(self, since_us: int) -> DeliveryFailure:
-        """What holds up a notification that has no error of its own."""
-        if self._report.is_unanswered:
-            return DeliveryFailure(since_us, "no answer", "no answer")
-        if self.queue.outage.error:
-            return DeliveryFailure(since_us, self.queue.outage.error, "no answer")
-        is_paced = self.queue.is_limited(self._destination.pace)
-        awaited = "the rate limit of the service" if is_paced else "its turn"
-        return DeliveryFailure(since_us, f"it waits for {awaited}", "pace")
+        return failure_without_error(
+            since_us, self.queue, self._destination, is_unanswered=self.is_unanswered
+        )
 
 
 def _never_left(error: NotifyError | None) -> bool:

@@ -16,6 +16,8 @@ the following holds in all. ``tests/unit/notify/test_progress.py`` watches the s
   most one there for an integration, so a later flush has to take over before it sends.
 * It has one ticket at a time, and gets a new one for each wait. Each turn that a ticket gets is ended once.
 * Its ``due`` and its ``notification`` belong together, and change only in ``PREPARING``.
+* It needs no task while it is ``QUEUED``: ``Outgoing.run`` returns when it has lined up, and is called again when the
+  queue answers (:data:`amfast.dispatch.flush.Outcome`). So what has to outlast a wait is in the objects below.
 
 Three objects are made when they are first needed:
 
@@ -37,16 +39,23 @@ from __future__ import annotations
 import asyncio
 from dataclasses import field
 from enum import Enum, auto
+from typing import Final, Literal
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.dataclass import dataclass
 from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import NotifyError
+from amfast.model.pace import Destination, Pace
+from amfast.notify.decision.due import Due
 from amfast.notify.health.attempts import Attempt
 from amfast.notify.log.log_keys import Key
 from amfast.notify.queue.destination_queue import DestinationQueue
-from amfast.notify.queue.line import NO_CLAIM, LineClaim
+from amfast.notify.queue.line import NO_CLAIM, LineClaim, Ticket
+from amfast.notify.queue.urgency import order_in_line
 from amfast.runtime.clock import Timer
+
+_HEAD_START_US: Final = 5_000_000
+"""Groups with new keys are all notified again. This puts those first whose alerts had not been notified yet."""
 
 
 class MessageState(Enum):
@@ -75,6 +84,16 @@ class MessageState(Enum):
     """
 
 
+class RunEnd(Enum):
+    """How :meth:`amfast.notify.sending.outgoing.Outgoing.run` has ended."""
+
+    TO_LOG = auto()
+    """The message is delivered, or it has no alerts and needs only its entry."""
+    NOT_DUE = auto()
+    IN_LINE = auto()
+    """The message is ``QUEUED``, and has to be run again."""
+
+
 @dataclass(slots=True, eq=False)
 class FlushWait:
     """What a message needs within one flush, once it has had to wait or has failed. Times are monotonic."""
@@ -98,6 +117,14 @@ class FlushWait:
     """Whether it was woken only to take its alerts anew, and so lines up again without a peer wait."""
     in_line_us: int = 0
     """How long the delivered message has stood in line, unless a failure of the service has held it up."""
+    waiting: Waiting | None = None
+    """That of its latest ticket. The outbox forgets it when a peer delivers."""
+    hold_timer: Timer | None = None
+    """Wakes the message at the first turn of its :class:`Hold`."""
+    woken: asyncio.Future[None] | None = None
+    """This is set only if a task waits for the ``QUEUED`` message to be woken."""
+    made_ns: int = 0
+    """The ``now_ns`` of its notification, while it holds none."""
 
 
 class Retrying(NamedTuple):
@@ -143,6 +170,22 @@ class Waiting:
     paced_us: int = 0
     """When the watcher of ``storm.py`` first found it in line at a chat that works."""
 
+    def next_ticket(self, due: Due, rank: int, pace: Pace, wait: FlushWait, began_us: int) -> Ticket:
+        """The ticket with which a message lines up that has set out at ``began_us``."""
+        order_us, reserves = order_in_line(rank, self.since_us, is_reminder=due.is_only_reminder)
+        if self.was_owed_before:
+            order_us -= _HEAD_START_US
+        self.claim = self.claim._replace(
+            queued_us=self.claim.queued_us or began_us,
+            order_us=order_us,
+            rank=rank,
+            is_extra=wait.is_extra,
+            may_probe=wait.may_probe,
+            has_notices=due.case.role.has_storm_notices,
+        )
+        wait.may_probe = False
+        return Ticket(pace, reserves, self.claim, self.spent_us)
+
     def count_failure(self) -> None:
         self.claim = self.claim._replace(failures=self.claim.failures + 1)
 
@@ -163,3 +206,26 @@ class Takeover:
     """Cuts off an attempt that hangs."""
     is_cut_off: bool = False
     ended: asyncio.Event = field(default_factory=asyncio.Event)
+
+
+class DeliveryFailure(NamedTuple):
+    """Why a notification is not delivered yet."""
+
+    since_us: int
+    error: str
+    sign: Literal["error", "no answer", "pace"]
+    """What the node has seen. Behind a destination that fails for other notifications, that is "no answer" too."""
+    is_final: bool = False
+    """Whether a retry cannot help."""
+
+
+def failure_without_error(
+    since_us: int, queue: DestinationQueue, destination: Destination, *, is_unanswered: bool
+) -> DeliveryFailure:
+    """What holds up a notification that has no error of its own."""
+    if is_unanswered:
+        return DeliveryFailure(since_us, "no answer", "no answer")
+    if queue.outage.error:
+        return DeliveryFailure(since_us, queue.outage.error, "no answer")
+    awaited = "the rate limit of the service" if queue.is_limited(destination.pace) else "its turn"
+    return DeliveryFailure(since_us, f"it waits for {awaited}", "pace")

@@ -5,7 +5,7 @@ import dataclasses
 import pytest
 from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
 
-from amfast.dispatch.flush import DetachedGroup, Flush
+from amfast.dispatch.flush import DetachedGroup, Flush, finished
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import NotifyError
 from amfast.mute.intervals import IntervalsByName
@@ -66,7 +66,7 @@ def test_an_alert_that_has_joined_the_retries_counts_as_stopped_by_a_mute_only_w
         pipeline = Pipeline(node.pipeline.stages, [pager], context, fallback if has_fallback else None)
         clock.call_later(20, lambda: node.muted.update("ab"))
         flush = flush_at(at(0).ns, group=JoinedByB(), deadline_us=clock.us_at(300), next_us=clock.us_at(300))
-        await pipeline(flush, PlainAlerts((alert(i="a"),), flush.now_ns))
+        await finished(await pipeline(flush, PlainAlerts((alert(i="a"),), flush.now_ns)))
 
     run_virtual(main)
     assert stopped == hashes(expected)

@@ -1,9 +1,12 @@
 """What the notification log keeps beside the last message of each group, and for how long."""
 
+from functools import partial
+
 import pytest
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.config.extra import Expectation
+from amfast.dispatch.flush import finished
 from amfast.notify.decision.rules import Fate, decide, settle
 from amfast.notify.log.formats import key_of_hand_over, revealed
 from amfast.notify.log.heartbeat_log import HeartbeatEntry
@@ -136,7 +139,7 @@ def test_the_first_flush_sends_what_was_handed_over_beside_a_word_that_is_no_has
     team.nflog.record(
         key_of_hand_over(KEY), (), (), HOUR_NS, with_texts(b"", {"unannounced": f"{word} {owed}"})
     )
-    team.run(team.pipeline(*team.flush("-a", number=1)))
+    team.run(finished(partial(team.pipeline, *team.flush("-a", number=1))))
     assert team.pager.messages == ["a", "-a"]
 
 

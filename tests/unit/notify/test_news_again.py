@@ -1,8 +1,11 @@
 """When an alert that an integration has got is news to it again: new incidents, relapses and reminders."""
 
+from functools import partial
+
 import pytest
 
 from amfast._ext.codec.pb import decode_entries
+from amfast.dispatch.flush import finished
 from amfast.model.notification import NotifyError
 from amfast.model.timestamp import NS
 from amfast.notify.decision.due import ALL_RESOLVED, MORE_FIRING, REPEAT, SOME_RESOLVED, Due
@@ -162,7 +165,8 @@ def test_a_short_silence_beside_an_acknowledged_alert_makes_no_copy():
 
 
 def begin_renamed_group(team: Team, passed: str = "", *, acknowledged: str) -> None:
-    team.run(team.pipeline(*team.flush(passed, acknowledged=acknowledged, group_key=RENAMED, number=1)))
+    flush = team.flush(passed, acknowledged=acknowledged, group_key=RENAMED, number=1)
+    team.run(finished(partial(team.pipeline, *flush)))
 
 
 def test_a_renamed_group_resolves_an_acknowledged_alert_that_the_old_one_has_notified():

@@ -53,7 +53,7 @@ class Observed(OneIntegration):
 
     def _check(self, outgoing: Outgoing) -> None:
         state, due, queue = outgoing.state, outgoing.due, outgoing.queue
-        is_sending = self.context.outbox.sending.get(due.key, {}).get(outgoing.flush.group) is outgoing
+        is_sending = self.context.outbox.sending_of(due.key, outgoing.flush) is outgoing
         assert is_sending == (state in ON_ITS_WAY)
         assert outgoing.notification.alerts is due.sent_alerts
         assert state is MessageState.QUEUED or outgoing.ticket not in queue.tickets

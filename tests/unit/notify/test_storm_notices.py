@@ -292,7 +292,7 @@ def test_a_reload_causes_no_second_notice_and_frees_the_old_integration() -> Non
             (node,) = cluster.nodes
             cluster.post(*storm(70))
             await clock.sleep(10)
-            (sending,) = next(iter(node.context.outbox.sending.values())).values()
+            (sending,) = next(iter(node.context.outbox.sending.values()))
             old = weakref.ref(sending._integration)
             del sending
             cluster.config = config(TEAMS, "4m")
