@@ -3,18 +3,21 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Final, cast
 
 from amfast.client import answers
 from amfast.client.answer_parser import SHORT_BYTES, AnswerParser, ParsedAnswer, parse_whole
 from amfast.client.answers import EXTRAS_END_S, NO_SECRETS, Answer
+from amfast.client.body import Body, chunks_of
 from amfast.client.errors import HttpError
 from amfast.client.sockets import UNREAD_BYTES, SlowReaderWatch
 
 MISDIRECTED: Final = 421
 _REDIRECT: Final = 300
 _SERVER_ERROR: Final = 500
+_CHUNKS_IN_A_ROW: Final = 16
+"""This is a megabyte. A server that takes a large body as fast as it comes would otherwise hold up the event loop."""
 _NOT_HTTP: Final = "the answer is not valid HTTP"
 
 
@@ -47,8 +50,11 @@ class ClientConnection(asyncio.Protocol):
         self._body_timer: asyncio.TimerHandle | None = None
         self._late_body: asyncio.Future[bytes] | None = None
         """This is set while the body is read on after its answer was handed on."""
+        self._unsent: Iterator[bytes] | None = None
+        """The rest of a long request, which is given to the transport only as the server takes it."""
+        self._is_writing_paused = False
 
-    def send(self, head: bytes, body: bytes | None, secrets: frozenset[str]) -> asyncio.Future[Answer]:
+    def send(self, head: bytes, body: Body | None, secrets: frozenset[str]) -> asyncio.Future[Answer]:
         """Send a request. The future gives the answer, which carries ``secrets`` on, or raises HttpError.
 
         ``head`` has the request line and all headers except ``Content-Length``.
@@ -61,12 +67,28 @@ class ClientConnection(asyncio.Protocol):
             self._fail(HttpError("the server closed the connection"))
         elif body is None:
             self._transport.write(head + b"\r\n")
+        elif len(body) <= UNREAD_BYTES:
+            self._transport.write(b"%bContent-Length: %d\r\n\r\n%b" % (head, len(body), bytes(body)))
         else:
-            self._transport.write(b"%bContent-Length: %d\r\n\r\n%b" % (head, len(body), body))
-            if len(body) > UNREAD_BYTES:
-                watch = SlowReaderWatch(self._transport)
-                answer.add_done_callback(lambda _answer: watch.close())
+            self._unsent = chunks_of(body)
+            self._transport.write(b"%bContent-Length: %d\r\n\r\n%b" % (head, len(body), next(self._unsent)))
+            self._write_on()
+            watch = SlowReaderWatch(self._transport)
+            answer.add_done_callback(lambda _answer: watch.close())
         return answer
+
+    def _write_on(self) -> None:
+        """Write the next pieces of a long request, and leave the others to a later iteration of the event loop."""
+        for _ in range(_CHUNKS_IN_A_ROW):
+            transport = self._transport
+            if self._unsent is None or self._is_writing_paused or transport is None or transport.is_closing():
+                return
+            chunk = next(self._unsent, None)
+            if chunk is None:
+                self._unsent = None
+            else:
+                transport.write(chunk)
+        self.loop.call_soon(self._write_on)
 
     def close_if_abandoned(self) -> bool:
         """Close the connection if the wait for its answer was cancelled, and return whether it was.
@@ -81,6 +103,7 @@ class ClientConnection(asyncio.Protocol):
     def close(self) -> None:
         """Abort the connection, and any request on it."""
         self.is_closed = True
+        self._unsent = None
         if self._transport is not None:
             self._transport.abort()
 
@@ -153,6 +176,13 @@ class ClientConnection(asyncio.Protocol):
         cause = "" if exc is None else f" ({type(exc).__name__})"
         self._fail(HttpError(f"the server closed the connection{cause}", lost=True))
 
+    def pause_writing(self) -> None:
+        self._is_writing_paused = True
+
+    def resume_writing(self) -> None:
+        self._is_writing_paused = False
+        self.loop.call_soon(self._write_on)
+
     def data_received(self, data: bytes) -> None:
         if self._answer is None and self._late_body is None:
             self.close()
@@ -168,6 +198,9 @@ class ClientConnection(asyncio.Protocol):
         transport = self._transport
         # A server may answer early, and the unsent rest of a request must not become the start of the next one.
         is_sent = transport is not None and not self.is_closed and not transport.get_write_buffer_size()
+        if self._unsent is not None:
+            is_sent = is_sent and next(self._unsent, None) is None
+            self._unsent = None
         # Behind a load balancer, only a new connection can reach another server than the one that has failed.
         if is_sent and parsed.is_reusable and parsed.status < _SERVER_ERROR and parsed.status != MISDIRECTED:
             self._on_idle(self)

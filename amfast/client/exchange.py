@@ -9,6 +9,7 @@ from typing import Final
 
 from amfast.client import heads
 from amfast.client.answers import Answer
+from amfast.client.body import Body
 from amfast.client.connection import MISDIRECTED, ClientConnection
 from amfast.client.connection_pool import KEPT_S, ConnectionPool, IdleConnections
 from amfast.client.dial_metrics import DialMetrics
@@ -95,7 +96,7 @@ class Exchange:
                 secrets |= {login[1], heads.basic(*login).partition(" ")[2]}
         return PreparedRequest(self._pool.of_route(route), head, secrets)
 
-    async def send(self, request: PreparedRequest, body: bytes | None, *, once: bool) -> Answer:
+    async def send(self, request: PreparedRequest, body: Body | None, *, once: bool) -> Answer:
         """Send a request and return its answer. Raises HttpError.
 
         If a kept connection turns out to be dead, the request is repeated on a new one. ``once`` forbids that where

@@ -12,6 +12,7 @@ from typing import Final, Protocol
 from amfast.client import redirects
 from amfast.client.answers import EXTRAS_END_S, NO_SECRETS, Answer
 from amfast.client.assertion import check_can_sign
+from amfast.client.body import Body
 from amfast.client.credentials import (
     host_of,
     is_static,
@@ -57,7 +58,7 @@ class HttpClient(Protocol):
         url: str,
         *,
         headers: Mapping[str, str],
-        body: bytes | None,
+        body: Body | None,
         timeout_s: float | None,
         config: HttpConfig,
         sign: Sign | None = None,
@@ -137,7 +138,7 @@ class NetworkClient:
         url: str,
         *,
         headers: Mapping[str, str],
-        body: bytes | None,
+        body: Body | None,
         timeout_s: float | None,
         config: HttpConfig,
         sign: Sign | None = None,
@@ -145,7 +146,7 @@ class NetworkClient:
     ) -> Answer:
         """Make a request as :meth:`HttpClient.request` describes it."""
         if sign is not None:
-            headers = await sign(method, url, headers, body)
+            headers = await sign(method, url, headers, None if body is None else bytes(body))
         if timeout_s is None:
             timeout_s = ANSWER_S.get()
         follow = self._follow if self._tracing.tracer is None else self._follow_in_span
@@ -166,7 +167,7 @@ class NetworkClient:
         method: str,
         url: str,
         headers: Mapping[str, str],
-        body: bytes | None,
+        body: Body | None,
         config: HttpConfig,
         *,
         once: bool = False,
@@ -191,7 +192,7 @@ class NetworkClient:
         method: str,
         url: str,
         headers: Mapping[str, str],
-        body: bytes | None,
+        body: Body | None,
         config: HttpConfig,
         *,
         once: bool = False,

@@ -13,6 +13,7 @@ from urllib.parse import parse_qsl, urlsplit
 
 from amfast.client import heads
 from amfast.client.answers import Answer
+from amfast.client.body import Body
 from amfast.client.errors import HttpError
 from amfast.client.sockets import port_of
 from amfast.client.tls import make_context
@@ -99,12 +100,13 @@ class Messages:
         url: str,
         *,
         headers: Mapping[str, str],
-        body: bytes | None,
+        body: Body | None,
         config: HttpConfig,
         **_more: Any,  # noqa: ANN401
     ) -> Answer:
         """Keep the texts of a request, and accept it. Raises HttpError if the real client could not make it."""
         _check_request(url, headers, config)
+        body = None if body is None else bytes(body)
         if self._config is not None:
             if lacking := _lacking_addressee(self._config, url, body):
                 raise HttpError(f"{lacking} renders to nothing, which the service refuses", retry=False)

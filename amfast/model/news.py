@@ -17,10 +17,11 @@ from __future__ import annotations
 
 from array import array
 from collections import defaultdict
-from collections.abc import Container, Iterable, Iterator, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Sequence
 from functools import cached_property, partial
 from itertools import chain, islice, repeat
 from operator import not_
+from typing import Final
 
 from amfast.model.flush_alerts import Alerts
 from amfast.model.named_tuple import NamedTuple
@@ -118,20 +119,28 @@ def standings_of(alerts: Alerts, notification: Notification, known: KnownAlerts)
 
 
 _NEW, _RECOVERED, _STILL_FIRING, _LONG_OVER = range(4)
+_RANKED_PER_STEP: Final = 4000
+"""So many alerts are ranked between two pauses, which takes about two milliseconds."""
 
 
 class Ranking:
     """Alerts by how much they matter. It is made once, and then says at little cost which to keep for any room."""
 
-    def __init__(self, positions: Sequence[int], standings: Iterable[StandingFields]) -> None:
+    def __init__(
+        self, positions: Sequence[int], standings: Iterable[StandingFields], pause: Callable[[], None]
+    ) -> None:
         by_class: dict[tuple[int, tuple[int, int, Need]], array[int]] = defaultdict(partial(array, "I"))
         by_standing: dict[StandingFields, array[int]] = {}
-        for position, fields in zip(positions, standings, strict=True):
-            alike = by_standing.get(fields)
-            if alike is None:
-                standing = Standing(*fields)
-                alike = by_standing[fields] = by_class[_kind_of(standing), standing.rank]
-            alike.append(position)
+        alerts = zip(positions, standings, strict=True)
+        for start in range(0, len(positions), _RANKED_PER_STEP):
+            if start:
+                pause()
+            for position, fields in islice(alerts, _RANKED_PER_STEP):
+                alike = by_standing.get(fields)
+                if alike is None:
+                    standing = Standing(*fields)
+                    alike = by_standing[fields] = by_class[_kind_of(standing), standing.rank]
+                alike.append(position)
         self._by_kind = [array("I") for _ in range(4)]
         worst_ranks: dict[int, tuple[int, int, Need]] = {}
         for kind, rank in sorted(by_class):

@@ -8,5 +8,6 @@ The base classes build on each other. ``notifier.py`` makes the data of template
 
 ``texts.py`` renders templates, ``fallback_texts.py`` replaces those that fail, and ``limits.py`` fits a text to a
 service's size. A parameter ``fallback`` is such a ``FallbackTexts``, and has nothing to do with fallback receivers.
+``built.py`` keeps a large group's texts for a retry, and ``memory.py`` says what making a message can take.
 ``requests.py`` builds requests, ``payload.py`` reads answers, and ``hints.py`` adds to an error the key that mends it.
 """

@@ -9,6 +9,7 @@ from amfast.config.kinds import Secret
 from amfast.config.mailboxes import mailboxes, sender_problem
 from amfast.config.receivers.email import COPY_HEADERS, EmailConfig
 from amfast.model.notification import NotifyError
+from amfast.receivers.built import once
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.mail.client import Credentials, Format, Mail, MailClient
 from amfast.receivers.mail.content import Content
@@ -124,12 +125,15 @@ class _Draft:
         if self._size_max:
             form = form._replace(size_max=min(form.size_max or self._size_max, self._size_max))
 
-        def write() -> bytes:
+        def write() -> tuple[bytes, list[str]]:
             content = Content(self._config, self._texts, self._index, self._sender, form)
-            self.errors = content.errors
-            return content.message()
+            return content.message(), content.errors
 
-        message = await in_steps(steps_of(write), self._pause)
+        built = self._texts.built
+        if built is not None and built.get("format") != form:
+            built.pop("mail", None)  # One mail at most is held.
+            built["format"] = form
+        message, self.errors = await in_steps(steps_of(lambda: once(built, "mail", write)), self._pause)
         self._size = min(len(message), form.size_max or len(message))
         return message
 

@@ -8,6 +8,7 @@ from typing import Final
 
 from amfast.config.receivers.robots import MARKDOWN_MESSAGE
 from amfast.model.lazy_regex import lazy_regex
+from amfast.receivers.built import once
 from amfast.receivers.limits import Limit, fit, stop_at, text_note
 from amfast.receivers.requests import cut_to_chars
 from amfast.receivers.texts import Texts
@@ -17,6 +18,8 @@ from amfast.template.rendering import brief
 
 _UNFINISHED_CHARS: Final = 3000
 """The output of a failed template is cut to this length, because the template may have failed by being endless."""
+_ANY_FIELD: Final = Limit(1_500_000)
+"""A text whose limit is not known is fitted to this one, so that a large group does not fill the memory with it."""
 _SAYS_RESOLVED: Final = lazy_regex(r"\W*(\w+\W+)?resolved", re.IGNORECASE)
 FAILED: Final = "(the template failed, see the log)"
 SUBJECT: Final = '{{ template "__subject" . }}'
@@ -38,20 +41,23 @@ class FallbackTexts:
         self.errors: list[str] = []
         """The errors so far, without duplicates."""
 
-    def text(self, template: str, instead: str = "", chars_max: int = OUTPUT_MAX) -> str:
+    def text(self, template: str, instead: str = "", chars_max: int = 0) -> str:
         """Render a text for people. If it fails before it has any output, the template ``instead`` is rendered.
 
         A caller that cannot use more than ``chars_max`` characters gets only one more, which shows that there are more.
+        Without that, a text that no service would take is :meth:`fitted`.
         """
         try:
             if (text := self._fixed.get(template)) is None:
-                text = self._text(template, stop_at=chars_max)
+                text = self._text(template, stop_at=chars_max or _ANY_FIELD.most)
         except TemplateError as error:
             if self._raises_over_limit and error.is_over_limit:
                 raise
             self.note(brief(error))
             text = error.written if error.written.strip() else self._attempt(instead, _UNFINISHED_CHARS)
             return f"{cut_to_chars(text, _UNFINISHED_CHARS).rstrip()} {FAILED}".lstrip()
+        if not chars_max and len(text) > _ANY_FIELD.most:
+            return self.fitted(template, _ANY_FIELD, instead)
         return self._marked(text, instead) if self._mark else text
 
     def line(self, template: str, most: int, instead: str = "") -> str:
@@ -62,7 +68,11 @@ class FallbackTexts:
         """Render a text that the caller cuts to ``most`` characters. If it is longer, it begins with the news."""
         text = self.text(template, instead, stop_at(most))
         if len(text) > most and (total := len(self.texts.data.alerts)) > 1:
-            return FallbackTexts(self.texts.of_first(total)).text(template, instead, stop_at(most))
+            return once(
+                self.texts.built,
+                ("news first", template, instead, most),
+                lambda: FallbackTexts(self.texts.of_first(total)).text(template, instead, stop_at(most)),
+            )
         return text
 
     def fitted(self, template: str, limit: Limit, instead: str = "", *, required: bool = False) -> str:
@@ -173,7 +183,7 @@ class FallbackTexts:
             remark = f" {FAILED}" if longer.endswith(FAILED) else ""
             return limit.cut(longer, chars) + remark
 
-        return fit(self.texts, text, render, limit._replace(cut=cut))
+        return fit(self.texts, text, render, limit._replace(cut=cut), template)
 
     def _default(self, instead: str, chars_max: int) -> str:
         for template in (instead, SUBJECT):

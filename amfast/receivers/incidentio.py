@@ -16,15 +16,13 @@ from amfast.model.notification import Notification, receiver_seen
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, utf8_bytes
 from amfast.receivers.listing import Listings
-from amfast.receivers.message import message
+from amfast.receivers.message import WHOLE_BYTES_MAX, message
 from amfast.receivers.pager import Pager, check_accepted
 from amfast.receivers.requests import Request, address, json_body
 from amfast.receivers.texts import alerts_url, omitted
 from amfast.template.data import Data, data_of
 
 _BYTES: Final = 512 << 10
-_ALERTS_MAX: Final = _BYTES // 170
-"""Even of the shortest alerts no more fit, so the message of a larger group is never written whole."""
 _METADATA_BYTES: Final = 64 << 10
 """The values of ``metadata`` share this room, so that they leave some for alerts however JSON escapes them."""
 _VERSION: Final = "1"
@@ -45,7 +43,12 @@ class Incidentio(Pager[IncidentioConfig]):
 
     async def page(self, fallback: FallbackTexts) -> None:
         url, http = self._fixed_endpoint or self._endpoint()
-        body = await self._message(fallback.texts.notification, _metadata(self.config, fallback))
+        built = fallback.texts.built
+        metadata = _metadata(self.config, fallback)
+        if built is None or (body := built.get("body")) is None:
+            body = await self._message(fallback.texts.notification, metadata)
+            if built is not None:
+                built["body"] = body
         check_accepted(await self.ask(Request(url, body, config=http)))
 
     @cached_property
@@ -63,11 +66,15 @@ class Incidentio(Pager[IncidentioConfig]):
     async def _message(self, notification: Notification, metadata: Mapping[str, str]) -> bytes:
         """Write the message with as many alerts as fit, but at least one. Its status is that of all alerts."""
         listings = Listings(notification)
-        full_count = min(len(notification.alerts), self.config.max_alerts or len(notification.alerts))
-        listing = listings.of_at_most(min(full_count, _ALERTS_MAX))
+        listing = listings.of_at_most(self.config.max_alerts)
+        full_count = len(listing.alerts)
         while True:
             count = len(listing.alerts)
-            body = await message(notification, listing, _VERSION, self._pause)
+            written = await message(notification, listing, _VERSION, self._pause)
+            if len(written) > WHOLE_BYTES_MAX and count > 1:
+                listing = listings.of_at_most(max(1, count * _BYTES // len(written)))
+                continue
+            body = bytes(written)
             if count < full_count:
                 body = _with_note(body, notification, count)
             if metadata:

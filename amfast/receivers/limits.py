@@ -11,11 +11,12 @@ import html
 import re
 from bisect import bisect_right
 from collections.abc import Callable
-from functools import cache
+from functools import lru_cache
 from typing import Final
 
 from amfast.model.lazy_regex import lazy_regex
 from amfast.model.named_tuple import NamedTuple
+from amfast.receivers.built import once
 from amfast.receivers.requests import cut_to_chars
 from amfast.receivers.texts import Texts
 
@@ -25,6 +26,8 @@ _GROWTH_MAX: Final = 32
 """The search tries at most this many times the alerts that are known to fit, so that its cost goes by the limit."""
 _CHARS_PER_UNIT_MAX: Final = 8
 """No service counts less than one for so many characters. Telegram, which does not count markup, comes closest."""
+_MARKUP_CHARS_MAX: Final = 1 << 19
+"""However high a limit is, no more characters than this go uncounted."""
 _STOP_AT_MIN: Final = 1 << 16
 """A text is rendered at least this far, because white space may be taken out of it before it is cut."""
 _PIECE: Final = lazy_regex(r"<(?P<end>/?)(?P<tag>[A-Za-z][\w-]*)[^<>]*>|&#?\w{1,8};|.", re.DOTALL)
@@ -79,7 +82,7 @@ def cut_html(text: str, most: int) -> str:
 
 def stop_at(most: int) -> int:
     """Return the length beyond which a text surely exceeds a limit of ``most``, so that its rendering can stop."""
-    return max(_CHARS_PER_UNIT_MAX * (most + 1), _STOP_AT_MIN)
+    return max(min(_CHARS_PER_UNIT_MAX * (most + 1), most + _MARKUP_CHARS_MAX), _STOP_AT_MIN)
 
 
 class Limit(NamedTuple):
@@ -109,19 +112,27 @@ class Limit(NamedTuple):
         return self.cut(text, max(chars, 0)) + suffix
 
 
-def fit(texts: Texts, text: str, render: Callable[[Texts], str], limit: Limit) -> str:
+def fit(texts: Texts, text: str, render: Callable[[Texts], str], limit: Limit, template: str = "") -> str:
     """Return ``text``, which ``render`` has made from all alerts, or a shorter one that keeps to the limit.
 
     If even one alert is too large, its text is truncated. The renderings may have been ended by :func:`stop_at`.
+    With the ``template`` that ``render`` renders, the result is kept for a retry.
     """
     size = limit.size(text)
     if size <= limit.most:
         return text
+    built = texts.built if template else None
+    return once(
+        built, (template, text, size, limit.most), lambda: _shortened(texts, text, size, render, limit)
+    )
+
+
+def _shortened(texts: Texts, text: str, size: int, render: Callable[[Texts], str], limit: Limit) -> str:
     total = len(texts.data.alerts)
     if total == 1:
         return limit.truncate(text)
 
-    @cache
+    @lru_cache(2)  # The search ends with the count that fits and the next one.
     def part(count: int) -> str:
         return render(texts.of_first(count))
 

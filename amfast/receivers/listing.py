@@ -7,6 +7,7 @@ from functools import cached_property
 from amfast.model.news import KnownAlerts, MessageListing, Ranking, standings_of, uncut
 from amfast.model.notification import Notification
 from amfast.model.severity import urgency_of
+from amfast.runtime.pausing import pause_point
 
 
 class Listings:
@@ -41,7 +42,9 @@ class Listings:
     def _ranking(self) -> Ranking:
         notification = self._notification
         alerts = notification.alerts
-        return Ranking(range(len(alerts)), standings_of(alerts, notification, KnownAlerts(notification)))
+        return Ranking(
+            range(len(alerts)), standings_of(alerts, notification, KnownAlerts(notification)), pause_point
+        )
 
     def _urgency(self, position: int) -> int:
         return urgency_of(next(self._notification.alerts.at([position]).values_of("severity")))

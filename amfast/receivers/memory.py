@@ -6,23 +6,26 @@ from typing import Final
 
 from amfast.config.receivers.common import IntegrationBlock
 from amfast.config.receivers.email import EmailConfig
+from amfast.config.receivers.rocketchat import RocketchatConfig
 from amfast.config.receivers.webhook import WebhookConfig
+from amfast.receivers.message import WHOLE_BYTES_MAX
 from amfast.template.meter import OUTPUT_MAX
 
 _FRAME_BYTES: Final = 64 << 10
 """Any message may take this much, however short its alerts are."""
 _PER_TEXT_BYTE: Final = 10
 """The objects of alerts and the texts made of them take up to so many bytes for each byte of the alerts."""
-_FITTED_BYTES_MAX: Final = 20 << 20
+_FITTED_BYTES_MAX: Final = 32 << 20
 """A message that is fitted to a service's limit takes no more, as it keeps few objects and stops its renderings."""
 _UNFITTED_BYTES_MAX: Final = 4 * OUTPUT_MAX
-"""A payload or a mail may have the longest text that a template can give, in pieces, joined, and encoded."""
+"""A kind without a limit for its text may have the longest one that it can get, in pieces, joined, and encoded."""
 
 
 def message_bytes(config: IntegrationBlock, text_bytes: int) -> int:
     """Return an upper estimate for alerts whose labels, annotations and URLs are ``text_bytes`` of JSON in all."""
     if isinstance(config, WebhookConfig) and config.payload is None:
-        return _FRAME_BYTES + 2 * text_bytes  # The status, the times and the names of the fields are added.
-    is_unfitted = isinstance(config, WebhookConfig | EmailConfig)
+        # The status, the times and the names of the fields are added, and the pieces are joined.
+        return _FRAME_BYTES + min(4 * text_bytes, 2 * WHOLE_BYTES_MAX)
+    is_unfitted = isinstance(config, WebhookConfig | EmailConfig | RocketchatConfig)
     most = _UNFITTED_BYTES_MAX if is_unfitted else _FITTED_BYTES_MAX
     return _FRAME_BYTES + min(_PER_TEXT_BYTE * text_bytes, most)

@@ -2,34 +2,54 @@
 
 from __future__ import annotations
 
-from io import BytesIO
+from collections.abc import Iterator
+from functools import partial
+from typing import Final
 
 from amfast._ext.messages.webhook import after_alerts, before_alerts
+from amfast.client.body import Body, StreamedBody
+from amfast.model.flush_alerts import Alerts
 from amfast.model.news import MessageListing, in_order_of_need
 from amfast.model.notification import Notification, receiver_seen
 from amfast.receivers.payload import Pause
 from amfast.runtime.slices import STEP_BYTES
 
+WHOLE_BYTES_MAX: Final = 1 << 20
+"""A larger message is never in memory whole. It is measured, and written again while it is sent."""
 
-async def message(notification: Notification, listing: MessageListing, version: str, pause: Pause) -> bytes:
-    """Return the message and a newline. It has the status of the whole group, whichever alerts it lists.
 
-    The buffer grows in place and becomes the result, so a large message is in memory only once.
-    """
+async def message(notification: Notification, listing: MessageListing, version: str, pause: Pause) -> Body:
+    """Return the message and a newline. It has the status of the whole group, whichever alerts it lists."""
     alerts = listing.alerts
     if notification.needs:
         alerts = alerts.at(in_order_of_need(alerts, notification))
-    body = BytesIO()
-    body.write(before_alerts(receiver_seen(notification.receiver), bool(notification.group_alerts.firing)))
+    before = before_alerts(receiver_seen(notification.receiver), bool(notification.group_alerts.firing))
+    chunks = []
+    length = 0
     writer = alerts.json()
-    while not writer.advance(STEP_BYTES):
-        body.write(writer.take())
+    while True:
+        is_done = writer.advance(STEP_BYTES)
+        chunk = writer.take()
+        length += len(chunk)
+        if length <= WHOLE_BYTES_MAX:
+            chunks.append(chunk)
+        if is_done:
+            break
         await pause()
-    body.write(writer.take())
     if listing.common_of is not alerts:
         writer = listing.common_of.json()
         while not writer.advance(STEP_BYTES):
             writer.take()
             await pause()
-    body.write(after_alerts(writer, notification, len(alerts), version))
-    return body.getvalue()
+    after = after_alerts(writer, notification, len(alerts), version)
+    if length <= WHOLE_BYTES_MAX:
+        return b"".join((before, *chunks, after))
+    return StreamedBody(len(before) + length + len(after), partial(_written, before, alerts, after))
+
+
+def _written(before: bytes, alerts: Alerts, after: bytes) -> Iterator[bytes]:
+    yield before
+    writer = alerts.json()
+    while not writer.advance(STEP_BYTES):
+        yield writer.take()
+    yield writer.take() + after

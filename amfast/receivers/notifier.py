@@ -16,6 +16,7 @@ from amfast.config.kinds import Secret
 from amfast.config.receivers.common import IntegrationBlock
 from amfast.config.url import Url
 from amfast.model.notification import Notification, NotifyError
+from amfast.receivers.built import built_of
 from amfast.receivers.foreign_text import DEFUSE_BY_KIND, defuse_additions
 from amfast.receivers.payload import Pause
 from amfast.receivers.texts import Texts
@@ -43,15 +44,18 @@ class Notifier(ABC, Generic[C]):
 
     async def notify(self, notification: Notification) -> None:
         """Make one attempt. Raises NotifyError."""
-        data = self.data(notification)
-        if defuse := DEFUSE_BY_KIND.get(self.kind):
-            defuse_additions(data, defuse)
         try:
-            await with_pauses(self.send(Texts(self._templates, data, notification, defuse)), self._pause)
+            await with_pauses(self._attempt(notification), self._pause)
         except NotifyError as error:
             raise error.reworded(hidden(str(error), self.secrets() | notification.secrets)) from None
         if notification.trouble:
             notification.trouble = hidden(notification.trouble, self.secrets() | notification.secrets)
+
+    async def _attempt(self, notification: Notification) -> None:
+        data = self.data(notification)
+        if defuse := DEFUSE_BY_KIND.get(self.kind):
+            defuse_additions(data, defuse)
+        await self.send(Texts(self._templates, data, notification, defuse, built_of(notification)))
 
     def secrets(self) -> frozenset[str]:
         """Return all secrets that a server may have got from this integration."""

@@ -10,6 +10,7 @@ from amfast.client.answers import Answer
 from amfast.config.receivers.common import default
 from amfast.config.receivers.pagerduty import PagerdutyConfig
 from amfast.model.notification import NotifyError
+from amfast.receivers.built import once
 from amfast.receivers.fallback_texts import FAILED, FallbackTexts
 from amfast.receivers.limits import Limit, most_alerts
 from amfast.receivers.pager import Pager
@@ -133,7 +134,8 @@ def body(event: Event, config: PagerdutyConfig, fallback: FallbackTexts) -> byte
         text = json_body(event)
         # Details that have passed a limit of templates may keep it with fewer alerts.
         if len(text) > _BYTES_MAX or (fallback.errors and len(fallback.texts.data.alerts) > 1):
-            text = _with_fewer_alerts(event, len(text), config, fallback) or text
+            shorten = partial(_with_fewer_alerts, event, len(text), config, fallback)
+            text = once(fallback.texts.built, ("event", hash(text)), shorten) or text
         if len(text) <= _BYTES_MAX:
             return text
         reason = _TOO_LONG

@@ -117,7 +117,7 @@ def _message(config: PushoverConfig, fallback: FallbackTexts) -> str:
         return texts.html(config.message, stop_at(_HTML.most))
 
     try:
-        return fit(fallback.texts, render(fallback.texts), render, _HTML)
+        return fit(fallback.texts, render(fallback.texts), render, _HTML, config.message)
     except NotifyError as error:
         fallback.note(str(error))
         return html.escape(fallback.fitted(config.message, _ESCAPED, _MESSAGE))

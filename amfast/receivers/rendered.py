@@ -32,7 +32,7 @@ _LONG_CHARS: Final = 100_000
 """The values of a shorter text take about a megabyte at most."""
 _VALUES_PER_STEP: Final = 200
 
-_CHAR: Final = r"[ !#-\[\]-~\xa0-\u2027\u202a-\ud7ff\ue000-\ufefe\uff00-\ufffd\U00010000-\U0010ffff]"
+_CHAR: Final = r'[^\x00-\x1f"\\\x7f-\x9f\u2028\u2029\ud800-\udfff\ufeff\ufffe\uffff]'
 _TEXT: Final = rf'"(?:{_CHAR}++|\\[\\"bfnrt]|\\u(?![dD][89a-fA-F])[0-9a-fA-F]{{4}})*+"'
 _NAME: Final = rf'"{_CHAR}{{0,500}}+"'
 _MAP: Final = rf"\{{(?:{_NAME}:{_TEXT}(?:,{_NAME}:{_TEXT})*+)?+\}}"
@@ -73,7 +73,7 @@ def _meaning(rendered: str) -> Any:  # noqa: ANN401 - any JSON value
         return json.loads(rendered)
     if rendered.startswith("[{") and (alerts := _alerts_in(rendered)):
         return alerts
-    if _HEADLINE.match(rendered):
+    if _HEADLINE.match(rendered) or (len(rendered) > _LONG_CHARS and _begins_as_prose(rendered)):
         return rendered
     meanings = _Meanings(VALUES_MAX + len(rendered))
     digest = meanings.in_json if len(rendered) > _LONG_CHARS else None
@@ -87,6 +87,20 @@ def _meaning(rendered: str) -> Any:  # noqa: ANN401 - any JSON value
     if isinstance(value, str):
         return value if _QUOTED.fullmatch(rendered) else rendered
     return rendered if _loses_a_comment(rendered, value) else value
+
+
+def _begins_as_prose(rendered: str) -> bool:
+    """Return whether the first lines of a long text show that it stays a text, so that the rest need not be read."""
+    lines = rendered[: rendered.rfind("\n", 0, _LONG_CHARS) + 1]
+    try:
+        node = compose(lines.encode("utf-8", "surrogateescape"), pause=pause_point)
+    except YamlError:
+        return False  # The lines may end within brackets or quotes.
+    if isinstance(node, MappingNode):
+        keys = [key.text for key, _ in node.entries if isinstance(key, Scalar) and key.text != MERGE]
+        names = [key for key in keys if isinstance(resolve(key), str)]
+        return len(set(names)) < len(names)
+    return isinstance(node, Scalar) and node.plain and " " in node.text
 
 
 def _alerts_in(rendered: str) -> list[Any]:

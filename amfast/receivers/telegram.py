@@ -121,7 +121,7 @@ def message(config: TelegramConfig, fallback: FallbackTexts, *, count_markup: bo
             return fallback.marked(texts.html(config.message, stop_at(limit.most)))
 
         try:
-            text = fit(fallback.texts, render(fallback.texts), render, limit)
+            text = fit(fallback.texts, render(fallback.texts), render, limit, config.message)
         except NotifyError as error:
             fallback.note(str(error))
             text = ""

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import hashlib
+from copy import copy
 from dataclasses import replace
 from functools import cached_property
+from typing import Final
 
 from amfast._ext.template.escape import query_escaped
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.news import Ranking, news_counted
 from amfast.model.notification import Notification, NotifyError
+from amfast.receivers.built import Built
 from amfast.receivers.foreign_text import Defuse
 from amfast.runtime.slices import STEP_ITEMS
 from amfast.template import data as template_data
@@ -21,6 +24,9 @@ from amfast.template.labels import KeyValues
 from amfast.template.meter import OUTPUT_MAX
 from amfast.template.quoting import bytes_of
 from amfast.template.rendering import Renderer, brief, discreet
+
+_KEPT_CHARS_MAX: Final = 1 << 20
+"""A longer text is not kept for a retry, because it would be in memory beside the body that is made of it."""
 
 
 def alerts_url(external_url: str, receiver: str) -> str:
@@ -54,7 +60,10 @@ class Texts:
         data: template_data.Data,
         notification: Notification,
         defuse: Defuse | None = None,
+        built: Built | None = None,
     ) -> None:
+        self.built = built
+        """What earlier attempts have built of this data; None if that is not kept."""
         self.data = data
         self.defuse = defuse
         """None if the service reads no markup."""
@@ -121,7 +130,22 @@ class Texts:
     def rendered(self, template: str, *, html: bool = False, stop_at: int = OUTPUT_MAX) -> str:
         """Render a template. Raises TemplateError. Of a text beyond ``stop_at`` characters, one more is returned."""
         render = self.templates.html if html else self.templates.text
-        return render(template, self.data, stop_at)
+        if self.built is None:
+            return render(template, self.data, stop_at)
+        key = template, html, stop_at
+        known = self.built.get(key)
+        if isinstance(known, TemplateError):
+            raise copy(known)
+        if known is not None:
+            return str(known)
+        try:
+            text = render(template, self.data, stop_at)
+        except TemplateError as error:
+            self.built[key] = copy(error)
+            raise
+        if len(text) <= _KEPT_CHARS_MAX:
+            self.built[key] = text
+        return text
 
     def text(self, template: str) -> str:
         """Render a text template. Raises NotifyError."""

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Awaitable, Mapping
+from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, Final
 
 from amfast.client.answers import Answer
+from amfast.client.body import Body
 from amfast.client.dial_metrics import CALLER
 from amfast.client.errors import HttpError
 from amfast.client.http import HttpClient
@@ -16,8 +17,9 @@ from amfast.config.receivers.webhook import WebhookConfig
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.url import url_problem
 from amfast.model.lazy_regex import lazy_regex
-from amfast.model.news import MessageListing
+from amfast.model.news import MessageListing, uncut
 from amfast.model.notification import Notification, NotifyError
+from amfast.receivers.built import built_of
 from amfast.receivers.fallback_texts import SUBJECT, FallbackTexts
 from amfast.receivers.listing import Listings
 from amfast.receivers.message import message
@@ -26,7 +28,7 @@ from amfast.receivers.payload import JSON_HEADERS, Pause, body_text, check_statu
 from amfast.receivers.rendered import render_deeply
 from amfast.receivers.texts import Texts, firing_labels
 from amfast.runtime.pausing import steps_of
-from amfast.runtime.slices import STEP_BYTES, in_steps
+from amfast.runtime.slices import in_steps
 from amfast.template import gojson, values
 from amfast.template.alert_lists import TemplateAlerts
 from amfast.template.data import data_of
@@ -64,11 +66,11 @@ class Webhook:
     async def notify(self, notification: Notification) -> None:
         """Make one attempt. Raises NotifyError."""
         template = self._url_in_file() if self._url is None else self._url
-        body = notification.built
-        if not isinstance(body, bytes):
+        built = built_of(notification)
+        if built is None or (body := built.get("body")) is None:
             body = await self._body(notification)
-            if len(body) > STEP_BYTES:  # A small one is quickly built again, and many of them may wait.
-                notification.built = body
+            if built is not None:
+                built["body"] = body
         url = template
         if TEMPLATE_MARK in template:
             url = await in_steps(steps_of(lambda: self._rendered(template, notification)), self._pause)
@@ -100,12 +102,15 @@ class Webhook:
     def _with_secrets(self, answer: Answer, url: str) -> Answer:
         return answer._replace(secrets=answer.secrets | with_parts({url, *secrets_of(self._config)}))
 
-    def _body(self, notification: Notification) -> Awaitable[bytes]:
-        if self._config.payload is not None:
-            return in_steps(steps_of(lambda: self._fitting_payload(notification)), self._pause)
-        return message(
-            notification, Listings(notification).of_at_most(self._config.max_alerts), _VERSION, self._pause
-        )
+    async def _body(self, notification: Notification) -> Body:
+        config = self._config
+        if config.payload is not None:
+            return await in_steps(steps_of(lambda: self._fitting_payload(notification)), self._pause)
+        listing = uncut(notification)
+        if 0 < config.max_alerts < len(notification.alerts):
+            ranking = steps_of(lambda: Listings(notification).of_at_most(config.max_alerts))
+            listing = await in_steps(ranking, self._pause)
+        return await message(notification, listing, _VERSION, self._pause)
 
     def _fitting_payload(self, notification: Notification) -> bytes:
         """Render the payload, with half the alerts for as long as they are too many for the limits of templates."""
@@ -139,7 +144,9 @@ class Webhook:
         """Render the payload. A text that fails gets a remark, unless it is the whole payload and so its structure."""
         payload = self._config.payload
         render = (
-            fallback.texts.rendered if isinstance(payload, str) else lambda text: fallback.text(text, SUBJECT)
+            fallback.texts.rendered
+            if isinstance(payload, str)
+            else lambda text: fallback.text(text, SUBJECT, OUTPUT_MAX)
         )
         value = render_deeply(payload, render)
         is_blank = value is None or (isinstance(value, str) and not value.strip())

@@ -21,9 +21,10 @@ from amfast.model.news import KnownAlerts, Ranking, standings_of
 from amfast.model.notification import Need, Notification
 from amfast.template import gotime
 from amfast.template.labels import KV, KeyValues
+from amfast.template.meter import pause
 from amfast.template.values import BOOL, STRING, Count, Function, GoKind, LazySlice, StructField, Type
 
-_KEPT_BYTES: Final = 6 << 20
+_KEPT_BYTES: Final = 3 << 20
 """The objects that a message keeps for its next texts may take this much, so that a large group is never held whole."""
 _OBJECT_BYTES: Final = 1500
 """The object of an alert takes about this much, without the values of its annotations."""
@@ -117,7 +118,7 @@ class FlushedAlerts(AlertSource):
     def ranking(self, positions: Sequence[int]) -> Ranking:
         """Rank the alerts at some positions, without making their objects."""
         alerts = self._alerts if positions == range(len(self._alerts)) else self._alerts.at(positions)
-        return Ranking(positions, standings_of(alerts, self._notification, self._known))
+        return Ranking(positions, standings_of(alerts, self._notification, self._known), pause)
 
 
 def _alert(

@@ -10,7 +10,7 @@ from typing import Any, Final
 from amfast._ext.template.escape import query_escaped
 from amfast.template.access import pointed_at
 from amfast.template.conversions import VALUE, is_assignable, is_nillable, typed, zero
-from amfast.template.meter import by_characters
+from amfast.template.meter import in_pieces, translated
 from amfast.template.printf import sprint, sprintf, sprintln, text
 from amfast.template.quoting import bytes_of, is_printable, text_of, valid
 from amfast.template.values import (
@@ -276,11 +276,11 @@ def _shown(values: tuple[Value, ...]) -> str:
 
 
 def _html(*values: Value) -> str:
-    return _shown(values).translate(_HTML)
+    return translated(_shown(values), _HTML)
 
 
 def _js(*values: Value) -> str:
-    return by_characters(_js_char, _shown(values))
+    return in_pieces(lambda piece: "".join(map(_js_char, piece)), _shown(values))
 
 
 def _js_char(char: str) -> str:

@@ -6,7 +6,7 @@ import unicodedata
 from typing import Final
 
 from amfast.model.lazy_regex import lazy_regex
-from amfast.template.meter import by_characters, pause
+from amfast.template.meter import in_pieces, pause
 from amfast.template.quoting import valid
 
 _IGNORED_MAX: Final = 31
@@ -37,12 +37,16 @@ _STEP_CHARS: Final = 16_384
 
 def upper(text: str) -> str:
     """Implement Go's ``strings.ToUpper``, which maps one character to one."""
-    return text.upper() if text.isascii() else by_characters(_upper, valid(text))
+    return (
+        text.upper() if text.isascii() else in_pieces(lambda piece: "".join(map(_upper, piece)), valid(text))
+    )
 
 
 def lower(text: str) -> str:
     """Implement Go's ``strings.ToLower``, which maps one character to one."""
-    return text.lower() if text.isascii() else by_characters(_lower, valid(text))
+    return (
+        text.lower() if text.isascii() else in_pieces(lambda piece: "".join(map(_lower, piece)), valid(text))
+    )
 
 
 def _upper(char: str) -> str:

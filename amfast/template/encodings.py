@@ -7,11 +7,12 @@ import re
 from typing import Final
 
 from amfast.model.lazy_regex import lazy_regex
-from amfast.template.quoting import bytes_of, quote, text_of
+from amfast.template.meter import in_pieces
+from amfast.template.quoting import bytes_of, quote, text_of, whole
 from amfast.template.values import FunctionError
 
 _BLANKS: Final = b"\r\n"
-_WHOLE: Final = lazy_regex(rb"(?:[A-Za-z0-9_-]{4})*(?:[A-Za-z0-9_-]{2}==|[A-Za-z0-9_-]{3}=)?")
+_WHOLE: Final = lazy_regex(rb"[A-Za-z0-9_-]*+={0,2}")
 _ALPHABET: Final = frozenset(b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_")
 _PAD: Final = ord("=")
 _PERCENT: Final = lazy_regex(rb"\+|%(?:([0-9a-fA-F]{2})|(.{0,2}))", re.DOTALL)
@@ -26,7 +27,7 @@ def base64_decode(text: str) -> str:
     """Decode base64, ignoring line ends. Raises a FunctionError that names the first wrong byte."""
     data = bytes_of(text)
     digits = data.translate(None, _BLANKS)
-    if _WHOLE.fullmatch(digits) is None:
+    if len(digits) % 4 or _WHOLE.fullmatch(digits) is None:
         raise FunctionError(f"illegal base64 data at input byte {_first_wrong(data)}")
     return text_of(base64.urlsafe_b64decode(digits))
 
@@ -66,7 +67,7 @@ def _next(data: bytes, position: int) -> int:
 
 def query_unescape(text: str) -> str:
     """Decode ``%41`` and ``+`` in a query. Raises a FunctionError that shows a wrong escape."""
-    return text_of(_PERCENT.sub(_byte, bytes_of(text)))
+    return whole(in_pieces(lambda piece: text_of(_PERCENT.sub(_byte, bytes_of(piece))), text))
 
 
 def _byte(match: re.Match[bytes]) -> bytes:

@@ -10,10 +10,12 @@ from collections.abc import Callable, Iterable
 from functools import lru_cache
 from typing import Any, Final
 
+from amfast._ext.template.render_budget import is_wide_from
 from amfast.model.lazy_regex import lazy_regex
+from amfast.runtime.slices import STEP_BYTES
 from amfast.template.floats import format_float
 from amfast.template.gotime import TIME, GoTime
-from amfast.template.meter import function_room, pause, spend
+from amfast.template.meter import WIDE_OUTPUT_MAX, function_room, pause, spend
 from amfast.template.printing import DEPTH_MAX, is_nil
 from amfast.template.quoting import bytes_of, whole
 from amfast.template.values import (
@@ -54,13 +56,16 @@ def encode(value: Value) -> str:
     """
     go_type = type_of(value)
     room = function_room()
-    text = _simply(value, _simple(go_type))
+    is_long = isinstance(value, str) and len(value) > STEP_BYTES
+    text = None if is_long else _simply(value, _simple(go_type))
     if text is not None and len(text) <= room:
         spend(len(text) // _CHARS_PER_STEP)
         return text
     writer = _GoJsonWriter(room)
     writer.value(value, go_type, 0)
     writer.settle()
+    if writer.is_wide and writer.written.tell() > WIDE_OUTPUT_MAX:
+        raise TooLongError(f"the JSON is too long (at most {WIDE_OUTPUT_MAX} bytes)")
     return writer.written.getvalue().decode()
 
 
@@ -111,10 +116,13 @@ def number(value: float, bits: int = 64) -> str:
 class _GoJsonWriter:
     def __init__(self, room: int) -> None:
         self.written = io.BytesIO()
+        self.is_wide = False
+        """Whether the JSON has a character for which a text of it would take four times its length."""
         self._room = room
         self._steps = 0
 
     def _write(self, text: str) -> None:
+        self.is_wide = self.is_wide or is_wide_from([text], 0)
         self._write_bytes(text.encode())
 
     def _write_bytes(self, part: bytes) -> None:
@@ -154,7 +162,18 @@ class _GoJsonWriter:
         elif kind is GoKind.POINTER:
             self._pointer(value, go_type, depth)
         else:
+            self._scalar(value, go_type)
+
+    def _scalar(self, value: Value, go_type: Type) -> None:
+        """Write a single value. A long text is written in pieces, because quoting copies it several times."""
+        if go_type.kind is not GoKind.STRING or len(value) <= STEP_BYTES:
             self._write(_scalar(value, go_type))
+            return
+        text = whole(value)
+        self._write('"')
+        for start in range(0, len(text), STEP_BYTES):
+            self._write(quote(text[start : start + STEP_BYTES])[1:-1])
+        self._write('"')
 
     def _time(self, value: GoTime) -> None:
         self._write(f'"{_time_text(value)}"')

@@ -7,10 +7,11 @@ A step is what the cheapest action costs, about a tenth of a microsecond. Genera
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
+from operator import methodcaller
 from typing import Final
 
-from amfast._ext.template.render_budget import RenderBudget, length_from, running
+from amfast._ext.template.render_budget import RenderBudget, is_wide_from, length_from, running
 from amfast.runtime.pausing import pause_point
 from amfast.template.errors import at
 from amfast.template.nodes import Node, Tree
@@ -24,6 +25,8 @@ STEPS_PER_CHAR: Final = 10
 """Each character of the output allows this many more, so that a long list ends by its length, if at all."""
 OUTPUT_MAX: Final = 16_000_000
 """One rendering may produce this many characters."""
+WIDE_OUTPUT_MAX: Final = OUTPUT_MAX // 2
+"""This holds instead for a text with an emoji, in which Python takes four bytes for every character."""
 DEPTH_MAX: Final = 400
 """Template calls may nest this deeply."""
 
@@ -33,7 +36,8 @@ _FUNCTION_ROOM_MIN: Final = 1 << 20
 """A function may give this many characters however short the text must be, as the template may print only a part."""
 _SMALL_PART_CHARS: Final = 200
 """Parts of the output that are shorter on average are joined, because each takes some 60 bytes beside its text."""
-_PIECE_CHARS: Final = 8192
+_PIECE_CHARS: Final = 16_384
+"""Even Python converts so many characters one by one in some milliseconds."""
 
 
 class Meter(RenderBudget):
@@ -64,6 +68,8 @@ class Meter(RenderBudget):
         output = self.output or []
         added = length_from(output, self.parts_counted)
         self.size += added
+        if self.size_max > WIDE_OUTPUT_MAX and is_wide_from(output, self.parts_counted):
+            self.size_max = WIDE_OUTPUT_MAX
         if self.size > self.size_max:
             self.parts_counted = len(output)
             raise TooLongError(f"the text is longer than {self.size_max} characters")
@@ -109,11 +115,22 @@ def function_room() -> int:
     return max(0 if meter is None else meter.size_max, _FUNCTION_ROOM_MIN)
 
 
-def by_characters(convert: Callable[[str], str], text: str) -> str:
-    """Convert each character of a text, with pauses if it is long."""
+def in_pieces(convert: Callable[[str], str], text: str) -> str:
+    """Convert a text, with pauses if it is long. ``convert`` must look at one character or ``%41`` at a time."""
+    if len(text) <= _PIECE_CHARS:
+        return convert(text)
     pieces = []
-    for start in range(0, len(text), _PIECE_CHARS):
-        if start:
-            pause()
-        pieces.append("".join(map(convert, text[start : start + _PIECE_CHARS])))
+    start = 0
+    while start < len(text):
+        end = start + _PIECE_CHARS
+        percent = text.rfind("%", end - len("41"), end)
+        end = end if percent < 0 else percent
+        pieces.append(convert(text[start:end]))
+        start = end
+        pause()
     return "".join(pieces)
+
+
+def translated(text: str, table: Mapping[int, str]) -> str:
+    """Replace the characters of a text by a table, with pauses if it is long."""
+    return in_pieces(methodcaller("translate", table), text)

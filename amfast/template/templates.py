@@ -15,7 +15,7 @@ from amfast.template.builtin import BUILTINS
 from amfast.template.compiler import compiled
 from amfast.template.errors import TemplateError
 from amfast.template.fields import mistake
-from amfast.template.meter import DEPTH_MAX, OUTPUT_MAX, Meter
+from amfast.template.meter import DEPTH_MAX, OUTPUT_MAX, WIDE_OUTPUT_MAX, Meter
 from amfast.template.nodes import CallNode, DotNode, TextNode, Tree, called
 from amfast.template.parser import is_empty, parse
 from amfast.template.quoting import whole
@@ -183,7 +183,7 @@ class Templates:
         outer = meter.enter(run.output, min(stop_at, OUTPUT_MAX), getattr(data, "steps_max", 0))
         try:
             main[type(data)](run, data)
-            if meter.until_check < 0 or length_from(run.output, 0) > meter.size_max:
+            if meter.until_check < 0 or length_from(run.output, 0) > min(stop_at, WIDE_OUTPUT_MAX):
                 first_node = main.tree.root.nodes[0] if main.tree.root.nodes else _NOWHERE
                 meter.check_limits(main.tree, first_node)
             text = "".join(run.output)

@@ -6,6 +6,7 @@ from typing import Final
 
 from amfast.model.dataclass import dataclass
 from amfast.template.floats import format_float
+from amfast.template.meter import in_pieces
 from amfast.template.quoting import RUNE_MAX, bytes_of, can_backquote, is_printable, quote, quote_rune, rune
 
 _LETTERS: Final = {2: "b", 8: "o", 10: "d", 16: "x"}
@@ -105,7 +106,8 @@ def quoted(text: str, flags: Flags) -> str:
     text = flags.cut(text)
     if flags.sharp and can_backquote(text):
         return flags.padded(f"`{text}`")
-    return flags.padded(quote(text, ascii_only=flags.plus))
+    escaped = in_pieces(lambda piece: quote(piece, ascii_only=flags.plus)[1:-1], text)
+    return flags.padded(f'"{escaped}"')
 
 
 def hexadecimal(text: str, flags: Flags, *, upper: bool) -> str:

@@ -16,6 +16,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from amfast.client.answers import Answer
+from amfast.client.body import Body
 from amfast.client.http import NetworkClient
 from amfast.config.http import HttpConfig
 from amfast.config.load import load
@@ -92,12 +93,12 @@ class _Client:
         method: str,
         url: str,
         *,
-        body: bytes | None,
+        body: Body | None,
         **more: Any,  # noqa: ANN401 - handed on
     ) -> Answer:
         """See :class:`amfast.client.http.HttpClient`."""
         outcome = _OUTCOME.get()
-        outcome.requests.append((method, url, body))
+        outcome.requests.append((method, url, None if body is None else bytes(body)))
         if self._http is None:
             return ACCEPTED
         outcome.answer = await self._http.request(method, url, body=body, **more)

@@ -209,7 +209,7 @@ class Clients:
         timeout_s = more["timeout_s"] or ANSWER_S.get()
         try:
             async with asyncio.timeout(timeout_s):
-                call = Call.of(method, url, headers, body or b"")
+                call = Call.of(method, url, headers, bytes(body or b""))
                 status, fields, text = await self._outside.call(self._node, server, call)
         except TimeoutError:
             raise HttpError(f"no answer within {timeout_s:g} s", lost=True, suspect="timeout") from None

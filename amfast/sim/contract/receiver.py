@@ -11,6 +11,7 @@ from typing import Literal
 from urllib.parse import urlsplit
 
 from amfast.client.answers import Answer
+from amfast.client.body import Body
 from amfast.client.errors import HttpError
 from amfast.client.http import Sign
 from amfast.config.http import HttpConfig
@@ -119,7 +120,7 @@ class Client:
         url: str,
         *,
         headers: Mapping[str, str],  # noqa: ARG002
-        body: bytes | None,
+        body: Body | None,
         timeout_s: float | None,
         config: HttpConfig,  # noqa: ARG002
         sign: Sign | None = None,  # noqa: ARG002
@@ -130,7 +131,9 @@ class Client:
             raise HttpError("the process is gone", retry=False)
         try:
             async with asyncio.timeout(timeout_s):
-                status = await self._receivers[str(urlsplit(url).hostname)].take(self._node, body or b"")
+                status = await self._receivers[str(urlsplit(url).hostname)].take(
+                    self._node, bytes(body or b"")
+                )
         except TimeoutError:
             raise HttpError(f"no answer within {timeout_s} s", suspect="timeout") from None
         return Answer(status, b"", {})

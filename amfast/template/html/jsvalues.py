@@ -9,6 +9,7 @@ from amfast.model.lazy_regex import lazy_regex
 from amfast.template.content import JS, JS_STR
 from amfast.template.gojson import encode
 from amfast.template.html.printed import printed
+from amfast.template.meter import translated
 from amfast.template.printf import sprint, text
 from amfast.template.values import FunctionError, Value, type_of
 
@@ -60,14 +61,14 @@ def value(*values: Value) -> str:
 def string(*values: Value) -> str:
     """Escape a value for a JavaScript string."""
     unescaped, content = printed(values)
-    return unescaped.translate(_KEPT_ESCAPES if content is JS_STR else _STRING)
+    return translated(unescaped, _KEPT_ESCAPES if content is JS_STR else _STRING)
 
 
 def template_literal(*values: Value) -> str:
     """Escape a value for a template literal."""
-    return printed(values)[0].translate(_LITERAL)
+    return translated(printed(values)[0], _LITERAL)
 
 
 def regexp(*values: Value) -> str:
     """Escape a value as a literal in a regular expression. It is never empty, as ``//`` would be a comment."""
-    return printed(values)[0].translate(_REGEXP) or "(?:)"
+    return translated(printed(values)[0], _REGEXP) or "(?:)"

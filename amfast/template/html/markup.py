@@ -12,6 +12,7 @@ from amfast.template.html.attributes import AttributeKind, kind_of, lowered
 from amfast.template.html.context import TAG_PARTS, Context, Delim, Element, HtmlState
 from amfast.template.html.printed import FAILSAFE, printed
 from amfast.template.html.transitions import DELIM_ENDS, TRANSITIONS
+from amfast.template.meter import translated
 from amfast.template.values import Value
 
 _QUOTING: Final = {ord(char): f"&#{ord(char)};" for char in "\"'+"} | {
@@ -41,14 +42,14 @@ def text(*values: Value) -> str:
 def rcdata(*values: Value) -> str:
     """Escape a value for a ``textarea`` or ``title``, where references count but tags do not."""
     raw, content = printed(values)
-    return raw.translate(_QUOTING) if content is HTML else html_escaped(raw)
+    return translated(raw, _QUOTING) if content is HTML else html_escaped(raw)
 
 
 def quoted(*values: Value) -> str:
     """Escape a value for a quoted attribute. Of safe HTML, only the text is kept."""
     raw, content = printed(values)
     if content is HTML:
-        return stripped(raw).translate(_QUOTING)
+        return translated(stripped(raw), _QUOTING)
     return html_escaped(raw)
 
 
@@ -58,8 +59,8 @@ def unquoted(*values: Value) -> str:
     if not raw:
         return FAILSAFE
     if content is HTML:
-        return stripped(raw).translate(_KEPT_UNQUOTED)
-    return raw.translate(_UNQUOTED)
+        return translated(stripped(raw), _KEPT_UNQUOTED)
+    return translated(raw, _UNQUOTED)
 
 
 def name(*values: Value) -> str:

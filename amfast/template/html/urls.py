@@ -10,6 +10,7 @@ from amfast.model.lazy_regex import lazy_regex
 from amfast.template.content import SRCSET, URL
 from amfast.template.html.context import Context, UrlPart
 from amfast.template.html.printed import FAILSAFE, printed
+from amfast.template.meter import in_pieces
 from amfast.template.quoting import bytes_of
 from amfast.template.values import Value
 
@@ -61,7 +62,7 @@ def escaped(*values: Value) -> str:
     text, content = printed(values)
     if content is URL:
         return normal(text)
-    return "".join(map(_ESCAPED.__getitem__, bytes_of(text)))
+    return in_pieces(lambda piece: "".join(map(_ESCAPED.__getitem__, bytes_of(piece))), text)
 
 
 def normalized(*values: Value) -> str:
@@ -71,6 +72,10 @@ def normalized(*values: Value) -> str:
 
 def normal(url: str) -> str:
     """Return ``url`` with everything percent-encoded that is neither allowed in a URL nor an encoded byte."""
+    return in_pieces(_normal, url)
+
+
+def _normal(url: str) -> str:
     if _NORMAL_ALREADY.fullmatch(url):
         return url
     # Every second piece is an encoded byte, which stays as it is.

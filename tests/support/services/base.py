@@ -214,7 +214,7 @@ class ServiceHttp:
         headers = {**headers, **dict(own_headers(more["config"], is_foreign=False))}
         if self.latency_s:
             await asyncio.sleep(self.latency_s)
-        status, fields, text = self.service.handle(Call.of(method, url, headers, body or b""))
+        status, fields, text = self.service.handle(Call.of(method, url, headers, bytes(body or b"")))
         lower = {name.lower(): value for name, value in fields.items()}
         return Answer(status, text.encode()[:BODY_BYTES_MAX], lower)
 
