@@ -29,7 +29,8 @@ any         a reload or a stop                           HALTED, or INTERRUPTED 
 ==========  ===========================================  ========================================
 
 **Most flushes have no task.** On the *short way* a flush prepares within its timer, and its peer wait is one more
-timer. It gets a task only if it has something to send. Its states are the same as on the long way.
+timer. It gets a task only if it has something to send. Its states are the same as on the long way. On either way, a
+flush gives its task up while its message waits in line at a destination, and stays DELIVERING.
 
 **Only a flush that has succeeded removes resolved alerts**, and it leaves those whose resolution is still pending. The
 group ends with its last alert.

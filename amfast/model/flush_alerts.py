@@ -75,6 +75,10 @@ class Alerts(Protocol):
         """A number that stands for these alerts in their order, with their starts. Valid only during the flush."""
         ...
 
+    def reads_as(self, other: Alerts, /) -> bool:
+        """Whether a message shows the same of both. The end of an alert that fires is not shown."""
+        ...
+
     def labels_at(self, position: int, /) -> Labels:
         """The labels of one alert. Valid only during the flush."""
         ...

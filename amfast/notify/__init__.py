@@ -21,7 +21,8 @@ group's alerts anew and passes them through the stages again, so a new alert joi
 else. What a wait or a failure needs is made when that begins. ``progress.py`` has its states and their invariants.
 
 **Waiting holds up nothing else.** The group flushes again on time, and that flush takes the notification over, with its
-position in line (``outbox.py``). Resolved alerts stay in the group until every integration has got them.
+position in line (``outbox.py``). Resolved alerts stay in the group until every integration has got them. A message
+that waits has no task, and in a long line no body, so that it takes a few kilobytes.
 
 **A storm is named at once** (``storm.py``). If more messages wait for a chat's rate than a window has turns, one turn
 goes to a notice that names their alerts. Those that are long over by then need no messages of their own.

@@ -47,6 +47,12 @@ class PlainAlerts:
         """Each alert stands alone, so that rules decide anew for each."""
         return [[(at, key, self.alerts[at].starts_at.ns)] for at, key in self.marked(start, count, marks)]
 
+    def reads_as(self, other: PlainAlerts) -> bool:
+        return self._shown() == other._shown()
+
+    def _shown(self) -> list[tuple[object, ...]]:
+        return [self.made_at(position, lambda *fields: fields) for position in range(len(self))]
+
     def labels_at(self, place: int) -> Labels:
         return self.alerts[place].labels
 

@@ -8,7 +8,7 @@ cimport cython
 from cpython.bytes cimport PyBytes_FromStringAndSize
 from libc.stdint cimport uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport free, malloc, realloc
-from libc.string cimport memcpy
+from libc.string cimport memcmp, memcpy
 
 from amfast._ext.alerts.grouping cimport GroupRows
 from amfast._ext.codec.instant cimport Instant, Second, instant_of, is_before, is_unset, total_ns
@@ -46,8 +46,8 @@ cdef class Snapshot:
         self.make_alert = make_alert
         self.now_ns = now_ns
         self.now = instant_of(now_ns, 0)
-        self.rows = <uint32_t*>memory(group.sorted_size * sizeof(uint32_t))
-        self.changes = <uint32_t*>memory(group.sorted_size * sizeof(uint32_t))
+        self.rows = <uint32_t*>memory(2 * <size_t>group.sorted_size * sizeof(uint32_t))
+        self.changes = self.rows + group.sorted_size
         self.size = group.sorted_size
         if self.size:
             memcpy(self.rows, group.rows, self.size * sizeof(uint32_t))
@@ -64,7 +64,6 @@ cdef class Snapshot:
             else:
                 self.table.pool.drop(self.pairs[i])
         free(self.rows)
-        free(self.changes)
         free(self.seen)
         free(self.pairs)
 
@@ -244,6 +243,19 @@ cdef inline Instant* start_of(Snapshot snapshot, uint32_t index) noexcept:
     return &snapshot.table.rows[snapshot.rows[index]].starts
 
 
+cdef bint reads_the_same(Seen* a, const uint32_t* pairs_a, Seen* b, const uint32_t* pairs_b) noexcept:
+    """Compare what messages show of two alerts. Both snapshots hold their pairs, so equal texts have equal numbers."""
+    return (
+        a.labels_size == b.labels_size
+        and a.notes_size == b.notes_size
+        and a.url == b.url
+        and a.has_ended == b.has_ended
+        and memcmp(&a.starts, &b.starts, sizeof(Instant)) == 0
+        and (not a.has_ended or memcmp(&a.ends, &b.ends, sizeof(Instant)) == 0)
+        and memcmp(pairs_a + a.first, pairs_b + b.first, (a.labels_size + a.notes_size) * sizeof(uint32_t)) == 0
+    )
+
+
 cdef tuple tested_pairs(Pool pool, const Row* row, dict tested):
     """Return the numbers of those of a row's labels that are among the tested ones."""
     cdef list pairs = []
@@ -349,6 +361,22 @@ cdef class SnapshotAlerts:
             words[1], words[2] = starts.s, starts.ns
             digest = xxh64_with(<const uint8_t*>words, sizeof(words), digest, table.factor)
         return digest
+
+    def reads_as(self, other):
+        if not isinstance(other, SnapshotAlerts):
+            return False
+        cdef SnapshotAlerts theirs = other
+        if theirs.size != self.size or theirs.snapshot.table is not self.snapshot.table:
+            return False
+        cdef Seen* own_seen = self._seen_with_texts()
+        cdef Seen* their_seen = theirs._seen_with_texts()
+        cdef uint32_t i
+        for i in range(self.size):
+            if not reads_the_same(
+                &own_seen[self._index(i)], self.snapshot.pairs, &their_seen[theirs._index(i)], theirs.snapshot.pairs
+            ):
+                return False
+        return True
 
     def labels_at(self, uint32_t i):
         if i >= self.size:

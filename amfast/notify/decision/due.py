@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from operator import attrgetter
 from typing import Final
 
 from amfast._ext.codec.pb import EntryFields
@@ -17,6 +18,9 @@ ALL_RESOLVED: Final = "all alerts resolved"
 SOME_RESOLVED: Final = "some alerts resolved"
 REPEAT: Final = "repeat interval elapsed"
 _REMINDER: Final = "an acknowledgement has ended"
+_news: Final = attrgetter(
+    "reason", "firing", "resolved", "sent_alerts.resolved", "is_repeat_due", "returned", "reminders", "missed"
+)
 
 
 class Due(NamedTuple):
@@ -76,6 +80,10 @@ class Due(NamedTuple):
             return False
         return not self.unheard_resolved()
 
+    def has_news_of(self, earlier: Due) -> bool:
+        """Whether it is due for the same alerts and the same reason as before a wait."""
+        return self.entry is earlier.entry and _news(self) == _news(earlier)
+
     def unheard_resolved(self) -> tuple[int, ...]:
         """The hashes of the resolved alerts that the last notification did not have at all."""
         return tuple(frozenset(self.resolved).difference(self.case.record.firing, self.case.record.resolved))
@@ -89,4 +97,6 @@ class Due(NamedTuple):
         """The hashes of the firing alerts that the notification is sent for."""
         if self.reason not in (FIRST, MORE_FIRING):
             return frozenset()
-        return frozenset(self.firing).difference(self.known_firing())
+        firing, known = frozenset(self.firing), self.known_firing()
+        # A difference is a copy, even if it takes nothing away.
+        return firing.difference(known) if known else firing

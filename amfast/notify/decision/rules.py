@@ -167,7 +167,7 @@ def _still_owed(case: Case) -> Hashes:
     is a fallback, the same holds for a mute that begins after its end, unless that is an acknowledgement.
     """
     flush = case.flush
-    if flush.is_quiet_time:
+    if flush.is_quiet_time or not flush.muted:
         return case.record.owed
     put_off = flush.unusual.muted_after_end if case.stand_ins or case.role.is_fallback else NO_HASHES
     if flush.unusual.acknowledged is not None:
@@ -345,7 +345,7 @@ def _announce_or_give_up(case: Case) -> Case:
         is_refused = case.delay is None or case.delay.down_error is None or not case.delay.down_error.retry
         earlier = record.refused.intersection(case.alerts.resolved) if is_refused else NO_HASHES
         record = record._replace(lost=Lost(lost | earlier, case.now_ns, is_refused))
-    record = record._replace(owed=owed - lost).with_pending(lost & record.maybe_fired)
+    record = record._replace(owed=owed - lost if lost else owed).with_pending(lost & record.maybe_fired)
     case = case._replace(record=record, missed=ended - lost, given_up=given_up)
     if lost and not case.role.is_fallback:
         return case._replace(fallback_debts=[_debts(case, stand_in, lost) for stand_in in case.stand_ins])
@@ -643,7 +643,11 @@ def _arrived(record: Record, due: Due) -> Settled:
 
 def _owe_new_alerts(record: Record, due: Due) -> Record:
     """The new alerts are owed, unless a peer has delivered them meanwhile, and perhaps their resolution too."""
-    new = due.newly_firing() - record.owed - due.missed
+    if record.owed.issuperset(due.firing):
+        return record  # Every retry asks, and a set of the alerts of a large group takes megabytes.
+    new = due.newly_firing()
+    if record.owed or due.missed:
+        new = new.difference(record.owed, due.missed)
     if (entry := record.entry) is due.entry or entry is None:
         return record.owing(new)
     # These are the alerts that the entry would have settled, had they been owed when it came.

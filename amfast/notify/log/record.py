@@ -137,7 +137,11 @@ class Record(NamedTuple):
     # Changes
 
     def owing(self, hashes: Collection[int]) -> Record:
-        return self._replace(owed=self.owed.union(hashes)) if hashes else self
+        return (
+            self._replace(owed=self.owed.union(hashes) if self.owed else frozenset(hashes))
+            if hashes
+            else self
+        )
 
     def not_owing(self, hashes: Iterable[int]) -> Record:
         return self._replace(owed=self.owed.difference(hashes)) if self.owed else self

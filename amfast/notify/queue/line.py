@@ -113,18 +113,17 @@ class Line:
         if ticket.claim.criticals_first:
             heappush(self._storm_notices, (0, 0, next(self._numbers), ticket))
             return True
-        heaps = [(self._urgent, 0)]
-        if not ticket.is_urgent:
-            heaps = [(self._by_order, 0), (self._by_rank, ticket.claim.rank)]
+        claim, is_urgent = ticket.claim, ticket.is_urgent
+        heaps = [(self._urgent, 0)] if is_urgent else [(self._by_order, 0), (self._by_rank, claim.rank)]
         if ticket.spent_us:
             heaps.append((self._by_spent, -ticket.spent_us))
-        failure_rank = 2 * ticket.setbacks + (not ticket.is_urgent)
-        for heap, rank in (*heaps, (self._by_failures, failure_rank)):
+        arrival = next(self._numbers)
+        for heap, rank in (*heaps, (self._by_failures, 2 * ticket.setbacks + (not is_urgent))):
             if len(heap) > 2 * length:
                 heap[:] = [element for element in heap if element[-1] in self._waiting]
                 heapify(heap)
-            heappush(heap, (rank, ticket.claim.order_us, next(self._numbers), ticket))
-        return any(self._head(heap) is ticket for heap, _ in heaps)
+            heappush(heap, (rank, claim.order_us, arrival, ticket))
+        return ticket in [self._head(heap) for heap, _ in heaps]
 
     def first(self, now_us: int) -> tuple[Ticket | None, float]:
         """The ticket whose turn is next, and how many reserves of a rate it has to leave.

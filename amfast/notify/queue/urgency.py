@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Generator
 from enum import IntEnum
+from itertools import compress, islice
 from typing import Final
 
 from amfast.model.severity import URGENCIES, urgency_of
@@ -62,13 +63,11 @@ def ranking(due: Due) -> Generator[None, None, int]:
     news, hashes = news_of(due)
     alerts = due.alerts
     urgency = URGENCIES - 1
-    for position, alert_hash in enumerate(alerts.hashes):
-        if position % STEP_ITEMS == STEP_ITEMS - 1:
+    severities = compress(alerts.values_of("severity"), map(hashes.__contains__, alerts.hashes))
+    while urgency and (some := set(islice(severities, STEP_ITEMS))):
+        urgency = min(urgency, *map(urgency_of, some))
+        if len(alerts) > STEP_ITEMS:
             yield
-        if alert_hash in hashes:
-            urgency = min(urgency, urgency_of(alerts.labels_at(position).get("severity", "")))
-            if urgency == 0:
-                break
     if urgency and due.is_only_reminder:
         urgency += 1  # A new alert of the same severity goes first.
     return news * URGENCIES + urgency
@@ -76,7 +75,10 @@ def ranking(due: Due) -> Generator[None, None, int]:
 
 def news_of(due: Due) -> tuple[News, Collection[int]]:
     """The most urgent news of a notification, and the hashes of the alerts that it is about."""
-    if firing := (due.newly_firing() - due.missed) | due.reminders:
+    firing = due.newly_firing()
+    if due.missed or due.reminders:
+        firing = (firing - due.missed) | due.reminders
+    if firing:
         return News.FIRING, firing
     if due.reason == REPEAT:
         return News.REPEATED, frozenset(due.firing)

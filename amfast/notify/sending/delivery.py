@@ -376,16 +376,16 @@ class Delivery(DeliveryRecords):
         key, flush = due.case.key, due.case.flush
         counts = context.counts.of(integration.kind, flush.receiver)
         counts.notifications += 1
-        notification = build_notification(due, context.external_url)
-        if not notification.alerts:
+        if not due.sent_alerts:
             # The entry that is about to be replaced shows whether a peer has delivered what failed here.
             if key not in context.outbox.sending and (failed := self.attempts.mark_done(flush.group_key)):
                 self._abandon(key, flush, failed)
             now_us = context.clock.monotonic_us()
-            self._write_log(due, notification, now_us, now_us)
+            self._write_log(due, build_notification(due, context.external_url), now_us, now_us)
             return None
-        destination = self.destination
+        destination, notification = self.destination, None
         if not isinstance(destination, Destination):
+            notification = build_notification(due, context.external_url)
             destination = destination(notification)
         report = AttemptReport(integration, self.attempts, self.failed_addresses, counts, context, flush)
         return Outgoing(integration, destination, self._room, context, report, due, notification)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from operator import attrgetter
 from typing import Final
 
 from amfast.dispatch.flush import Flush
@@ -30,6 +31,18 @@ from amfast.notify.log.record import Record
 
 MISSED_LABEL: Final = "amfast_ended_unnotified"
 """This route label counts the alerts of a message that have ended before the receiver was notified of them."""
+_frame: Final = attrgetter(
+    "receiver",
+    "group_key",
+    "route_labels",
+    "reason",
+    "known_firing",
+    "known_resolved",
+    "is_repeat_due",
+    "must_be_noticed",
+    "needs",
+)
+"""Gives all that :func:`build_notification` may set differently after a wait, beside the alerts and the time."""
 
 
 def build_notification(due: Due, external_url: str) -> Notification:
@@ -75,7 +88,11 @@ def renewed_notification(sent: Notification, before: Due, due: Due) -> Notificat
         return fresh
     # It is the same message, so those who have it get no copy, and a mail keeps its Message-ID.
     fresh.done, fresh.now_ns, fresh.is_edited = sent.done, sent.now_ns, sent.is_edited
-    return fresh
+    if sent.built is None or _frame(fresh) != _frame(sent) or not fresh.alerts.reads_as(sent.alerts):
+        return fresh
+    # Not even an annotation has changed, so the retry uses what the last attempt has built.
+    sent.alerts, sent.announced_rate = fresh.alerts, None
+    return sent
 
 
 def kept_texts(receiver_data: bytes) -> dict[str, str]:

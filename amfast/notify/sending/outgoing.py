@@ -92,20 +92,21 @@ class Outgoing:
         context: DeliveryContext,
         report: AttemptReport,
         due: Due,
-        notification: Notification,
+        notification: Notification | None,
     ) -> None:
         self.state = MessageState.NEW
         self.due = due
-        self._notification: Notification | None = notification
-        """This is None while the message waits in a long line."""
+        self._notification = notification
+        """This is None until something asks for it, and again while the message waits in a long line."""
         self._of_message = destination
         self._room = room
+        self._context = context
+        self._wait: FlushWait | None = None
         self._destination = self._next_destination()
         """That of the present ticket. It is another than that of the message while an edit is to be made."""
         self.ticket = Ticket(self._destination.pace, RESERVES_OF_OLD_NEWS)
         """The first one has no rank, and begins at once only if a repeat could."""
         self._integration = integration
-        self._context = context
         self._report = report
         self.due_us = self._began_us = context.clock.monotonic_us()
         """The second of these goes back to an earlier flush if this one goes on with its attempts."""
@@ -116,7 +117,6 @@ class Outgoing:
         """
         self._task: asyncio.Task[object] | None = None
         """The task of :meth:`run`. A timeout around every notification would cost a twentieth of it."""
-        self._wait: FlushWait | None = None
         self._takeover: Takeover | None = None
         self._watcher: StormWatcher | None = None
         """This is set while it waits for a turn at a chat that gets notices."""
@@ -169,7 +169,8 @@ class Outgoing:
         """What the integration gets for :attr:`due`."""
         if self._notification is None:
             self._notification = build_notification(self.due, self._context.external_url)
-            self._notification.now_ns, self._notification.kept = self._begin_wait().made_ns, {}
+            if self._wait is not None and self._wait.made_ns:
+                self._notification.now_ns, self._notification.kept = self._wait.made_ns, {}
         return self._notification
 
     def _begin_at_once(self) -> DestinationQueue | None:
@@ -281,10 +282,10 @@ class Outgoing:
                 self._line_up(wait, rank)
             while self.state is not MessageState.QUEUED:
                 self._defer_if_replaced()
-                rank_before = rank
-                if self._is_stale(wait):
-                    if not (await self._take_anew(wait, refresh) and self.due.sent_alerts):
-                        break
+                rank_before, before = rank, self.due
+                if self._is_stale(wait) and not await self._take_anew(wait, refresh):
+                    break
+                if not self.due.has_news_of(before):
                     rank = await in_steps(ranking(self.due), context.clock.pause)
                 if has_turn:
                     has_turn = False
@@ -430,6 +431,7 @@ class Outgoing:
         return is_old or self._has_peer_delivered()
 
     async def _take_anew(self, wait: FlushWait, refresh: Refresh) -> bool:
+        """Take the alerts anew. False if nothing is due any more, or what is due has no alerts to send."""
         await self._context.clock.pause()  # Thousands may have been woken together.
         self._settle(Fate.LEFT_WITH_SOME)
         fresh = await refresh(self.due)
@@ -438,7 +440,7 @@ class Outgoing:
             return False
         self._notification = renewed_notification(self.notification, self.due, fresh)
         self.due = fresh
-        return True
+        return bool(fresh.sent_alerts)
 
     def look_again(self) -> None:
         """End the present wait, as when a peer has delivered a notification of the same group."""

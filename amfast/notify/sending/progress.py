@@ -124,7 +124,7 @@ class FlushWait:
     woken: asyncio.Future[None] | None = None
     """This is set only if a task waits for the ``QUEUED`` message to be woken."""
     made_ns: int = 0
-    """The ``now_ns`` of its notification, while it holds none."""
+    """The ``now_ns`` of the notification that it has let go; 0 if it has let none go."""
 
 
 class Retrying(NamedTuple):
@@ -175,13 +175,18 @@ class Waiting:
         order_us, reserves = order_in_line(rank, self.since_us, is_reminder=due.is_only_reminder)
         if self.was_owed_before:
             order_us -= _HEAD_START_US
-        self.claim = self.claim._replace(
-            queued_us=self.claim.queued_us or began_us,
-            order_us=order_us,
-            rank=rank,
-            is_extra=wait.is_extra,
-            may_probe=wait.may_probe,
-            has_notices=due.case.role.has_storm_notices,
+        before = self.claim
+        # The arguments go by position, because ``_replace`` takes four times as long.
+        self.claim = LineClaim(
+            order_us,
+            rank,
+            before.queued_us or began_us,
+            before.news_us,
+            before.refusals,
+            before.failures,
+            wait.is_extra,
+            wait.may_probe,
+            due.case.role.has_storm_notices,
         )
         wait.may_probe = False
         return Ticket(pace, reserves, self.claim, self.spent_us)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import random
+from dataclasses import replace
 
 import pytest
 
@@ -225,3 +226,27 @@ def test_a_text_is_safe_in_html(text: str) -> None:
 def test_a_text_that_is_none_is_refused() -> None:
     with pytest.raises(UnicodeEncodeError):
         json_text("\ud800")
+
+
+@pytest.mark.parametrize(
+    ("change", "reads_the_same"),
+    [
+        ({}, True),
+        ({"ends_at": at(900)}, True),
+        ({"ends_at": at(-1)}, False),
+        ({"starts_at": at(-120)}, False),
+        ({"annotations": {"value": "2"}}, False),
+        ({"annotations": {}}, False),
+        ({"generator_url": "http://other/"}, False),
+        ({"labels": {"host": "b"}}, False),
+    ],
+)
+def test_two_snapshots_read_the_same_unless_a_message_would_show_the_change(change, reads_the_same):
+    posted = replace(
+        alert(host="a", starts=-60, ends=600, annotations={"value": "1"}), generator_url="http://one/"
+    )
+    group = OneGroup()
+    group.post(posted)
+    before = group.snapshot().alerts()
+    group.post(replace(posted, **change))
+    assert group.snapshot().alerts().reads_as(before) == reads_the_same
