@@ -42,6 +42,8 @@ _ALERTS_SEEN: Final = 100
 """A template that picks its destination by ``.Alerts`` sees only this many, because it is rendered without a pause."""
 _STEPS_MAX: Final = 300_000
 """For the same reason it may take only so many steps, which are some hundredths of a second."""
+_CHARS_MAX: Final = 20_000
+"""It is also stopped at this length, because output allows more steps."""
 _RAISED_FROM: Final = 1.2
 """A receiver's pace replaces a service's rate only if it is this many times higher.
 
@@ -155,7 +157,7 @@ def _rendered(
     data = data_of(notification, listing=MessageListing(alerts.first(_ALERTS_SEEN), alerts))
     data.steps_max = _STEPS_MAX
     with suppress(TemplateError):
-        return make([templates.text(text, data) for text in texts])
+        return make([templates.text(text, data, _CHARS_MAX) for text in texts])
     return make(texts)
 
 

@@ -132,7 +132,7 @@ def body(event: Event, config: PagerdutyConfig, fallback: FallbackTexts) -> byte
     """Encode an event as JSON, with as many alerts as fit. Details that cannot be sent are replaced by the reason."""
     try:
         text = json_body(event)
-        # Details that have passed a limit of templates may keep it with fewer alerts.
+        # Details that take too many steps may succeed with fewer alerts.
         if len(text) > _BYTES_MAX or (fallback.errors and len(fallback.texts.data.alerts) > 1):
             shorten = partial(_with_fewer_alerts, event, len(text), config, fallback)
             text = once(fallback.texts.built, ("event", hash(text)), shorten) or text

@@ -189,8 +189,8 @@ class Templates:
             text = "".join(run.output)
         except TemplateError as error:
             if error.overflow is not None and stop_at < OUTPUT_MAX:
-                # Ellipses stand for what a function has not given.
-                return _beginning([*run.output, error.overflow], stop_at + 1).ljust(stop_at + 1, "…")
+                # Dots stand for what a function has not given.
+                return _beginning([*run.output, error.overflow], stop_at + 1).ljust(stop_at + 1, ".")
             error.written = _beginning(run.output, _WRITTEN_MAX)
             raise
         except RecursionError:
