@@ -5,19 +5,13 @@ They admit posted alerts at the same moment, though, and none can take back an a
 node also keeps all that its peers have admitted. Each admits an alert only while it knows of fewer than the limit, so
 a process adds at most the limit to the total. Alerts that were admitted under a higher limit, or under none, have to
 fit this node's own. Otherwise a limit that is added to stop a runaway rule would change nothing.
-
-The alerts that nodes raise themselves are not counted. There is one for each heartbeat or silence at most.
 """
 
 from __future__ import annotations
 
 import heapq
-from collections import Counter
-from collections.abc import Iterator
-from contextlib import contextmanager
 
 from amfast._ext.alerts.table import StoredAlert, Table
-from amfast.model.own_alerts import is_own_alert
 from amfast.runtime.clock import Clock
 
 SPARE_ENTRIES = 100
@@ -34,37 +28,21 @@ class AlertnameLimit:
     def __init__(self, table: Table, clock: Clock, alerts_max: int) -> None:
         self._clock = clock
         self._max = alerts_max
-        self._is_admitted_before = False
         self._alerts: dict[str, dict[int, StoredAlert]] = {}
         self._ends: dict[str, list[tuple[int, int]]] = {}
-        self.refused: Counter[str] = Counter()
-        """The number of refused alerts, by ``alertname``."""
-        table.make_room = self.make_room
-        table.on_forgotten = self.forget
         table.on_shortened = self.end_earlier
 
-    @contextmanager
-    def admitted_before(self) -> Iterator[None]:
-        """Store alerts that a peer or an earlier process has admitted."""
-        self._is_admitted_before = True
-        try:
-            yield
-        finally:
-            self._is_admitted_before = False
+    def make_room(self, new: StoredAlert, name: str, *, may_exceed: bool) -> bool:
+        """Return whether another alert can be stored. If necessary, resolved ones are removed for it.
 
-    def make_room(self, new: StoredAlert) -> bool:
-        """Return whether another alert can be stored. If necessary, resolved ones are removed for it."""
-        labels = new.labels
-        if is_own_alert(labels):
-            return True
-        name = labels.get("alertname", "")
+        ``may_exceed`` is for an alert that a peer or an earlier process has admitted under no higher limit.
+        """
         alerts = self._alerts.setdefault(name, {})
         while len(alerts) >= self._max:
             ended = self._ended(name)
-            if ended is None and self._is_admitted_before:
+            if ended is None and may_exceed:
                 break
             if ended is None:
-                self.refused[name] += 1
                 return False
             ended.forget()
             alerts = self._alerts.setdefault(name, {})

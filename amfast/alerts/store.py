@@ -5,7 +5,7 @@ from __future__ import annotations
 import logging
 from collections import deque
 from collections.abc import AsyncIterator, Callable, Iterator, Sequence
-from contextlib import AbstractContextManager, nullcontext
+from contextlib import AbstractContextManager
 from itertools import pairwise
 from typing import Final, cast
 
@@ -14,7 +14,7 @@ from amfast._ext.alerts.alert_rows import dump, restore
 from amfast._ext.alerts.grouping import Places
 from amfast._ext.alerts.table import StoredAlert, Table, Watcher
 from amfast._ext.runtime.allocator import give_back
-from amfast.alerts.alertname_limit import AlertnameLimit
+from amfast.alerts.admission import Admission
 from amfast.alerts.incidents import Incidents
 from amfast.alerts.recent import RecentAlerts
 from amfast.alerts.senders import SenderFaults
@@ -24,6 +24,7 @@ from amfast.model.metric import Family, Summary, single
 from amfast.model.timestamp import NS
 from amfast.runtime.arrivals import OWN_WORK_S, Arrivals
 from amfast.runtime.clock import Clock
+from amfast.runtime.memory_budget import MemoryBudget
 from amfast.runtime.rounds import Signal
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, batches, exhaust
 
@@ -80,6 +81,7 @@ class AlertStore:
         is_uri: Callable[[str], bool],
         classic_names: bool = False,
         per_alertname_max: int = 0,
+        budget: MemoryBudget | None = None,
         names_in_metrics: bool = False,
         seed: int = 0,
     ) -> None:
@@ -101,12 +103,12 @@ class AlertStore:
         self.recent = RecentAlerts(self.table)
         self.incidents = Incidents(self.table, clock)
         self.unconfirmed = UnconfirmedAlerts(clock)
-        self._alertname_limit: AlertnameLimit | None = None
-        if per_alertname_max > 0:
-            self._alertname_limit = AlertnameLimit(self.table, clock, per_alertname_max)
+        self.admission = Admission(
+            self.table, budget or MemoryBudget(None, clock), clock, log, per_alertname_max
+        )
         self._per_alertname_max = per_alertname_max
         self._names_in_metrics = names_in_metrics
-        self._limited = self._saved_limit = 0
+        self._saved_limit = 0
         self.limited_ns = 0
         """The limit per alertname has last dropped an alert at this time; 0 if it never has."""
         self._news = 0
@@ -136,7 +138,8 @@ class AlertStore:
         Only a process that goes on needs this, as the simulator's does.
         """
         self.places.close()
-        self.table.make_room = self.table.on_forgotten = self.table.on_shortened = self.table.on_heard = None
+        self.admission.close()
+        self.table.on_heard = None
         self._on_freed = _ignore
         self.unconfirmed.members = None
         self.table.recent.clear()
@@ -237,10 +240,8 @@ class AlertStore:
         return max(self._per_alertname_max, 0)
 
     def admitted_under(self, limit: int) -> AbstractContextManager[None]:
-        """Store alerts that a peer or an earlier process has admitted. All are kept unless its limit was higher."""
-        if self._alertname_limit is None or not 0 < limit <= self.limit:
-            return nullcontext()
-        return self._alertname_limit.admitted_before()
+        """Store alerts that a peer or an earlier process has admitted. ``limit`` is its limit per alertname."""
+        return self.admission.admitted_before(under_same_limit=0 < limit <= self.limit)
 
     def _put_off(self, steps: Iterator[None]) -> None:
         self._behind.append(steps)
@@ -330,10 +331,10 @@ class AlertStore:
                 self.place(unplaced)
             alerts = self.table.take_posted()
             self._on_posted([(is_new, make_alert(*fields)) for is_new, fields in alerts])
-        if posted.dropped:
-            self._limited += posted.dropped
+        if posted.dropped and self.admission.over_name_limit:
             self.limited_ns = self._clock.now_ns()
-            attrs = {"alerts": posted.dropped, "limit": self._per_alertname_max}
+            attrs = {"alerts": self.admission.over_name_limit, "limit": self._per_alertname_max}
+            self.admission.over_name_limit = 0
             self._log.warning("Alerts dropped, too many of one alertname", extra={"attrs": attrs})
 
     def _place_unplaced(self) -> Iterator[None]:
@@ -353,18 +354,27 @@ class AlertStore:
                     yield stored
             await self._clock.pause()
 
-    async def place_all(self) -> None:
+    async def place_all(self, released_bytes: int = 0) -> None:
         """Find the groups of all stored alerts, as after a reload, with pauses.
 
         The resolved alerts that only their groups have kept from the last collection are removed first, if they have
         left those since. With frequent reloads they would otherwise be in a group again at every collection.
+        :meth:`Admission.shed` explains ``released_bytes``.
         """
         if self._collected_us is not None:
             age_ns = (self._clock.monotonic_us() - self._collected_us) * 1000
             await self._remove_resolved(age_ns, only_idle=True)
         start = -1
         while start:
-            start = self.places.sweep(max(start, 0), STEP_ITEMS)
+            first = max(start, 0)
+            if shed := self.admission.shed(first, STEP_ITEMS, released_bytes):
+                # The groups before the reload still hold the alerts that were shed, so a sweep would route those too.
+                for row in range(first, first + STEP_ITEMS):
+                    if row not in shed:
+                        self.places.sweep(row, 1)
+                start = self.places.sweep(first + STEP_ITEMS, 0)
+            else:
+                start = self.places.sweep(first, STEP_ITEMS)
             for _ in self._place_unplaced():
                 await self._clock.pause()
             await self._clock.pause()
@@ -471,15 +481,14 @@ class AlertStore:
             "Most alerts kept of one alertname; 0 for no limit.",
             float(self._per_alertname_max),
         )
-        limited: list[tuple[tuple[str, ...], float]] = [((), self._limited)] if self._limited else []
+        refused = self.admission.refused
+        limited: list[tuple[tuple[str, ...], float]] = [((), refused.total())] if refused else []
         if self._names_in_metrics:
-            limited = []
-            if self._alertname_limit:
-                limited = [((name,), count) for name, count in self._alertname_limit.refused.items()]
+            limited = [((name,), count) for name, count in refused.items()]
         yield Family(
             "alertmanager_alerts_limited_total",
             "counter",
-            "Alerts dropped by the limit per alertname.",
+            "Alerts dropped by the limit per alertname, or for lack of memory.",
             limited,
             ("alertname",) if self._names_in_metrics else (),
         )

@@ -27,6 +27,7 @@ from amfast.model.cluster_health import (
     ClusterHealth,
     FailingIntegration,
     Finding,
+    Flood,
     MemberHealth,
     Report,
 )
@@ -53,7 +54,7 @@ _REPEATED_NS: Final = 300 * NS
 _FIRST_FIELDS: Final = 10
 """The report of every version has this many fields."""
 _APPENDED_FIELDS: Final = 11
-"""These are the fields from the holes on, which older versions do not report."""
+"""These are the lists of texts from the holes on, which older versions do not report. The floods follow them."""
 _FILES: Final = {
     "amfast_silences_disk_failing": "silences",
     "amfast_nflog_disk_failing": "nflog",
@@ -75,6 +76,14 @@ class AccessTroubles(Protocol):
     def warnings(self) -> Iterator[str]: ...
 
 
+class MemoryTroubles(Protocol):
+    """What the guard of the node's memory has to report."""
+
+    def floods(self) -> tuple[Flood, ...]: ...
+
+    def warnings(self) -> Iterator[str]: ...
+
+
 class Health:
     """Finds the health of the cluster. ``disks`` are the parts that write files.
 
@@ -88,6 +97,7 @@ class Health:
         *,
         disks: Sequence[Measured],
         limited_ns: Callable[[], int],
+        memory: MemoryTroubles,
         sender_warnings: Callable[[], Sequence[str]],
         silence_warnings: Callable[[], Iterable[Finding]],
         access: AccessTroubles,
@@ -102,6 +112,7 @@ class Health:
         self._peer = peer
         self._disks = disks
         self._limited_ns = limited_ns
+        self._memory = memory
         self._sender_warnings = sender_warnings
         self._silence_warnings = silence_warnings
         self._clocks = None if peer is None else MemberClocks(peer, clock, log)
@@ -123,6 +134,13 @@ class Health:
         """Ask all live members, and return what their reports and the silences of this node show."""
         health = await self._of_members()
         return replace(health, warnings=(*self._silence_warnings(), *health.warnings))
+
+    async def floods(self) -> list[Flood]:
+        """Ask all live members for the floods of the last day, the latest first."""
+        reports = (member.report for member in (await self._of_members()).members if member.report)
+        return sorted(
+            (flood for report in reports for flood in report.floods), key=lambda flood: flood.ago_ms
+        )
 
     async def _of_members(self) -> ClusterHealth:
         peer = self._peer
@@ -194,6 +212,7 @@ class Health:
             warnings=_shortened(
                 [
                     *self._dropping(),
+                    *self._memory.warnings(),
                     *self._sender_warnings(),
                     *self._of_access(),
                     *of_gossip,
@@ -210,6 +229,7 @@ class Health:
             token_checksums=_shortened(self._access.token_checksums()),
             flags=(NO_SHARING_FLAG,) if peer is not None and self._sharing is None else (),
             contents=(self._in_force.config.content_digest, self._in_force.config.extra_content_digest),
+            floods=self._memory.floods(),
         )
 
     def _not_sharing_with(self) -> Iterator[tuple[str, str]]:
@@ -280,6 +300,10 @@ def decode_report(data: bytes) -> Report:
             values, str, int, bool, bool, int, list, list, list, list, list
         )
         version, config_hash, reload_failed, is_settled, peer_wait_ms = simple
+        appended: list[Any] = [
+            *map(_appended_texts, values[_FIRST_FIELDS : _FIRST_FIELDS + _APPENDED_FIELDS])
+        ]
+        appended += map(_floods, values[_FIRST_FIELDS + _APPENDED_FIELDS :][:1])
         return Report(
             version,
             config_hash,
@@ -291,7 +315,7 @@ def decode_report(data: bytes) -> Report:
             tuple(map(_failing_integration, integrations[:LISTED_MAX])),
             tuple(_row(files, *[str] * len(files))),
             tuple((name, why) for name, why in (_row(row, str, str) for row in unshared)),
-            *map(_appended_texts, values[_FIRST_FIELDS : _FIRST_FIELDS + _APPENDED_FIELDS]),
+            *appended,
         )
     except (ValueError, RecursionError):
         raise ValueError(_UNREADABLE) from None
@@ -311,6 +335,16 @@ def _failing_integration(values: object) -> FailingIntegration:
         return FailingIntegration(*_row(values, str, str, str, int, str))
     except ValueError:
         return FailingIntegration(*_row(values, str, str, str))
+
+
+def _floods(rows: object) -> tuple[Flood, ...]:
+    """Read the floods. As with the other appended fields, nonsense does not spoil the report."""
+    if not isinstance(rows, list):
+        return ()
+    try:
+        return tuple(Flood(*_row(row, str, str, str, int)) for row in rows[:LISTED_MAX])
+    except ValueError:
+        return ()
 
 
 def _appended_texts(texts: object) -> tuple[str, ...]:

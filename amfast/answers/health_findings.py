@@ -46,6 +46,13 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
         *_outages(reports, now_ns),
         *_sharing(reports),
         *_backlog(reports),
+        *_shared(
+            "flood",
+            {
+                member: [flood.sentence for flood in report.floods if flood.goes_on]
+                for member, report in reports.items()
+            },
+        ),
         *_shared("refused", {member: report.locked_out for member, report in reports.items()}),
         *_shared("safetyNet", {member: report.holes for member, report in reports.items()}),
         *_shared("file", {member: report.missing_files for member, report in reports.items()}),
@@ -86,7 +93,7 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
 
 def _with_members_named(finding: Finding, reports: int) -> Finding:
     """Name the members if only some have a setting, lack a file or refuse, or people would look at the wrong one."""
-    if finding.kind not in ("setting", "file", "refused") or len(finding.members) == reports:
+    if finding.kind not in ("setting", "file", "refused", "flood") or len(finding.members) == reports:
         return finding
     return finding._replace(text=f"at {_listed(finding.members)}: {finding.text}")
 

@@ -47,6 +47,7 @@ PARSERS: dict[str, Callable[[str], Any]] = {
     "duration": lambda text: values.parse_duration_ns(text) / 1e9,
     "int": values.parse_int,
     "size": values.parse_size,
+    "memory": values.parse_memory_limit,
     "float": values.parse_float,
     "level": values.parse_log_level,
     "format": values.parse_log_format,

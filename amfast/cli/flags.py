@@ -174,6 +174,13 @@ class Options:
         "How many alerts of one alertname are kept. No limit if 0 or less. "
         "Nodes that share alerts also keep those that the others have admitted at the same moment.",
     )
+    memory_limit: int | None = flag(
+        "memory.limit",
+        "memory",
+        "auto",
+        "How much memory the node may take, such as 256MiB. Near that, it refuses new alerts of a flood. With auto "
+        "it keeps within its cgroup and the machine; 0 turns this off. Alertmanager does not have this flag.",
+    )
     dispatch_maintenance_interval_s: float = flag(
         "dispatch.maintenance-interval",
         "duration",

@@ -30,6 +30,9 @@ _NUMBER = lazy_regex(r"([0-9]*)(?:\.([0-9]*))?")
 _UNIT = lazy_regex(r"[^.0-9]+")
 _FRACTION_DIGITS_MAX = 18
 _SIZE = lazy_regex(r"([0-9]{1,6})(|[kKMGT]i?B)")
+_MEMORY = lazy_regex(r"([0-9]{1,15}(?:\.[0-9]{1,6})?) ?(?:([KMGT])I?)?B?")
+_MEMORY_MIN = 1 << 20
+"""A smaller limit is a number whose unit was forgotten."""
 _SIZE_SHIFTS = {"": 0, "KB": 10, "KIB": 10, "MB": 20, "MIB": 20, "GB": 30, "GIB": 30, "TB": 40, "TIB": 40}
 
 
@@ -113,6 +116,17 @@ def parse_size(text: str) -> int:
     if size is None or (not size[2] and int(size[1])):
         raise AmfastError(f"not a size such as 100MB or 1GB, nor 0: {quote(text)}")
     return int(size[1]) << _SIZE_SHIFTS[size[2].upper()]
+
+
+def parse_memory_limit(text: str) -> int | None:
+    """Bytes, or None for ``auto``. It takes the spellings of Kubernetes and systemd too. Raises AmfastError."""
+    if text.lower() == "auto":
+        return None
+    if (size := _MEMORY.fullmatch(text.upper())) is not None:
+        limit = int(float(size[1]) * 1024 ** " KMGT".index(size[2] or " "))
+        if not limit or limit >= _MEMORY_MIN:
+            return limit
+    raise AmfastError(f"not a size such as 256MiB or 1GiB, nor auto or 0: {quote(text)}")
 
 
 def parse_log_level(text: str) -> str:

@@ -45,6 +45,7 @@ from amfast.daemon.installation import Installation
 from amfast.daemon.integration_changes import IntegrationChanges
 from amfast.daemon.loop_clock import local_offset_s
 from amfast.daemon.maintenance import Maintenance
+from amfast.daemon.memory_guard import MemoryGuard
 from amfast.daemon.on_call import OnCall
 from amfast.daemon.own_alerts import Watchers
 from amfast.daemon.past_mutes import PastMutes
@@ -84,6 +85,7 @@ from amfast.queries.mutes import Mutes
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.mail.pool import SmtpPool, tokens_through
 from amfast.runtime.clock import Clock
+from amfast.runtime.memory_budget import MemoryBudget
 from amfast.runtime.settling import SettlingCluster
 from amfast.runtime.tasks import Tasks
 from amfast.runtime.tracing import CurrentTracer
@@ -128,13 +130,15 @@ class App:
         self._queue = WorkQueue(clock, self._tasks)
         self._silences = parts.silences(options, clock, self._new_uuid, self._recording, self._queue)
         self._excluding = ExcludingSilences(self._silences, clock, environment.run, parts.logger("silences"))
-        self._store = parts.alert_store(options, clock, rng.getrandbits(64))
+        budget = MemoryBudget(environment.memory, clock)
+        self._store = parts.alert_store(options, clock, rng.getrandbits(64), budget)
         self._queries = AlertQueries(
             self._store,
             Mutes(self._store.table, self._silences, clock),
             clock,
             keys_in_metrics="group-key-in-metrics" in options.features,
         )
+        self._memory = MemoryGuard(budget, self._store, self._nflog, self._queries, clock)
         self._counts = NotifyCounts(by_receiver="receiver-name-in-metrics" in options.features)
         self._tracing = CurrentTracer()
         self._traces = TracingManager(self._tracing, parts.tls_contexts("tracing"), parts.logger("tracing"))
@@ -157,7 +161,11 @@ class App:
         self._web = WebAccess(options, clock, environment, self._tasks)
         self._answers = AnsweringParts(self._peer, self._history, self._nflog, self._recording, clock)
         self._server = self._web.server(
-            self._answer, self._permission_of, rng, self._store.senders.note_over_limit
+            self._answer,
+            self._permission_of,
+            rng,
+            self._store.senders.note_over_limit,
+            self._memory.free_bytes,
         )
         self._installation = self._build_installation(environment)
         self._downtime_news = DowntimeNews(self._nflog)
@@ -174,7 +182,9 @@ class App:
         self.health: Health
         """This exists once the node has started."""
         self._is_up = False
-        self._maintenance = Maintenance(clock, self._store, self._queries.mutes, self._config_file)
+        self._maintenance = Maintenance(
+            clock, self._store, self._queries.mutes, self._config_file, self._memory
+        )
         self.on_call = OnCall(self._queries, self._store.incidents, self._peer, self._extra, clock)
         self._set_callbacks()
 
@@ -443,6 +453,7 @@ class App:
             history=None if history is None else history.answer,
             has_history=self._answers.history is not None,
             loaded_ns=lambda: 0 if self._coordinator is None else self._coordinator.loaded_ns,
+            floods=None if self._site is None else self.health.floods,
             delay=Span(started_ns, started_ns + int(self._options.dispatch_start_delay_s * NS)),
         )
         return await explainer.answer(explainer_parts, matchers, limit, at_ns)
@@ -523,6 +534,7 @@ class App:
             log=parts.logger("configuration"),
             not_before_us=self._started_us + int(self._options.dispatch_start_delay_s * 1e6),
             run=self._environment.run,
+            gate=self._memory.gate,
         )
 
     def _cold_start(self, *, has_saved_alerts: bool) -> ColdStart:
@@ -584,6 +596,7 @@ class App:
             self._peer,
             disks=[self._folder] if self._history is None else [self._folder, self._history],
             limited_ns=lambda: self._store.limited_ns,
+            memory=self._memory,
             sender_warnings=self._store.senders.warnings,
             silence_warnings=self._excluding.warnings,
             log=parts.logger("cluster"),
@@ -631,6 +644,7 @@ class App:
             coordinator,
             self._queries,
             self._store,
+            self._memory,
             self._counts,
             self._silences,
             self._nflog,

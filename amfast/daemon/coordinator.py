@@ -18,9 +18,11 @@ from amfast.config.observability import Tracing as TracingConfig
 from amfast.config.types import Config, Receiver
 from amfast.daemon.config_changes import may_make_due
 from amfast.daemon.config_warnings import Findings, examine
+from amfast.daemon.memory_guard import receiver_costs
 from amfast.daemon.secret_files import SecretFiles
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.flush import Flush
+from amfast.dispatch.flush_gate import GROUP_BYTES, FlushGate
 from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route, build_routes
 from amfast.dispatch.route_cache import RouteCache
@@ -105,6 +107,7 @@ class LastingParts:
     """See :meth:`amfast.daemon.web_access.WebAccess.prepare`."""
     on_flushed: Callable[[Group, Flush, Alerts], Awaitable[None]] | None = None
     """See :attr:`amfast.dispatch.group.GroupContext.on_flushed`."""
+    gate: FlushGate | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -427,6 +430,7 @@ class Coordinator:
             is_shared_copy=parts.store.unconfirmed.is_shared_copy,
             on_flushed=parts.on_flushed,
             muting=intervals.muting,
+            gate=parts.gate,
         )
         await parts.record(new.config.event_recorder)
         self._reading = None
@@ -450,7 +454,9 @@ class Coordinator:
         self._follow_pipelines(new)
         self._warn_of_removed(previous, new)
         self.resolve_timeout_ns = new.config.global_.resolve_timeout_ns
-        await parts.store.place_all()
+        if parts.gate is not None:
+            parts.gate.costs = receiver_costs(new.config)
+        await parts.store.place_all(GROUP_BYTES * sum(leaving.count_groups() for leaving in self._leaving))
         await dispatcher.routed()
         for leaving in self._leaving:
             await dispatcher.succeed(leaving)

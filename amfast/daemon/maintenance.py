@@ -14,6 +14,7 @@ from amfast.daemon import garbage
 from amfast.daemon.clock_watch import ClockWatch
 from amfast.daemon.config_file import ConfigFile
 from amfast.daemon.coordinator import Coordinator
+from amfast.daemon.memory_guard import MemoryGuard
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import NS
 from amfast.queries.mutes import Mutes
@@ -23,7 +24,7 @@ from amfast.runtime.tasks import Tasks
 from amfast.web.server.settings import WebSettings
 
 WATCH_INTERVAL_S: Final = 2.0
-"""The node checks the clock, its new objects and the files that may change at this interval."""
+"""The node checks the clock, its memory, its new objects and the files that may change at this interval."""
 IDLE_INTERVAL_S: Final = 60.0
 """The node removes idle resolved alerts at this interval."""
 
@@ -33,7 +34,10 @@ _log = logging.getLogger("amfast")
 class Maintenance:
     """Runs the periodic work in background tasks, from :meth:`begin` until these are cancelled."""
 
-    def __init__(self, clock: Clock, store: AlertStore, mutes: Mutes, config_file: ConfigFile) -> None:
+    def __init__(
+        self, clock: Clock, store: AlertStore, mutes: Mutes, config_file: ConfigFile, memory: MemoryGuard
+    ) -> None:
+        self._memory = memory
         self._clock = clock
         self._store = store
         self._mutes = mutes
@@ -54,6 +58,7 @@ class Maintenance:
     ) -> None:
         """Begin all periodic work."""
         tasks.every(options.alerts_gc_interval_s, self._collect_alerts)
+        self._memory.begin(tasks)
         tasks.every(IDLE_INTERVAL_S, self._store.collect_idle)
         tasks.keep(partial(self._reload_when_asked, coordinator))
         tasks.every(options.data_maintenance_interval_s, coordinator.renew_outages)
@@ -69,9 +74,10 @@ class Maintenance:
         await in_steps(self._mutes.inhibitor.collect_garbage(), self._clock.pause)
 
     async def _poll(self) -> None:
-        """Look at the two things whose changes nobody announces."""
+        """Look at the things whose changes nobody announces."""
         await self.watch_clock()
         garbage.collect_young()
+        self._memory.poll()
 
     async def _reload_when_asked(self, coordinator: Coordinator) -> None:
         while True:

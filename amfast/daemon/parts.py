@@ -41,6 +41,7 @@ from amfast.notify.view.restored_alerts import DowntimeNews
 from amfast.receivers.payload import JSON_HEADERS
 from amfast.recorder import recorder
 from amfast.runtime.clock import Clock
+from amfast.runtime.memory_budget import MemoryBudget
 from amfast.runtime.work_queue import WorkQueue
 from amfast.sharing.sharing import Sharing
 from amfast.storage.alerts import AlertsFile, Contents
@@ -84,7 +85,7 @@ def silences(
     )
 
 
-def alert_store(options: Options, clock: Clock, seed: int) -> AlertStore:
+def alert_store(options: Options, clock: Clock, seed: int, budget: MemoryBudget) -> AlertStore:
     """The table of alerts. ``seed`` is secret, so that no sender can choose labels with colliding hashes."""
     return AlertStore(
         clock=clock,
@@ -94,6 +95,7 @@ def alert_store(options: Options, clock: Clock, seed: int) -> AlertStore:
         is_uri=is_request_uri,
         classic_names=matcher_mode(options) is MatcherMode.CLASSIC,
         per_alertname_max=options.alerts_per_alertname_limit,
+        budget=budget,
         names_in_metrics="alert-names-in-metrics" in options.features,
         seed=seed,
     )

@@ -23,6 +23,7 @@ from amfast.daemon.environment import MACHINE
 from amfast.daemon.loop_clock import FlushClock, LoopClock
 from amfast.daemon.systemd import Systemd
 from amfast.logs import log_unhandled
+from amfast.runtime.memory_limit import KernelMemory
 from amfast.runtime.named_files import NAMED_FILES
 from amfast.runtime.tasks import Tasks
 
@@ -70,7 +71,11 @@ def _raise_file_limit() -> None:
 async def _run(options: Options) -> int:
     clock = LoopClock()
     tasks = Tasks(clock)
-    environment = replace(MACHINE, protect_loop=partial(NAMED_FILES.protect_this_thread, time.monotonic))
+    environment = replace(
+        MACHINE,
+        memory=None if options.memory_limit == 0 else KernelMemory(options.memory_limit),
+        protect_loop=partial(NAMED_FILES.protect_this_thread, time.monotonic),
+    )
     app = App(options, clock, random.SystemRandom(), environment, flush_clock=FlushClock())
     stopping = asyncio.Event()
     loop = asyncio.get_running_loop()

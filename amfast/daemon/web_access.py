@@ -57,6 +57,7 @@ class WebAccess:
         permission_of: Callable[[WebRequest], Permission],
         rng: random.Random,
         on_lost_alerts: Callable[[str, int], None],
+        free_bytes: Callable[[], int],
     ) -> Server:
         """Return the web server. ``answer`` gets the requests that are allowed."""
         guard = Guard(
@@ -77,6 +78,7 @@ class WebAccess:
             still_allows=guard.still_allows,
             screen=guard.screen,
             on_over_limit=guard.note_over_limit,
+            free_bytes=free_bytes,
         )
 
     def asks_credentials(self) -> bool:

@@ -13,6 +13,7 @@ from amfast._ext.alerts.grouping import GroupRows, Places
 from amfast._ext.alerts.table import StoredAlert
 from amfast._ext.containers.large import LargeDict
 from amfast.dispatch.flush import Flush, FlushPipeline, PagerTimers, RenderLabels
+from amfast.dispatch.flush_gate import FlushGate
 from amfast.dispatch.flush_timers import SPACING_US, Entry, FlushTimers
 from amfast.dispatch.group import Group, GroupContext, GroupRoute
 from amfast.dispatch.group_details import GroupDetails, recorded_route
@@ -70,6 +71,7 @@ class Dispatcher:
         arrivals: Arrivals | None = None,
         muting: Muting = lambda _active, _mute, _at_ns: (),
         is_shared_copy: Callable[[StoredAlert], bool] = lambda _alert: False,
+        gate: FlushGate | None = None,
     ) -> None:
         self._root = root
         self.loaded_us = clock.monotonic_us()
@@ -108,6 +110,7 @@ class Dispatcher:
             on_flushed,
             self._pagers.of_alert,
             is_shared_copy,
+            gate,
         )
         self._late = WorkQueue(clock, on_done=partial(self._arrivals.end, _LATE_ROUTING))
         """Finds the groups of alerts for which that takes long."""
@@ -123,6 +126,17 @@ class Dispatcher:
     def group_of(self, route: Route, labels: Labels) -> Group | None:
         """The group of alerts with these labels on a route that takes them, if it is there."""
         return self._groups.get(route, route.group_values(labels))
+
+    def groups_of(self, labels: Labels) -> list[Group]:
+        """The present groups that an alert with these labels would join; none if routing it takes long."""
+        try:
+            routes = self._route_cache.of(labels, Budget()).routes
+        except OverBudgetError:
+            return []
+        return [group for route in routes if (group := self.group_of(route, labels)) is not None]
+
+    def count_groups(self) -> int:
+        return len(self._groups)
 
     @property
     def render_labels(self) -> RenderLabels:

@@ -32,6 +32,7 @@ from amfast.dispatch.flush import (
     Staged,
     Unusual,
 )
+from amfast.dispatch.flush_gate import FlushGate
 from amfast.dispatch.flush_timers import SPACING_US, FlushTimers
 from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.group_schedule import GroupSchedule
@@ -92,6 +93,8 @@ class GroupContext:
     """Gives :attr:`Group.pager` as it would be with another first alert; None if routing that takes too long."""
     is_shared_copy: Callable[[StoredAlert], bool] = lambda _alert: False
     """Says whether the node has an alert only because it shares alerts."""
+    gate: FlushGate | None = None
+    """Has flushes wait for each other while memory is short."""
     flushing: dict[RunningFlush, Group] = field(default_factory=dict)
     """The flushes that have a task or wait in line, in the order in which they got their first task."""
     peer_waits: dict[Group, PeerWait] = field(default_factory=dict)
@@ -222,7 +225,7 @@ class Group(GroupSchedule):
         """
         clock = self._shared.context.clock
         flushed_ns = clock.now_ns() + (due_us - self._shared.interval_us - clock.monotonic_us()) * 1000
-        if not self._has_firing(flushed_ns):
+        if not self.has_firing(flushed_ns):
             # Nothing has fired at the last flush of the last process, or since.
             self._await(Awaited.NEW_LIFE)
         elif not self._shared.pipeline.min_age_ns:
@@ -261,9 +264,10 @@ class Group(GroupSchedule):
         return all(alert.starts_at_ns > waited_since_ns for alert in self.rows.stored())
 
     def next_due_us(self) -> int | None:
-        """When a successor has to flush. A flush that is under way, was cut off or has failed is made again."""
+        """When a successor has to flush. A flush that waits, is under way, was cut off or has failed is made again."""
+        gate = self._shared.context.gate
         owes_flush = self._running or self.has_failed or self.state is GroupState.INTERRUPTED
-        if self.due_us is None or not owes_flush:
+        if self.due_us is None or not (owes_flush or (gate is not None and gate.is_waiting(self))):
             return self.due_us
         return self.due_us - self._shared.interval_us
 
@@ -322,9 +326,11 @@ class Group(GroupSchedule):
     # From one flush to the next
 
     def on_due(self, due_us: int) -> None:
-        """Begin a flush, unless the last one still prepares."""
+        """Begin a flush, unless the last one still prepares or memory is short."""
         if self.state not in BEFORE_DELIVERING:
-            self._begin_flush(due_us)
+            gate = self._shared.context.gate
+            if gate is None or gate.is_open or gate.lets_begin(self, due_us):
+                self._begin_flush(due_us)
             return
         self.state = GroupState.OVERDUE
         self._set_deadline(self._running[-1])
@@ -347,10 +353,10 @@ class Group(GroupSchedule):
             self._begin_flush(self._shared.context.clock.monotonic_us())
             return
         self.state = GroupState.DELIVERING
-        if alerts is not None and len(alerts.resolved) == len(alerts) and not self._has_firing():
+        if alerts is not None and len(alerts.resolved) == len(alerts) and not self.has_firing():
             self._await_new_life(latest.only_for)
 
-    def _has_firing(self, since_ns: int = 0) -> bool:
+    def has_firing(self, since_ns: int = 0) -> bool:
         """Whether an alert fires now, or has since a time. It may have begun to since the snapshot of a flush."""
         since_ns = since_ns or self._shared.context.clock.now_ns()
         return any(alert.ends_at_ns > since_ns for alert in self.rows.stored())
@@ -537,7 +543,7 @@ class Group(GroupSchedule):
             if blips is not before:
                 self._unusual = self._unusual._replace(blips=blips)
                 self._await(self._awaited)
-        if (running.number == 1 or self._unusual.pending) and not (alerts.firing or self._has_firing()):
+        if (running.number == 1 or self._unusual.pending) and not (alerts.firing or self.has_firing()):
             # A reload or a repeated resolution makes a group of alerts that are long over. It ends with this flush,
             # which lasts for the peer wait. An alert that fires meanwhile must not wait for a whole interval.
             # The same holds for each flush of a group that lives on only for pending resolutions.
@@ -660,7 +666,7 @@ class Group(GroupSchedule):
             unusual = self._unusual._replace(pending=pending or NO_HASHES, undelivered=NO_HASHES)
             self._unusual = USUAL_GROUP if unusual == USUAL_GROUP else unusual
         snapshot.forget_resolved(pending)
-        if pending and len(pending) == len(self.rows) and not self._has_firing():
+        if pending and len(pending) == len(self.rows) and not self.has_firing():
             self._await_new_life(flush.unusual.only_for)
 
     def _on_defect(self, running: RunningFlush, defect: Exception) -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 from heapq import nsmallest
@@ -42,6 +42,7 @@ from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.search_thread import SearchThread
 from amfast.model.alert import NEVER_NS
+from amfast.model.cluster_health import Flood
 from amfast.model.dataclass import dataclass
 from amfast.model.group_name import id_of
 from amfast.model.incident import QUIET_S
@@ -108,6 +109,8 @@ class ExplainerParts:
     """When the configuration in force was read."""
     delay: Span
     """The time of ``--dispatch.start-delay``."""
+    floods: Callable[[], Awaitable[Sequence[Flood]]] | None = None
+    """Asks the members which alerts they have refused for lack of memory."""
 
 
 async def explain(
@@ -148,7 +151,9 @@ async def explain(
                 labels, parts.store, (past_labels for past_labels, _ in recent.alerts.values()), parts.clock
             )
             retests = tuple((await inquiry.of_all()).retests)
-            unknown = ex.Unknown(near, parts.store.limited_ns, retests, parts.store.limit)
+            floods = await parts.floods() if parts.floods else ()
+            flood = next((each for each in floods if each.may_include(labels)), None)
+            unknown = ex.Unknown(near, parts.store.limited_ns, retests, parts.store.limit, flood)
             explanations = [replace(await explainer.explanation(labels, None), unknown=unknown)]
         if parts.routing.reloads == reloads:  # Otherwise a reload has replaced the groups.
             return count, [

@@ -10,6 +10,7 @@ from typing import Final, Literal
 
 from amfast.matching.matcher import Matcher
 from amfast.model.alert import NEVER_NS
+from amfast.model.cluster_health import Flood
 from amfast.model.coverage import Coverage
 from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
@@ -338,6 +339,8 @@ class Unknown:
     """See :attr:`amfast.explain.evidence.Evidence.retests`."""
     limit: int = 0
     """The limit per alertname; 0 if there is none."""
+    flood: Flood | None = None
+    """The latest flood of which such an alert may have been refused, at any member."""
 
 
 class ExplainedMember(NamedTuple):

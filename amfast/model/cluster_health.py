@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final, Literal
 
 from amfast.model.dataclass import dataclass
+from amfast.model.labels import Labels
 from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import Time, format_ms
 
@@ -13,6 +14,38 @@ SHARING_IS_OFF: Final = "sharing is off on this node"
 NO_SHARING_FLAG: Final = "--no-cluster.share-alerts"
 CLOCKS_APART_MAX_S: Final = 119
 """The guarantees hold while the clocks of senders and nodes are within this time of each other."""
+FLOOD_LASTS_MS: Final = 300_000
+"""A sender repeats an alert within this time. So a flood is over when nothing of it was refused for this long."""
+FLOOD_CHARS_MAX: Final = 120
+"""The name or the label names of a flood are cut to this length."""
+
+
+class Flood(NamedTuple):
+    """Alerts of which a node has refused some, because they would have filled its memory."""
+
+    alertname: str
+    """This is empty if the alerts have many names."""
+    description: str
+    """What the alerts have in common, such as ``alertname="SlowRequests"``."""
+    remedy: str
+    ago_ms: int
+    """The last of them was refused so long ago."""
+
+    @property
+    def goes_on(self) -> bool:
+        return self.ago_ms < FLOOD_LASTS_MS
+
+    def may_include(self, labels: Labels) -> bool:
+        """Whether an alert of which these labels are known may be one of the flood."""
+        name = labels.get("alertname", "")[:FLOOD_CHARS_MAX]
+        return not (name and self.alertname) or name == self.alertname
+
+    @property
+    def sentence(self) -> str:
+        return (
+            f"memory is short, so new alerts with {self.description} are refused, "
+            f"and nobody is notified of those; {self.remedy}"
+        )
 
 
 class FailingIntegration(NamedTuple):
@@ -80,6 +113,8 @@ class Report:
     """Those of its flags that show a finding to be intended."""
     contents: tuple[str, ...] = ()
     """The digests of its two files of configuration, without comments. An older member does not report them."""
+    floods: tuple[Flood, ...] = ()
+    """The floods of the last day."""
 
 
 @dataclass(frozen=True, slots=True)

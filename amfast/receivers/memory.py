@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Final
 
-from amfast.config.receivers.common import IntegrationBlock
 from amfast.config.receivers.email import EmailConfig
 from amfast.config.receivers.rocketchat import RocketchatConfig
 from amfast.config.receivers.webhook import WebhookConfig
+from amfast.config.types import IntegrationConfig
 from amfast.receivers.message import WHOLE_BYTES_MAX
 from amfast.template.meter import OUTPUT_MAX
 
@@ -21,7 +21,7 @@ _UNFITTED_BYTES_MAX: Final = 4 * OUTPUT_MAX
 """A kind without a limit for its text may have the longest one that it can get, in pieces, joined, and encoded."""
 
 
-def message_bytes(config: IntegrationBlock, text_bytes: int) -> int:
+def message_bytes(config: IntegrationConfig, text_bytes: int) -> int:
     """Return an upper estimate for alerts whose labels, annotations and URLs are ``text_bytes`` of JSON in all."""
     if isinstance(config, WebhookConfig) and config.payload is None:
         # The status, the times and the names of the fields are added, and the pieces are joined.

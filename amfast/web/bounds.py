@@ -17,6 +17,8 @@ BODIES_BYTES_MAX: Final = 96 << 20
 LARGE_BODY_BYTES: Final = 1 << 20
 LARGE_BODIES_BYTES_MAX: Final = 80 << 20
 """A large body is refused at this total already, which leaves room for the posts of Prometheus."""
+LARGE_BODY_COPIES: Final = 3
+"""Reading a large body may take this many times its size once more. It is refused if that much memory is not free."""
 UNSCREENED_BYTES_MAX: Final = 4 << 20
 """Below this total, a body that fits on the pad is read before access is decided.
 

@@ -169,4 +169,15 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: '{{ $labels.instance }} has more alerts of one name than it may keep'
-      description: Nobody is told of the others. The limit is --alerts.per-alertname-limit.
+      description: Nobody is told of the others. The limit is --alerts.per-alertname-limit, or the node's memory.
+  - alert: AmfastRefusesFlood
+    # The series begins with the first refusal, which increase() alone would miss.
+    expr: >-
+      increase(amfast_flood_refused_alerts_total{job="alertmanager"}[5m]) > 0
+      or (amfast_flood_refused_alerts_total{job="alertmanager"} unless amfast_flood_refused_alerts_total offset 5m)
+    labels: {severity: critical}
+    annotations:
+      summary: '{{ $labels.instance }} is short of memory, and refuses new alerts of {{ $labels.flood }}'
+      description: >-
+        Nobody is told of those, and other alerts are notified as usual. Correct the rule that makes them, drop them
+        with alert_relabel_configs, or give the node more memory.

@@ -189,6 +189,22 @@ tests:
     - {labels: '{alertname="AlertmanagerDropsAlerts"}', value: 1}
     - {labels: '{alertname="AlertmanagerRestarts"}', value: 1}
 
+- name: one flood is refused all at once, and another goes on
+  interval: 1m
+  input_series:
+  - {series: 'amfast_flood_refused_alerts_total{job="alertmanager", instance="a", flood="Once"}', values: '_x9 900x20'}
+  - {series: 'amfast_flood_refused_alerts_total{job="alertmanager", instance="a", flood="Slow"}', values: '5+100x30'}
+  promql_expr_test:
+  - expr: sum by (flood) (ALERTS{alertname="AmfastRefusesFlood", alertstate="firing"})
+    eval_time: 11m
+    exp_samples:
+    - {labels: '{flood="Once"}', value: 1}
+    - {labels: '{flood="Slow"}', value: 1}
+  - expr: sum by (flood) (ALERTS{alertname="AmfastRefusesFlood", alertstate="firing"})
+    eval_time: 20m
+    exp_samples:
+    - {labels: '{flood="Slow"}', value: 1}
+
 - name: a sender is refused for good, and another only once
   interval: 1m
   input_series:

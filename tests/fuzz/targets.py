@@ -345,7 +345,9 @@ def _refused(data: bytes) -> None:
     intake = AlertParser(table, classic_names=False, is_uri=bool)
     intake.post(KNOWN, NOW_NS, 0, 300 * SECOND_NS)
     table.collect(NOW_NS * 2, 0, 1 << 20)
-    table.make_room = lambda _new: False
+    table.ask_above_bytes = -1
+    table.make_room = lambda _new, _size, _ends_ns: False
+    table.may_grow = lambda _stored, _added: False
     with contextlib.suppress(BodyEmpty, BodyError, BodyInvalid):
         intake.post(data, NOW_NS, 0, 300 * SECOND_NS)
     table.sweep(0, 1 << 20)

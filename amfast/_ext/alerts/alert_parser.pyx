@@ -24,7 +24,7 @@ from amfast._ext.codec.scan cimport (
 )
 from amfast._ext.containers.sections cimport section_of
 from amfast._ext.containers.slots cimport NOTHING, slots_expect
-from amfast._ext.alerts.table cimport STORED, Form, Report, StoredAlert, Table
+from amfast._ext.alerts.table cimport ROW_BYTES, STORED, Form, Report, StoredAlert, Table
 from amfast._ext.codec.xxh64 cimport xxh64_with
 
 cdef enum:
@@ -706,6 +706,7 @@ cdef class AlertParser:
         cdef Form* form = &self.table.forms[number]
         cdef uint32_t* notes = room_for_pairs(&form.notes, alert.notes.size)
         cdef PairText url
+        self.table.parsed_bytes += ROW_BYTES + alert.raw_size
         if alert.notes.size:
             number_pairs(self.table.pool, alert.notes.at, alert.notes.size, self.note_guesses, True)
             for j in range(alert.notes.size):

@@ -21,7 +21,9 @@ from amfast._ext.messages.message cimport Text, reserve
 from amfast._ext.alerts.pool cimport FEW_PAIRS, Name, Pair, Pool, compare_bytes
 from amfast._ext.codec.protobuf cimport VARINT_BYTES_MAX, Reader, put_varint, read_nested, read_varint, reader_of
 from amfast._ext.containers.slots cimport NOTHING, Slots, slots_add, slots_home, slots_next, slots_resize
-from amfast._ext.alerts.table cimport RESTORED, STORED, TIMEOUT, Form, Row, StoredAlert, Table, notes_of
+from amfast._ext.alerts.table cimport (
+    RESTORED, ROW_BYTES, STORED, TIMEOUT, Form, Row, StoredAlert, Table, notes_of, text_size,
+)
 
 cdef enum:
     FLAG_TIMEOUT = 1
@@ -384,7 +386,8 @@ cdef bint _restore_row(Table table, _Slice pairs, Reader* reader, Lease* lease) 
     table._set_timeout(id, is_lent or flags & FLAG_TIMEOUT)
     table.states[id] |= RESTORED
     table.rows[id].lent_s = loaded.lent_s
-    if table.make_room is not None and not table.make_room(stored):
+    table.parsed_bytes += ROW_BYTES + text_size(table.pool, &table.rows[id], form)
+    if table.parsed_bytes > table.ask_above_bytes and not table.has_room(id, number, &loaded.ends):
         return False
     table._store(id)
     return True

@@ -18,3 +18,16 @@ cdef inline bint overlap(Row* row, Report* reported) noexcept nogil:
 cdef inline bint is_moment(Report* reported) noexcept nogil:
     # Whether a report begins when it ends, as those of senders do that know only the end.
     return not is_before(&reported.starts, &reported.ends) and not is_before(&reported.ends, &reported.starts)
+
+
+cdef inline void merge_times(Row* row, Report* reported, Instant* now, bint was_timeout) noexcept nogil:
+    # Merge the times of two reports of one label set (docs/development/alertmanager/api.md, Storing alerts).
+    cdef bint keeps_end = is_before(&reported.ends, &row.ends)
+    if is_before(now, &reported.ends):
+        keeps_end = keeps_end and not was_timeout
+    else:
+        keeps_end = keeps_end and not is_before(now, &row.ends)
+    if not is_before(&row.starts, &reported.starts):
+        row.starts = reported.starts
+    if not keeps_end:
+        row.ends = reported.ends

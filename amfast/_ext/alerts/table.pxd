@@ -22,6 +22,7 @@ cdef enum RowState:
 
 cdef enum:
     SHORT_FIRINGS_MAX = 50000  # between two scans of the history
+    ROW_BYTES = 400  # what an alert takes besides its texts: its row, its form, and its slots in the indexes
 
 cdef struct Row:
     # One label set. The row lives while the table stores it, a group holds it or a Python object refers to it.
@@ -70,6 +71,17 @@ cdef struct Form:
 
 cdef inline uint32_t* notes_of(Form* form) noexcept nogil:
     return numbers_of(&form.notes, form.notes_size)
+
+
+cdef inline size_t text_size(Pool pool, Row* row, Form* form) noexcept:
+    # Return how many bytes the labels of a row, and the annotations and the URL of a form, have as JSON.
+    cdef size_t size = 0 if form.url == NOTHING else pool.pairs[form.url].json_size
+    cdef uint32_t i
+    for i in range(row.labels_size):
+        size += pool.pairs[row.labels[i]].json_size
+    for i in range(form.notes_size):
+        size += pool.pairs[notes_of(form)[i]].json_size
+    return size
 
 
 cdef inline bint has_all(Row* row, list required_pairs) except -1:
@@ -136,7 +148,9 @@ cdef class Table:
     # Grows when an alert starts firing, is resolved or gets an earlier end, but not when it expires.
     cdef uint64_t turns
     cdef uint64_t seed, factor  # of the hash of bytes
-    cdef public object make_room
+    cdef public object make_room, may_grow
+    cdef public int64_t parsed_bytes, ask_above_bytes
+    cdef public int forms_max
     cdef public object on_forgotten
     cdef public object on_shortened
     cdef public object on_heard
@@ -173,7 +187,7 @@ cdef class Table:
     cdef bint _has_generator_url(self, uint32_t form) noexcept
     cdef void _set_timeout(self, uint32_t id, bint is_timeout) noexcept
     cdef void _set_known(self, uint32_t id, bint is_known) noexcept
-    cdef void _merge(self, uint32_t id, Report* reported, Instant* now) noexcept
+    cdef bint has_room(self, uint32_t id, uint32_t form, Instant* ends) except -1
     cdef int _set_form(self, uint32_t id, uint32_t form) except -1
     cdef void _drop_unless_current(self, uint32_t id, uint32_t form) noexcept
     cdef void _drop_form(self, uint32_t number) noexcept

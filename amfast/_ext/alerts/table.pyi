@@ -38,8 +38,19 @@ class Table:
     """The number of listed alerts. It does not include alerts that only groups still hold."""
     held: int
     """The number of rows in use, listed or not."""
-    make_room: Callable[[StoredAlert], bool] | None
-    """The table calls this before it stores a new alert, and drops the alert if the answer is False."""
+    parsed_bytes: int
+    """A running total of the alerts and new annotations that have come, refused ones too. It never falls."""
+    ask_above_bytes: int
+    """While ``parsed_bytes`` is above this, the table calls the next two. At first it never is."""
+    make_room: Callable[[StoredAlert, int, int], bool] | None
+    """This gets a new alert, its size in bytes and its end in ns. The table drops the alert if the answer is False."""
+    may_grow: Callable[[StoredAlert, int], bool] | None
+    """This gets a stored alert, and by how many bytes its new annotations are longer, which may be negative.
+
+    If the answer is False, the alert takes the times of the report, and keeps its annotations and its URL.
+    """
+    forms_max: int
+    """Besides the current form of an alert, the table keeps at most so many, with which it spares the parser."""
     on_forgotten: Callable[[StoredAlert], None] | None
     """The table calls this with every alert that it stops storing."""
     on_shortened: Callable[[StoredAlert], None] | None

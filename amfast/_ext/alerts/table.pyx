@@ -3,7 +3,7 @@
 
 cimport cython
 from cpython.ref cimport Py_XDECREF
-from libc.stdint cimport int64_t, uint8_t, uint32_t, uint64_t
+from libc.stdint cimport INT64_MAX, int64_t, uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport free, malloc, realloc
 from libc.string cimport memcmp, memcpy, memset
 
@@ -19,7 +19,7 @@ from amfast._ext.alerts.pool cimport SOURCE_ANCHOR as POOL_SOURCE_ANCHOR
 from amfast._ext.alerts.pool cimport TARGET_ANCHOR as POOL_TARGET_ANCHOR
 from amfast._ext.alerts.pool cimport Pair, Pool, free_pairs
 from amfast._ext.alerts.recent cimport is_unrepeated_news
-from amfast._ext.alerts.report_times cimport has_ended, is_moment, overlap
+from amfast._ext.alerts.report_times cimport has_ended, is_moment, merge_times, overlap
 from amfast._ext.alerts.sorting cimport Fingerprinted, sort_into
 from amfast._ext.containers.sections cimport section_of, sections_fit, sections_free, sections_init, sections_used
 from amfast._ext.containers.slots cimport NOTHING, Slots, slots_add, slots_home, slots_next, slots_remove
@@ -101,6 +101,8 @@ cdef class Table:
         self.router = Router()
         self.watcher = Watcher()
         self.marks_version = 1
+        self.ask_above_bytes = INT64_MAX
+        self.forms_max = FORMS_MAX
         self.job = self.pool.name_number(b"job", 3)
         self.instance = self.pool.name_number(b"instance", 8)
         sections_init(&self.by_labels)
@@ -274,18 +276,20 @@ cdef class Table:
         if self.watcher.is_copying and not self.watcher.admit(id, reported):
             self._drop_unless_current(id, form)
             return 0
-        if not is_stored:
-            if self.make_room is not None:
-                held = self.look_at(id)  # keeps the row alive during the callback
-                if not self.make_room(held):
-                    self._drop_unless_current(id, form)
+        if self.parsed_bytes > self.ask_above_bytes and (not is_stored or form != row.current_form):
+            held = self.look_at(id)  # keeps the row alive during the callback
+            if not self.has_room(id, form, &reported.ends):
+                self._drop_unless_current(id, form)
+                if not is_stored:
                     return 1
+                form = self.rows[id].current_form  # The alert takes the new times, and keeps its annotations.
+        if not is_stored:
             self._store(id)
-            row = &self.rows[id]
+        row = &self.rows[id]
         is_anew = is_restored and begins_anew(&row.incident, &reported.starts, &reported.ends, now, self.quiet_us)
         cdef bint may_merge = is_stored and not (self.watcher.is_copying or is_anew)
         if may_merge and overlap(row, reported):
-            self._merge(id, reported, now)
+            merge_times(row, reported, now, was_timeout)
         elif may_merge and is_before(&row.starts, &reported.starts) and is_moment(reported):
             row.ends = reported.ends
         else:  # What inhibits an alert depends on when it began.
@@ -339,18 +343,14 @@ cdef class Table:
     cdef void _set_known(self, uint32_t id, bint is_known) noexcept:
         self.states[id] = (self.states[id] & ~<int>KNOWN_TO_FIRE) | (KNOWN_TO_FIRE if is_known else 0)
 
-    cdef void _merge(self, uint32_t id, Report* reported, Instant* now) noexcept:
-        """Merge the times of two reports of one label set (docs/development/alertmanager/api.md, Storing alerts)."""
+    cdef bint has_room(self, uint32_t id, uint32_t form, Instant* ends) except -1:
+        """Ask whether a row may be stored with a form. The caller has to keep the row alive."""
         cdef Row* row = &self.rows[id]
-        cdef bint keeps_end = is_before(&reported.ends, &row.ends)
-        if is_before(now, &reported.ends):
-            keeps_end = keeps_end and not self.states[id] & TIMEOUT
-        else:
-            keeps_end = keeps_end and not is_before(now, &row.ends)
-        if not is_before(&row.starts, &reported.starts):
-            row.starts = reported.starts
-        if not keeps_end:
-            row.ends = reported.ends
+        cdef int64_t size = text_size(self.pool, row, &self.forms[form])
+        if not self.states[id] & STORED:
+            return self.make_room(self.look_at(id), ROW_BYTES + size, total_ns(ends))
+        size -= text_size(self.pool, row, &self.forms[row.current_form])
+        return self.may_grow(self.look_at(id), size)
 
     cdef int _set_form(self, uint32_t id, uint32_t form) except -1:
         """Make the annotations and the URL of ``form`` the row's current ones."""
@@ -409,7 +409,7 @@ cdef class Table:
         while sibling != NOTHING:
             count += 1
             sibling = self.forms[sibling].sibling
-        if count > FORMS_MAX:
+        if count > self.forms_max:
             self.crowded.append(self.look_at(form.row))
             self.states[form.row] |= CROWDED
         return 0
@@ -439,7 +439,7 @@ cdef class Table:
             while sibling != NOTHING:
                 next = self.forms[sibling].sibling
                 count += 1
-                if count > FORMS_MAX and sibling != self.rows[alert.row].current_form:
+                if count > self.forms_max and sibling != self.rows[alert.row].current_form:
                     self._drop_form(sibling)
                 sibling = next
         return 0

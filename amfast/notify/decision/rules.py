@@ -528,7 +528,7 @@ def _only_seems_over(draft: _DraftMessage) -> bool:
         return False
     flush, record = draft.case.flush, draft.case.record
     unusual = flush.unusual
-    if unusual.maybe_inhibited or not unusual.cut_off.isdisjoint(record.pending):
+    if unusual.maybe_inhibited or unusual.has_refused or not unusual.cut_off.isdisjoint(record.pending):
         return True
     ended = record.told.intersection(draft.resolved)
     muted_firing = len(flush.muted) - len(flush.muted_resolved)

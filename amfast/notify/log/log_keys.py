@@ -49,6 +49,11 @@ def key_of_readings(group_key: str, receiver: str) -> Key:
     return group_key.encode(), f"{receiver} (ages)", "min_age", 0
 
 
+def key_of_refusals(group_key: str) -> Key:
+    """The key under which the log has until when refused alerts of a group fire."""
+    return group_key.encode(), "(refused)", "memory", 0
+
+
 # Notes that belong to no group
 
 

@@ -20,6 +20,7 @@ from amfast.model.news import only
 from amfast.model.shift import Shift
 from amfast.model.span import Span
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.log.refusal_log import refused_until_ns
 from amfast.notify.view.cold_start import ColdStart
 from amfast.notify.view.min_age import MinAge
 from amfast.notify.view.stage import Muter, Muters, Stage
@@ -284,7 +285,10 @@ def _begins_between(mutes: Sequence[Span], ended_ns: int, now_ns: int) -> bool:
 
 
 class AwaitSenders(Stage):
-    """Marks the alerts that have run out unconfirmed. It drops none, because an integration may be owed their page."""
+    """Marks the alerts that have run out unconfirmed, and a group of which firing alerts were refused.
+
+    It drops none, because an integration may be owed their page.
+    """
 
     span_name = ""
     reason = "unconfirmed"
@@ -304,6 +308,8 @@ class AwaitSenders(Stage):
         context = self._context
         if context is None or context.run_out is None or not context.run_out.may_concern(alerts):
             return flush, alerts
+        if refused_until_ns(context.nflog, flush.group_key) > flush.now_ns:
+            return None
         return None if completed(context.run_out.finding(alerts, context.clock)) else (flush, alerts)
 
     async def annotate(self, flush: Flush, alerts: Alerts) -> Flush:
@@ -315,7 +321,13 @@ class AwaitSenders(Stage):
         if cut_off_us:
             flush.group.flush_by(min(cut_off_us.values()) + MARGIN_US)
         unconfirmed, cut_off = frozenset(gaps.keys() - cut_off_us), frozenset(cut_off_us)
-        return flush._replace(unusual=flush.unusual._replace(unconfirmed=unconfirmed, cut_off=cut_off))
+        refused_for_ns = refused_until_ns(context.nflog, flush.group_key) - flush.now_ns
+        has_refused = refused_for_ns > 0
+        if has_refused and not alerts.firing:
+            flush.group.flush_by(context.clock.monotonic_us() + refused_for_ns // 1000 + MARGIN_US)
+        return flush._replace(
+            unusual=flush.unusual._replace(unconfirmed=unconfirmed, cut_off=cut_off, has_refused=has_refused)
+        )
 
     async def __call__(self, _flush: Flush, alerts: Alerts) -> Alerts:
         return alerts

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+import sys
 from collections.abc import Awaitable, Callable
 from typing import Any, Protocol, TypeAlias
 
@@ -47,6 +48,7 @@ class ServerContext(ServerShared):
         "clock",
         "connected",
         "connections",
+        "free_bytes",
         "handler",
         "log",
         "on_over_limit",
@@ -61,6 +63,7 @@ class ServerContext(ServerShared):
         self.settings = settings
         self.screen: Screen = lambda _request, _held_bytes: None
         self.on_over_limit: Callable[[WebRequest, int], None] = lambda _request, _status: None
+        self.free_bytes: Callable[[], int] = lambda: sys.maxsize
         self.still_allows: Callable[[WebRequest], bool] = lambda _request: True
         self.answer_heads = AnswerHeads(clock, tuple if settings is None else settings.headers)
         super().__init__(

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import socket
+import sys
 from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final
@@ -35,15 +36,18 @@ class Server:
         still_allows: Callable[[WebRequest], bool] = lambda _request: True,
         screen: Screen = lambda _request, _held_bytes: None,
         on_over_limit: Callable[[WebRequest, int], None] = lambda _request, _status: None,
+        free_bytes: Callable[[], int] = lambda: sys.maxsize,
     ) -> None:
         """``settings`` are those of ``--web.config.file``, if any. Passwords are checked by the handler.
 
         A long response is cut when ``still_allows`` no longer holds for its request. ``on_over_limit`` gets each
-        request whose body is too large or finds no room, and the status of its refusal.
+        request whose body is too large or finds no room, and the status of its refusal. ``free_bytes`` measures how
+        much memory the process may still take.
         """
         self._context = ServerContext(handler, clock, log, settings)
         self._context.still_allows = still_allows
         self._context.screen = screen
+        self._context.free_bytes = free_bytes
         self._context.on_over_limit = on_over_limit
         self._clock = clock
         self._log = log

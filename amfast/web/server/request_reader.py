@@ -428,10 +428,17 @@ class RequestReader(asyncio.BufferedProtocol):
         if self._body_bytes > bounds.BODY_BYTES_MAX:
             self._refuse(_BIG_BODY)
         elif all_bytes > bounds.BODIES_BYTES_MAX or (
-            self._body_bytes > bounds.LARGE_BODY_BYTES and all_bytes > bounds.LARGE_BODIES_BYTES_MAX
+            all_bytes > bounds.LARGE_BODY_BYTES and not self._has_room(all_bytes)
         ):
             self._refuse(refusal(503))
         return not self._io.ignores_input
+
+    def _has_room(self, all_bytes: int) -> bool:
+        """Whether the bodies of all connections may take so much. A large body is refused before a small one is."""
+        if self._body_bytes > bounds.LARGE_BODY_BYTES:
+            affordable_bytes = self._context.free_bytes() // bounds.LARGE_BODY_COPIES
+            return all_bytes <= min(bounds.LARGE_BODIES_BYTES_MAX, affordable_bytes)
+        return all_bytes <= bounds.UNSCREENED_BYTES_MAX or all_bytes <= self._context.free_bytes()
 
     def _release(self, body_bytes: int) -> None:
         self._held_bytes -= body_bytes

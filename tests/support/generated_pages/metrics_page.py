@@ -56,6 +56,7 @@ _RULES: Final = """## Alerts about the node
 
 _SECTIONS: Final = (
     ("Alerts", ("alertmanager_alerts", "amfast_alerts")),
+    ("Memory", ("amfast_memory", "amfast_flood", "amfast_flushes_waiting")),
     ("Groups", ("alertmanager_dispatcher", "amfast_flushes", "amfast_decisions")),
     (
         "Notifications",

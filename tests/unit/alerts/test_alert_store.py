@@ -201,7 +201,7 @@ def test_a_store_with_a_limit_is_collected_once_it_was_closed(*, is_closed: bool
     async def main(clock: VirtualClock) -> None:
         store = make_store(clock, limit=2)
         post(store, alert(alertname="n", i="1"))
-        left = weakref.ref(store._alertname_limit)
+        left = weakref.ref(store.admission._name_limit)
         if is_closed:
             store.close()
         del store

@@ -15,7 +15,7 @@ storage_path=data/ storage_alerts=True
 data_retention_s=432000.0 data_maintenance_interval_s=900.0
 silences_max_silences=0 silences_max_silence_size_bytes=0 history_size=104857600
 history_retention_s=2592000.0 log_silences=False alerts_gc_interval_s=1800.0
-alerts_per_alertname_limit=0 dispatch_maintenance_interval_s=30.0 dispatch_start_delay_s=0.0
+alerts_per_alertname_limit=0 memory_limit=None dispatch_maintenance_interval_s=30.0 dispatch_start_delay_s=0.0
 web_systemd_socket=False web_listen_address=(':9093',) web_config_file= web_external_url= web_route_prefix=
 web_page_title= web_cors_origin=()
 web_get_concurrency=0 web_timeout_s=0.0

@@ -1,0 +1,255 @@
+"""Decides which new alerts the store takes: from senders, from members and from the disk alike.
+
+There are two reasons to refuse one. ``--alerts.per-alertname-limit`` bounds the number of alerts of a name
+(``alertname_limit.py``). Near the limit of its memory, the node bounds their bytes (``runtime/memory_budget.py``).
+
+Asking for each alert would cost more than storing it. So while memory is plentiful, the table gets a credit of bytes,
+and asks again only when it has parsed that much. The node has three states:
+
+=========  =============================================  =============================================================
+state      free memory, after what flushes will need      a new alert
+=========  =============================================  =============================================================
+calm       more than ``WATCH_MARGIN`` above the line      is stored unasked
+watching   above the line                                 is stored, and charged to its account
+short      below the line                                 is stored if its account may have more of the reserve
+=========  =============================================  =============================================================
+
+The accounts begin before the line is reached, so that they show by then whose alerts fill the node.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections import Counter
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from typing import Final, Protocol
+
+from amfast._ext.alerts.table import StoredAlert, Table
+from amfast._ext.runtime.allocator import give_back
+from amfast.alerts.alertname_limit import AlertnameLimit
+from amfast.alerts.floods import Floods
+from amfast.model.labels import Labels
+from amfast.model.own_alerts import is_own_alert
+from amfast.runtime.clock import Clock
+from amfast.runtime.memory_budget import MemoryBudget, Shares, is_critical
+
+FREE_LINE: Final = 0.20
+"""No alert is refused while this part of the capacity is free. Requests, lists and other processes need it."""
+FLUSHED_LINE: Final = 0.08
+"""The same holds for this part, which has to be left when the flushes have taken what the stored alerts need."""
+WATCH_MARGIN: Final = 0.15
+CRITICAL_MARGIN: Final = 0.03
+"""For critical alerts the lines lie lower by this part of the capacity, so that they are refused last."""
+ADMITTED_MARGIN: Final = 0.02
+"""So they do for alerts that a member or an earlier process has taken. Nodes of one size then hold the same alerts."""
+HELD_MARGIN: Final = 0.06
+"""The lines lie lowest for alerts that the node holds already, when they get longer annotations or new groups."""
+RESERVES: Final = 0.06, 0.015, 0.02
+MEASURED_BYTES: Final = 256 << 10
+"""While it watches, the node measures its memory each time that it has taken this much."""
+COST_FACTOR: Final = 16
+"""With its groups and their flushes, an alert may cost this many times its bytes. The credit is smaller by as much."""
+CREDIT_MAX: Final = 16 << 20
+"""The credit ends after this much at the latest, because the limit may have been lowered."""
+PLACED_BYTES: Final = 500
+"""A stored alert that is routed anew counts as this many bytes that have come."""
+GIVE_BACK_US: Final = 5_000_000
+"""Before it refuses, the node returns freed memory to the system, but no more often than this."""
+
+
+class Groups(Protocol):
+    """What admission has to know of the groups of alerts. See :class:`amfast.daemon.memory_guard.MemoryGuard`."""
+
+    def needs(self, taken_bytes: int, /) -> tuple[int, int]:
+        """The bytes that must be free for flushes and a reload, and the bytes that the groups of an average alert take.
+
+        ``taken_bytes`` have been stored since the last call.
+        """
+        ...
+
+    def note_refused(self, labels: Labels, ends_ns: int, /) -> bool:
+        """Tell the groups of a firing alert that it is refused. Returns False if one of them cannot do without it."""
+        ...
+
+
+class Admission:
+    """Answers the table when it asks for room. ``per_alertname_max`` is 0 for no limit on the number."""
+
+    def __init__(
+        self, table: Table, budget: MemoryBudget, clock: Clock, log: logging.Logger, per_alertname_max: int
+    ) -> None:
+        self._table = table
+        self._budget = budget
+        self._clock = clock
+        self._name_limit = AlertnameLimit(table, clock, per_alertname_max) if per_alertname_max > 0 else None
+        self._shares = Shares(budget, RESERVES)
+        self.floods = Floods(budget, clock, log)
+        self.groups: Groups | None = None
+        self.on_short: Callable[[], None] = lambda: None
+        """This is called whenever a measurement finds the node near its line or below it."""
+        self.is_watching = False
+        self.refused: Counter[str] = Counter()
+        """The number of refused alerts by ``alertname``, or by an empty text for a flood of many names."""
+        self.over_name_limit = 0
+        """How many of them ``--alerts.per-alertname-limit`` has refused since the store has last logged that."""
+        self._is_admitted_before = self._is_under_same_limit = False
+        self._spare_bytes = self._group_bytes = 0
+        self._taken_bytes = self._measured_at_bytes = self._credit_ends_at_bytes = 0
+        """The bytes taken since the last measurement, and two values of ``Table.parsed_bytes``."""
+        self._given_back_us: int | None = None
+        self._forms_max = table.forms_max
+        budget.measure()
+        # The callbacks make a cycle of references, which the many short-lived stores of explain must not have.
+        if budget.has_limit or self._name_limit is not None:
+            table.make_room = self._make_room
+            table.may_grow = self._may_grow
+            self.measure()
+
+    def close(self) -> None:
+        """End the cycles of references through the table."""
+        table = self._table
+        table.make_room = table.may_grow = table.on_forgotten = table.on_shortened = self.groups = None
+        self.on_short = lambda: None
+
+    @contextmanager
+    def admitted_before(self, *, under_same_limit: bool) -> Iterator[None]:
+        """Store alerts of a peer or an earlier process, whose limit per alertname may have been no higher."""
+        self._is_admitted_before, self._is_under_same_limit = True, under_same_limit
+        try:
+            yield
+        finally:
+            self._is_admitted_before = self._is_under_same_limit = False
+
+    # Measuring
+
+    def measure(self) -> None:
+        """Find out how much memory is spare, and for how long the table need not ask."""
+        budget, table = self._budget, self._table
+        taken_bytes = self._taken_bytes if self.is_watching else table.parsed_bytes - self._measured_at_bytes
+        owed_bytes = 0
+        budget.measure()
+        if self.groups is not None and budget.has_limit:
+            owed_bytes, self._group_bytes = self.groups.needs(taken_bytes)
+        needed_bytes = max(budget.part(FREE_LINE), owed_bytes + budget.part(FLUSHED_LINE))
+        if budget.free_bytes < needed_bytes + budget.part(CRITICAL_MARGIN):
+            self._give_back()
+            self.on_short()
+        self._spare_bytes = budget.free_bytes - needed_bytes
+        calm_bytes = self._spare_bytes - budget.part(WATCH_MARGIN)
+        # The accounts are closed only well above the point at which they were opened, or they would be lost in a dip.
+        self.is_watching = calm_bytes < budget.part(CRITICAL_MARGIN if self.is_watching else 0)
+        if not self.is_watching:
+            self._shares.clear()
+        self._taken_bytes, self._measured_at_bytes = 0, table.parsed_bytes
+        credit_bytes = min(max(calm_bytes // COST_FACTOR, MEASURED_BYTES), CREDIT_MAX)
+        self._credit_ends_at_bytes = table.parsed_bytes + credit_bytes
+        asks_always = self.is_watching or self._name_limit is not None
+        table.ask_above_bytes = -1 if asks_always else self._credit_ends_at_bytes
+        table.on_forgotten = self._forget if asks_always else None
+        # The forms in which an alert was posted earlier only spare the parser, and may double the alert's size.
+        table.forms_max = 0 if self.is_watching else self._forms_max
+
+    def _give_back(self) -> None:
+        now_us = self._clock.monotonic_us()
+        if self._given_back_us is None or now_us - self._given_back_us >= GIVE_BACK_US:
+            self._given_back_us = now_us
+            give_back()
+            self._budget.measure()
+
+    def _must_ask(self) -> bool:
+        """Whether an alert has to be charged to an account. Memory is measured first if that is due."""
+        if self.is_watching:
+            is_due = self._taken_bytes > MEASURED_BYTES
+        else:
+            is_due = self._table.parsed_bytes > self._credit_ends_at_bytes
+        if is_due:
+            self.measure()
+        return self.is_watching
+
+    def _is_short(self, size: int, margin: float) -> bool:
+        """Whether so many more bytes would have to come from a reserve, if the lines lie lower by a margin."""
+        return self._taken_bytes + size > self._spare_bytes + self._budget.part(margin)
+
+    def _charge(self, stored: StoredAlert, labels: Labels, size: int, *, is_from_reserve: bool) -> None:
+        self._shares.charge(stored.key, labels, size, is_from_reserve=is_from_reserve)
+        self._taken_bytes += size
+
+    # What the table calls
+
+    def _make_room(self, new: StoredAlert, size: int, ends_ns: int) -> bool:
+        must_ask = self._must_ask()
+        if not (must_ask or self._name_limit):
+            return True
+        labels = new.labels
+        if is_own_alert(labels):  # There is at most one for each heartbeat or silence.
+            return True
+        size += self._group_bytes
+        margin = CRITICAL_MARGIN * is_critical(labels) + ADMITTED_MARGIN * self._is_admitted_before
+        is_short = must_ask and self._is_short(size, margin)
+        if is_short and self._refuses(labels, size, ends_ns):
+            return False
+        name = labels.get("alertname", "")
+        if self._name_limit and not self._name_limit.make_room(
+            new, name, may_exceed=self._is_under_same_limit
+        ):
+            self.refused[name] += 1
+            self.over_name_limit += 1
+            return False
+        if must_ask:
+            self._charge(new, labels, size, is_from_reserve=is_short)
+        return True
+
+    def _refuses(self, labels: Labels, size: int, ends_ns: int) -> bool:
+        """Decide on an alert while memory is short, and make a refusal known."""
+        if (level := self._shares.refusing_level(labels, size)) is None:
+            return False
+        # Prometheus repeats a resolution for 15 minutes. Nobody misses that of an alert which the node does not have.
+        if ends_ns <= self._clock.now_ns():
+            return True
+        if self.groups is not None and not self.groups.note_refused(labels, ends_ns):
+            return False
+        self.refused[self.floods.note(labels, level)] += 1
+        return True
+
+    def _may_grow(self, stored: StoredAlert, added_bytes: int) -> bool:
+        """Decide on longer annotations for a stored alert, which could fill the node as well as new alerts."""
+        if not self._must_ask() or added_bytes <= 0:
+            return True
+        labels = stored.labels
+        is_short = self._is_short(added_bytes, HELD_MARGIN)
+        if is_short and self._shares.refusing_level(labels, added_bytes) is not None:
+            return False
+        self._charge(stored, labels, added_bytes, is_from_reserve=is_short)
+        return True
+
+    def _forget(self, gone: StoredAlert) -> None:
+        if self._name_limit is not None:
+            self._name_limit.forget(gone)
+        if gone.key in self._shares:
+            self._shares.release(gone.key, gone.labels)
+
+    # Routing stored alerts anew
+
+    def shed(self, start: int, count: int, released_bytes: int) -> set[int]:
+        """Before some rows are routed at a start or a reload, remove the alerts that do not fit, and return their rows.
+
+        Only routing shows what the alerts cost. Under a new ``group_by``, each may get a group of its own. When the
+        reload is over, the old groups will release ``released_bytes``.
+        """
+        self._table.parsed_bytes += count * PLACED_BYTES
+        if not (self._budget.has_limit and self._must_ask()):
+            return set()
+        rows = set()
+        size = PLACED_BYTES + self._group_bytes
+        for stored in self._table.having([], start, count)[1]:
+            labels = stored.labels
+            is_short = self._is_short(size - released_bytes, HELD_MARGIN) and not is_own_alert(labels)
+            if is_short and self._refuses(labels, size, stored.ends_at_ns):
+                stored.forget()
+                rows.add(stored.row)
+            elif stored.key in self._shares and not is_short:
+                self._taken_bytes += size  # It was charged when it was stored.
+            else:
+                self._charge(stored, labels, size, is_from_reserve=is_short)
+        return rows

@@ -1,0 +1,187 @@
+"""Keeps the node within its memory, by connecting the parts that take it.
+
+Near the limit three things happen, in this order:
+
+1. The node gives up what is cheap: freed memory, earlier forms of alerts, and resolved alerts that were notified.
+2. Large work waits for other large work (``dispatch/flush_gate.py``), and large requests find no room.
+3. New alerts of whatever fills the node are refused (``alerts/admission.py``).
+
+``runtime/memory_budget.py`` explains how the last of the memory is divided.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections.abc import Iterator
+from functools import partial
+from typing import Final
+
+from amfast.alerts.store import AlertStore
+from amfast.config.types import Config
+from amfast.dispatch.flush_gate import FLUSH_LINE, GROUP_BYTES, FlushGate, Needs, ReceiverCost
+from amfast.model.cluster_health import Flood
+from amfast.model.labels import Labels
+from amfast.model.metric import Family, single
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.log.refusal_log import record_refusal
+from amfast.queries.alert_queries import AlertQueries
+from amfast.receivers.memory import message_bytes
+from amfast.runtime.clock import Clock
+from amfast.runtime.memory_budget import MemoryBudget
+from amfast.runtime.tasks import Tasks
+
+WAITING_BYTES: Final = 5000
+"""A flush takes this much for each integration that it waits for, whatever its alerts."""
+TASKS_BYTES: Final = 5000
+"""With a fallback it takes this much more, as it then keeps its tasks while it waits."""
+ALERT_BYTES: Final = 350
+"""For each alert a flush takes this much: its snapshot, sets of hashes, and its entry in the log."""
+SURVEYED_PART: Final = 1 / 64
+"""The groups are surveyed again when alerts of this part of the capacity have come."""
+GATE_MARGIN: Final = 0.10
+"""The gate closes this part of the capacity earlier than it has to, for the groups that come until the next survey."""
+RELIEF_S: Final = 10.0
+"""While memory is short, resolved alerts are removed at this interval."""
+FEW_BYTES: Final = 1 << 20
+"""Until this much of alerts has come, nothing can be short that the node could do anything about."""
+LONG_WAIT_US: Final = 30_000_000
+"""The health warns of flushes that have waited this long for memory."""
+
+_log = logging.getLogger("amfast")
+
+
+def receiver_costs(config: Config) -> dict[str, ReceiverCost]:
+    """Return what the messages of each receiver take."""
+    by_name = {receiver.name: receiver for receiver in config.receivers}
+    costs = {}
+    for name, receiver in by_name.items():
+        fallback = by_name.get(receiver.extra.fallback)
+        integrations = receiver.integrations + (fallback.integrations if fallback else ())
+        costs[name] = ReceiverCost(
+            WAITING_BYTES * len(integrations) + (TASKS_BYTES if fallback else 0),
+            ALERT_BYTES if integrations else 0,
+            tuple(partial(message_bytes, integration) for integration in integrations),
+        )
+    return costs
+
+
+class MemoryGuard:
+    """See :class:`amfast.alerts.admission.Groups`."""
+
+    def __init__(
+        self,
+        budget: MemoryBudget,
+        store: AlertStore,
+        nflog: NotificationLog,
+        queries: AlertQueries,
+        clock: Clock,
+    ) -> None:
+        self._budget = budget
+        self._store = store
+        self._nflog = nflog
+        self._queries = queries
+        self._clock = clock
+        self.gate = FlushGate(budget, clock)
+        self._needs = Needs()
+        self._unsurveyed_bytes = 0
+        self._is_survey_due = False
+        self._is_short = asyncio.Event()
+        store.admission.groups = self
+        store.admission.on_short = self._is_short.set
+
+    def begin(self, tasks: Tasks) -> None:
+        """Say what the limit is, and begin to remove resolved alerts when memory is short."""
+        if self._budget.has_limit:
+            limit = self._budget.limit
+            attrs = {"limit": f"{limit.limit_bytes >> 20}MiB", "of": limit.source}
+            _log.info("Keeping within a limit of memory", extra={"attrs": attrs})
+            tasks.keep(self._relieve)
+
+    async def _relieve(self) -> None:
+        while True:
+            await self._is_short.wait()
+            self._is_short.clear()
+            await self._store.collect_garbage()
+            await self._clock.sleep(RELIEF_S)
+
+    def poll(self) -> None:
+        """Measure, because the limit, other processes and the flushes change without a word."""
+        admission = self._store.admission
+        if self._store.table.parsed_bytes > FEW_BYTES and self._budget.has_limit:
+            self._is_survey_due = admission.is_watching or not self.gate.is_open
+            admission.measure()
+            self.gate.forget_ended()
+
+    def free_bytes(self) -> int:
+        """How much memory is free now."""
+        self._budget.measure()
+        return self._budget.free_bytes
+
+    def needs(self, taken_bytes: int) -> tuple[int, int]:
+        budget, dispatcher = self._budget, self._queries.dispatcher
+        if dispatcher is None:
+            # At the start the alerts are read before they are routed. Most floods then make one group.
+            return len(self._store) * ALERT_BYTES, 0
+        self._unsurveyed_bytes += taken_bytes
+        if self._is_survey_due or self._unsurveyed_bytes > budget.part(SURVEYED_PART):
+            self._needs = self.gate.survey(dispatcher.groups())
+            self._unsurveyed_bytes, self._is_survey_due = 0, False
+        needs = self._needs
+        self.gate.is_open = needs.at_once_bytes + budget.part(FLUSH_LINE + GATE_MARGIN) < budget.free_bytes
+        group_bytes = 2 * GROUP_BYTES * needs.groups // max(len(self._store), needs.groups, 1)
+        return needs.reserved_bytes + self._unsurveyed_bytes, group_bytes
+
+    def note_refused(self, labels: Labels, ends_ns: int) -> bool:
+        if (dispatcher := self._queries.dispatcher) is None:
+            return True
+        now_ns = self._clock.now_ns()
+        renewed = [
+            group
+            for group in dispatcher.groups_of(labels)
+            if record_refusal(self._nflog, group.key, ends_ns, now_ns)
+        ]
+        # A group whose alerts have all ended holds their resolution back, and with it their memory. One firing alert
+        # lets that message go.
+        return all(group.has_firing() for group in renewed)
+
+    def floods(self) -> tuple[Flood, ...]:
+        return self._store.admission.floods.reported()
+
+    def warnings(self) -> Iterator[str]:
+        """Yield a sentence for each flood that goes on, and for each route whose flushes have waited long.
+
+        An older member knows nothing of :meth:`floods`, but shows these.
+        """
+        yield from (flood.sentence for flood in self.floods() if flood.goes_on)
+        limit = self._budget.limit
+        for route, count, due_us in self.gate.waiting():
+            if self._clock.monotonic_us() - due_us >= LONG_WAIT_US:
+                yield (
+                    f"memory is short, so groups of the receiver {route.options.receiver} wait for their flush, "
+                    f"now {count}; give the node more than the {limit.limit_bytes >> 20} MiB of {limit.source}"
+                )
+
+    def metrics(self) -> Iterator[Family]:
+        budget = self._budget
+        budget.measure()
+        limit_bytes = budget.limit.limit_bytes if budget.has_limit else 0
+        yield single(
+            "amfast_memory_limit_bytes",
+            "gauge",
+            "The limit that the node keeps within; 0 for none.",
+            limit_bytes,
+        )
+        yield single(
+            "amfast_memory_used_bytes",
+            "gauge",
+            "What the kernel counts against that limit, also for other processes, without the cache of files.",
+            budget.own_bytes + budget.limit.others_bytes,
+        )
+        yield single(
+            "amfast_flushes_waiting_for_memory",
+            "gauge",
+            "Groups whose flush is due, and waits until others have ended.",
+            sum(count for _, count, _ in self.gate.waiting()),
+        )
+        yield from self._store.admission.floods.metrics()

@@ -1,0 +1,228 @@
+"""Has flushes wait for each other while memory is short. ``runtime/memory_budget.py`` explains lines and reserves.
+
+A flush takes memory for as long as it lasts, and it lasts for as long as its receiver is down. With 50,000 groups, or
+one group of 150,000 alerts, that can be more than the alerts themselves take. The gate stands open while all groups
+could flush at once. Otherwise each flush asks first:
+
+* A flush begins if its estimate fits above the line.
+* Below the line, a small flush begins if one of its alerts may have more of the reserve. So the groups of a flood wait,
+  and other groups of the same route pass them.
+* Below the line, a large flush begins if it is the only large one of its route and fits at all. Admission has kept the
+  memory for that free (:attr:`Needs.reserved_bytes`), so a receiver that is down cannot hold up that of another route.
+
+A flush that waits is made as soon as others have ended, with the alerts as they are then.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from itertools import islice
+from typing import Final, Protocol
+
+from amfast._ext.alerts.group_sizes import text_bytes
+from amfast._ext.alerts.grouping import GroupRows
+from amfast.dispatch.group_state import BEFORE_DELIVERING, GroupState
+from amfast.dispatch.route import Route
+from amfast.model.dataclass import dataclass
+from amfast.model.labels import Labels
+from amfast.model.named_tuple import NamedTuple
+from amfast.runtime.clock import Clock, Timer
+from amfast.runtime.memory_budget import MemoryBudget, Shares
+
+GROUP_BYTES: Final = 1200
+"""A group takes this much between its flushes. So does its copy during a reload, and its entry in the log."""
+SHORT_TEXT_BYTES: Final = 16 << 10
+"""A message for no more text is not estimated. It exists only during an attempt, and those are limited."""
+LARGE_BYTES: Final = 256 << 10
+"""A flush that takes more is large."""
+FLUSH_LINE: Final = 0.14
+"""Flushes leave this part of the capacity free, which is room for ``amfast-tool`` in a container of 256 MiB."""
+RESERVES: Final = 0.03, 0.005, 0.005
+ROUND_S: Final = 0.05
+"""While flushes wait, the gate looks at this interval whether they fit."""
+ROUND_FLUSHES: Final = 200
+"""It lets at most so many begin in one round, to leave time for requests."""
+MEASURED_US: Final = 50_000
+MEASURED_US_PER_FLUSH: Final = 10
+"""A measurement looks at every flush under way. It holds for the longer of these times, so that it costs little."""
+ALLOCATED_US: Final = 2_000_000
+"""A flush has taken its memory when it has been delivering for this long. Until then its estimate is set aside."""
+
+
+class GatedGroup(Protocol):
+    """See :class:`amfast.dispatch.group.Group`."""
+
+    state: GroupState
+
+    @property
+    def rows(self) -> GroupRows: ...
+
+    @property
+    def route(self) -> Route: ...
+
+    @property
+    def is_flushing(self) -> bool: ...
+
+    @property
+    def is_halted(self) -> bool: ...
+
+    def on_due(self, due_us: int, /) -> None: ...
+
+
+class ReceiverCost(NamedTuple):
+    """What a flush to a receiver and its fallback takes: in any case, for each alert, and for its messages."""
+
+    flush_bytes: int = 0
+    alert_bytes: int = 0
+    messages: tuple[Callable[[int], int], ...] = ()
+    """For each integration, this gives the bytes of a message from the bytes of the alerts' texts."""
+
+
+class Needs(NamedTuple):
+    """What the groups of a dispatcher will take besides the memory that they have."""
+
+    reserved_bytes: int = 0
+    """The largest flush of each route, and a reload."""
+    at_once_bytes: int = 0
+    """All flushes at the same time."""
+    groups: int = 0
+
+
+@dataclass(slots=True)
+class _Passed:
+    """A flush that the gate has let begin."""
+
+    size: int
+    labels: Labels | None
+    """The labels under which a small flush is charged."""
+    allocated_us: int
+    """From this time on, a measurement includes the flush."""
+
+
+class FlushGate:
+    """One gate serves all dispatchers of a node. While ``is_open``, groups do not ask."""
+
+    def __init__(self, budget: MemoryBudget, clock: Clock) -> None:
+        self._budget = budget
+        self._clock = clock
+        self.is_open = True
+        self.costs: Mapping[str, ReceiverCost] = {}
+        """By the names of the receivers in force."""
+        self._shares = Shares(budget, RESERVES)
+        self._passed: dict[GatedGroup, _Passed] = {}
+        self._large_routes: set[Route] = set()
+        """The routes on which a large flush is under way."""
+        self._unallocated_bytes = 0
+        self._measured_us: int | None = None
+        self._waiting: dict[Route, dict[GatedGroup, int]] = {}
+        """The groups that wait, in their order, each with the time at which it was due."""
+        self._round: Timer | None = None
+
+    def _estimate(self, group: GatedGroup) -> int:
+        """How many bytes a flush of a group takes at most."""
+        rows = group.rows
+        flush_bytes, alert_bytes, messages = self.costs.get(rows.receiver) or ReceiverCost()
+        size = flush_bytes + alert_bytes * len(rows)
+        if messages and (texts := text_bytes(rows)) > SHORT_TEXT_BYTES:
+            size += sum(message_bytes(texts) for message_bytes in messages)
+        return size
+
+    def survey(self, groups: Iterable[GatedGroup]) -> Needs:
+        """Add up the estimates of all groups."""
+        largest: dict[Route, int] = {}
+        at_once_bytes = count = 0
+        for group in groups:
+            size = self._estimate(group)
+            at_once_bytes += size
+            count += 1
+            if size > LARGE_BYTES:
+                largest[group.route] = max(size, largest.get(group.route, 0))
+        return Needs(sum(largest.values()) + count * GROUP_BYTES, at_once_bytes, count)
+
+    def is_waiting(self, group: GatedGroup) -> bool:
+        return group in self._waiting.get(group.route, ())
+
+    def waiting(self) -> Iterable[tuple[Route, int, int]]:
+        """Each route whose groups wait, with their number and the time at which the first was due."""
+        return [(route, len(groups), next(iter(groups.values()))) for route, groups in self._waiting.items()]
+
+    def lets_begin(self, group: GatedGroup, due_us: int) -> bool:
+        """Whether a flush may begin now. If not, the gate calls ``group.on_due`` again when it may."""
+        route = group.route
+        # A flush that takes over from an earlier one of its group frees as much as it takes.
+        if group.is_flushing or self._finds_room(group):
+            if self.is_waiting(group):
+                self._stop_waiting(route, group)
+            return True
+        self._waiting.setdefault(route, {}).setdefault(group, due_us)
+        self._round = self._round or self._clock.call_later(ROUND_S, self._make_round)
+        return False
+
+    def _finds_room(self, group: GatedGroup) -> bool:
+        """Decide on a flush, and set its estimate aside if it may begin."""
+        now_us = self._clock.monotonic_us()
+        holds_us = max(MEASURED_US, MEASURED_US_PER_FLUSH * len(self._passed))
+        if self._measured_us is None or now_us - self._measured_us >= holds_us:
+            self._measure(now_us)
+        if group in self._passed:
+            self._release(group)
+        size = self._estimate(group)
+        free_bytes = self._budget.free_bytes - self._unallocated_bytes
+        fits = size <= free_bytes - self._budget.part(FLUSH_LINE)
+        labels = None
+        if size > LARGE_BYTES:
+            if not (fits or (size <= free_bytes and group.route not in self._large_routes)):
+                return False
+            self._large_routes.add(group.route)
+        elif group.rows and size:
+            all_labels = (stored.labels for stored in group.rows.stored())
+            granted = (each for each in all_labels if fits or self._shares.refusing_level(each, size) is None)
+            if (labels := next(granted, None)) is None:
+                return False
+            self._shares.charge(group, labels, size, is_from_reserve=not fits)
+        self._passed[group] = _Passed(size, labels, now_us + ALLOCATED_US)
+        self._unallocated_bytes += size
+        return True
+
+    def _measure(self, now_us: int) -> None:
+        """Forget the flushes that have ended, and find out what the others have yet to take."""
+        self._measured_us = now_us
+        self._unallocated_bytes = 0
+        self._large_routes.clear()
+        for group, passed in list(self._passed.items()):
+            if not group.is_flushing:
+                self._release(group)
+                continue
+            if group.state in BEFORE_DELIVERING:
+                passed.allocated_us = now_us + ALLOCATED_US
+            if now_us < passed.allocated_us:
+                self._unallocated_bytes += passed.size
+            if passed.size > LARGE_BYTES:
+                self._large_routes.add(group.route)
+        self._budget.measure()
+
+    def _release(self, group: GatedGroup) -> None:
+        if (labels := self._passed.pop(group).labels) is not None:
+            self._shares.release(group, labels)
+
+    def _stop_waiting(self, route: Route, group: GatedGroup) -> None:
+        del self._waiting[route][group]
+        if not self._waiting[route]:
+            del self._waiting[route]
+
+    def _make_round(self) -> None:
+        """Let the first groups of each route begin, until one has to go on waiting."""
+        for route, groups in list(self._waiting.items()):
+            for group, due_us in list(islice(groups.items(), ROUND_FLUSHES)):
+                if self.is_open or group.is_halted:
+                    self._stop_waiting(route, group)
+                if not group.is_halted:
+                    group.on_due(due_us)
+                if self.is_waiting(group):
+                    break
+        self._round = self._clock.call_later(ROUND_S, self._make_round) if self._waiting else None
+
+    def forget_ended(self) -> None:
+        """Let go of the groups whose flushes have ended, which the gate would else keep until the next one asks."""
+        if self._passed:
+            self._measure(self._clock.monotonic_us())

@@ -1,0 +1,57 @@
+"""Gives nodes on virtual time a small memory, and plays the kernel that would kill them."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from amfast._ext.alerts.group_sizes import text_bytes
+from amfast.daemon.app import App
+from amfast.runtime.memory_limit import MemoryLimit
+from amfast.sim.contract import node as contract_node
+
+MIB = 1 << 20
+AT_REST_BYTES = 12 * MIB
+
+
+class SmallMachines:
+    """Counts the memory of each process from what it holds, at about the real prices."""
+
+    def __init__(self, monkeypatch: pytest.MonkeyPatch, limit_mib: int = 20) -> None:
+        self.limit_bytes = limit_mib * MIB
+        self.peak_bytes = 0
+        """The most that any process has had at a measurement."""
+        self.has_guard = True
+        """Whether the next process knows its limit."""
+
+        def with_memory(options, clock, rng, environment):
+            memory = _Memory(self)
+            memory.app = App(
+                options, clock, rng, replace(environment, memory=memory if self.has_guard else None)
+            )
+            return memory.app
+
+        monkeypatch.setattr(contract_node, "App", with_memory)
+
+    @property
+    def would_have_killed(self) -> bool:
+        return self.peak_bytes > self.limit_bytes
+
+
+class _Memory:
+    def __init__(self, machines: SmallMachines) -> None:
+        self._machines = machines
+        self.app: App | None = None
+
+    def own_bytes(self) -> int:
+        if self.app is None:
+            return AT_REST_BYTES
+        own = AT_REST_BYTES + 600 * self.app.store.table.held
+        for group in self.app.groups():
+            own += 1200 + text_bytes(group.rows) + group.is_flushing * (3000 + 100 * len(group.rows))
+        self._machines.peak_bytes = max(self._machines.peak_bytes, own)
+        return own
+
+    def limit(self) -> MemoryLimit:
+        return MemoryLimit(self._machines.limit_bytes, 0, "its cgroup")
