@@ -555,7 +555,9 @@ class Group(GroupSchedule):
             self._shared.context.clock.now_ns(), flush.deadline_us, flush.began_us, flush.number
         )
         alerts = snapshot.alerts()
-        has_ended = snapshot.has_texts and not frozenset(alerts.resolved).isdisjoint(before.firing)
+        alerts.share_hashes(before)
+        resolved = alerts.resolved if snapshot.has_texts else ()
+        has_ended = bool(resolved) and not frozenset(resolved).isdisjoint(before.firing)
         if has_ended and not self._unusual.fired and self._running:
             flushed = self._running[-1].snapshot
             if flushed is not None:

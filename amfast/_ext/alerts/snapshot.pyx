@@ -503,6 +503,20 @@ cdef class SnapshotAlerts:
             self.known_hashes = tuple([seen[self._index(i)].hash for i in range(self.size)])
         return self.known_hashes
 
+    def share_hashes(self, other):
+        cdef uint32_t i
+        if not isinstance(other, SnapshotAlerts):
+            return
+        cdef SnapshotAlerts theirs = other
+        if theirs.known_hashes is None or theirs.size != self.size or not self.has_texts:
+            return
+        cdef Seen* own_seen = self._seen()
+        cdef Seen* their_seen = theirs._seen()
+        for i in range(self.size):
+            if own_seen[self._index(i)].hash != their_seen[theirs._index(i)].hash:
+                return
+        self.known_hashes = theirs.known_hashes
+
     @property
     def firing(self):
         return self.hashes_of(False)
@@ -528,6 +542,8 @@ cdef class SnapshotAlerts:
             count += seen[self._index(i)].has_ended == has_ended
         if count == self.size:
             return self.hashes
+        if count == 0:
+            return ()
         return tuple([
             seen[self._index(i)].hash for i in range(self.size) if seen[self._index(i)].has_ended == has_ended
         ])
@@ -554,17 +570,21 @@ cdef class SnapshotAlerts:
         cdef Pool pool = self.snapshot.table.pool
         cdef Seen* all_seen = self._seen_with_texts()
         cdef Seen* seen
-        cdef uint32_t i, pair, last_pair = NOTHING
+        cdef const uint32_t* labels
+        cdef uint32_t i, at, last_at = 0, last_pair = NOTHING
         cdef str value, last_value = ""
         for i in range(self.size):
             seen = &all_seen[self._index(i)]
-            value = ""
-            for pair in self.snapshot.pairs[seen.first : seen.first + seen.labels_size]:
-                if pair == last_pair or pool.name_texts[pool.pairs[pair].name] == name:
-                    if pair != last_pair:
-                        last_pair, last_value = pair, pool.value_text(pair)
-                    value = last_value
-                    break
+            labels = self.snapshot.pairs + seen.first
+            value = last_value
+            # Most alerts have the pair of the one before at the same place. Looking at the others would miss the cache.
+            if last_at >= seen.labels_size or labels[last_at] != last_pair:
+                value = ""
+                for at in range(seen.labels_size):
+                    if pool.name_texts[pool.pairs[labels[at]].name] == name:
+                        last_at, last_pair = at, labels[at]
+                        value = last_value = pool.value_text(last_pair)
+                        break
             yield value
 
     def common(self):

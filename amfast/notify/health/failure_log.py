@@ -13,6 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from enum import StrEnum
+from functools import lru_cache
 from typing import Final
 
 from amfast._ext.codec.pb import EntryFields
@@ -90,13 +91,19 @@ class LoggedOutage(NamedTuple):
         return self.set_aside in (SetAside.CHANGED, SetAside.REMOVED)
 
 
+@lru_cache(maxsize=64)
+def _texts_of_outage(data: bytes) -> Mapping[str, str]:
+    """Each failed attempt reads the entry of its outage several times."""
+    return texts_in(data)
+
+
 def logged_outage(nflog: NotificationLog, key: Key) -> LoggedOutage | None:
     """The outage of an integration; None if it has none."""
     entry = nflog.peek(key_of_outage(key))
     # Every notification asks, and the entry of an outage that is over stays for weeks. It has neither of the times.
     if entry is None or not (b"failing" in entry.receiver_data or b"since" in entry.receiver_data):
         return None
-    texts = texts_in(entry.receiver_data)
+    texts = _texts_of_outage(entry.receiver_data)
     down_ns = _since_ns(texts) or 0
     if not (since_ns := _since_ns(texts, "failing") or down_ns):
         return None

@@ -70,6 +70,11 @@ def follows_pause(error: NotifyError, ticket: Ticket, queue: DestinationQueue) -
     return ticket.was_first_after_pause
 
 
+def never_left(error: NotifyError | None) -> bool:
+    """Whether an attempt has failed without any answer to its message, and cannot have arrived."""
+    return error is not None and error.reason == "other" and not error.may_have_arrived
+
+
 def _is_throttled(error: NotifyError, ticket: Ticket) -> bool:
     """Whether a message is refused as too many, without a pause for the others. The next flush ends that wait."""
     return error.is_too_many and not (ticket.pace.has_pauses or error.is_crowded)

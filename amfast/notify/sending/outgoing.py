@@ -26,7 +26,7 @@ from amfast.notify.queue.destination_queue import DestinationQueue
 from amfast.notify.queue.line import Ticket
 from amfast.notify.queue.outage import Outage
 from amfast.notify.queue.urgency import RESERVES_OF_OLD_NEWS, is_firing_news, ranking
-from amfast.notify.sending.back_off import back_off, follows_pause
+from amfast.notify.sending.back_off import back_off, follows_pause, never_left
 from amfast.notify.sending.message import build_notification, renewed_notification
 from amfast.notify.sending.notices import attempt_notice
 from amfast.notify.sending.outbox import DeferredError
@@ -269,28 +269,23 @@ class Outgoing:
         None means that it has lined up and is ``QUEUED``, or else that no turn is needed any more: nothing is due, or
         what is due has no alerts to send.
         """
-        context = self._context
         wait = self._begin_wait()
         has_turn = False
         try:
             if self.state is MessageState.QUEUED:
-                rank = self.ticket.claim.rank
                 has_turn = await self._leave_line(wait)
             else:
                 self.state = MessageState.PREPARING
-                rank = await in_steps(ranking(self.due), context.clock.pause)
-                self._line_up(wait, rank)
+                self._line_up(wait, await self._rank(wait))
             while self.state is not MessageState.QUEUED:
                 self._defer_if_replaced()
-                rank_before, before = rank, self.due
                 if self._is_stale(wait) and not await self._take_anew(wait, refresh):
                     break
-                if not self.due.has_news_of(before):
-                    rank = await in_steps(ranking(self.due), context.clock.pause)
+                rank = await self._rank(wait)
                 if has_turn:
                     has_turn = False
                     # If its news has become less urgent meanwhile, the turn belongs to another notification.
-                    if rank <= rank_before and self._can_use_turn():
+                    if rank <= self.ticket.claim.rank and self._can_use_turn():
                         return self.queue
                     self._give_turn_back()
                 self._line_up(wait, rank)
@@ -300,6 +295,11 @@ class Outgoing:
                 self._give_turn_back()
             if self.state is not MessageState.QUEUED:
                 self._leave_watcher()
+
+    async def _rank(self, wait: FlushWait) -> int:
+        if wait.rank is None:
+            wait.rank = await in_steps(ranking(self.due), self._context.clock.pause)
+        return wait.rank
 
     def _can_use_turn(self) -> bool:
         if self._is_held() or self._next_destination() != self._destination:
@@ -324,7 +324,7 @@ class Outgoing:
                 waiting.retrying = waiting.retrying._replace(not_before_us=0)  # That was another's pause.
             waiting.queue, waiting.spent_us = queue, 0
         has_worked_since = 0 < self.ticket.began_us < queue.worked_us
-        if waiting.down_error is not None and has_worked_since and _never_left(wait.error):
+        if waiting.down_error is not None and has_worked_since and never_left(wait.error):
             # The outage has ended while its attempt hung, so it looks at its alerts as those in the queue did.
             self.ticket = Ticket(self._destination.pace)
             wait.not_before_us = 0
@@ -439,6 +439,8 @@ class Outgoing:
         if fresh is None:
             return False
         self._notification = renewed_notification(self.notification, self.due, fresh)
+        if not fresh.has_news_of(self.due):
+            wait.rank = None
         self.due = fresh
         return bool(fresh.sent_alerts)
 
@@ -780,11 +782,6 @@ class Outgoing:
         return failure_without_error(
             since_us, self.queue, self._destination, is_unanswered=self.is_unanswered
         )
-
-
-def _never_left(error: NotifyError | None) -> bool:
-    """Whether an attempt has failed without any answer to its message, and cannot have arrived."""
-    return error is not None and error.reason == "other" and not error.may_have_arrived
 
 
 def _is_cancelled_twice() -> bool:

@@ -117,6 +117,8 @@ class FlushWait:
     """Whether it was woken only to take its alerts anew, and so lines up again without a peer wait."""
     in_line_us: int = 0
     """How long the delivered message has stood in line, unless a failure of the service has held it up."""
+    rank: int | None = None
+    """The rank of what is due; None until it is worked out. That takes long for a large group."""
     waiting: Waiting | None = None
     """That of its latest ticket. The outbox forgets it when a peer delivers."""
     hold_timer: Timer | None = None

@@ -250,3 +250,16 @@ def test_two_snapshots_read_the_same_unless_a_message_would_show_the_change(chan
     before = group.snapshot().alerts()
     group.post(replace(posted, **change))
     assert group.snapshot().alerts().reads_as(before) == reads_the_same
+
+
+def test_a_snapshot_shares_the_hashes_of_an_earlier_one_only_while_it_has_the_same_alerts():
+    group = OneGroup()
+    group.post(alert(host="a"), alert(host="b"))
+    before = group.snapshot().alerts()
+    others = flushed_alerts(alert(host="a"), alert(host="c"))
+    assert before.hashes != others.hashes
+    same, different = group.snapshot().alerts(), group.snapshot().alerts()
+    same.share_hashes(before)
+    different.share_hashes(others)
+    assert same.hashes is before.hashes
+    assert different.hashes == before.hashes
