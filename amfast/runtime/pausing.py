@@ -28,6 +28,8 @@ class _Stack(greenlet):
         super().__init__()
         self.work: list[Callable[[], Any]] = []
         self.results: list[Any] = []
+        self.is_reusable = type(getcurrent()) is not _Stack
+        """A stack inherits the depth of calls at its start. If stacks begat stacks, that would reach Python's limit."""
 
     def run(self) -> None:
         # No local variable holds work or result, which an idle stack would keep alive. An error ends the stack.
@@ -72,7 +74,8 @@ def steps_of(work: Callable[[], T]) -> Generator[None, None, T]:
     finally:
         del work, resume  # Either may hold an error, which would form a cycle with this frame.
     stack.gr_context = None
-    _spare.stack = stack
+    if stack.is_reusable:
+        _spare.stack = stack
     return cast("T", stack.results.pop())
 
 

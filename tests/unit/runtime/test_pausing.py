@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import gc
+import sys
 from contextvars import ContextVar
 
 import pytest
@@ -81,3 +82,13 @@ def test_an_error_after_a_pause_reaches_the_caller_and_the_next_work_runs() -> N
     with pytest.raises(ValueError, match="broken"):
         completed(steps_of(work))
     assert completed(steps_of(lambda: 1)) == 1
+
+
+def test_work_within_work_that_fails_again_and_again_does_not_use_up_the_depth_of_calls() -> None:
+    def work() -> None:
+        completed(steps_of(pause_point))
+        raise ValueError("refused")
+
+    for _ in range(sys.getrecursionlimit()):
+        with pytest.raises(ValueError, match="refused"):
+            completed(steps_of(work))
