@@ -78,9 +78,8 @@ class Meter(RenderBudget):
             self.vary()  # The templates under way no longer know where their own output begins.
         self.parts_counted = len(output)
         self.in_reserve += added * STEPS_PER_CHAR
-        self.steps_allowed += added * STEPS_PER_CHAR
         if self.in_reserve + self.until_check < 0:
-            raise LimitError(f"the template takes too long (more than {self.steps_allowed} steps)")
+            raise LimitError(f"the template takes too long (more than {STEPS_MAX} steps)")
         taken = min(self.in_reserve, _CHECK_INTERVAL - self.until_check)
         self.in_reserve -= taken
         self.until_check += taken

@@ -693,9 +693,16 @@ async def _(node: RunningNode, seconds: int, most: int) -> None:
 
 
 async def error_of(node: RunningNode, template: str) -> str:
-    """What the node says of a template, when it loads or renders it; nothing if it renders."""
+    """What the node says of a template, when it loads or renders it; nothing if it renders.
+
+    The field is one that is not shortened, so that only the limits of templates hold.
+    """
     hook, earlier = Hook(lambda _path: OK), len(node.warnings())
-    slack = {"api_url": f"http://127.0.0.1:{await hook.listen(node)}/", "channel": "#a", "text": template}
+    slack = {
+        "api_url": f"http://127.0.0.1:{await hook.listen(node)}/",
+        "channel": "#a",
+        "callback_id": template,
+    }
     answer = await node.reload(config_with(slack_configs=[slack]))
     if answer.status != 200:
         return answer.text
@@ -717,18 +724,21 @@ async def _(node: RunningNode, steps: int, *_seconds: int) -> None:
     await renders_up_to(node, "{{range %d}}{{end}}".__mod__, steps // 100, f"more than {steps} steps", steps)
 
 
-@holds("output of a template")
+@holds("output of a template, or of one function in it")
 async def _(node: RunningNode, most: int) -> None:
     await node.start()
     template = '{{$x := printf "%%1000s" ""}}{{range %d}}{{$x}}{{end}}'
     await renders_up_to(node, template.__mod__, most // 1000, f"longer than {most} characters")
+    millions = most // 1_000_000
+    template = '{{printf "' + "%%1000000s" * millions + '%%%ds"' + ' ""' * (millions + 1) + " | len}}"
+    await renders_up_to(node, template.__mod__, 0, f"at most {most} characters")
 
 
-@holds("output of one function")
+@holds("output with an emoji, which quadruples its memory")
 async def _(node: RunningNode, most: int) -> None:
     await node.start()
-    template = '{{printf "%%1000000s%%%ds" "" "" | len}}'
-    await renders_up_to(node, template.__mod__, most - 1_000_000, f"at most {most} characters")
+    template = r'{{$x := printf "%%1000s" "\U0001F525"}}{{range %d}}{{$x}}{{end}}'
+    await renders_up_to(node, template.__mod__, most // 1000, f"longer than {most} characters")
 
 
 @holds("nested templates")

@@ -23,8 +23,6 @@ class RenderBudget:
     size: int
     size_max: int
     """The number of characters beyond which the rendering is stopped."""
-    steps_allowed: int
-    """The steps that the rendering was given in all."""
     scope: Any
     """What the functions of templates need to know of the rendering. The renderer sets it."""
     varying_uses: int

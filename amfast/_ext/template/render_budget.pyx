@@ -56,7 +56,7 @@ def running():
 
 
 cdef class RenderBudget:
-    cdef public long long until_check, in_reserve, varying_uses, steps_allowed
+    cdef public long long until_check, in_reserve, varying_uses
     cdef public Py_ssize_t parts_counted, size, size_max
     cdef public int depth
     cdef public list output
@@ -70,9 +70,8 @@ cdef class RenderBudget:
         global budget_in_use
         outer = None
         if self.output is None:
-            self.steps_allowed = steps_max or self.steps_max
             self.until_check = self.check_interval
-            self.in_reserve = self.steps_allowed - self.check_interval
+            self.in_reserve = (steps_max or self.steps_max) - self.check_interval
             self.depth = 0
             budget_in_use = self
         else:
@@ -89,14 +88,14 @@ cdef class RenderBudget:
 
     def set_aside(self):
         text = self.output, self.parts_counted, self.size, self.size_max, self.depth
-        state = text, self.scope, self.until_check, self.in_reserve, self.steps_allowed
+        state = text, self.scope, self.until_check, self.in_reserve
         self.leave(None)
         self.scope = None
         return state
 
     def take_up(self, state):
         global budget_in_use
-        text, self.scope, self.until_check, self.in_reserve, self.steps_allowed = state
+        text, self.scope, self.until_check, self.in_reserve = state
         self.leave(text)
         budget_in_use = self
 
