@@ -555,7 +555,9 @@ class Group(GroupSchedule):
             self._shared.context.clock.now_ns(), flush.deadline_us, flush.began_us, flush.number
         )
         alerts = snapshot.alerts()
-        alerts.share_hashes(before)
+        for running in self._running:
+            if running.number == flush.number:
+                running.renewed = snapshot
         resolved = alerts.resolved if snapshot.has_texts else ()
         has_ended = bool(resolved) and not frozenset(resolved).isdisjoint(before.firing)
         if has_ended and not self._unusual.fired and self._running:
@@ -635,8 +637,15 @@ class Group(GroupSchedule):
         elif recording.to_history:
             info = self.info
         with_texts = has_receivers or recording.to_recorder is not None
+        taken = [
+            each
+            for running in self._running
+            for each in (running.snapshot, running.renewed)
+            if each is not None
+        ]
+        earlier = taken.pop() if taken else None
         snapshot = await snapshot_between_requests(
-            self.rows, context.arrivals, context.clock, with_texts=with_texts
+            self.rows, context.arrivals, context.clock, earlier, with_texts=with_texts
         )
         flush = self.flush_at(now_ns, deadline_us, self, info, began_us, number)
         if has_receivers and self.route.options.labels_are_templates:
@@ -720,7 +729,7 @@ class Group(GroupSchedule):
             del self._shared.context.flushing[running]
         end = running.end
         # A cancelled task keeps the frames that refer to this object, and the heap of deadlines may keep it too.
-        running.task = running.flush = running.end = running.due_us = None
+        running.task = running.flush = running.renewed = running.end = running.due_us = None
         if end is not None:
             attempt(end)
 

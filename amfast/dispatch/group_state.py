@@ -100,6 +100,8 @@ class RunningFlush:
     snapshot: Snapshot | None = None
     flush: Flush | None = None
     """These two are set once the alerts are taken."""
+    renewed: Snapshot | None = None
+    """The snapshot that it has last taken anew."""
     end: Callable[[], None] | None = None
     """See :attr:`amfast.dispatch.flush.Staged.end`. On the long way the pipeline calls that itself."""
     held: tuple[StoredAlert, ...] = ()

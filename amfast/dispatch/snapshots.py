@@ -32,11 +32,12 @@ def snapshot_at_once(
 
 
 async def snapshot_between_requests(
-    rows: GroupRows, arrivals: Arrivals, clock: Clock, *, with_texts: bool
+    rows: GroupRows, arrivals: Arrivals, clock: Clock, earlier: Snapshot | None, *, with_texts: bool
 ) -> Snapshot:
     """Take a snapshot at a moment when no request is half stored, so that none is split over two flushes.
 
     It judges the alerts by the time of that moment. By an earlier one, those that a request has resolved would fire.
+    It shares the memory of the ``earlier`` snapshot if the alerts have not changed.
     """
     first_waited_us = None
     while True:
@@ -51,6 +52,8 @@ async def snapshot_between_requests(
             break
         await arrivals.wait()
     snapshot = Snapshot(rows, clock.now_ns(), make_alert)
+    if earlier is not None and with_texts and snapshot.read_like(earlier):
+        return snapshot
     while not snapshot.read(STEP_ITEMS, with_texts):
         await clock.pause()
     return snapshot

@@ -21,6 +21,8 @@ cdef class Snapshot:
     cdef Seen* seen  # NULL in a snapshot without texts
     cdef uint32_t* pairs  # the pairs of all alerts in ``seen``, each with a reference
     cdef size_t pairs_size, pairs_room
+    cdef Snapshot lender  # the earlier snapshot that owns ``seen`` and ``pairs``; None if this one does
+    cdef tuple all_hashes
 
     cpdef bint read(self, uint32_t count, bint with_texts) except -1
     cpdef int hold_texts(self) except -1

@@ -26,6 +26,13 @@ class Snapshot:
         The first call copies the times of all alerts, and decides whether the snapshot has texts.
         """
 
+    def read_like(self, earlier: Snapshot) -> bool:
+        """In place of :meth:`read`: share the copy of an earlier snapshot. False if the alerts have changed since.
+
+        A repeat is no change, though it moves an alert's last update, and the end of one that fires. The earlier
+        snapshot then has the new times too. No message shows them.
+        """
+
     def read_states(self, with_texts: bool) -> None:
         """Do as :meth:`read` does for all alerts, but leave their texts until something asks for them."""
 
@@ -59,9 +66,6 @@ class SnapshotAlerts:
     @property
     def digest(self) -> int: ...
     def reads_as(self, other: object) -> bool: ...
-    def share_hashes(self, other: object) -> None:
-        """Use the ``hashes`` of other alerts if they are the same, as those take a quarter of a snapshot's memory."""
-
     def stored_at(self, i: int) -> StoredAlert: ...
     def labels_at(self, i: int) -> dict[str, str]: ...
     def has_ended(self, i: int) -> bool: ...

@@ -2,6 +2,9 @@
 """The alerts of a group at the moment of a flush, and selections of them.
 
 The group goes on changing. So a snapshot copies the state of each alert and holds references to its texts.
+
+That takes 200 bytes for each alert, and a flush that retries takes a new snapshot before each attempt. So a snapshot
+borrows the copy of an earlier one if the senders have only repeated their alerts since (``read_like``).
 """
 
 cimport cython
@@ -55,6 +58,9 @@ cdef class Snapshot:
     def __dealloc__(self):
         cdef size_t i
         cdef Pair* pair
+        free(self.rows)
+        if self.lender is not None:
+            return
         for i in range(self.pairs_size):
             if i % PAIRS_AHEAD == 0:
                 bring_pairs_near(self, i)
@@ -63,7 +69,6 @@ cdef class Snapshot:
                 pair.refs -= 1
             else:
                 self.table.pool.drop(self.pairs[i])
-        free(self.rows)
         free(self.seen)
         free(self.pairs)
 
@@ -72,12 +77,31 @@ cdef class Snapshot:
 
     cpdef bint read(self, uint32_t count, bint with_texts) except -1:
         cdef uint32_t end = min(self.size, self.read_count + min(count, self.size))
+        if self.lender is not None:
+            return True
         if self.read_count == 0:
             self._note_states(with_texts)
         if self.seen != NULL:
             read_texts(self, self.read_count, end)
         self.read_count = end
         return self.read_count == self.size
+
+    def read_like(self, Snapshot earlier not None):
+        cdef uint32_t i
+        cdef Row* row
+        if self.read_count or not has_alerts_of(self, earlier):
+            return False
+        self.all_hashes = earlier.all_hashes
+        for i in range(self.size):
+            if not is_only_repeated(self, earlier, i):
+                return False
+        self.lender = earlier if earlier.lender is None else earlier.lender
+        self.seen, self.pairs, self.read_count = earlier.seen, earlier.pairs, self.size
+        for i in range(self.size):
+            row = &self.table.rows[self.rows[i]]
+            self.changes[i] = row.changes
+            self.seen[i].ends, self.seen[i].updated = row.ends, row.updated
+        return True
 
     def read_states(self, bint with_texts):
         cdef uint32_t i
@@ -204,6 +228,42 @@ cdef class Snapshot:
                     return at
             at += 1
         return self.size
+
+
+cdef bint has_alerts_of(Snapshot snapshot, Snapshot earlier) noexcept:
+    """Return whether a new snapshot has the same alerts as an earlier one, which has to be complete with texts."""
+    cdef uint32_t i
+    if earlier.table is not snapshot.table or earlier.size != snapshot.size:
+        return False
+    if earlier.seen == NULL or earlier.lacks_texts or earlier.read_count < earlier.size:
+        return False
+    for i in range(snapshot.size):
+        # The table may have given a row to another alert, whose hash is then another one or still 0.
+        if snapshot.rows[i] != earlier.rows[i] or snapshot.table.rows[snapshot.rows[i]].hash != earlier.seen[i].hash:
+            return False
+    return True
+
+
+cdef bint is_only_repeated(Snapshot snapshot, Snapshot earlier, uint32_t i) noexcept:
+    """Return whether an alert is as an earlier snapshot has it, but for the times that each repeat moves on."""
+    cdef Row* row = &snapshot.table.rows[snapshot.rows[i]]
+    cdef uint8_t state = snapshot.table.states[snapshot.rows[i]]
+    cdef Form* form = &snapshot.table.forms[row.current_form]
+    cdef Seen* seen = &earlier.seen[i]
+    cdef const uint32_t* notes = earlier.pairs + seen.first + seen.labels_size
+    cdef bint has_ended = not is_unset(&row.ends) and not is_before(&snapshot.now, &row.ends)
+    if (has_ended or seen.is_restored) and memcmp(&seen.ends, &row.ends, sizeof(Instant)) != 0:
+        return False
+    return (
+        has_ended == seen.has_ended
+        and ((state & RESTORED) != 0) == (seen.is_restored != 0)
+        and ((state & TIMEOUT) != 0) == (seen.is_timeout != 0)
+        and row.incident.began_us == seen.began_us
+        and memcmp(&seen.starts, &row.starts, sizeof(Instant)) == 0
+        and form.url == seen.url
+        and form.notes_size == seen.notes_size
+        and memcmp(notes_of(form), notes, seen.notes_size * sizeof(uint32_t)) == 0
+    )
 
 
 cdef inline void bring_pairs_near(Snapshot snapshot, size_t first) noexcept:
@@ -498,24 +558,14 @@ cdef class SnapshotAlerts:
 
     @property
     def hashes(self):
+        if self.known_hashes is None and self.indexes == NULL:
+            self.known_hashes = self.snapshot.all_hashes
         if self.known_hashes is None:
             seen = self._seen()
             self.known_hashes = tuple([seen[self._index(i)].hash for i in range(self.size)])
+            if self.indexes == NULL:
+                self.snapshot.all_hashes = self.known_hashes
         return self.known_hashes
-
-    def share_hashes(self, other):
-        cdef uint32_t i
-        if not isinstance(other, SnapshotAlerts):
-            return
-        cdef SnapshotAlerts theirs = other
-        if theirs.known_hashes is None or theirs.size != self.size or not self.has_texts:
-            return
-        cdef Seen* own_seen = self._seen()
-        cdef Seen* their_seen = theirs._seen()
-        for i in range(self.size):
-            if own_seen[self._index(i)].hash != their_seen[theirs._index(i)].hash:
-                return
-        self.known_hashes = theirs.known_hashes
 
     @property
     def firing(self):

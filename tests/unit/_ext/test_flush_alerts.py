@@ -241,25 +241,32 @@ def test_a_text_that_is_none_is_refused() -> None:
         ({"labels": {"host": "b"}}, False),
     ],
 )
-def test_two_snapshots_read_the_same_unless_a_message_would_show_the_change(change, reads_the_same):
+def test_two_snapshots_are_alike_unless_a_message_would_show_the_change(
+    change, reads_the_same
+):
     posted = replace(
         alert(host="a", starts=-60, ends=600, annotations={"value": "1"}), generator_url="http://one/"
     )
     group = OneGroup()
     group.post(posted)
-    before = group.snapshot().alerts()
+    earlier = group.snapshot()
+    before = earlier.alerts()
     group.post(replace(posted, **change))
     assert group.snapshot().alerts().reads_as(before) == reads_the_same
+    later = Snapshot(group.rows, START_NS, make_alert)
+    assert later.read_like(earlier) == reads_the_same
+    assert later.read(1000, True)
+    del earlier, before
+    assert list(later.alerts()) == list(group.snapshot().alerts())
 
 
-def test_a_snapshot_shares_the_hashes_of_an_earlier_one_only_while_it_has_the_same_alerts():
+def test_a_snapshot_does_not_share_the_state_of_an_alert_that_has_run_out_since():
     group = OneGroup()
-    group.post(alert(host="a"), alert(host="b"))
-    before = group.snapshot().alerts()
-    others = flushed_alerts(alert(host="a"), alert(host="c"))
-    assert before.hashes != others.hashes
-    same, different = group.snapshot().alerts(), group.snapshot().alerts()
-    same.share_hashes(before)
-    different.share_hashes(others)
-    assert same.hashes is before.hashes
-    assert different.hashes == before.hashes
+    group.post(alert(host="a", ends=60))
+    earlier = group.snapshot()
+    hashes = earlier.alerts().hashes
+    later = Snapshot(group.rows, at(61).ns, make_alert)
+    assert not later.read_like(earlier)
+    assert later.read(1000, True)
+    assert (earlier.alerts().resolved, later.alerts().resolved) == ((), hashes)
+    assert later.alerts().hashes is hashes
