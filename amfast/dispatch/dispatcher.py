@@ -18,7 +18,6 @@ from amfast.dispatch.flush_timers import SPACING_US, Entry, FlushTimers
 from amfast.dispatch.group import Group, GroupContext, GroupRoute
 from amfast.dispatch.group_details import GroupDetails, recorded_route
 from amfast.dispatch.group_list import GroupList
-from amfast.dispatch.group_state import RunningFlush
 from amfast.dispatch.group_timer import GroupTiming
 from amfast.dispatch.pagers import Muting, PagerBook
 from amfast.dispatch.route import Route
@@ -344,20 +343,21 @@ class Dispatcher:
         self._cancelled += [timers.clear() for timers in all_timers]  # Flushes may have set timers meanwhile.
         end_waits()
         flushing = context.flushing
-        for flushes in batches(list(flushing.items())):
+        # At a reload all that waited in line were woken. They only have to end, which the second below is not for.
+        for flushes in batches(list(flushing.items()) if is_reload else ()):
             for running, group in flushes:
-                # A flush that waits in line finds its group halted, and ends.
                 group.resume_flush(running.number, is_urgent=True)
             await self._clock.pause()
-        self._cancelled.append(context.resumptions.clear())
-        with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(ANSWER_S):
-                while flushing:
-                    await _until_ended([next(reversed(flushing))])
+        if flushing:
+            context.last_flush_ended.clear()
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(ANSWER_S):
+                    await context.last_flush_ended.wait()
         while latest := dict(islice(reversed(flushing.items()), FEW)):
             for group in latest.values():
                 group.cut_off()
-            await _until_ended(latest)
+            await asyncio.wait([running.task for running in latest if running.task is not None])
+        self._cancelled.append(context.resumptions.clear())
         if is_reload:
             await self._note_firing()
 
@@ -398,8 +398,3 @@ class Dispatcher:
         ):
             full_name = f"alertmanager_dispatcher_aggregation_group_{name}_total"
             yield single(full_name, "counter", f"Always 0: {why}.", 0)
-
-
-async def _until_ended(flushes: Iterable[RunningFlush]) -> None:
-    """Wait for flushes of halted groups. Those line up no more, so each has a task."""
-    await asyncio.wait([running.task for running in flushes if running.task is not None])

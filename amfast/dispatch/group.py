@@ -97,6 +97,8 @@ class GroupContext:
     """Has flushes wait for each other while memory is short."""
     flushing: dict[RunningFlush, Group] = field(default_factory=dict)
     """The flushes that have a task or wait in line, in the order in which they got their first task."""
+    last_flush_ended: asyncio.Event = field(default_factory=asyncio.Event)
+    """This is set when the flush of a halted group leaves ``flushing`` empty."""
     peer_waits: dict[Group, PeerWait] = field(default_factory=dict)
     """The groups whose flush waits for the peers without a task."""
 
@@ -308,6 +310,8 @@ class Group(GroupSchedule):
     def cut_off(self) -> None:
         """Cancel the flushes that are under way, so that a successor makes them again."""
         for running in self._running:
+            # Only a task takes a message out of its line.
+            self.resume_flush(running.number, is_urgent=True)
             self._cut_off(running)
 
     def _cut_off(self, running: RunningFlush) -> None:
@@ -726,7 +730,10 @@ class Group(GroupSchedule):
         position = self._running.index(running)
         self._running = self._running[:position] + self._running[position + 1 :]
         if running.task is not None:
-            del self._shared.context.flushing[running]
+            context = self._shared.context
+            del context.flushing[running]
+            if self.state in STOPPED and not context.flushing:
+                context.last_flush_ended.set()
         end = running.end
         # A cancelled task keeps the frames that refer to this object, and the heap of deadlines may keep it too.
         running.task = running.flush = running.renewed = running.end = running.due_us = None

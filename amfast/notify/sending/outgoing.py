@@ -364,7 +364,7 @@ class Outgoing:
     @property
     def has_to_wait(self) -> bool:
         """Whether :meth:`run` would only wait now."""
-        return self.ticket in self.queue.tickets and not self.flush.group.is_halted
+        return self.ticket in self.queue.tickets
 
     def report_wake_to(self, woken: asyncio.Future[None] | None) -> None:
         """Have a future completed when the present wait in line is over. None takes that back."""
@@ -377,7 +377,6 @@ class Outgoing:
             if self.has_to_wait:
                 wait.woken = self._context.outbox.loop.create_future()
                 await wait.woken
-            queue.wake(ticket)  # It is still there if its group has halted.
         except asyncio.CancelledError:
             queue.withdraw(ticket)
             raise

@@ -241,9 +241,7 @@ def test_a_text_that_is_none_is_refused() -> None:
         ({"labels": {"host": "b"}}, False),
     ],
 )
-def test_two_snapshots_are_alike_unless_a_message_would_show_the_change(
-    change, reads_the_same
-):
+def test_two_snapshots_are_alike_unless_a_message_would_show_the_change(change, reads_the_same):
     posted = replace(
         alert(host="a", starts=-60, ends=600, annotations={"value": "1"}), generator_url="http://one/"
     )
