@@ -18,7 +18,7 @@ from amfast.dispatch.flush_timers import SPACING_US, Entry, FlushTimers
 from amfast.dispatch.group import Group, GroupContext, GroupRoute
 from amfast.dispatch.group_details import GroupDetails, recorded_route
 from amfast.dispatch.group_list import GroupList
-from amfast.dispatch.group_timer import GroupTiming
+from amfast.dispatch.group_timer import GroupTimer, GroupTiming
 from amfast.dispatch.pagers import Muting, PagerBook
 from amfast.dispatch.route import Route
 from amfast.dispatch.route_cache import RouteCache, RoutedTo
@@ -88,8 +88,8 @@ class Dispatcher:
         self._arrivals = arrivals or Arrivals(clock)
         timing = GroupTiming(
             flush_clock,
-            FlushTimers(flush_clock, MANY),
-            FlushTimers(flush_clock, MANY, spacing_us),
+            FlushTimers(flush_clock, MANY, origin=GroupTimer.origin),
+            FlushTimers(flush_clock, MANY, spacing_us, GroupTimer.origin),
             cluster_wait_s,
             take_collision,
             collided_us,

@@ -33,6 +33,8 @@ GROUP_BYTES: Final = 1200
 """A group takes this much between its flushes. So does its copy during a reload, and its entry in the log."""
 SHORT_TEXT_BYTES: Final = 16 << 10
 """A message for no more text is not estimated. It exists only during an attempt, and those are limited."""
+TAKEOVER_BYTES: Final = 3000
+"""A flush that still waits when the next one takes over grows by this much, once."""
 LARGE_BYTES: Final = 256 << 10
 """A flush that takes more is large."""
 FLUSH_LINE: Final = 0.14
@@ -97,6 +99,7 @@ class _Passed:
     """The labels under which a small flush is charged."""
     allocated_us: int
     """From this time on, a measurement includes the flush."""
+    is_taken_over: bool = False
 
 
 class FlushGate:
@@ -133,7 +136,7 @@ class FlushGate:
         at_once_bytes = count = 0
         for group in groups:
             size = self._estimate(group)
-            at_once_bytes += size
+            at_once_bytes += size + TAKEOVER_BYTES
             count += 1
             if size > LARGE_BYTES:
                 largest[group.route] = max(size, largest.get(group.route, 0))
@@ -149,7 +152,9 @@ class FlushGate:
     def lets_begin(self, group: GatedGroup, due_us: int) -> bool:
         """Whether a flush may begin now. If not, the gate calls ``group.on_due`` again when it may."""
         route = group.route
-        # A flush that takes over from an earlier one of its group frees as much as it takes.
+        # A flush that takes over from an earlier one of its group frees nearly as much as it takes.
+        if group.is_flushing and (earlier := self._passed.get(group)) is not None:
+            earlier.is_taken_over = True
         if group.is_flushing or self._finds_room(group):
             if self.is_waiting(group):
                 self._stop_waiting(route, group)
@@ -181,7 +186,7 @@ class FlushGate:
                 return False
             self._shares.charge(group, labels, size, is_from_reserve=not fits)
         self._passed[group] = _Passed(size, labels, now_us + ALLOCATED_US)
-        self._unallocated_bytes += size
+        self._unallocated_bytes += size + TAKEOVER_BYTES
         return True
 
     def _measure(self, now_us: int) -> None:
@@ -197,6 +202,8 @@ class FlushGate:
                 passed.allocated_us = now_us + ALLOCATED_US
             if now_us < passed.allocated_us:
                 self._unallocated_bytes += passed.size
+            if not passed.is_taken_over:
+                self._unallocated_bytes += TAKEOVER_BYTES
             if passed.size > LARGE_BYTES:
                 self._large_routes.add(group.route)
         self._budget.measure()

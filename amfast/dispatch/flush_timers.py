@@ -7,11 +7,14 @@ next ones only when the flushes before them have had their turn, so that the nod
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Callable
 from heapq import heappop, heappush
 from itertools import count
-from typing import Final, Protocol
+from typing import Any, Final, Protocol
 
+from amfast.dispatch.backlog import Backlog
 from amfast.dispatch.flush import TIMER_RESOLUTION_US
+from amfast.model.labels import Labels
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.pacer import BUDGET_US
 from amfast.runtime.tasks import report_failure
@@ -21,6 +24,10 @@ SPACING_US: Final = 100_000
 
 A processor that wakes for each flush must refill its caches each time, which costs more than the flush itself.
 """
+OVERDUE_US: Final = 200_000
+"""When a call is this late, there is a backlog, and what is due is no longer called in the order of its times."""
+_SORTING_US: Final = 5 * BUDGET_US
+"""Putting calls into the backlog gets more time than making them, or it would fall behind too."""
 _RETRY_US: Final = 10_000_000
 """A call that has failed is made again after this time."""
 _BUSY: Final = -(1 << 62)
@@ -36,6 +43,10 @@ class Ticking(Protocol):
         """Do what is due."""
 
 
+Origin = Callable[[Any], tuple[object, Labels]]
+"""Gives the route of what is due, and the labels of one of its alerts."""
+
+
 Entry = tuple[int, int, Ticking]
 """A time, a number that keeps equal times in the order of their arrival, and what is due."""
 
@@ -45,10 +56,13 @@ class FlushTimers:
 
     At most ``at_once`` are called together, because much of their work may be done by the tasks that they start or
     cancel. Those that need no task get no more time together than other long work. Calls that become due within
-    ``spacing_us`` of the last ones wait for the end of that time.
+    ``spacing_us`` of the last ones wait for the end of that time. With ``origin``, overdue calls are made in the order
+    of ``backlog.py``.
     """
 
-    def __init__(self, clock: Clock, at_once: int, spacing_us: int = 0) -> None:
+    def __init__(self, clock: Clock, at_once: int, spacing_us: int = 0, origin: Origin | None = None) -> None:
+        self._origin = origin
+        self._backlog: Backlog[Entry] = Backlog()
         self._clock = clock
         self._at_once = at_once
         self._spacing_us = spacing_us
@@ -71,6 +85,8 @@ class FlushTimers:
         if self._timer is not None:
             self._timer.cancel()
         entries, self._heap, self._timer = self._heap, [], None
+        entries += self._backlog.items()
+        self._backlog = Backlog()
         return entries
 
     def _set_timer(self) -> None:
@@ -85,13 +101,20 @@ class FlushTimers:
         heap, monotonic_us = self._heap, self._clock.monotonic_us
         now_us = monotonic_us()
         self._timer_us = _BUSY  # What is put meanwhile sets no timer.
+        backlog = self._backlog
+        if self._origin is not None and (backlog.turns or (heap and heap[0][0] < now_us - OVERDUE_US)):
+            self._move_to_backlog(self._origin, now_us)
+            now_us = monotonic_us()
         for _ in range(self._at_once):
-            if not heap or heap[0][0] > now_us + TIMER_RESOLUTION_US:
+            if backlog.turns:
+                due_us, _, due = backlog.pop()
+            elif heap and heap[0][0] <= now_us + TIMER_RESOLUTION_US:
+                due_us, _, due = heappop(heap)
+            else:
                 self._timer = None
                 if heap:
                     self._set_timer()
                 return
-            due_us, _, due = heappop(heap)
             if due.due_us != due_us:
                 continue
             self._not_before_us = now_us + self._spacing_us
@@ -104,6 +127,13 @@ class FlushTimers:
             if monotonic_us() - now_us >= BUDGET_US:
                 break
         self._timer = asyncio.get_running_loop().create_task(self._go_on())
+
+    def _move_to_backlog(self, origin: Origin, now_us: int) -> None:
+        heap, monotonic_us = self._heap, self._clock.monotonic_us
+        while heap and heap[0][0] <= now_us and monotonic_us() < now_us + _SORTING_US:
+            due_us, _, due = entry = heappop(heap)
+            if due.due_us == due_us:
+                self._backlog.add(entry, *origin(due))
 
     async def _go_on(self) -> None:
         await self._clock.queue_up()

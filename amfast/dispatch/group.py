@@ -14,6 +14,7 @@ from functools import partial
 from typing import Final
 from weakref import WeakKeyDictionary
 
+from amfast._ext.alerts.group_sizes import any_labels
 from amfast._ext.alerts.grouping import GroupRows, Places
 from amfast._ext.alerts.snapshot import Snapshot, SnapshotAlerts
 from amfast._ext.alerts.table import StoredAlert
@@ -338,6 +339,10 @@ class Group(GroupSchedule):
             return
         self.state = GroupState.OVERDUE
         self._set_deadline(self._running[-1])
+
+    def origin(self) -> tuple[Route, Labels]:
+        """See :data:`amfast.dispatch.flush_timers.Origin`."""
+        return self._shared.route, any_labels(self.rows)
 
     def _set_deadline(self, running: RunningFlush) -> None:
         """No deadline comes before the next flush is due or within the peer wait, so only then is a timer needed."""

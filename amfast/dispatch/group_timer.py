@@ -21,6 +21,7 @@ from typing import Final, Protocol
 
 from amfast.dispatch.flush_timers import FlushTimers
 from amfast.model.dataclass import dataclass
+from amfast.model.labels import Labels
 from amfast.runtime.clock import Clock
 
 _SAME_PHASE_US: Final = 1_000_000
@@ -61,6 +62,8 @@ class TimedGroup(Protocol):
     def has_flushed(self) -> bool: ...
 
     def on_due(self, due_us: int, /) -> None: ...
+
+    def origin(self) -> tuple[object, Labels]: ...
 
 
 class GroupTimer:
@@ -186,6 +189,10 @@ class GroupTimer:
         """The first regular time after a time, or what that would be with another interval."""
         interval_us = interval_us or self._interval_us
         return time_us + interval_us - (time_us - self._phase_us) % interval_us
+
+    def origin(self) -> tuple[object, Labels]:
+        """See :data:`amfast.dispatch.flush_timers.Origin`."""
+        return (None, {}) if self._group is None else self._group.origin()
 
     def tick(self) -> None:
         """Set the time of the next flush, and call the group."""

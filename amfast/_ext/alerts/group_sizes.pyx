@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""Says how large a group is, without making an object for each of its alerts."""
+"""Says how large a group is and what kind of alerts it has, without making an object for each of its alerts."""
 
 from libc.stdint cimport uint32_t
 
@@ -16,3 +16,10 @@ def text_bytes(GroupRows group not None):
         row = &table.rows[group.rows[i]]
         total += text_size(table.pool, row, &table.forms[row.current_form])
     return total
+
+
+def any_labels(GroupRows group not None):
+    if not group.size:
+        return {}
+    cdef Row* row = &group.table.rows[group.rows[group.size - 1]]
+    return group.table._texts(row.labels, row.labels_size)

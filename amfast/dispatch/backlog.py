@@ -1,0 +1,53 @@
+"""Orders the flushes that are overdue, so that those of a flood cannot delay the others.
+
+A flood may have 50,000 groups due within seconds, and the node needs longer than that to flush them. In the order of
+their times, the page of another alert would come last. So overdue flushes stand in lanes, which take turns. Each
+``alertname`` of a route has a lane. Its first flush stands in a lane for its label names instead, as a flood may have a
+new name for each alert.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from typing import Generic, TypeVar
+
+from amfast.model.labels import Labels
+from amfast.runtime.memory_budget import is_critical
+
+T = TypeVar("T")
+
+
+class Backlog(Generic[T]):
+    """Gives its items back lane by lane, and within a lane in their order."""
+
+    def __init__(self) -> None:
+        self._lanes: dict[int, deque[T]] = {}
+        self.turns: deque[int] = deque()
+        """The lanes that have items, in the order in which they are served. It is empty if there is no backlog."""
+        self._seen_names: set[int] = set()
+
+    def add(self, item: T, route: object, labels: Labels) -> None:
+        """Add the flush of a group on a route. ``labels`` are those of one of its alerts."""
+        critical = is_critical(labels)
+        lane = hash((route, critical, labels.get("alertname")))
+        if lane not in self._seen_names:
+            self._seen_names.add(lane)
+            lane = hash((route, critical, tuple(labels)))
+        if lane not in self._lanes:
+            self._lanes[lane] = deque()
+            self.turns.append(lane)
+        self._lanes[lane].append(item)
+
+    def pop(self) -> T:
+        lane = self.turns.popleft()
+        item = self._lanes[lane].popleft()
+        if self._lanes[lane]:
+            self.turns.append(lane)
+        else:
+            del self._lanes[lane]
+            if not self.turns:
+                self._seen_names.clear()
+        return item
+
+    def items(self) -> list[T]:
+        return [item for lane in self._lanes.values() for item in lane]
