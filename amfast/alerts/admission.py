@@ -32,7 +32,7 @@ from amfast.alerts.floods import Floods
 from amfast.model.labels import Labels
 from amfast.model.own_alerts import is_own_alert
 from amfast.runtime.clock import Clock
-from amfast.runtime.memory_budget import MemoryBudget, Shares, is_critical
+from amfast.runtime.memory_budget import LAST_LINE, MemoryBudget, Shares, is_critical
 
 FREE_LINE: Final = 0.20
 """No alert is refused while this part of the capacity is free. Requests, lists and other processes need it."""
@@ -241,11 +241,12 @@ class Admission:
         if not (self._budget.has_limit and self._must_ask()):
             return set()
         rows = set()
+        is_full = self._budget.free_bytes < self._budget.part(LAST_LINE)
         size = PLACED_BYTES + self._group_bytes
         for stored in self._table.having([], start, count)[1]:
             labels = stored.labels
-            is_short = self._is_short(size - released_bytes, HELD_MARGIN) and not is_own_alert(labels)
-            if is_short and self._refuses(labels, size, stored.ends_at_ns):
+            is_short = is_full or self._is_short(size - released_bytes, HELD_MARGIN)
+            if is_short and not is_own_alert(labels) and self._refuses(labels, size, stored.ends_at_ns):
                 stored.forget()
                 rows.add(stored.row)
             elif stored.key in self._shares and not is_short:

@@ -519,6 +519,7 @@ class App:
             tracing=self._tracing,
             recording=self._recording,
         )
+        context.outbox.traffic.lacks_memory = self._memory.lacks_room_for_attempts
         return LastingParts(
             load_config=self._config_file.load,
             load_templates=self._config_file.load_templates,

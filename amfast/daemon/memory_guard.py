@@ -13,13 +13,23 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Iterator
+from bisect import bisect_left
+from collections.abc import Iterator, Sequence
 from functools import partial
 from typing import Final
 
 from amfast.alerts.store import AlertStore
 from amfast.config.types import Config
-from amfast.dispatch.flush_gate import FLUSH_LINE, GROUP_BYTES, FlushGate, Needs, ReceiverCost
+from amfast.dispatch.flush_gate import (
+    ALLOCATED_US,
+    FLUSH_LINE,
+    GROUP_BYTES,
+    MEASURED_US,
+    NOTIFIED_BYTES,
+    FlushGate,
+    Needs,
+    ReceiverCost,
+)
 from amfast.model.cluster_health import Flood
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, single
@@ -37,6 +47,10 @@ TASKS_BYTES: Final = 5000
 """With a fallback it takes this much more, as it then keeps its tasks while it waits."""
 ALERT_BYTES: Final = 350
 """For each alert a flush takes this much: its snapshot, sets of hashes, and its entry in the log."""
+ATTEMPT_BYTES: Final = 40_000
+"""An attempt takes this much for its connection, if that has TLS."""
+ATTEMPTS_LINE: Final = 0.12
+"""Attempts leave this part of the capacity free. It lies below the line of the flushes, so that those can end."""
 SURVEYED_PART: Final = 1 / 64
 """The groups are surveyed again when alerts of this part of the capacity have come."""
 GATE_MARGIN: Final = 0.10
@@ -86,6 +100,7 @@ class MemoryGuard:
         self._needs = Needs()
         self._unsurveyed_bytes = 0
         self._is_survey_due = False
+        self._attempts_measured_until_us = 0
         self._is_short = asyncio.Event()
         store.admission.groups = self
         store.admission.on_short = self._is_short.set
@@ -118,6 +133,16 @@ class MemoryGuard:
         self._budget.measure()
         return self._budget.free_bytes
 
+    def lacks_room_for_attempts(self, began_us: Sequence[int]) -> bool:
+        """Whether no further attempt fits beside those that are under way. ``began_us`` has their times, in order."""
+        now_us = self._clock.monotonic_us()
+        if now_us >= self._attempts_measured_until_us:
+            self._attempts_measured_until_us = now_us + MEASURED_US
+            self._budget.measure()
+        # A connection takes most of its memory with the TLS handshake, which a measurement may not show yet.
+        young = len(began_us) - bisect_left(began_us, now_us - ALLOCATED_US)
+        return self._budget.free_bytes - young * ATTEMPT_BYTES < self._budget.part(ATTEMPTS_LINE)
+
     def needs(self, taken_bytes: int) -> tuple[int, int]:
         budget, dispatcher = self._budget, self._queries.dispatcher
         if dispatcher is None:
@@ -129,7 +154,9 @@ class MemoryGuard:
             self._unsurveyed_bytes, self._is_survey_due = 0, False
         needs = self._needs
         self.gate.is_open = needs.at_once_bytes + budget.part(FLUSH_LINE + GATE_MARGIN) < budget.free_bytes
-        group_bytes = 2 * GROUP_BYTES * needs.groups // max(len(self._store), needs.groups, 1)
+        group_bytes = (
+            (2 * GROUP_BYTES + NOTIFIED_BYTES) * needs.groups // max(len(self._store), needs.groups, 1)
+        )
         return needs.reserved_bytes + self._unsurveyed_bytes, group_bytes
 
     def note_refused(self, labels: Labels, ends_ns: int) -> bool:

@@ -29,8 +29,10 @@ from amfast.model.named_tuple import NamedTuple
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.memory_budget import MemoryBudget, Shares
 
-GROUP_BYTES: Final = 1200
-"""A group takes this much between its flushes. So does its copy during a reload, and its entry in the log."""
+GROUP_BYTES: Final = 1000
+"""A new group takes this much. A reload makes each group anew before it frees the old one."""
+NOTIFIED_BYTES: Final = 1300
+"""A group keeps this much of its first flush: its names, and its entry in the notification log."""
 SHORT_TEXT_BYTES: Final = 16 << 10
 """A message for no more text is not estimated. It exists only during an attempt, and those are limited."""
 TAKEOVER_BYTES: Final = 3000
@@ -39,7 +41,7 @@ LARGE_BYTES: Final = 256 << 10
 """A flush that takes more is large."""
 FLUSH_LINE: Final = 0.14
 """Flushes leave this part of the capacity free, which is room for ``amfast-tool`` in a container of 256 MiB."""
-RESERVES: Final = 0.03, 0.005, 0.005
+RESERVES: Final = 0.03, 0.01, 0.01
 ROUND_S: Final = 0.05
 """While flushes wait, the gate looks at this interval whether they fit."""
 ROUND_FLUSHES: Final = 200
@@ -84,7 +86,7 @@ class Needs(NamedTuple):
     """What the groups of a dispatcher will take besides the memory that they have."""
 
     reserved_bytes: int = 0
-    """The largest flush of each route, and a reload."""
+    """The largest flush of each route, what the first flushes leave behind, and a reload."""
     at_once_bytes: int = 0
     """All flushes at the same time."""
     groups: int = 0
@@ -133,14 +135,16 @@ class FlushGate:
     def survey(self, groups: Iterable[GatedGroup]) -> Needs:
         """Add up the estimates of all groups."""
         largest: dict[Route, int] = {}
-        at_once_bytes = count = 0
+        at_once_bytes = count = unflushed = 0
         for group in groups:
             size = self._estimate(group)
             at_once_bytes += size + TAKEOVER_BYTES
             count += 1
+            unflushed += not group.rows.has_flushed
             if size > LARGE_BYTES:
                 largest[group.route] = max(size, largest.get(group.route, 0))
-        return Needs(sum(largest.values()) + count * GROUP_BYTES, at_once_bytes, count)
+        reserved_bytes = sum(largest.values()) + count * GROUP_BYTES + unflushed * NOTIFIED_BYTES
+        return Needs(reserved_bytes, at_once_bytes, count)
 
     def is_waiting(self, group: GatedGroup) -> bool:
         return group in self._waiting.get(group.route, ())

@@ -22,6 +22,8 @@ class SmallMachines:
         self.limit_bytes = limit_mib * MIB
         self.peak_bytes = 0
         """The most that any process has had at a measurement."""
+        self.attempt_bytes = 0
+        """What a connection to a receiver takes."""
         self.has_guard = True
         """Whether the next process knows its limit."""
 
@@ -49,7 +51,10 @@ class _Memory:
             return AT_REST_BYTES
         own = AT_REST_BYTES + 600 * self.app.store.table.held
         for group in self.app.groups():
-            own += 1200 + text_bytes(group.rows) + group.is_flushing * (3000 + 100 * len(group.rows))
+            own += 1000 + text_bytes(group.rows) + 1300 * group.rows.has_flushed
+            own += group.is_flushing * (4500 + 100 * len(group.rows))
+        if (coordinator := self.app._coordinator) is not None:
+            own += self._machines.attempt_bytes * coordinator._parts.context.outbox.traffic.under_way
         self._machines.peak_bytes = max(self._machines.peak_bytes, own)
         return own
 

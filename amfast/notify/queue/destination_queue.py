@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 from bisect import bisect_left, bisect_right
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import field
 from functools import partial
 from operator import attrgetter
@@ -93,6 +93,8 @@ class Traffic:
     """When the attempts to all destinations began that have not ended, in order."""
     next_dead_turn_us: int = 0
     """The time of the last attempt that was promised to a dead destination."""
+    lacks_memory: Callable[[Sequence[int]], bool] = lambda _under_way_us: False
+    """Says whether the memory is too short for more connections. Each destination then gets ``UNDER_WAY_MIN``."""
 
     @property
     def under_way(self) -> int:
@@ -482,6 +484,8 @@ class DestinationQueue:
         if not UNDER_WAY_MIN <= unanswered < UNDER_WAY_MAX:
             return unanswered >= UNDER_WAY_MAX
         now_us, of_node_us = self._clock.monotonic_us(), self._traffic.under_way_us
+        if self._traffic.lacks_memory(of_node_us):
+            return True
         if self.is_dead or 0 < self.hangs_from_us() <= now_us:
             return len(of_node_us) >= UNDER_WAY_MAX
         return len(of_node_us) - bisect_left(of_node_us, now_us - HUNG_US) >= RECENT_MAX

@@ -92,11 +92,11 @@ def test_a_flood_with_new_label_names_for_each_alert_leaves_room_for_critical_on
 
 
 def test_nothing_is_refused_while_a_fifth_of_the_memory_is_free(machines):
-    with started() as nodes:
-        flood(nodes, numbers=range(5000))
+    with Nodes("{route: {receiver: nobody}, receivers: [{name: nobody}]}") as nodes:
+        flood(nodes, numbers=range(6000))
         nodes.pass_s(10)
-        assert len(held(nodes)) == 5000
-        assert machines.peak_bytes > 0.75 * machines.limit_bytes
+        assert len(held(nodes)) == 6000
+        assert machines.peak_bytes > 0.78 * machines.limit_bytes
         assert nodes.get("cluster")["problems"] == []
 
 
@@ -300,3 +300,13 @@ def test_a_flood_of_many_names_leaves_room_for_a_second_outage(shape):
         before = len(nodes.nodes[0].app.store)
         nodes.post(*({"alertname": "DiskFull", "instance": f"{host}"} for host in range(200)))
         assert len(nodes.nodes[0].app.store) == before + 200
+
+
+def test_requests_that_hang_cannot_fill_the_node(machines):
+    machines.limit_bytes, machines.attempt_bytes = 64 * MIB, 35_000
+    with started("path") as nodes:
+        nodes.receivers["chat"].mode = "hangs"
+        flood(nodes, numbers=range(2000))
+        nodes.pass_s(20)
+        assert_others_are_paged(nodes)
+        assert machines.peak_bytes > 48 * MIB
