@@ -234,8 +234,8 @@ class Admission:
     def shed(self, start: int, count: int, released_bytes: int) -> set[int]:
         """Before some rows are routed at a start or a reload, remove the alerts that do not fit, and return their rows.
 
-        Only routing shows what the alerts cost. Under a new ``group_by``, each may get a group of its own. When the
-        reload is over, the old groups will release ``released_bytes``.
+        Only routing shows what the alerts cost. Under a new ``group_by``, each may get a group of its own. Until all
+        are routed, the node seems fuller by ``released_bytes`` than it will be.
         """
         self._table.parsed_bytes += count * PLACED_BYTES
         if not (self._budget.has_limit and self._must_ask()):
@@ -248,6 +248,7 @@ class Admission:
             is_short = is_full or self._is_short(size - released_bytes, HELD_MARGIN)
             if is_short and not is_own_alert(labels) and self._refuses(labels, size, stored.ends_at_ns):
                 stored.forget()
+                self._table.set_aside.pop(stored.fingerprint, None)  # Its incident would take further memory.
                 rows.add(stored.row)
             elif stored.key in self._shares and not is_short:
                 self._taken_bytes += size  # It was charged when it was stored.

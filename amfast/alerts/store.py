@@ -365,9 +365,11 @@ class AlertStore:
             age_ns = (self._clock.monotonic_us() - self._collected_us) * 1000
             await self._remove_resolved(age_ns, only_idle=True)
         start = -1
+        has_shed = False
         while start:
             first = max(start, 0)
             if shed := self.admission.shed(first, STEP_ITEMS, released_bytes):
+                has_shed = True
                 # The groups before the reload still hold the alerts that were shed, so a sweep would route those too.
                 for row in range(first, first + STEP_ITEMS):
                     if row not in shed:
@@ -378,6 +380,8 @@ class AlertStore:
             for _ in self._place_unplaced():
                 await self._clock.pause()
             await self._clock.pause()
+        if has_shed:
+            await self.collect_garbage()
 
     def dump(self, start: int) -> tuple[int, bytes]:
         """Serialize the alerts of one frame. Returns the next ``start``, which is 0 at the end, and the bytes."""
@@ -394,6 +398,13 @@ class AlertStore:
         """
         with self.admitted_under(self._saved_limit):
             return restore(self.table, data, saved_at_ns, self._clock.now_ns(), LEASE_NS)
+
+    def restore_incidents(self, data: bytes) -> None:
+        """Load the incidents of one frame, after the alerts. Raises ValueError."""
+        self.incidents.merge(data)
+        # The incident of an alert that was refused is set aside, and takes a quarter of what the alert would have.
+        while self.admission.refused and len(self.table.set_aside) > MANY_ALERTS:
+            self.table.set_aside.popitem()
 
     async def clock_set(self, step_ns: int) -> None:
         """After a step of the wall clock, move the ends of the alerts that were posted without one."""

@@ -172,6 +172,7 @@ class App:
         saved = parts.saved_alerts(
             self._store, self._nflog, self.timers, self._timers_hash, self.sharing, self._downtime_news, clock
         )
+        saved = replace(saved, has_free=self._memory.has_free)
         self._folder = parts.data_folder(
             options, clock, environment, self._nflog, self._silences, saved, history_store
         )

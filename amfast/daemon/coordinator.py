@@ -18,11 +18,11 @@ from amfast.config.observability import Tracing as TracingConfig
 from amfast.config.types import Config, Receiver
 from amfast.daemon.config_changes import may_make_due
 from amfast.daemon.config_warnings import Findings, examine
-from amfast.daemon.memory_guard import receiver_costs
+from amfast.daemon.memory_guard import counted_twice, receiver_costs
 from amfast.daemon.secret_files import SecretFiles
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.flush import Flush
-from amfast.dispatch.flush_gate import GROUP_BYTES, FlushGate
+from amfast.dispatch.flush_gate import FlushGate
 from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route, build_routes
 from amfast.dispatch.route_cache import RouteCache
@@ -456,7 +456,8 @@ class Coordinator:
         self.resolve_timeout_ns = new.config.global_.resolve_timeout_ns
         if parts.gate is not None:
             parts.gate.costs = receiver_costs(new.config)
-        await parts.store.place_all(GROUP_BYTES * sum(leaving.count_groups() for leaving in self._leaving))
+        old_groups = sum(leaving.count_groups() for leaving in self._leaving)
+        await parts.store.place_all(counted_twice(old_groups, len(timers or ()), self.nflog.count_entries()))
         await dispatcher.routed()
         for leaving in self._leaving:
             await dispatcher.succeed(leaving)

@@ -23,9 +23,9 @@ from amfast.config.types import Config
 from amfast.dispatch.flush_gate import (
     ALLOCATED_US,
     FLUSH_LINE,
-    GROUP_BYTES,
     MEASURED_US,
     NOTIFIED_BYTES,
+    RELOAD_BYTES,
     FlushGate,
     Needs,
     ReceiverCost,
@@ -41,6 +41,10 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.memory_budget import MemoryBudget
 from amfast.runtime.tasks import Tasks
 
+GROUP_BYTES: Final = 1000
+"""A new group takes this much."""
+TIMER_BYTES: Final = 300
+"""A timer that was read from the disk takes this much until its group has it."""
 WAITING_BYTES: Final = 5000
 """A flush takes this much for each integration that it waits for, whatever its alerts."""
 TASKS_BYTES: Final = 5000
@@ -78,6 +82,16 @@ def receiver_costs(config: Config) -> dict[str, ReceiverCost]:
             tuple(partial(message_bytes, integration) for integration in integrations),
         )
     return costs
+
+
+def counted_twice(old_groups: int, timers: int, logged: int) -> int:
+    """Return by how many bytes the node seems fuller than it is while a reload or a start routes all alerts anew.
+
+    The old groups and the saved timers are about to be freed. And the new groups count as never flushed, although
+    what a first flush leaves behind is there already: all of it after a reload, and the log's entry after a start.
+    """
+    at_start = timers * TIMER_BYTES + min(timers, logged) * NOTIFIED_BYTES // 2
+    return old_groups * (RELOAD_BYTES + NOTIFIED_BYTES) + at_start
 
 
 class MemoryGuard:
@@ -133,6 +147,10 @@ class MemoryGuard:
         self._budget.measure()
         return self._budget.free_bytes
 
+    def has_free(self, part: float) -> bool:
+        """Whether a part of the capacity is free now."""
+        return self.free_bytes() >= self._budget.part(part)
+
     def lacks_room_for_attempts(self, began_us: Sequence[int]) -> bool:
         """Whether no further attempt fits beside those that are under way. ``began_us`` has their times, in order."""
         now_us = self._clock.monotonic_us()
@@ -155,7 +173,9 @@ class MemoryGuard:
         needs = self._needs
         self.gate.is_open = needs.at_once_bytes + budget.part(FLUSH_LINE + GATE_MARGIN) < budget.free_bytes
         group_bytes = (
-            (2 * GROUP_BYTES + NOTIFIED_BYTES) * needs.groups // max(len(self._store), needs.groups, 1)
+            (GROUP_BYTES + NOTIFIED_BYTES + RELOAD_BYTES)
+            * needs.groups
+            // max(len(self._store), needs.groups, 1)
         )
         return needs.reserved_bytes + self._unsurveyed_bytes, group_bytes
 

@@ -365,6 +365,7 @@ class Dispatcher:
         for group in self._groups:
             if group.rows.on_alert is not None:
                 self._firing_at_halt[group] = group.firing_by_row()
+            group.forget_names()
             await self._clock.pause()
 
     async def stop(self) -> None:

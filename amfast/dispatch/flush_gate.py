@@ -29,9 +29,9 @@ from amfast.model.named_tuple import NamedTuple
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.memory_budget import MemoryBudget, Shares
 
-GROUP_BYTES: Final = 1000
-"""A new group takes this much. A reload makes each group anew before it frees the old one."""
-NOTIFIED_BYTES: Final = 1300
+RELOAD_BYTES: Final = 600
+"""A reload takes this much for each group, because it makes the new ones before it frees the old ones."""
+NOTIFIED_BYTES: Final = 1200
 """A group keeps this much of its first flush: its names, and its entry in the notification log."""
 SHORT_TEXT_BYTES: Final = 16 << 10
 """A message for no more text is not estimated. It exists only during an attempt, and those are limited."""
@@ -143,7 +143,7 @@ class FlushGate:
             unflushed += not group.rows.has_flushed
             if size > LARGE_BYTES:
                 largest[group.route] = max(size, largest.get(group.route, 0))
-        reserved_bytes = sum(largest.values()) + count * GROUP_BYTES + unflushed * NOTIFIED_BYTES
+        reserved_bytes = sum(largest.values()) + count * RELOAD_BYTES + unflushed * NOTIFIED_BYTES
         return Needs(reserved_bytes, at_once_bytes, count)
 
     def is_waiting(self, group: GatedGroup) -> bool:

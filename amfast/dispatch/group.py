@@ -308,6 +308,11 @@ class Group(GroupSchedule):
         if latest.is_late or (is_reload and context.clock.monotonic_us() < turn_us):
             self._cut_off(latest)
 
+    def forget_names(self) -> None:
+        """Drop the names that are made again on demand. At a reload, the new groups then reuse their memory."""
+        self._key = self._id = ""
+        self._labels = self._info = None
+
     def cut_off(self) -> None:
         """Cancel the flushes that are under way, so that a successor makes them again."""
         for running in self._running:

@@ -45,6 +45,11 @@ PAUSES_MAX: Final = 100
 JOINED_FRAMES: Final = 8
 JOINED_BYTES: Final = 256 << 10
 """Frames go to a thread once there are so many or they are so large, as waking it costs as much as making one."""
+FREE_PARTS: Final = {b"G": 0.35, b"O": 0.12, b"D": 0.12, b"N": 0.12}
+"""Frames of these kinds are read only while such a part of the memory is free, as a flood has thousands of them.
+
+The timers are given up first. A group without its timer is flushed at once, which loses nothing.
+"""
 
 _StoredKey: TypeAlias = tuple[bytes, str, str, int]
 """A key that ``notify/log/log_keys.py`` has built. This file only writes it as JSON and reads it back."""
@@ -90,6 +95,8 @@ class Contents:
     debt_added: Signal = field(default_factory=Signal)
     config_hash: Callable[[], int] = int
     """This returns the hash of the configuration under which the timers were set, or 0 if there is none."""
+    has_free: Callable[[float], bool] = lambda _part: True
+    """This says whether a part of the memory is free."""
 
 
 @dataclass(slots=True)
@@ -109,6 +116,8 @@ class Restored:
     has_incidents: bool = False
     """The files of earlier versions have none."""
     is_complete: bool = False
+    skipped_frames: int = 0
+    """So many found no room in memory."""
 
 
 class AlertsFile:
@@ -169,6 +178,9 @@ class AlertsFile:
             # The clock may have been ahead when the file was written. With only recent alerts, all the past counts.
             restored.pauses.append((min(restored.saved_at_ns or UNKNOWN_STOP_NS, now_ns), now_ns))
             self._pauses = restored.pauses[-PAUSES_MAX:]
+        if restored.skipped_frames:
+            text = "Memory is short, so some saved timers of groups and notes on their notifications were not read"
+            self._log.warning(text, extra={"attrs": {"file": str(self._path)}})
         if damage and is_ours:
             self._report_damage(restored, damage)
             return restored
@@ -224,7 +236,9 @@ class AlertsFile:
             self._take_json(kind, body, restored)
 
     def _take_json(self, kind: bytes, body: bytes, restored: Restored) -> None:
-        if kind == b"P":
+        if kind in FREE_PARTS and not self._contents.has_free(FREE_PARTS[kind]):
+            restored.skipped_frames += 1
+        elif kind == b"P":
             restored.pauses += map(_pause_of, _read_list(body))
         elif kind == b"C":
             restored.config_hash = _positive_of(_read_json(body), "hash")

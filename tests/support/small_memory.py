@@ -51,7 +51,7 @@ class _Memory:
             return AT_REST_BYTES
         own = AT_REST_BYTES + 600 * self.app.store.table.held
         for group in self.app.groups():
-            own += 1000 + text_bytes(group.rows) + 1300 * group.rows.has_flushed
+            own += 1000 + text_bytes(group.rows) + 1200 * group.rows.has_flushed
             own += group.is_flushing * (4500 + 100 * len(group.rows))
         if (coordinator := self.app._coordinator) is not None:
             own += self._machines.attempt_bytes * coordinator._parts.context.outbox.traffic.under_way

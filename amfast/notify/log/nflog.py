@@ -99,6 +99,9 @@ class NotificationLog:
         """Whether another member has written an entry."""
         return writer_of(entry).name != self._writer
 
+    def count_entries(self) -> int:
+        return len(self._logged)
+
     def entries(self) -> Iterator[EntryFields]:
         """Yield all entries. The log may change meanwhile."""
         return (logged.entry for logged in map(self._logged.get, self._logged) if logged is not None)

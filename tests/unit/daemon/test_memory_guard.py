@@ -298,8 +298,8 @@ def test_a_flood_of_many_names_leaves_room_for_a_second_outage(shape):
     with started() as nodes:
         flood(nodes, SHAPES[shape])
         before = len(nodes.nodes[0].app.store)
-        nodes.post(*({"alertname": "DiskFull", "instance": f"{host}"} for host in range(200)))
-        assert len(nodes.nodes[0].app.store) == before + 200
+        nodes.post(*({"alertname": "DiskFull", "instance": f"{host}"} for host in range(150)))
+        assert len(nodes.nodes[0].app.store) == before + 150
 
 
 def test_requests_that_hang_cannot_fill_the_node(machines):

@@ -618,3 +618,13 @@ def test_a_connection_whose_end_is_still_to_be_reported_is_not_closed_again() ->
     connection.connection_made(Ended())  # type: ignore[arg-type]
     connection.drain()
     connection.check(clock.monotonic_us())
+
+
+def test_a_large_body_is_refused_while_memory_is_short_and_a_small_one_is_not(server: ServerThread) -> None:
+    def status_of(size: int) -> int:
+        head = b"POST / HTTP/1.1\r\nHost: a\r\nContent-Length: %d\r\nConnection: close\r\n\r\n" % size
+        return parse_answer(exchange(server.port, head + b"x" * size)).status
+
+    assert status_of(2 << 20) == 200
+    server.server._context.free_bytes = lambda: 4 << 20
+    assert (status_of(2 << 20), status_of(1 << 20)) == (503, 200)
