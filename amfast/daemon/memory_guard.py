@@ -49,8 +49,11 @@ WAITING_BYTES: Final = 5000
 """A flush takes this much for each integration that it waits for, whatever its alerts."""
 TASKS_BYTES: Final = 5000
 """With a fallback it takes this much more, as it then keeps its tasks while it waits."""
-ALERT_BYTES: Final = 350
-"""For each alert a flush takes this much: its snapshot, sets of hashes, and its entry in the log."""
+ALERT_BYTES: Final = 620
+"""For each alert a flush takes up to this much: its snapshots, sets of hashes, and its entry in the log.
+
+That is while it retries and its group changes. A flush that succeeds at once takes less than half.
+"""
 ATTEMPT_BYTES: Final = 40_000
 """An attempt takes this much for its connection, if that has TLS."""
 ATTEMPTS_LINE: Final = 0.12

@@ -7,7 +7,7 @@ could flush at once. Otherwise each flush asks first:
 * A flush begins if its estimate fits above the line.
 * Below the line, a small flush begins if one of its alerts may have more of the reserve. So the groups of a flood wait,
   and other groups of the same route pass them.
-* Below the line, a large flush begins if it is the only large one of its route and fits at all. Admission has kept the
+* Below the line, a large flush begins if it is the only large one of its route and can fit at all. Admission keeps the
   memory for that free (:attr:`Needs.reserved_bytes`), so a receiver that is down cannot hold up that of another route.
 
 A flush that waits is made as soon as others have ended, with the alerts as they are then.
@@ -142,7 +142,9 @@ class FlushGate:
             count += 1
             unflushed += not group.rows.has_flushed
             if size > LARGE_BYTES:
-                largest[group.route] = max(size, largest.get(group.route, 0))
+                # A flush that is under way has about half of its estimate already.
+                missing_bytes = size // 2 if group.is_flushing else size
+                largest[group.route] = max(missing_bytes, largest.get(group.route, 0))
         reserved_bytes = sum(largest.values()) + count * RELOAD_BYTES + unflushed * NOTIFIED_BYTES
         return Needs(reserved_bytes, at_once_bytes, count)
 
@@ -180,7 +182,7 @@ class FlushGate:
         fits = size <= free_bytes - self._budget.part(FLUSH_LINE)
         labels = None
         if size > LARGE_BYTES:
-            if not (fits or (size <= free_bytes and group.route not in self._large_routes)):
+            if not (fits or (size // 2 <= free_bytes and group.route not in self._large_routes)):
                 return False
             self._large_routes.add(group.route)
         elif group.rows and size:

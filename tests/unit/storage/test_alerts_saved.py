@@ -6,6 +6,7 @@ import contextlib
 import json
 import tempfile
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -268,6 +269,22 @@ def test_the_timers_of_all_groups_come_back(timers: dict[GroupName, int]) -> Non
             found = await with_timers(clock, Path(folder), {}).restore()
             assert found.is_complete
             assert found.timers == {name: min(due_ns, 2**63 - 1) for name, due_ns in timers.items()}
+
+    run_virtual(main)
+
+
+def test_a_start_that_is_short_of_memory_leaves_out_timers_and_says_so(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        await with_timers(clock, tmp_path, {("route", (str(i),)): START_NS for i in range(1000)}).write()
+        file = with_timers(clock, tmp_path, {})
+        answers = iter([True])
+        file._contents = replace(file._contents, has_free=lambda _part: next(answers, False))
+        found = await file.restore()
+        assert found.is_complete
+        assert 0 < len(found.timers) < 1000
+        assert "some saved timers" in caplog.text
 
     run_virtual(main)
 
