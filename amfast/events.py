@@ -211,7 +211,8 @@ class Silenced:
 
     silences: Iterable[Silence]
     """The silences, usually as one object for all alerts that they mute together."""
-    labels: Labels
+    hash: int
+    """The hash of the alert's labels. The labels themselves would take ten times the memory while the event waits."""
     is_over: bool = False
 
 

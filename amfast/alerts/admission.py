@@ -89,6 +89,8 @@ class Admission:
         self.on_short: Callable[[], None] = lambda: None
         """This is called whenever a measurement finds the node near its line or below it."""
         self.is_watching = False
+        self.shed_rows: dict[int, StoredAlert] = {}
+        """The alerts that :meth:`shed` has removed, until the routing is over. That keeps their rows from reuse."""
         self.refused: Counter[str] = Counter()
         """The number of refused alerts by ``alertname``, or by an empty text for a flood of many names."""
         self.over_name_limit = 0
@@ -150,6 +152,23 @@ class Admission:
         # The forms in which an alert was posted earlier only spare the parser, and may double the alert's size.
         table.forms_max = 0 if self.is_watching else self._forms_max
 
+    def is_short(self) -> bool:
+        """Whether the memory is at its line now, so that caches should not grow."""
+        if self._budget.has_limit:
+            self.measure()
+        return self._budget.has_limit and self._spare_bytes <= 0
+
+    def deficit_bytes(self) -> int:
+        """By how much the memory is beyond its line, with all groups surveyed anew.
+
+        A reload sheds alerts only for what it adds to this. The node has lived with the rest.
+        """
+        if not self.is_watching:
+            return 0
+        self._taken_bytes += self._budget.limit.capacity_bytes
+        self.measure()
+        return max(-self._spare_bytes, 0)
+
     def _give_back(self) -> None:
         now_us = self._clock.monotonic_us()
         if self._given_back_us is None or now_us - self._given_back_us >= GIVE_BACK_US:
@@ -196,6 +215,7 @@ class Admission:
             self.refused[name] += 1
             self.over_name_limit += 1
             return False
+        self.shed_rows.pop(new.row, None)
         if must_ask:
             self._charge(new, labels, size, is_from_reserve=is_short)
         return True
@@ -231,16 +251,15 @@ class Admission:
 
     # Routing stored alerts anew
 
-    def shed(self, start: int, count: int, released_bytes: int) -> set[int]:
-        """Before some rows are routed at a start or a reload, remove the alerts that do not fit, and return their rows.
+    def shed(self, start: int, count: int, released_bytes: int) -> None:
+        """Before some rows are routed at a start or a reload, remove the alerts that do not fit.
 
-        Only routing shows what the alerts cost. Under a new ``group_by``, each may get a group of its own. Until all
-        are routed, the node seems fuller by ``released_bytes`` than it will be.
+        Only routing and the inhibition rules show what alerts cost. Under a new ``group_by``, each may get a group of
+        its own. Until all are routed, the node seems fuller by ``released_bytes`` than it will be.
         """
         self._table.parsed_bytes += count * PLACED_BYTES
         if not (self._budget.has_limit and self._must_ask()):
-            return set()
-        rows = set()
+            return
         is_full = self._budget.free_bytes < self._budget.part(LAST_LINE)
         size = PLACED_BYTES + self._group_bytes
         for stored in self._table.having([], start, count)[1]:
@@ -249,9 +268,8 @@ class Admission:
             if is_short and not is_own_alert(labels) and self._refuses(labels, size, stored.ends_at_ns):
                 stored.forget()
                 self._table.set_aside.pop(stored.fingerprint, None)  # Its incident would take further memory.
-                rows.add(stored.row)
+                self.shed_rows[stored.row] = stored
             elif stored.key in self._shares and not is_short:
                 self._taken_bytes += size  # It was charged when it was stored.
             else:
                 self._charge(stored, labels, size, is_from_reserve=is_short)
-        return rows

@@ -344,10 +344,16 @@ class AlertStore:
                 yield
             self.place(batch)
 
-    async def sources(self) -> AsyncIterator[StoredAlert]:
-        """Yield the stored alerts that could inhibit others, with pauses."""
+    async def sources(self, deficit_bytes: int | None = None) -> AsyncIterator[StoredAlert]:
+        """Yield the stored alerts that could inhibit others, with pauses.
+
+        New rules take memory for each. With ``deficit_bytes`` (:meth:`Admission.deficit_bytes`), alerts that do not fit
+        are shed, and :meth:`place_all` has to follow.
+        """
         start = -1
         while start:
+            if deficit_bytes is not None:
+                self.admission.shed(max(start, 0), STEP_ITEMS, deficit_bytes)
             start, candidates = self.table.sources(max(start, 0), STEP_ITEMS)
             for stored in candidates:
                 if stored.may_inhibit:
@@ -365,11 +371,11 @@ class AlertStore:
             age_ns = (self._clock.monotonic_us() - self._collected_us) * 1000
             await self._remove_resolved(age_ns, only_idle=True)
         start = -1
-        has_shed = False
+        shed = self.admission.shed_rows
         while start:
             first = max(start, 0)
-            if shed := self.admission.shed(first, STEP_ITEMS, released_bytes):
-                has_shed = True
+            self.admission.shed(first, STEP_ITEMS, released_bytes)
+            if shed:
                 # The groups before the reload still hold the alerts that were shed, so a sweep would route those too.
                 for row in range(first, first + STEP_ITEMS):
                     if row not in shed:
@@ -380,7 +386,8 @@ class AlertStore:
             for _ in self._place_unplaced():
                 await self._clock.pause()
             await self._clock.pause()
-        if has_shed:
+        if shed:
+            shed.clear()
             await self.collect_garbage()
 
     def dump(self, start: int) -> tuple[int, bytes]:

@@ -92,6 +92,7 @@ from amfast.runtime.tracing import CurrentTracer
 from amfast.runtime.work_queue import WorkQueue
 from amfast.sharing.sharing import Sharing
 from amfast.storage.alerts import Restored
+from amfast.storage.folder import DataFolder
 from amfast.tracing.manager import TracingManager
 from amfast.web.message import Response, WebRequest
 from amfast.web.metrics import MetricsPage
@@ -160,22 +161,11 @@ class App:
         self._explain_thread = SearchThread(clock)
         self._web = WebAccess(options, clock, environment, self._tasks)
         self._answers = AnsweringParts(self._peer, self._history, self._nflog, self._recording, clock)
-        self._server = self._web.server(
-            self._answer,
-            self._permission_of,
-            rng,
-            self._store.senders.note_over_limit,
-            self._memory.free_bytes,
-        )
+        on_lost_alerts, free_bytes = self._store.senders.note_over_limit, self._memory.free_bytes
+        self._server = self._web.server(self._answer, self._permission_of, rng, on_lost_alerts, free_bytes)
         self._installation = self._build_installation(environment)
         self._downtime_news = DowntimeNews(self._nflog)
-        saved = parts.saved_alerts(
-            self._store, self._nflog, self.timers, self._timers_hash, self.sharing, self._downtime_news, clock
-        )
-        saved = replace(saved, has_free=self._memory.has_free)
-        self._folder = parts.data_folder(
-            options, clock, environment, self._nflog, self._silences, saved, history_store
-        )
+        self._folder = self._build_folder(environment)
         self._site: Site | None = None
         self._config_file = ConfigFile(options, environment, clock)
         self._environment = environment
@@ -188,6 +178,16 @@ class App:
         )
         self.on_call = OnCall(self._queries, self._store.incidents, self._peer, self._extra, clock)
         self._set_callbacks()
+
+    def _build_folder(self, environment: Environment) -> DataFolder:
+        clock, nflog = self._clock, self._nflog
+        saved = parts.saved_alerts(
+            self._store, nflog, self.timers, self._timers_hash, self.sharing, self._downtime_news, clock
+        )
+        saved = replace(saved, has_free=self._memory.has_free)
+        return parts.data_folder(
+            self._options, clock, environment, nflog, self._silences, saved, self.history_store
+        )
 
     def _build_installation(self, environment: Environment) -> Installation | None:
         options = self._options

@@ -392,6 +392,7 @@ class Coordinator:
             self._late_inhibitions.add,
             self._parts.store.unconfirmed,
         )
+        inhibitor.is_memory_short = self._parts.store.admission.is_short
         return root, RouteCache(root), inhibitor
 
     def _prepare(
@@ -439,6 +440,7 @@ class Coordinator:
         if parts.queries.dispatcher is not None:
             await parts.queries.dispatcher.halt(is_reload=True, end_waits=parts.context.outbox.end_waits)
             self._leaving.append(parts.queries.dispatcher)
+        deficit_bytes = self._deficit_bytes()
         parts.queries.dispatcher = dispatcher
         parts.queries.intervals = intervals
         parts.queries.expected = [expectation.matchers for expectation in new.config.extra.expect]
@@ -457,7 +459,8 @@ class Coordinator:
         if parts.gate is not None:
             parts.gate.costs = receiver_costs(new.config)
         old_groups = sum(leaving.count_groups() for leaving in self._leaving)
-        await parts.store.place_all(counted_twice(old_groups, len(timers or ()), self.nflog.count_entries()))
+        twice_bytes = counted_twice(old_groups, len(timers or ()), self.nflog.count_entries())
+        await parts.store.place_all(deficit_bytes + twice_bytes)
         await dispatcher.routed()
         for leaving in self._leaving:
             await dispatcher.succeed(leaving)
@@ -491,6 +494,10 @@ class Coordinator:
             if pipeline.fallback
         }
 
+    def _deficit_bytes(self) -> int:
+        """See :meth:`amfast.alerts.admission.Admission.deficit_bytes`. A start has not lived with any."""
+        return 0 if self._in_force is None else self._parts.store.admission.deficit_bytes()
+
     async def _observe_all(self, inhibitor: Inhibitor) -> None:
         """Show the inhibition rules all stored alerts, before any group notifies by these rules."""
         store = self._parts.store
@@ -503,7 +510,8 @@ class Coordinator:
 
         store.on_news = observe_both
         mutes.watch_for(inhibitor)
-        async for stored in store.sources():
+        has_new_rules = bool(inhibitor.rules) and inhibitor is not mutes.inhibitor
+        async for stored in store.sources(self._deficit_bytes() if has_new_rules else None):
             inhibitor.observe(stored)
         mutes.inhibitor = inhibitor
         store.on_news = inhibitor.observe

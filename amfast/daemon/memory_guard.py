@@ -47,7 +47,7 @@ TIMER_BYTES: Final = 300
 """A timer that was read from the disk takes this much until its group has it."""
 WAITING_BYTES: Final = 5000
 """A flush takes this much for each integration that it waits for, whatever its alerts."""
-TASKS_BYTES: Final = 5000
+TASKS_BYTES: Final = 12_000
 """With a fallback it takes this much more, as it then keeps its tasks while it waits."""
 ALERT_BYTES: Final = 620
 """For each alert a flush takes up to this much: its snapshots, sets of hashes, and its entry in the log.

@@ -41,6 +41,8 @@ LARGE_BYTES: Final = 256 << 10
 """A flush that takes more is large."""
 FLUSH_LINE: Final = 0.14
 """Flushes leave this part of the capacity free, which is room for ``amfast-tool`` in a container of 256 MiB."""
+LARGE_MARGIN: Final = 0.06
+"""Admission keeps up to this part more free for large flushes, so that they too end at about ``FLUSH_LINE``."""
 RESERVES: Final = 0.03, 0.01, 0.01
 ROUND_S: Final = 0.05
 """While flushes wait, the gate looks at this interval whether they fit."""
@@ -145,7 +147,9 @@ class FlushGate:
                 # A flush that is under way has about half of its estimate already.
                 missing_bytes = size // 2 if group.is_flushing else size
                 largest[group.route] = max(missing_bytes, largest.get(group.route, 0))
-        reserved_bytes = sum(largest.values()) + count * RELOAD_BYTES + unflushed * NOTIFIED_BYTES
+        large_bytes = sum(largest.values())
+        large_bytes += min(large_bytes, self._budget.part(LARGE_MARGIN))
+        reserved_bytes = large_bytes + count * RELOAD_BYTES + unflushed * NOTIFIED_BYTES
         return Needs(reserved_bytes, at_once_bytes, count)
 
     def is_waiting(self, group: GatedGroup) -> bool:

@@ -6,7 +6,6 @@ from array import array
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Final, Protocol
 
-from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.events import (
     GroupInfo,
     GroupMuted,
@@ -75,7 +74,7 @@ class EventFormatter:
             mute = self._silenced.setdefault(
                 (id(event.silences), event.is_over), (at_ns, event.silences, array("Q"))
             )
-            mute[2].append(alert_hash(event.labels))
+            mute[2].append(event.hash)
         elif isinstance(event, Inhibited):
             self._add_inhibited(at_ns, event)
         elif isinstance(event, GroupMuted):

@@ -47,6 +47,8 @@ COMPARED_MAX: Final = 16
 """When a source has ended, the one that ends last is looked for among so many that agree in the equal labels."""
 REMEMBERED_MAX: Final = 200_000
 """The rules of so many label sets are remembered. Beyond it they are worked out anew, which is slower but bounded."""
+TARGETS_WHEN_SHORT: Final = 5000
+"""While memory is short, no more targets with different equal labels are remembered. Each takes 800 bytes."""
 
 _OLD_KEYS: Final = 1 << 65
 """Keys have 64 bits and a sign. With this added, a key stands for its alert as one that began before the start."""
@@ -125,6 +127,7 @@ class Inhibitor:
         A row is named once for each time that it was asked about. For sources that end by themselves, the call comes
         from :meth:`expire`.
         """
+        self.is_memory_short: Callable[[], bool] = bool
         self.version = 0
         """Grows whenever an answer may have changed, also by the passing of time once :meth:`expire` has seen it."""
         self.forgotten = 0
@@ -476,6 +479,9 @@ class Inhibitor:
 
     def _keep_targets(self, labels: Labels, key: int, sides: Sides) -> tuple[Targets, ...]:
         """Cache which other targets an alert shares its verdicts with. That does not depend on time."""
+        if len(self._known) % TARGETS_WHEN_SHORT == 0 and self._has_many_targets() and self.is_memory_short():
+            self.forgotten += 1
+            self._forget_targets()
         if len(self._known) >= REMEMBERED_MAX:
             self._leaving = [self._known]  # Only the last one is kept, or there would be no bound.
             self._known = LargeDict()
@@ -487,6 +493,9 @@ class Inhibitor:
         target_sets = tuple([self._equals[number].targets_like(labels, side) for number, side in as_target])
         self._known[key] = target_sets
         return target_sets
+
+    def _has_many_targets(self) -> bool:
+        return sum(len(equal.targets) for equal in self._equals) >= TARGETS_WHEN_SHORT
 
     def _firing(self, sources: InhibitionSources, now_ns: int) -> InhibitionSource | None:
         """Find the source that ends last. Those that are found to have ended are forgotten."""

@@ -482,7 +482,7 @@ class RecordingSilences:
                 to_recorder(SilenceMuted(silence, labels, fingerprint))
         if to_history is not None:
             is_over = alerts.has_texts and alerts.has_ended(position)
-            to_history(Silenced(self._stored, labels, is_over=is_over))
+            to_history(Silenced(self._stored, alert_hash(labels), is_over=is_over))
 
 
 def _last_end_ns(acknowledgements: Iterable[Silence], now_ns: int) -> int:

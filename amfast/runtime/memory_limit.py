@@ -66,8 +66,8 @@ class KernelMemory:
 
     def _limits(self, own_bytes: int) -> Iterator[MemoryLimit]:
         for folder in self._cgroups:
-            if (found := _limit_and_use(folder)) is not None:
-                limit_bytes, used_bytes = found
+            if (limit_and_use := _limit_and_use(folder)) is not None:
+                limit_bytes, used_bytes = limit_and_use
                 yield MemoryLimit(limit_bytes, max(used_bytes - own_bytes, 0), "its cgroup")
         if self._flag_bytes is not None:
             yield MemoryLimit(self._flag_bytes, 0, "--memory.limit")

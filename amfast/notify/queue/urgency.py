@@ -64,8 +64,8 @@ def ranking(due: Due) -> Generator[None, None, int]:
     alerts = due.alerts
     urgency = URGENCIES - 1
     severities = compress(alerts.values_of("severity"), map(hashes.__contains__, alerts.hashes))
-    while urgency and (some := set(islice(severities, STEP_ITEMS))):
-        urgency = min(urgency, *map(urgency_of, some))
+    while urgency and (distinct := set(islice(severities, STEP_ITEMS))):
+        urgency = min(urgency, *map(urgency_of, distinct))
         if len(alerts) > STEP_ITEMS:
             yield
     if urgency and due.is_only_reminder:

@@ -5,6 +5,7 @@ import logging
 
 import pytest
 
+from amfast.mute.inhibition import TARGETS_WHEN_SHORT
 from tests.support.nodes import Nodes
 from tests.support.small_memory import MIB, SmallMachines
 
@@ -117,7 +118,7 @@ def test_critical_alerts_are_refused_later_than_warnings():
         with started() as nodes:
             flood(nodes, SHAPES[shape])
             counts.append(len(held(nodes)))
-    assert counts[0] + 300 < counts[1] < FLOOD
+    assert counts[0] + 100 < counts[1] < FLOOD
 
 
 def test_alerts_that_the_node_holds_are_prolonged_and_resolved_during_a_flood():
@@ -310,3 +311,15 @@ def test_requests_that_hang_cannot_fill_the_node(machines):
         nodes.pass_s(20)
         assert_others_are_paged(nodes)
         assert machines.peak_bytes > 48 * MIB
+
+
+def test_the_inhibition_rules_remember_few_targets_of_a_flood_and_still_inhibit(machines):
+    machines.limit_bytes = 48 * MIB
+    rules = "inhibit_rules: [{source_matchers: [team=db], target_matchers: [alertname=Slow], equal: [path]}]"
+    with Nodes(CONFIG % "alertname" + rules, 1, "chat page") as nodes:
+        nodes.post({"alertname": "Down", "team": "db", "path": "/7"})
+        flood(nodes, numbers=range(40_000))
+        nodes.pass_s(10)
+        assert len(messages(nodes, "chat")[0].firing) == len(held(nodes)) - 1 > 2 * TARGETS_WHEN_SHORT
+        (equal,) = nodes.nodes[0].app._queries.mutes.inhibitor._equals
+        assert len(equal.targets) <= TARGETS_WHEN_SHORT

@@ -11,6 +11,7 @@ from typing import Final
 
 import pytest
 
+from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.codec.pb import (
     EntryFields,
     decode_entries,
@@ -140,7 +141,7 @@ def test_the_history_hears_of_an_alert_once_however_many_silences_mute_it() -> N
             1,
             2,
         ]
-        assert [event.labels for event in heard] == labels
+        assert [event.hash for event in heard] == list(map(alert_hash, labels))
         assert len(list(heard[0].silences)) == ALIKE
         assert heard[0].silences is heard[1].silences is heard[2].silences, "or each would take kilobytes"
         found = [silences.silencing(some) for some in labels]
