@@ -13,8 +13,6 @@ import re
 import socket
 import threading
 from collections.abc import Awaitable, Callable
-from contextlib import closing, suppress
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 from unittest.mock import Mock
@@ -30,7 +28,7 @@ from amfast.matching import regex
 from amfast.runtime import dns
 from amfast.web import management
 from amfast.web.server.http_server import CHECK_INTERVAL_S
-from tests.support.limit_checks import allow_files, flips, lower
+from tests.support.limit_checks import Hook, allow_files, flips, lower
 from tests.support.limits_page import limits_on_page
 from tests.support.mail_server import mail_server
 from tests.support.message_bodies import encode_body
@@ -474,41 +472,6 @@ async def _(node: RunningNode, most: int) -> None:
 # Requests to receivers
 
 OK = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"
-
-
-@dataclass
-class Caller:
-    """A connection that the node has opened."""
-
-    address: tuple[str, int]
-    is_closed: bool = False
-
-
-class Hook:
-    """A server that gives each request the ``reply`` for its path. An empty one leaves the node waiting."""
-
-    def __init__(self, reply: Callable[[str], bytes]) -> None:
-        self.reply = reply
-        self.callers: list[Caller] = []
-        self.requests: list[tuple[str, Caller]] = []
-        self.ports: list[int] = []
-
-    async def listen(self, node: RunningNode) -> int:
-        server = await asyncio.start_server(self._serve, "127.0.0.1", 0)
-        node.stack.callback(server.close)
-        self.ports.append(server.sockets[0].getsockname()[1])
-        return self.ports[-1]
-
-    async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        caller = Caller(writer.get_extra_info("peername"))
-        self.callers.append(caller)
-        with closing(writer), suppress(asyncio.IncompleteReadError, ConnectionError):
-            while head := await reader.readuntil(b"\r\n\r\n"):
-                length = re.search(rb"(?i)content-length: (\d+)", head)
-                await reader.readexactly(int(length[1]) if length else 0)
-                self.requests.append((head.split()[1].decode(), caller))
-                writer.write(self.reply(self.requests[-1][0]))
-        caller.is_closed = True
 
 
 def config_with(group_interval: str = "1h", **integrations: Any) -> str:
