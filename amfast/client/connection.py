@@ -27,6 +27,7 @@ class ClientConnection(asyncio.Protocol):
     Once the headers of an answer have arrived, the answer counts, even if its body is too long, too slow or broken. The
     connection is closed then, and also when the server sends something that no request asked for. The slow body of a
     success is first read on if ``may_read_on`` allows it, because a server may stop its work when the client leaves.
+    A server that reports success before it has read the request still gets the rest, within the request's time.
     """
 
     def __init__(self, on_idle: Callable[[ClientConnection], None]) -> None:
@@ -53,6 +54,8 @@ class ClientConnection(asyncio.Protocol):
         self._unsent: Iterator[bytes] | None = None
         """The rest of a long request, which is given to the transport only as the server takes it."""
         self._is_writing_paused = False
+        self._rest_timer: asyncio.TimerHandle | None = None
+        """This is set while the rest of a request is written after its answer, and ends that."""
 
     def send(self, head: bytes, body: Body | None, secrets: frozenset[str]) -> asyncio.Future[Answer]:
         """Send a request. The future gives the answer, which carries ``secrets`` on, or raises HttpError.
@@ -86,6 +89,8 @@ class ClientConnection(asyncio.Protocol):
             chunk = next(self._unsent, None)
             if chunk is None:
                 self._unsent = None
+                if self._rest_timer is not None:
+                    transport.close()  # Unlike an abort, this sends what the transport still holds.
             else:
                 transport.write(chunk)
         self.loop.call_soon(self._write_on)
@@ -104,6 +109,9 @@ class ClientConnection(asyncio.Protocol):
         """Abort the connection, and any request on it."""
         self.is_closed = True
         self._unsent = None
+        if self._rest_timer is not None:
+            self._rest_timer.cancel()
+            self._rest_timer = None
         if self._transport is not None:
             self._transport.abort()
 
@@ -196,19 +204,31 @@ class ClientConnection(asyncio.Protocol):
 
     def _keep_or_close(self, parsed: ParsedAnswer) -> None:
         transport = self._transport
-        # A server may answer early, and the unsent rest of a request must not become the start of the next one.
-        is_sent = transport is not None and not self.is_closed and not transport.get_write_buffer_size()
+        if transport is None or self.is_closed:
+            self.close()
+            return
         if self._unsent is not None:
-            is_sent = is_sent and next(self._unsent, None) is None
-            self._unsent = None
+            chunk = next(self._unsent, None)
+            if chunk is None:
+                self._unsent = None
+            else:
+                transport.write(chunk)
+        # A server may answer early, and the unsent rest of a request must not become the start of the next one.
+        is_sent = self._unsent is None and not transport.get_write_buffer_size()
         # Behind a load balancer, only a new connection can reach another server than the one that has failed.
         if is_sent and parsed.is_reusable and parsed.status < _SERVER_ERROR and parsed.status != MISDIRECTED:
             self._on_idle(self)
-        else:
+        elif is_sent or parsed.status >= _REDIRECT:
             self.close()
+        else:
+            self._rest_timer = self.loop.call_at(self._body_end_s, self.close)
+            if self._unsent is None:
+                transport.close()
 
     def eof_received(self) -> bool:
         """Let the transport close, which also completes an answer that has no stated length."""
+        if self._rest_timer is not None:
+            return True  # A server that has nothing more to say may still be reading.
         if self._answer is None:
             self.close()
         return False

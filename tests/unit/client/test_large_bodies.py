@@ -64,3 +64,31 @@ def test_little_is_written_for_a_server_that_answers_without_reading(run) -> Non
 
     run(main())
     assert len(written) < 1000
+
+
+@pytest.mark.parametrize("run", [asyncio.run, uvloop.run], ids=["asyncio", "uvloop"])
+@pytest.mark.parametrize("says_no_more", [False, True])
+@pytest.mark.parametrize("chunks", [30, 200])
+def test_a_server_that_reports_success_before_it_reads_gets_the_whole_body(run, says_no_more, chunks) -> None:
+    async def main() -> bytes:
+        received: asyncio.Future[bytes] = asyncio.get_running_loop().create_future()
+
+        async def handle(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+            await reader.readuntil(b"\r\n\r\n")
+            writer.write(reply(200))
+            if says_no_more:
+                writer.write_eof()
+            try:
+                received.set_result(await reader.readexactly(len(CHUNK) * chunks))
+            except (asyncio.IncompleteReadError, OSError):
+                received.set_result(b"")
+
+        async with serving(handle) as url:
+            client = NetworkClient(LoopClock(), random.Random(1), {})
+            assert (await post(client, url, CHUNK * chunks)).status == 200
+            body = await received
+            await client.close()
+        return body
+
+    is_whole = run(main()) == CHUNK * chunks
+    assert is_whole
