@@ -75,6 +75,7 @@ from amfast.mute.silences import Silences
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.queue.destination_queue import files_for_attempts
 from amfast.notify.view.cold_start import REPEATED_S, ColdStart
 from amfast.notify.view.restored_alerts import DowntimeNews
 from amfast.notify.view.stages import Muters, Stage, build_stages
@@ -521,6 +522,7 @@ class App:
             recording=self._recording,
         )
         context.outbox.traffic.lacks_memory = self._memory.lacks_room_for_attempts
+        context.outbox.traffic.files_max = files_for_attempts()
         return LastingParts(
             load_config=self._config_file.load,
             load_templates=self._config_file.load_templates,

@@ -6,6 +6,8 @@ All groups and receivers that notify a destination share its queue. See the pack
 from __future__ import annotations
 
 import asyncio
+import math
+import resource
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Sequence
 from dataclasses import field
@@ -50,11 +52,6 @@ UNDER_WAY_MAX: Final = 2_000
 No destination gets more than this many, apart from one probe each second. One that hangs or is dead gets no more than
 ``UNDER_WAY_MIN`` while the whole node has this many. Its attempts do not count against the destinations that work.
 """
-RECENT_MAX: Final = 2 * UNDER_WAY_MAX
-"""Bounds the connections while many destinations begin to hang together, which shows only after ``HUNG_US``.
-
-While so many attempts of that time are unanswered on the node, each destination gets ``UNDER_WAY_MIN`` and probes.
-"""
 _PROBE_S: Final = 10.0
 """A destination that is down is tried this often, or an alert could outlast the outage and end within its back-off."""
 _ARRIVAL_US: Final = 500_000
@@ -83,6 +80,12 @@ _UNTIL_ANNOUNCED: Final = 2
 """So many attempts may be under way while the first answer, which may name a rate, has not come."""
 
 
+def files_for_attempts() -> float:
+    """Return how many of the process's open files attempts may take. The rest is left to its clients and its data."""
+    files, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
+    return math.inf if files == resource.RLIM_INFINITY else files * 3 // 4
+
+
 @dataclass(slots=True)
 class Traffic:
     """What the queues of a node share."""
@@ -95,6 +98,8 @@ class Traffic:
     """The time of the last attempt that was promised to a dead destination."""
     lacks_memory: Callable[[Sequence[int]], bool] = lambda _under_way_us: False
     """Says whether the memory is too short for more connections. Each destination then gets ``UNDER_WAY_MIN``."""
+    files_max: float = math.inf
+    """With so many attempts the open files are short, which has the same effect."""
 
     @property
     def under_way(self) -> int:
@@ -477,18 +482,17 @@ class DestinationQueue:
         return room_us
 
     def _has_enough_connections(self) -> bool:
-        """Whether the destination gets only probes; see ``UNDER_WAY_MAX`` and ``RECENT_MAX``."""
+        """Whether the destination gets only probes; see ``UNDER_WAY_MAX`` and :class:`Traffic`."""
         # Attempts may hang until the next flush. A probe finds out that the service works again, and then those that
         # its success has overtaken no longer count.
         unanswered = len(self.under_way_us) - bisect_left(self.under_way_us, self._own_success_us[0])
         if not UNDER_WAY_MIN <= unanswered < UNDER_WAY_MAX:
             return unanswered >= UNDER_WAY_MAX
         now_us, of_node_us = self._clock.monotonic_us(), self._traffic.under_way_us
-        if self._traffic.lacks_memory(of_node_us):
+        if len(of_node_us) >= self._traffic.files_max or self._traffic.lacks_memory(of_node_us):
             return True
-        if self.is_dead or 0 < self.hangs_from_us() <= now_us:
-            return len(of_node_us) >= UNDER_WAY_MAX
-        return len(of_node_us) - bisect_left(of_node_us, now_us - HUNG_US) >= RECENT_MAX
+        hangs = self.is_dead or 0 < self.hangs_from_us() <= now_us
+        return hangs and len(of_node_us) >= UNDER_WAY_MAX
 
     # Attempts
 

@@ -10,7 +10,6 @@ from amfast.model.notification import NotifyError
 from amfast.model.pace import UNPACED
 from amfast.notify.queue.destination_queue import (
     DEAD_AFTER,
-    RECENT_MAX,
     SPACING_US,
     UNDER_WAY_MAX,
     UNDER_WAY_MIN,
@@ -224,7 +223,7 @@ def test_a_receiver_that_hangs_holds_so_many_connections_and_no_other_counts_the
     run_virtual(main)
 
 
-@pytest.mark.parametrize(("hanging_count", "after_s"), [(1, 0.5), (1, 60), (5, 11)])
+@pytest.mark.parametrize(("hanging_count", "after_s"), [(1, 0.5), (1, 60), (2, 0.5), (5, 11)])
 def test_a_crowd_at_a_slow_receiver_waits_for_nothing_while_others_hang(
     hanging_count: int, after_s: float
 ) -> None:
@@ -241,13 +240,14 @@ def test_a_crowd_at_a_slow_receiver_waits_for_nothing_while_others_hang(
     run_virtual(main)
 
 
-def test_many_receivers_that_begin_to_hang_together_hold_few_connections() -> None:
+def test_many_receivers_that_begin_to_hang_together_leave_open_files() -> None:
     async def main(clock: VirtualClock) -> None:
         traffic = node(clock)
+        traffic.files_max = 4000
         hanging = [Receiver(clock, traffic, takes_s=1e6) for _ in range(6)]
         tasks = [task for each in hanging for task in notifying(each, UNDER_WAY_MAX)]
         await clock.sleep(30)
-        assert traffic.under_way <= RECENT_MAX + len(hanging) * (UNDER_WAY_MIN + 30)
+        assert traffic.under_way <= traffic.files_max + len(hanging) * (UNDER_WAY_MIN + 30)
         await ended(*tasks)
 
     run_virtual(main)
