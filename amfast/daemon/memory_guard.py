@@ -75,6 +75,7 @@ _log = logging.getLogger("amfast")
 def receiver_costs(config: Config) -> dict[str, ReceiverCost]:
     """Return what the messages of each receiver take."""
     by_name = {receiver.name: receiver for receiver in config.receivers}
+    estimate = partial(message_bytes, has_template_files=bool(config.templates))
     costs = {}
     for name, receiver in by_name.items():
         fallback = by_name.get(receiver.extra.fallback)
@@ -82,7 +83,7 @@ def receiver_costs(config: Config) -> dict[str, ReceiverCost]:
         costs[name] = ReceiverCost(
             WAITING_BYTES * len(integrations) + (TASKS_BYTES if fallback else 0),
             ALERT_BYTES if integrations else 0,
-            tuple(partial(message_bytes, integration) for integration in integrations),
+            tuple(partial(estimate, integration) for integration in integrations),
         )
     return costs
 

@@ -3,30 +3,51 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable
-from typing import Any, Final, TypeVar, cast
+from dataclasses import field
+from typing import TYPE_CHECKING, Final, TypeVar
 
-from amfast.model.notification import Notification
+from amfast.model.dataclass import dataclass
 
+if TYPE_CHECKING:
+    from amfast.client.body import Body
+    from amfast.model.notification import Notification
+    from amfast.receivers.mail.client import Format
+    from amfast.template.errors import TemplateError
+
+K = TypeVar("K")
 T = TypeVar("T")
-
-Built = dict[Hashable, Any]
-"""Texts and bodies, each under a key that has all that it depends on beside the notification."""
 
 _FEW_ALERTS: Final = 200
 """The message of a smaller group is quickly built again, and thousands of such messages may wait at once."""
 
 
+@dataclass(slots=True)
+class Built:
+    """What the attempts for one notification have built. It is dropped if a template has read the clock."""
+
+    texts: dict[tuple[str, bool, int], str | TemplateError] = field(default_factory=dict)
+    """The outcome of each rendering, by its template, whether it is HTML, and the length at which it is stopped."""
+    shortened: dict[Hashable, str] = field(default_factory=dict)
+    """The texts that were made to fit, by their template and their limit."""
+    events: dict[Hashable, bytes] = field(default_factory=dict)
+    """The events for PagerDuty that were made to fit, by the hash of the whole event."""
+    body: Body | None = None
+    """The request of a kind that sends its alerts as JSON."""
+    mails: dict[Format, tuple[bytes, list[str]]] = field(default_factory=dict)
+    """The last mail and the errors of its templates, by the format that the server takes."""
+
+
 def built_of(notification: Notification) -> Built | None:
     """Return what earlier attempts have built, or None if nothing is to be kept."""
     if notification.built is None and len(notification.alerts) > _FEW_ALERTS:
-        notification.built = {}
-    return cast("Built | None", notification.built)
+        notification.built = Built()
+    return notification.built if isinstance(notification.built, Built) else None
 
 
-def once(built: Built | None, key: Hashable, build: Callable[[], T]) -> T:
-    """Return what an earlier attempt has built under a key, or build it now."""
-    if built is None:
+def once(kept: dict[K, T] | None, key: K, build: Callable[[], T]) -> T:
+    """Return what an earlier attempt has kept under a key, or build it now."""
+    if kept is None:
         return build()
-    if key not in built:
-        built[key] = build()
-    return cast("T", built[key])
+    if key not in kept:
+        kept[key] = build()
+    return kept[key]

@@ -126,14 +126,14 @@ class _Draft:
             form = form._replace(size_max=min(form.size_max or self._size_max, self._size_max))
 
         def write() -> tuple[bytes, list[str]]:
+            self._texts.make_room_for_all()
             content = Content(self._config, self._texts, self._index, self._sender, form)
             return content.message(), content.errors
 
-        built = self._texts.built
-        if built is not None and built.get("format") != form:
-            built.pop("mail", None)  # One mail at most is held.
-            built["format"] = form
-        message, self.errors = await in_steps(steps_of(lambda: once(built, "mail", write)), self._pause)
+        mails = self._texts.built.mails if self._texts.built else None
+        if mails and form not in mails:
+            mails.clear()  # One mail at most is held.
+        message, self.errors = await in_steps(steps_of(lambda: once(mails, form, write)), self._pause)
         self._size = min(len(message), form.size_max or len(message))
         return message
 

@@ -8,23 +8,32 @@ from typing import Final
 
 from amfast.config.receivers.robots import MARKDOWN_MESSAGE
 from amfast.model.lazy_regex import lazy_regex
+from amfast.model.notification import NotifyError
 from amfast.receivers.built import once
 from amfast.receivers.limits import Limit, fit, stop_at, text_note
 from amfast.receivers.requests import cut_to_chars
 from amfast.receivers.texts import Texts
 from amfast.template.errors import TemplateError
-from amfast.template.meter import OUTPUT_MAX
+from amfast.template.meter import UNSTOPPED
 from amfast.template.rendering import brief
 
 _UNFINISHED_CHARS: Final = 3000
 """The output of a failed template is cut to this length, because the template may have failed by being endless."""
-_ANY_FIELD: Final = Limit(1_500_000)
-"""A text whose limit is not known is fitted to this one, so that a large group does not fill the memory with it."""
+_FEWER_ALERTS: Final = 500
+"""A template that exceeds a limit gets one more try with at most so many alerts, as each failure may take seconds."""
 _SAYS_RESOLVED: Final = lazy_regex(r"\W*(\w+\W+)?resolved", re.IGNORECASE)
 FAILED: Final = "(the template failed, see the log)"
 SUBJECT: Final = '{{ template "__subject" . }}'
 _PARTLY_RESOLVED: Final = "PARTLY RESOLVED: "
 """This marks a message of a firing group that lists only recoveries. No service's markup reserves its characters."""
+
+
+Note = Callable[[str, str], str]
+"""This formats the note about omitted alerts, from its words and its URL."""
+
+
+def _inline_note(words: str, _url: str) -> str:
+    return f" ({words})"
 
 
 class FallbackTexts:
@@ -41,24 +50,50 @@ class FallbackTexts:
         self.errors: list[str] = []
         """The errors so far, without duplicates."""
 
-    def text(self, template: str, instead: str = "", chars_max: int = 0) -> str:
+    def text(
+        self, template: str, instead: str = "", chars_max: int = UNSTOPPED, *, or_fewer: bool = True
+    ) -> str:
         """Render a text for people. If it fails before it has any output, the template ``instead`` is rendered.
 
         A caller that cannot use more than ``chars_max`` characters gets only one more, which shows that there are more.
-        Without that, a text that no service would take is :meth:`fitted`.
+        One that tries fewer alerts itself turns ``or_fewer`` off.
         """
         try:
             if (text := self._fixed.get(template)) is None:
-                text = self._text(template, stop_at=chars_max or _ANY_FIELD.most)
+                if or_fewer and not self._raises_over_limit:
+                    text = self.of_all_or_fewer(template, chars_max, _inline_note)
+                else:
+                    text = self._text(template, stop_at=chars_max)
         except TemplateError as error:
             if self._raises_over_limit and error.is_over_limit:
                 raise
             self.note(brief(error))
             text = error.written if error.written.strip() else self._attempt(instead, _UNFINISHED_CHARS)
             return f"{cut_to_chars(text, _UNFINISHED_CHARS).rstrip()} {FAILED}".lstrip()
-        if not chars_max and len(text) > _ANY_FIELD.most:
-            return self.fitted(template, _ANY_FIELD, instead)
         return self._marked(text, instead) if self._mark else text
+
+    def of_all_or_fewer(self, template: str, chars_max: int, note: Note, *, html: bool = False) -> str:
+        """Render a template, with fewer alerts and a note if all are too many for its limits. Raises TemplateError."""
+        texts = self.texts
+        try:
+            return self._text(template, html=html, stop_at=chars_max)
+        except TemplateError as error:
+            count = min(len(texts.data.alerts) // 2, _FEWER_ALERTS)
+            if not (error.is_over_limit and count):
+                raise
+            text = texts.of_first(count).rendered(template, html=html, stop_at=chars_max)
+            self.note(brief(error))
+        return text + note(texts.left_out(count), texts.alerts_url)
+
+    def fitted_html(self, template: str, limit: Limit, *, is_marked: bool = False) -> str:
+        """Render HTML with as many alerts as the limit allows. Raises NotifyError, as half of it cannot be sent."""
+        chars_max = stop_at(limit.most)
+        mark = self.marked if is_marked else str
+        try:
+            text = mark(self.of_all_or_fewer(template, chars_max, limit.note, html=True))
+        except TemplateError as error:
+            raise NotifyError(brief(error), retry=False, suspect="template") from None
+        return fit(self.texts, text, lambda fewer: mark(fewer.html(template, chars_max)), limit, template)
 
     def line(self, template: str, most: int, instead: str = "") -> str:
         """Render a title or another short text of at most ``most`` characters, which has no room for a note."""
@@ -69,8 +104,8 @@ class FallbackTexts:
         text = self.text(template, instead, stop_at(most))
         if len(text) > most and (total := len(self.texts.data.alerts)) > 1:
             return once(
-                self.texts.built,
-                ("news first", template, instead, most),
+                self.texts.built.shortened if self.texts.built else None,
+                (template, instead, most),
                 lambda: FallbackTexts(self.texts.of_first(total)).text(template, instead, stop_at(most)),
             )
         return text
@@ -82,7 +117,7 @@ class FallbackTexts:
         """
         text = self._fixed.get(template)
         if text is None or required or self._mark:
-            text = self.to_fit(template, instead, required, stop_at(limit.most))
+            text = self.to_fit(template, instead, required, stop_at(limit.most), limit.note)
         if not text or limit.size(text) <= limit.most:
             return text
         return self._fit(text, template, limit, instead, required)
@@ -95,22 +130,22 @@ class FallbackTexts:
         instead: str = "",
         *,
         required: bool = False,
-        note: Callable[[str, str], str] = text_note,
+        note: Note = text_note,
     ) -> bytes:
         """Return the body that ``build`` makes around a text, which is :meth:`fitted` to ``most`` bytes of body."""
-        text = self.to_fit(template, instead, required, stop_at(most))
+        text = self.to_fit(template, instead, required, stop_at(most), note)
         body = build(text)
         if len(body) <= most:
             return body
         limit = Limit(most, lambda shorter: len(build(shorter)), note)
         return build(self._fit(text, template, limit, instead, required))
 
-    def instead_of_blank(self, instead: str = "", chars_max: int = OUTPUT_MAX) -> str:
+    def instead_of_blank(self, instead: str = "", chars_max: int = UNSTOPPED) -> str:
         """Render a text for a message that would be blank. The result is not blank, whatever the templates define."""
         self.note("the text is blank, so a default text is sent")
         return self._default(instead, chars_max)
 
-    def html(self, template: str, instead: str, chars_max: int = OUTPUT_MAX) -> str:
+    def html(self, template: str, instead: str, chars_max: int = UNSTOPPED) -> str:
         """Render HTML for people. If it fails, ``instead`` is rendered, because an unclosed tag could hide the rest."""
         markup, error = self.texts.as_far_as_it_goes(template, html=True, stop_at=chars_max)
         if not error:
@@ -142,10 +177,12 @@ class FallbackTexts:
         if error not in self.errors:
             self.errors.append(error)
 
-    def to_fit(self, template: str, instead: str, required: bool, chars_max: int) -> str:
+    def to_fit(
+        self, template: str, instead: str, required: bool, chars_max: int, note: Note = text_note
+    ) -> str:
         """Render a text that will be fitted, and so needs no cut if it fails."""
         try:
-            text = self._text(template, stop_at=chars_max)
+            text = self.of_all_or_fewer(template, chars_max, note)
         except TemplateError as error:
             self.note(brief(error))
             text = error.written
@@ -177,7 +214,7 @@ class FallbackTexts:
             # A rendering of all alerts that was stopped has not met every error.
             if len(text) > chars_max:
                 shorter.errors = self.errors
-            return shorter.to_fit(template, instead, required, chars_max)
+            return shorter.to_fit(template, instead, required, chars_max, limit.note)
 
         def cut(longer: str, chars: int) -> str:
             remark = f" {FAILED}" if longer.endswith(FAILED) else ""

@@ -90,7 +90,7 @@ def defuse_additions(data: Data, defuse: Defuse) -> None:
     common_name = data.common_labels.get("alertname")
     if common_name not in (None, SILENCE_ENDS_SOON):
         return
-    for alerts in (data.alerts, data.alerts.all_firing):
+    for alerts in (data.alerts, data.alerts.worst_firing):
         if alerts is not None and isinstance(alerts.source, FlushedAlerts):
             alerts.source.prepare = partial(_defuse_reminder, defuse)
     if common_name:

@@ -45,11 +45,11 @@ class Incidentio(Pager[IncidentioConfig]):
         url, http = self._fixed_endpoint or self._endpoint()
         built = fallback.texts.built
         metadata = _metadata(self.config, fallback)
-        if built is None or (body := built.get("body")) is None:
+        if built is None or (body := built.body) is None:
             body = await self._message(fallback.texts.notification, metadata)
             if built is not None:
-                built["body"] = body
-        check_accepted(await self.ask(Request(url, body, config=http)))
+                built.body = body
+        check_accepted(await self.ask(Request(url, bytes(body), config=http)))
 
     @cached_property
     def _fixed_endpoint(self) -> tuple[str, HttpConfig] | None:

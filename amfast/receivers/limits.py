@@ -121,9 +121,9 @@ def fit(texts: Texts, text: str, render: Callable[[Texts], str], limit: Limit, t
     size = limit.size(text)
     if size <= limit.most:
         return text
-    built = texts.built if template else None
+    kept = texts.built.shortened if texts.built and template else None
     return once(
-        built, (template, text, size, limit.most), lambda: _shortened(texts, text, size, render, limit)
+        kept, (template, text, size, limit.most), lambda: _shortened(texts, text, size, render, limit)
     )
 
 

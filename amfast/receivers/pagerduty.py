@@ -124,7 +124,7 @@ def _client(config: PagerdutyConfig, fallback: FallbackTexts) -> dict[str, str]:
 
 
 def _details(config: PagerdutyConfig, fallback: FallbackTexts) -> Any:  # noqa: ANN401 - any JSON value
-    render = partial(fallback.text, chars_max=_DETAIL_CHARS_MAX)
+    render = partial(fallback.text, chars_max=_DETAIL_CHARS_MAX, or_fewer=False)
     return in_order(render_deeply(config.details, render, _DETAIL_CHARS_MAX))
 
 
@@ -135,7 +135,8 @@ def body(event: Event, config: PagerdutyConfig, fallback: FallbackTexts) -> byte
         # Details that take too many steps may succeed with fewer alerts.
         if len(text) > _BYTES_MAX or (fallback.errors and len(fallback.texts.data.alerts) > 1):
             shorten = partial(_with_fewer_alerts, event, len(text), config, fallback)
-            text = once(fallback.texts.built, ("event", hash(text)), shorten) or text
+            built = fallback.texts.built
+            text = once(built.events if built else None, hash(text), shorten) or text
         if len(text) <= _BYTES_MAX:
             return text
         reason = _TOO_LONG

@@ -13,12 +13,11 @@ from amfast.model.lazy_regex import lazy_regex
 from amfast.model.notification import NotifyError
 from amfast.model.version import USER_AGENT
 from amfast.receivers.fallback_texts import FallbackTexts
-from amfast.receivers.limits import Limit, cut_html, fit, html_note, stop_at
+from amfast.receivers.limits import Limit, cut_html, html_note
 from amfast.receivers.pager import Pager, with_error_messages_only
 from amfast.receivers.payload import body_text, json_object, shown
 from amfast.receivers.requests import Request, cut_to_chars, form_of
 from amfast.receivers.simplified import Simplified, differences
-from amfast.receivers.texts import Texts
 from amfast.template.quoting import bytes_of
 
 _URL: Final = "https://api.pushover.net/1/messages.json"
@@ -112,12 +111,8 @@ def fields(config: PushoverConfig, fallback: FallbackTexts) -> Fields:
 def _message(config: PushoverConfig, fallback: FallbackTexts) -> str:
     if not config.html:
         return fallback.fitted(config.message, _TEXT, _MESSAGE)
-
-    def render(texts: Texts) -> str:
-        return texts.html(config.message, stop_at(_HTML.most))
-
     try:
-        return fit(fallback.texts, render(fallback.texts), render, _HTML, config.message)
+        return fallback.fitted_html(config.message, _HTML)
     except NotifyError as error:
         fallback.note(str(error))
         return html.escape(fallback.fitted(config.message, _ESCAPED, _MESSAGE))

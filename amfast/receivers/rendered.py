@@ -24,7 +24,7 @@ from amfast.config.scalars import resolve
 from amfast.model.lazy_regex import lazy_regex
 from amfast.receivers.requests import in_order, json_body
 from amfast.runtime.pausing import pause_point
-from amfast.template.meter import OUTPUT_MAX
+from amfast.template.meter import UNSTOPPED
 
 VALUES_MAX: Final = 100_000
 """A rendered text stays a text if its aliases make it this many more values than it has characters."""
@@ -49,7 +49,7 @@ _HEADLINE: Final = lazy_regex(r"\s*\[(?:FIRING(?::\s*\d+)?|RESOLVED)\]")
 """The default subject begins like this. For a group without labels nothing follows, so it would be a valid list."""
 
 
-def render_deeply(value: Any, text: Callable[[str], str], chars_max: int = OUTPUT_MAX) -> Any:  # noqa: ANN401 - any YAML or JSON value
+def render_deeply(value: Any, text: Callable[[str], str], chars_max: int = UNSTOPPED) -> Any:  # noqa: ANN401 - any YAML or JSON value
     """Return the value with all its strings and keys rendered by ``text``. Keys that are not strings are dropped.
 
     A text of more than ``chars_max`` characters is not read, because its rendering was stopped.

@@ -20,10 +20,8 @@ from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import (
     Limit,
     cut_html,
-    fit,
     html_note,
     markdown_note,
-    stop_at,
     utf8_bytes,
     utf16_units,
 )
@@ -31,7 +29,6 @@ from amfast.receivers.notifier import text_in_file
 from amfast.receivers.payload import json_object, reason_of, retry_after_s, shown
 from amfast.receivers.requests import Request, address, filled, json_body
 from amfast.receivers.simplified import differences, resent
-from amfast.receivers.texts import Texts
 
 _MESSAGE: Final = default("telegram.default.message")
 _CHARS: Final = 4096
@@ -116,12 +113,8 @@ def message(config: TelegramConfig, fallback: FallbackTexts, *, count_markup: bo
     """Build the message to post. Unless ``count_markup`` is set, only its visible characters count for the limit."""
     limit = _limit(config.parse_mode, count_markup=count_markup)
     if config.parse_mode == "HTML":
-
-        def render(texts: Texts) -> str:
-            return fallback.marked(texts.html(config.message, stop_at(limit.most)))
-
         try:
-            text = fit(fallback.texts, render(fallback.texts), render, limit, config.message)
+            text = fallback.fitted_html(config.message, limit, is_marked=True)
         except NotifyError as error:
             fallback.note(str(error))
             text = ""

@@ -15,13 +15,14 @@ from amfast.model.news import Ranking, news_counted
 from amfast.model.notification import Notification, NotifyError
 from amfast.receivers.built import Built
 from amfast.receivers.foreign_text import Defuse
-from amfast.runtime.slices import STEP_ITEMS
+from amfast.runtime.pausing import pause_point
+from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS
 from amfast.template import data as template_data
 from amfast.template import gotime
 from amfast.template.alert_lists import TemplateAlerts
 from amfast.template.errors import TemplateError
 from amfast.template.labels import KeyValues
-from amfast.template.meter import OUTPUT_MAX
+from amfast.template.meter import OUTPUT_PER_BYTE, UNSTOPPED
 from amfast.template.quoting import bytes_of
 from amfast.template.rendering import Renderer, brief, discreet
 
@@ -71,6 +72,7 @@ class Texts:
         self.templates = templates
         self.fixed = templates.fixed
         self._group_hash = ""
+        self._is_about_all = len(data.alerts.unabridged or data.alerts) >= len(notification.group_alerts)
 
     @property
     def is_firing(self) -> bool:
@@ -95,6 +97,16 @@ class Texts:
         """The address at which the web UI lists the receiver's alerts."""
         return alerts_url(self.data.external_url, self.data.receiver)
 
+    def make_room_for_all(self) -> None:
+        """Let the limits of templates grow with the text of the alerts, for a message that has no limit of its own."""
+        json_bytes = 0
+        writer = self.notification.alerts.json()
+        while not writer.advance(STEP_BYTES):
+            json_bytes += len(writer.take())
+            pause_point()
+        self.data.more_output = OUTPUT_PER_BYTE * json_bytes
+        self.data.steps_max = template_data.steps_for(len(self.data.alerts)) + json_bytes
+
     def of_first(self, count: int, more_route_labels: Labels | None = None) -> Texts:
         """Return the texts for at most ``count`` of the alerts, those that matter most first."""
         listed = self.data.alerts.abridged(self._ranking, count)
@@ -116,8 +128,8 @@ class Texts:
         """Return the texts for priorities, sounds and mentions, to which a message of only recoveries is resolved."""
         if not self.notification.lists_only_recoveries:
             return self
-        alerts = self.data.alerts
-        listed = TemplateAlerts.at(alerts.source, alerts.positions, alerts.unabridged)
+        alerts = self.data.alerts.unabridged or self.data.alerts
+        listed = TemplateAlerts.at(alerts.source, alerts.positions)
         data = replace(self.data, status="resolved", alerts=listed)
         return Texts(self.templates, data, self.notification, self.defuse)
 
@@ -127,25 +139,39 @@ class Texts:
         self.notification.is_cut |= shown < total
         return omitted(self.news, total - shown, total)
 
-    def rendered(self, template: str, *, html: bool = False, stop_at: int = OUTPUT_MAX) -> str:
+    def rendered(self, template: str, *, html: bool = False, stop_at: int = UNSTOPPED) -> str:
         """Render a template. Raises TemplateError. Of a text beyond ``stop_at`` characters, one more is returned."""
-        render = self.templates.html if html else self.templates.text
         if self.built is None:
-            return render(template, self.data, stop_at)
+            return self._render(template, html, stop_at)
         key = template, html, stop_at
-        known = self.built.get(key)
+        known = self.built.texts.get(key)
         if isinstance(known, TemplateError):
             raise copy(known)
         if known is not None:
-            return str(known)
+            return known
         try:
-            text = render(template, self.data, stop_at)
+            text = self._render(template, html, stop_at)
         except TemplateError as error:
-            self.built[key] = copy(error)
+            self.built.texts[key] = copy(error)
             raise
         if len(text) <= _KEPT_CHARS_MAX:
-            self.built[key] = text
+            self.built.texts[key] = text
         return text
+
+    def _render(self, template: str, html: bool, stop_at: int) -> str:
+        templates = self.templates
+        clock_reads = templates.clock_reads
+        try:
+            text = (templates.html if html else templates.text)(template, self.data, stop_at)
+        finally:
+            if templates.clock_reads != clock_reads:
+                self.notification.built = None  # A retry has to tell its own time.
+        return text if self._is_about_all else self._with_headline_of_group(text)
+
+    def _with_headline_of_group(self, text: str) -> str:
+        """A headline such as ``[FIRING:3]`` counts the group, also with ``max_alerts`` or ``only_changes``."""
+        counted = self.data.alerts.firing().count()
+        return text.replace(f"FIRING:{counted!s}]", f"FIRING:{len(self.notification.group_alerts.firing)}]")
 
     def text(self, template: str) -> str:
         """Render a text template. Raises NotifyError."""
@@ -162,7 +188,7 @@ class Texts:
             raise NotifyError(f"{key}: {brief(error)}", retry=False) from None
 
     def as_far_as_it_goes(
-        self, template: str, *, html: bool = False, stop_at: int = OUTPUT_MAX
+        self, template: str, *, html: bool = False, stop_at: int = UNSTOPPED
     ) -> tuple[str, str]:
         """Render a template. Return its output, which is partial if it failed, and the error or an empty string."""
         try:
@@ -170,7 +196,7 @@ class Texts:
         except TemplateError as error:
             return error.written, brief(error)
 
-    def html(self, template: str, stop_at: int = OUTPUT_MAX) -> str:
+    def html(self, template: str, stop_at: int = UNSTOPPED) -> str:
         """Render an HTML template, which escapes what comes from alerts. Raises NotifyError."""
         try:
             return self.rendered(template, html=True, stop_at=stop_at)

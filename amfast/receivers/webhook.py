@@ -39,8 +39,6 @@ from amfast.template.rendering import Renderer, brief, discreet
 _NS_PER_S: Final = 1e9
 _VERSION: Final = "4"
 """The version of the message's format."""
-_PAYLOAD_BYTES_MAX: Final = 2 * OUTPUT_MAX
-"""A payload of several long texts, or of aliases to one, lists fewer alerts before it takes more memory than this."""
 _MAY_REFUSE: Final = lazy_regex(rb'[cC]ode"(?!: ?0[,}])|false')
 """A body without these bytes need not be parsed."""
 
@@ -67,10 +65,10 @@ class Webhook:
         """Make one attempt. Raises NotifyError."""
         template = self._url_in_file() if self._url is None else self._url
         built = built_of(notification)
-        if built is None or (body := built.get("body")) is None:
+        if built is None or (body := built.body) is None:
             body = await self._body(notification)
             if built is not None:
-                built["body"] = body
+                built.body = body
         url = template
         if TEMPLATE_MARK in template:
             url = await in_steps(steps_of(lambda: self._rendered(template, notification)), self._pause)
@@ -126,6 +124,7 @@ class Webhook:
             else:
                 data.alerts.unabridged = configured
             texts = Texts(self._templates, data, notification)
+            texts.make_room_for_all()
             fallback = FallbackTexts(texts, is_for_people=False, raises_over_limit=count > 1)
             try:
                 body = self._payload(fallback)
@@ -144,15 +143,14 @@ class Webhook:
         """Render the payload. A text that fails gets a remark, unless it is the whole payload and so its structure."""
         payload = self._config.payload
         render = (
-            fallback.texts.rendered
-            if isinstance(payload, str)
-            else lambda text: fallback.text(text, SUBJECT, OUTPUT_MAX)
+            fallback.texts.rendered if isinstance(payload, str) else lambda text: fallback.text(text, SUBJECT)
         )
         value = render_deeply(payload, render)
         is_blank = value is None or (isinstance(value, str) and not value.strip())
         if is_blank and isinstance(payload, str) and TEMPLATE_MARK in payload:
             raise NotifyError("payload: the template renders nothing", retry=False)
-        return gojson.body(value, _PAYLOAD_BYTES_MAX)
+        # Several long texts, or aliases to one, could otherwise fill the memory.
+        return gojson.body(value, 2 * OUTPUT_MAX + fallback.texts.data.more_output)
 
     @property
     def _url_key(self) -> str:

@@ -4,6 +4,7 @@ A list may be *abridged*: a message has room for 56 of 2,000 alerts. ``range`` a
 the template says about the list is true of the 2,000: ``len`` prints 2000, ``gt (len .Alerts) 100`` holds, and
 ``if .Alerts.Resolved`` asks about the group. Whatever works with positions goes by the 56, so that commas stay right:
 ``eq $i $last`` and ``len (slice $.Alerts $i)`` in a comparison. :class:`amfast.template.values.Count` has both numbers.
+Only amfast abridges. What ``max_alerts`` or ``only_changes`` leaves is all that a template counts, as in Alertmanager.
 """
 
 from __future__ import annotations
@@ -184,7 +185,9 @@ class _AlertList(LazySlice):
     def sliced(self, start: int, end: int) -> Self:
         whole = self.unabridged
         if whole is not None:
-            whole = whole.sliced(Count.printed(start), Count.printed(end))
+            # After the first 200, of which only 136 had room, "and N more" has to count from the 136.
+            first = start.in_all if type(start) is Count else min(start, len(self))
+            whole = whole.sliced(first, Count.printed(end))
         part = self.at(self.source, self.positions[start:end], whole)
         part.is_slice = True
         return part
@@ -207,8 +210,6 @@ class TemplateAlerts(_AlertList):
 
     Many templates say that all is over when they find nothing in ``.Alerts.Firing``, so that holds this alert.
     """
-    all_firing: _AlertList | None = None
-    """The alerts that fire in the group, if the list may lack some of them."""
     _firing: Sequence[int] | None = None
     _resolved: Sequence[int] | None = None
 
@@ -224,11 +225,9 @@ class TemplateAlerts(_AlertList):
 
     def firing(self) -> PlainAlerts:
         listed = self.listed_firing() if self.worst_firing is None else self.worst_firing
-        return (
-            listed
-            if self.all_firing is None
-            else PlainAlerts.at(listed.source, listed.positions, self.all_firing)
-        )
+        if isinstance(self.unabridged, TemplateAlerts):
+            return PlainAlerts.at(listed.source, listed.positions, self.unabridged.firing())
+        return listed
 
     def resolved(self) -> PlainAlerts:
         listed = self.listed_resolved()
@@ -245,7 +244,6 @@ class TemplateAlerts(_AlertList):
         """Return at most so many of the alerts, those that matter most first."""
         whole = self if self.unabridged is None else self.unabridged
         fewer = TemplateAlerts.at(self.source, ranking.first(most), whole)
-        fewer.all_firing = self.listed_firing() if self.all_firing is None else self.all_firing
         fewer.worst_firing = self.worst_firing
         if self.worst_firing is None and ranking.worst_firing and len(fewer) and not fewer.listed_firing():
             # The only room went to an alert that ended before it was notified, but the group must not seem to be over.

@@ -27,6 +27,7 @@ from amfast.template.values import (
     GoKind,
     Integer,
     LazySlice,
+    Measured,
     Type,
     Value,
     type_of,
@@ -136,9 +137,9 @@ def _bounds(indexes: tuple[Value, ...], length: int) -> list[int]:
 def _length(item: Value, in_interface: bool = False) -> int:
     """Implement ``len``. ``in_interface`` says that a nil has the type ``interface {}``."""
     if isinstance(item, str):
-        return len(item) if item.isascii() else len(bytes_of(item))
+        return Measured(len(item) if item.isascii() else len(bytes_of(item)))
     if isinstance(item, list | dict):
-        return len(item)
+        return Measured(len(item))
     if isinstance(item, LazySlice):
         return item.count()
     if item is None:

@@ -59,7 +59,6 @@ class _Body(Expressions):
         self._check_nesting()
         namespace = self.namespace | {
             "FieldFault": FieldFault,
-            "getattr": getattr,
             "len": len,
             "locals": locals,
             "str": str,

@@ -35,6 +35,8 @@ class Data:
     """If this is true, ``route_labels`` are already rendered. Otherwise they are templates."""
     steps_max: int = field(default=0, compare=False, repr=False)
     """A rendering of this data may take so many steps, or ``meter.STEPS_MAX`` if this is 0."""
+    more_output: int = field(default=0, compare=False, repr=False)
+    """A rendering of this data may give so many characters beyond ``meter.OUTPUT_MAX``."""
     mark: object = field(default_factory=object, init=False, compare=False, repr=False)
     """This object identifies the data, so that a template can reuse its last output for it."""
 
@@ -98,12 +100,9 @@ def _alerts(notification: Notification, listed: FlushAlerts) -> TemplateAlerts:
     positions = in_order_of_need(listed, notification) if notification.needs else range(len(listed))
     alerts = TemplateAlerts.at(FlushedAlerts(listed, notification, known), positions)
     group = notification.group_alerts
-    if len(listed) == len(group):
-        return alerts
-    of_group = FlushedAlerts(group, notification, known)
-    firing = of_group.with_status(range(len(group)), "firing")
-    alerts.all_firing = PlainAlerts.at(of_group, firing)
     if notification.lists_only_recoveries:
+        of_group = FlushedAlerts(group, notification, known)
+        firing = of_group.with_status(range(len(group)), "firing")
         urgencies = bytes(map(urgency_of, group.values_of("severity")))
         alerts.worst_firing = PlainAlerts.at(of_group, [min(firing, key=urgencies.__getitem__)])
     return alerts

@@ -38,8 +38,6 @@ class Code:
     is_constant: bool = False
     is_read: bool = False
     """This is true if the expression only reads a field or key of a value whose type is known."""
-    is_fixed: bool = False
-    """This is true for a variable that always holds the same constant."""
     in_interface: str = _NO
     """This code says whether a nil has the type ``interface {}``. It is evaluated after the value."""
 
@@ -75,8 +73,6 @@ class Variable:
     """This is the type if it is known at compile time. It is None for a variable that is reassigned."""
     may_be_unset: bool = False
     """This is true if the pipeline that declares the variable may be skipped."""
-    is_fixed: bool = False
-    """This is true if the variable is declared with a constant and never reassigned."""
 
 
 NIL = Code("None", is_constant=True)
@@ -182,7 +178,6 @@ class Expressions:
 
     def _declaration(self, name: str, value: Code) -> Code:
         variable = Variable(name, self.local("v"), static=self.lasting(name, value.static))
-        variable.is_fixed = value.is_constant and name not in self.assigned
         self.variables.append(variable)
         return Code(f"({variable.local} := {value.text})", value.static)
 
@@ -204,7 +199,7 @@ class Expressions:
             if variable.may_be_unset:
                 maybe_unset.append(variable.local)
                 continue
-            code = Code(variable.local, variable.static, is_local=True, is_fixed=variable.is_fixed)
+            code = Code(variable.local, variable.static, is_local=True)
             container = variable.container
             break
         if code is None:
@@ -474,8 +469,6 @@ class Expressions:
             callee = str(written[0]) if written else "value"
             codes = [Code(self.constant(callee), STRING, is_constant=True), *codes]
         site = ExecutedNode(self.tree, command, self.meter)
-        if function in _SIGNS and any(code.static is INT and _is_known(code) for code in codes):
-            codes = [self._against_constant(code) for code in codes]
         compared = self._compared(function, codes)
         if compared is not None:
             return compared
@@ -497,13 +490,6 @@ class Expressions:
                 BOOL,
             )
         return Code(f"{call}({', '.join(code.text for code in codes)})", static)
-
-    def _against_constant(self, code: Code) -> Code:
-        """Return the code for an operand that is compared with a constant number (see ``values.Count``)."""
-        if _is_known(code) or code.static not in (INT, None):
-            return code
-        first, value = self.saved(code)
-        return Code(f"getattr({first}, {self.constant('in_comparison')}, {value.text})", code.static)
 
     def _compared(self, function: Function, codes: list[Code]) -> Code | None:
         """Return a Python comparison for two integers or for the equality of two strings, and otherwise None."""
@@ -567,10 +553,6 @@ class Expressions:
         first, value = self.saved(code)
         checked = f"{convert}({value.text}, {code.in_interface})"
         return Code(f"({value.text} if type({first}) is str else {checked})", STRING)
-
-
-def _is_known(code: Code) -> bool:
-    return code.is_constant or code.is_fixed
 
 
 def _static_result(owner: Type, result: Type) -> Type | None:

@@ -10,12 +10,11 @@ from collections.abc import Callable, Iterable
 from functools import lru_cache
 from typing import Any, Final
 
-from amfast._ext.template.render_budget import is_wide_from
 from amfast.model.lazy_regex import lazy_regex
 from amfast.runtime.slices import STEP_BYTES
 from amfast.template.floats import format_float
 from amfast.template.gotime import TIME, GoTime
-from amfast.template.meter import WIDE_OUTPUT_MAX, function_room, pause, spend
+from amfast.template.meter import function_room, pause, spend
 from amfast.template.printing import DEPTH_MAX, is_nil
 from amfast.template.quoting import bytes_of, whole
 from amfast.template.values import (
@@ -64,8 +63,6 @@ def encode(value: Value) -> str:
     writer = _GoJsonWriter(room)
     writer.value(value, go_type, 0)
     writer.settle()
-    if writer.is_wide and writer.written.tell() > WIDE_OUTPUT_MAX:
-        raise TooLongError(f"the JSON is too long (at most {WIDE_OUTPUT_MAX} bytes)")
     return writer.written.getvalue().decode()
 
 
@@ -116,13 +113,10 @@ def number(value: float, bits: int = 64) -> str:
 class _GoJsonWriter:
     def __init__(self, room: int) -> None:
         self.written = io.BytesIO()
-        self.is_wide = False
-        """Whether the JSON has a character for which a text of it would take four times its length."""
         self._room = room
         self._steps = 0
 
     def _write(self, text: str) -> None:
-        self.is_wide = self.is_wide or is_wide_from([text], 0)
         self._write_bytes(text.encode())
 
     def _write_bytes(self, part: bytes) -> None:

@@ -16,6 +16,7 @@ from amfast.template.values import (
     STRING,
     UINT,
     UINT64,
+    Count,
     FunctionError,
     Type,
     Value,
@@ -52,7 +53,7 @@ def humanize_duration(value: Value) -> str:
 def _seconds(value: Value) -> float:
     go_type = type_of(value)
     if go_type in _NUMBERS:
-        return float(value)
+        return float(value.in_all if type(value) is Count else value)
     if go_type is DURATION:
         seconds: float = DURATION.methods["Seconds"].call(value)
         return seconds

@@ -7,11 +7,12 @@ A step is what the cheapest action costs, about a tenth of a microsecond. Genera
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable, Mapping
 from operator import methodcaller
 from typing import Final
 
-from amfast._ext.template.render_budget import RenderBudget, is_wide_from, length_from, running
+from amfast._ext.template.render_budget import RenderBudget, length_from, running
 from amfast.runtime.pausing import pause_point
 from amfast.template.errors import at
 from amfast.template.nodes import Node, Tree
@@ -25,8 +26,10 @@ STEPS_PER_CHAR: Final = 10
 """Each character of the output allows this many more, so that a long list ends by its length, if at all."""
 OUTPUT_MAX: Final = 16_000_000
 """One rendering may produce this many characters."""
-WIDE_OUTPUT_MAX: Final = OUTPUT_MAX // 2
-"""This holds instead for a text with an emoji, in which Python takes four bytes for every character."""
+OUTPUT_PER_BYTE: Final = 8
+"""A payload or a mail may have this many more for each byte of its alerts' JSON, so that it can list them all."""
+UNSTOPPED: Final = sys.maxsize
+"""This stands for the length at which a rendering is stopped, if its caller can use a text of any length."""
 DEPTH_MAX: Final = 400
 """Template calls may nest this deeply."""
 
@@ -68,8 +71,6 @@ class Meter(RenderBudget):
         output = self.output or []
         added = length_from(output, self.parts_counted)
         self.size += added
-        if self.size_max > WIDE_OUTPUT_MAX and is_wide_from(output, self.parts_counted):
-            self.size_max = WIDE_OUTPUT_MAX
         if self.size > self.size_max:
             self.parts_counted = len(output)
             raise TooLongError(f"the text is longer than {self.size_max} characters")

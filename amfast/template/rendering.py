@@ -14,12 +14,14 @@ from amfast.model.errors import drop_frames
 from amfast.template import builtin, functions, gotime, quoting, templates, values
 from amfast.template.data import Data
 from amfast.template.errors import TemplateError
-from amfast.template.meter import OUTPUT_MAX, Meter
+from amfast.template.meter import UNSTOPPED, Meter
 
 NESTED_MAX: Final = 16
 """Route labels may refer to one another in a chain of this length."""
 
 
+_AHEAD_NS: Final = 60 * 10**9
+"""The clock of a sender may be this far ahead, and its alerts count as begun."""
 _ERROR_CHARS_MAX: Final = 1000
 _QUOTED: Final = r"""
     (?P<harmless>
@@ -76,11 +78,16 @@ class Renderer:
     @cached_property
     def _templates(self) -> templates.Templates:
         current = self._current
-        parsed = templates.Templates.of(
-            self._sources, _functions(current.now, current.route_label), current.meter
-        )
+        begun = values.Function("__begun", (gotime.TIME,), values.BOOL, current.has_begun)
+        callable_here = _functions(current.now, current.route_label) | {begun.name: begun}
+        parsed = templates.Templates.of(self._sources, callable_here, current.meter)
         parsed.fixed = self.fixed
         return parsed
+
+    @property
+    def clock_reads(self) -> int:
+        """This grows whenever the output of a template depends on the time."""
+        return self._current.clock_reads
 
     @cached_property
     def digest(self) -> str:
@@ -90,7 +97,7 @@ class Renderer:
             return ""
         return hashlib.sha256(ascii(user_sources).encode()).hexdigest()[:_DIGEST_CHARS]
 
-    def text(self, text: str, data: Data, stop_at: int = OUTPUT_MAX) -> str:
+    def text(self, text: str, data: Data, stop_at: int = UNSTOPPED) -> str:
         """Render a text. Raises TemplateError.
 
         With ``stop_at``, the rendering of a longer text is stopped, and its first ``stop_at + 1`` characters returned.
@@ -101,7 +108,7 @@ class Renderer:
             return text
         return self._render(self._templates.text, text, data, stop_at)
 
-    def html(self, text: str, data: Data, stop_at: int = OUTPUT_MAX) -> str:
+    def html(self, text: str, data: Data, stop_at: int = UNSTOPPED) -> str:
         """Render HTML: what comes from data is escaped for the context in which it stands. Raises TemplateError."""
         return "" if not text else self._render(self._templates.html, text, data, stop_at)
 
@@ -155,12 +162,21 @@ class _Current:
 
     def __init__(self, now: Callable[[], gotime.GoTime]) -> None:
         self._now = now
+        self.clock_reads = 0
         self.meter = Meter()
         """Its ``scope`` has the route labels of the rendering under way, or the arguments from which to make them."""
 
     def now(self) -> gotime.GoTime:
         self.meter.vary()
+        self.clock_reads += 1
         return self._now()
+
+    def has_begun(self, time: gotime.GoTime) -> bool:
+        """Implement ``__begun`` of the default mail. Unlike the result of ``since``, a yes holds for a retry too."""
+        if time.ns < self._now().ns + _AHEAD_NS:
+            return True
+        self.now()
+        return False
 
     def route_label(self, name: str) -> str:
         """Implement ``routeLabels``. Few templates call it, so the labels are prepared only here."""

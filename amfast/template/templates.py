@@ -15,7 +15,7 @@ from amfast.template.builtin import BUILTINS
 from amfast.template.compiler import compiled
 from amfast.template.errors import TemplateError
 from amfast.template.fields import mistake
-from amfast.template.meter import DEPTH_MAX, OUTPUT_MAX, WIDE_OUTPUT_MAX, Meter
+from amfast.template.meter import DEPTH_MAX, OUTPUT_MAX, UNSTOPPED, Meter
 from amfast.template.nodes import CallNode, DotNode, TextNode, Tree, called
 from amfast.template.parser import is_empty, parse
 from amfast.template.quoting import whole
@@ -96,7 +96,7 @@ class Templates:
             templates._add(templates._definitions, _parsed(name, text, frozenset(templates._functions)))
         return templates
 
-    def text(self, text: str, data: Value, stop_at: int = OUTPUT_MAX) -> str:
+    def text(self, text: str, data: Value, stop_at: int = UNSTOPPED) -> str:
         """Return ``text`` rendered with ``data`` as its dot. Raises TemplateError.
 
         With ``stop_at``, a text that has more characters is no error, and only one more is returned.
@@ -140,7 +140,7 @@ class Templates:
         if text not in self._html_texts:
             _keep(self._html_texts, text, self._escaped(text))
 
-    def html(self, text: str, data: Value, stop_at: int = OUTPUT_MAX) -> str:
+    def html(self, text: str, data: Value, stop_at: int = UNSTOPPED) -> str:
         """Return ``text``, which is HTML, rendered so that no value can be markup or code. Raises TemplateError."""
         if not text:
             return ""
@@ -180,15 +180,16 @@ class Templates:
         main = prepared.main
         run = RenderRun(prepared.definitions, data, mark)
         meter = self._meter
-        outer = meter.enter(run.output, min(stop_at, OUTPUT_MAX), getattr(data, "steps_max", 0))
+        output_max = OUTPUT_MAX + getattr(data, "more_output", 0)
+        outer = meter.enter(run.output, min(stop_at, output_max), getattr(data, "steps_max", 0))
         try:
             main[type(data)](run, data)
-            if meter.until_check < 0 or length_from(run.output, 0) > min(stop_at, WIDE_OUTPUT_MAX):
+            if meter.until_check < 0 or length_from(run.output, 0) > meter.size_max:
                 first_node = main.tree.root.nodes[0] if main.tree.root.nodes else _NOWHERE
                 meter.check_limits(main.tree, first_node)
             text = "".join(run.output)
         except TemplateError as error:
-            if error.overflow is not None and stop_at < OUTPUT_MAX:
+            if error.overflow is not None and stop_at < output_max:
                 # Dots stand for what a function has not given.
                 return _beginning([*run.output, error.overflow], stop_at + 1).ljust(stop_at + 1, ".")
             error.written = _beginning(run.output, _WRITTEN_MAX)

@@ -205,21 +205,25 @@ class Integer(int):
         return new
 
 
+class Measured(int):
+    """The length of a text or list that a template has made. Having no arithmetic, templates count positions so."""
+
+    __slots__ = ()
+
+
 class Count(int):
-    """The length of an abridged list (``alert_lists.py``). Its value counts the listed items, and it prints as all."""
+    """The length of an abridged list (``alert_lists.py``). Its value counts the listed items, and it prints as all.
+
+    It also compares as all, unless either side is a position: a :class:`Measured` number, or the length of a slice.
+    """
 
     in_all: int
-    in_comparison: int
-    """What is compared with a constant or with another count. For a slice that is the value, as it may place commas."""
+    is_of_slice: bool
 
     def __new__(cls, listed: int, in_all: int, *, is_of_slice: bool) -> Self:
         new = super().__new__(cls, listed)
-        new.in_all = in_all
-        new.in_comparison = listed if is_of_slice else in_all
-        new._is_of_slice = is_of_slice
+        new.in_all, new.is_of_slice = in_all, is_of_slice
         return new
-
-    _is_of_slice: bool
 
     @staticmethod
     def printed(number: int) -> int:
@@ -230,12 +234,12 @@ class Count(int):
         return str(self.in_all)
 
     def __bool__(self) -> bool:
-        return self.in_comparison > 0
+        return self._minus(0) > 0
 
     def _minus(self, other: Value) -> int:
-        if type(other) is Count and not (self._is_of_slice or other._is_of_slice):  # noqa: SLF001 - the same class
-            return self.in_all - other.in_all
-        return int(self) - int(other)
+        if self.is_of_slice or type(other) is Measured or (type(other) is Count and other.is_of_slice):
+            return int(self) - int(other)
+        return self.in_all - Count.printed(other)
 
     def __eq__(self, other: object) -> bool:
         return isinstance(other, int) and self._minus(other) == 0
@@ -258,7 +262,7 @@ class Count(int):
     __hash__ = int.__hash__
 
 
-TYPES[Count] = INT
+TYPES[Count] = TYPES[Measured] = INT
 
 
 class LazySlice:

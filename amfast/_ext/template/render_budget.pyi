@@ -106,6 +106,3 @@ class TemplateCallSite:
 
 def length_from(output: list[str], start: int) -> int:
     """Return the length of the parts from ``start`` on. A long text may be among them too often to be joined."""
-
-def is_wide_from(output: list[str], start: int) -> bool:
-    """Return whether a part from ``start`` on has a character beyond U+FFFF."""

@@ -2,7 +2,6 @@
 """Counts the cost of a template's calls as they are made."""
 
 cimport cython
-from cpython.unicode cimport PyUnicode_KIND
 
 cdef enum:
     CHARACTERS_PER_STEP = 16
@@ -37,15 +36,6 @@ cpdef Py_ssize_t length_from(list output, Py_ssize_t start) except -1:
     for index in range(max(start, 0), len(output)):
         length += len(output[index])
     return length
-
-
-def is_wide_from(list output not None, Py_ssize_t start):
-    cdef Py_ssize_t index
-    for index in range(max(start, 0), len(output)):
-        text = output[index]
-        if isinstance(text, str) and PyUnicode_KIND(text) == 4:
-            return True
-    return False
 
 
 cdef object budget_in_use = None

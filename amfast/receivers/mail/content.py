@@ -23,7 +23,6 @@ from amfast.receivers.mail.mime import header, header_address
 from amfast.receivers.requests import cut_to_chars
 from amfast.receivers.texts import Texts, firing_labels, omitted
 from amfast.template.gotime import GoTime
-from amfast.template.meter import OUTPUT_MAX
 from amfast.template.zones import Zone
 
 SHORTENED_ALERTS: Final = 500
@@ -127,7 +126,7 @@ class Content:
         config = self._config
         if not (config.text or config.html):
             return {"plain": ""}  # The subject says it all, and a multipart body needs at least one part.
-        text = fallback.text(config.text, "" if config.html else _TEXT, OUTPUT_MAX)
+        text = fallback.text(config.text, "" if config.html else _TEXT, or_fewer=False)
         markup = self._html(fallback) if config.html else ""
         parts = {
             subtype: part

@@ -40,7 +40,9 @@ def texts() -> Texts:
         "{{ if eq (len .Alerts.Firing) (len .Alerts) }}all fire{{ else }}some fire{{ end }}",
         "{{ with .Alerts.Resolved }}{{ len . }} up, as {{ (index . 0).Labels.pod }}{{ end }}",
         "{{ range .Alerts.Resolved }}{{ else }}none resolved{{ end }}",
-        "{{ if gt (len .Alerts) 10 }}{{ len (slice .Alerts 0 10) }} and {{ len (slice .Alerts 10) }} more{{ end }}",
+        '{{ with dict "a" .Alerts "max" 3 }}{{ if gt (len .a) .max }}many{{ end }}{{ end }}',
+        "{{ $most := 5 }}{{ $most = 200 }}{{ if gt (len .Alerts) $most }}many{{ end }}",
+        "{{ humanizeDuration (len .Alerts) }}",
         '{{ template "__subject" . }}',
     ],
 )
@@ -67,6 +69,14 @@ def test_counts_are_those_of_the_group_in_any_spelling(texts: Texts, template: s
 def test_commas_stand_between_the_listed_alerts(texts: Texts, comma: str, listed: int) -> None:
     text = texts.of_first(listed).text("[{{ range $i, $_ := .Alerts }}{{ $i }}" + comma + "{{ end }}]")
     assert json.loads(text) == list(range(listed))
+
+
+@pytest.mark.parametrize(("listed", "more"), [(3, 297), (10, 290), (20, 290)])
+def test_and_so_many_more_counts_all_that_the_text_does_not_name(
+    texts: Texts, listed: int, more: int
+) -> None:
+    template = "{{ range slice .Alerts 0 10 }}.{{ end }}{{ len (slice .Alerts 10) }}"
+    assert texts.of_first(listed).text(template) == "." * (300 - more) + str(more)
 
 
 def test_a_fitted_text_begins_with_the_counts_of_the_group(texts: Texts) -> None:

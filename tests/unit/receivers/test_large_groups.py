@@ -13,11 +13,14 @@ import pytest
 from amfast.client.answers import Answer
 from amfast.client.body import StreamedBody
 from amfast.config.load import loads
+from amfast.config.receivers.email import EmailConfig
+from amfast.config.receivers.webhook import WebhookConfig
 from amfast.model import news
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, Notification
 from amfast.receivers.factory import build
 from amfast.receivers.mail.client import Format, Mail
+from amfast.receivers.memory import message_bytes
 from amfast.receivers.payload import Pause
 from amfast.template import alert_lists, meter, templates
 from tests.support.flush_alerts import flushed_alerts
@@ -199,6 +202,7 @@ def test_a_payload_beyond_the_limits_lists_fewer_alerts_and_counts_all(
     payload: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(templates, "OUTPUT_MAX", 1 << 20)
+    monkeypatch.setattr("amfast.receivers.texts.OUTPUT_PER_BYTE", 0)
     counts = {"count": "{{ len .Alerts }}", "omitted": "{{ .RouteLabels.amfast_omitted }}"}
     body, made = sent("webhook", {"url": URL, "payload": PAYLOADS[payload] | counts}, 3000)
     message = json.loads(body)
@@ -213,8 +217,61 @@ def test_a_template_that_reads_each_alert_has_the_steps_for_any_group(
     assert sent("webhook", {"url": URL + SILENT}, 3000)[0]
 
 
-def test_a_field_without_a_known_limit_is_shortened_all_the_same() -> None:
-    body, _ = sent("rocketchat", {"api_url": URL, "token": "t", "token_id": "i", "text": LIST}, MANY)
-    text = json.loads(body)["attachments"][0]["text"]
-    assert 1_490_000 < len(text) <= 1_500_000
-    assert f"of {MANY} alerts not shown" in text
+def test_a_field_without_a_known_limit_has_all_alerts() -> None:
+    body, made = sent("rocketchat", {"api_url": URL, "token": "t", "token_id": "i", "text": LIST}, MANY)
+    assert (body.count(b"Pod shop/"), made.is_cut) == (MANY, False)
+
+
+@pytest.mark.parametrize(
+    ("kind", "keys"),
+    [("webhook", {"url": URL, "payload": PAYLOADS["field"]}), ("email", MAIL | {"html": f"<p>{LIST}</p>"})],
+)
+def test_the_limit_of_a_payload_or_a_mail_grows_with_its_alerts(
+    kind: str, keys: dict[str, Any], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(templates, "OUTPUT_MAX", 10_000)
+    _, made = sent(kind, keys, 3000)
+    assert (made.trouble, made.is_cut) == ("", False)
+
+
+def test_what_max_alerts_leaves_is_all_that_a_template_counts_except_in_the_headline() -> None:
+    payload = {
+        "firing": "{{ if gt (len .Alerts.Firing) 10 }}too many{{ else }}{{ len .Alerts.Firing }}{{ end }}",
+        "title": '{{ template "__subject" . }}',
+    }
+    message = json.loads(sent("webhook", {"url": URL, "max_alerts": 3, "payload": payload}, 30)[0])
+    assert (message["firing"], message["title"].split()[0]) == (3, "[FIRING:30]")
+
+
+@pytest.mark.parametrize("clock", ["now", "since (index .Alerts 0).StartsAt"])
+@pytest.mark.parametrize(("kind", "key"), [("webhook", "payload"), ("slack", "text"), ("email", "text")])
+def test_nothing_is_kept_for_a_retry_if_a_template_has_read_the_clock(
+    kind: str, key: str, clock: str
+) -> None:
+    keys = (FITTED.get(kind) or {"url": URL}) | {key: "at {{ " + clock + " }}"}
+    assert sent(kind, keys, 300)[1].built is None
+
+
+@pytest.mark.parametrize(
+    ("kind", "key"),
+    [
+        ("slack", "text"),
+        ("slack", "pretext"),
+        ("telegram", "message"),
+        ("discord", "message"),
+    ],
+)
+def test_a_template_that_runs_out_of_steps_is_given_fewer_alerts(kind: str, key: str) -> None:
+    collecting = "{{ $pods := list }}{{ range .Alerts }}{{ $pods = append $pods .Labels.pod }}{{ end }}"
+    body, made = sent(kind, FITTED[kind] | {key: collecting + "{{ len $pods }} pods"}, 3000)
+    assert "500 pods" in body.decode()
+    assert "2500 of 3000 alerts not shown" in body.decode()
+    assert "takes too long" in made.trouble
+
+
+def test_the_estimate_of_memory_has_no_cap_for_a_message_that_may_list_all_alerts() -> None:
+    text_bytes = 1 << 30
+    for config in (WebhookConfig(payload="{{ toJson . }}"), EmailConfig(text=LIST), EmailConfig(html=LIST)):
+        assert message_bytes(config, text_bytes, has_template_files=False) > text_bytes
+    assert message_bytes(EmailConfig(), text_bytes, has_template_files=True) > text_bytes
+    assert message_bytes(EmailConfig(), text_bytes, has_template_files=False) < text_bytes

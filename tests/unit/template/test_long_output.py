@@ -30,11 +30,8 @@ def test_a_long_text_that_is_printed_too_often_takes_no_more_memory_than_the_lim
     assert peak < 2 * OUTPUT_MAX
 
 
-def test_a_text_with_an_emoji_ends_at_half_the_length_because_it_takes_four_times_the_memory():
-    templates = Templates({})
-    assert templates.text("{{range 9}}{{$}}{{end}}", "é" * 1_000_000)
-    with pytest.raises(TemplateError, match="the text is longer than 8000000"):
-        templates.text("🔥{{range 9}}{{$}}{{end}}", "x" * 1_000_000)
+def test_a_text_with_an_emoji_may_be_as_long_as_another():
+    assert len(Templates({}).text("🔥{{range 15}}{{$}}{{end}}", "x" * 1_000_000)) == 15_000_001
 
 
 def test_a_rendering_that_has_passed_the_length_that_can_be_used_is_stopped_without_an_error():
