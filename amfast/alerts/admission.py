@@ -1,7 +1,7 @@
 """Decides which new alerts the store takes: from senders, from members and from the disk alike.
 
 There are two reasons to refuse one. ``--alerts.per-alertname-limit`` bounds the number of alerts of a name
-(``alertname_limit.py``). Near the limit of its memory, the node bounds their bytes (``runtime/memory_budget.py``).
+(``alertname_limit.py``). Near the limit of its memory, the node bounds their bytes (``runtime/memory_shares.py``).
 
 Asking for each alert would cost more than storing it. So while memory is plentiful, the table gets a credit of bytes,
 and asks again only when it has parsed that much. The node has three states:
@@ -31,21 +31,26 @@ from amfast.alerts.alertname_limit import AlertnameLimit
 from amfast.alerts.floods import Floods
 from amfast.model.labels import Labels
 from amfast.model.own_alerts import is_own_alert
+from amfast.model.severity import is_critical
 from amfast.runtime.clock import Clock
-from amfast.runtime.memory_budget import LAST_LINE, MemoryBudget, Shares, is_critical
+from amfast.runtime.memory_budget import MemoryBudget
+from amfast.runtime.memory_shares import Reserves, Shares
 
 FREE_LINE: Final = 0.20
 """No alert is refused while this part of the capacity is free. Requests, lists and other processes need it."""
-FLUSHED_LINE: Final = 0.08
+PEAK_LINE: Final = 0.08
 """The same holds for this part, which has to be left when the flushes have taken what the stored alerts need."""
 WATCH_MARGIN: Final = 0.15
+"""The accounts are opened this part of the capacity before the line is reached."""
 CRITICAL_MARGIN: Final = 0.03
 """For critical alerts the lines lie lower by this part of the capacity, so that they are refused last."""
 ADMITTED_MARGIN: Final = 0.02
-"""So they do for alerts that a member or an earlier process has taken. Nodes of one size then hold the same alerts."""
+"""So they do for alerts that a member or an earlier process has taken. A member then mostly has room for them."""
 HELD_MARGIN: Final = 0.06
 """The lines lie lowest for alerts that the node holds already, when they get longer annotations or new groups."""
-RESERVES: Final = 0.06, 0.015, 0.02
+REUSABLE_MAX: Final = 0.08
+"""Memory that only Python's objects can reuse counts as free up to this part, besides what the flushes will take."""
+ALERT_RESERVES: Final = Reserves(name=0.06, label_names=0.015, nothing=0.02)
 MEASURED_BYTES: Final = 256 << 10
 """While it watches, the node measures its memory each time that it has taken this much."""
 COST_FACTOR: Final = 16
@@ -61,15 +66,15 @@ GIVE_BACK_US: Final = 5_000_000
 class Groups(Protocol):
     """What admission has to know of the groups of alerts. See :class:`amfast.daemon.memory_guard.MemoryGuard`."""
 
-    def needs(self, taken_bytes: int, /) -> tuple[int, int]:
+    def needs(self, taken_bytes: int, /, *, is_exact: bool) -> tuple[int, int]:
         """The bytes that must be free for flushes and a reload, and the bytes that the groups of an average alert take.
 
-        ``taken_bytes`` have been stored since the last call.
+        ``taken_bytes`` have been stored since the last call. Unless ``is_exact``, an earlier survey may answer.
         """
         ...
 
-    def note_refused(self, labels: Labels, ends_ns: int, /) -> bool:
-        """Tell the groups of a firing alert that it is refused. Returns False if one of them cannot do without it."""
+    def agree_to_refusal(self, labels: Labels, ends_ns: int, /) -> bool:
+        """Whether the groups of a firing alert can do without it. They note that it fires until ``ends_ns``."""
         ...
 
 
@@ -83,7 +88,7 @@ class Admission:
         self._budget = budget
         self._clock = clock
         self._name_limit = AlertnameLimit(table, clock, per_alertname_max) if per_alertname_max > 0 else None
-        self._shares = Shares(budget, RESERVES)
+        self._shares = Shares(budget, ALERT_RESERVES)
         self.floods = Floods(budget, clock, log)
         self.groups: Groups | None = None
         self.on_short: Callable[[], None] = lambda: None
@@ -125,19 +130,22 @@ class Admission:
 
     # Measuring
 
-    def measure(self) -> None:
+    def measure(self, *, is_exact: bool = False) -> None:
         """Find out how much memory is spare, and for how long the table need not ask."""
         budget, table = self._budget, self._table
         taken_bytes = self._taken_bytes if self.is_watching else table.parsed_bytes - self._measured_at_bytes
         owed_bytes = 0
         budget.measure()
         if self.groups is not None and budget.has_limit:
-            owed_bytes, self._group_bytes = self.groups.needs(taken_bytes)
-        needed_bytes = max(budget.part(FREE_LINE), owed_bytes + budget.part(FLUSHED_LINE))
+            owed_bytes, self._group_bytes = self.groups.needs(taken_bytes, is_exact=is_exact)
+        needed_bytes = max(budget.part(FREE_LINE), owed_bytes + budget.part(PEAK_LINE))
         if budget.free_bytes < needed_bytes + budget.part(CRITICAL_MARGIN):
             self._give_back()
             self.on_short()
-        self._spare_bytes = budget.free_bytes - needed_bytes
+        reusable_bytes = min(
+            budget.reusable_bytes(), max(needed_bytes - budget.part(FREE_LINE - REUSABLE_MAX), 0)
+        )
+        self._spare_bytes = budget.free_bytes + reusable_bytes - needed_bytes
         calm_bytes = self._spare_bytes - budget.part(WATCH_MARGIN)
         # The accounts are closed only well above the point at which they were opened, or they would be lost in a dip.
         self.is_watching = calm_bytes < budget.part(CRITICAL_MARGIN if self.is_watching else 0)
@@ -165,8 +173,7 @@ class Admission:
         """
         if not self.is_watching:
             return 0
-        self._taken_bytes += self._budget.limit.capacity_bytes
-        self.measure()
+        self.measure(is_exact=True)
         return max(-self._spare_bytes, 0)
 
     def _give_back(self) -> None:
@@ -227,7 +234,7 @@ class Admission:
         # Prometheus repeats a resolution for 15 minutes. Nobody misses that of an alert which the node does not have.
         if ends_ns <= self._clock.now_ns():
             return True
-        if self.groups is not None and not self.groups.note_refused(labels, ends_ns):
+        if self.groups is not None and not self.groups.agree_to_refusal(labels, ends_ns):
             return False
         self.refused[self.floods.note(labels, level)] += 1
         return True
@@ -246,8 +253,7 @@ class Admission:
     def _forget(self, gone: StoredAlert) -> None:
         if self._name_limit is not None:
             self._name_limit.forget(gone)
-        if gone.key in self._shares:
-            self._shares.release(gone.key, gone.labels)
+        self._shares.release(gone.key)
 
     # Routing stored alerts anew
 
@@ -260,16 +266,16 @@ class Admission:
         self._table.parsed_bytes += count * PLACED_BYTES
         if not (self._budget.has_limit and self._must_ask()):
             return
-        is_full = self._budget.free_bytes < self._budget.part(LAST_LINE)
         size = PLACED_BYTES + self._group_bytes
         for stored in self._table.having([], start, count)[1]:
             labels = stored.labels
-            is_short = is_full or self._is_short(size - released_bytes, HELD_MARGIN)
+            is_short = self._is_short(size - released_bytes, HELD_MARGIN)
             if is_short and not is_own_alert(labels) and self._refuses(labels, size, stored.ends_at_ns):
-                stored.forget()
-                self._table.set_aside.pop(stored.fingerprint, None)  # Its incident would take further memory.
-                self.shed_rows[stored.row] = stored
-            elif stored.key in self._shares and not is_short:
-                self._taken_bytes += size  # It was charged when it was stored.
+                self._remove(stored)
             else:
                 self._charge(stored, labels, size, is_from_reserve=is_short)
+
+    def _remove(self, stored: StoredAlert) -> None:
+        stored.forget()
+        self._table.set_aside.pop(stored.fingerprint, None)  # Its incident would take further memory.
+        self.shed_rows[stored.row] = stored

@@ -12,7 +12,8 @@ from amfast.model.goquote import quote
 from amfast.model.labels import Labels
 from amfast.model.metric import Family
 from amfast.runtime.clock import Clock
-from amfast.runtime.memory_budget import Level, MemoryBudget
+from amfast.runtime.memory_budget import MemoryBudget
+from amfast.runtime.memory_shares import Level
 
 FLOODS_MAX: Final = 20
 """Further floods are counted together, so that they cannot fill the log or the metrics."""

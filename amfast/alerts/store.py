@@ -360,12 +360,12 @@ class AlertStore:
                     yield stored
             await self._clock.pause()
 
-    async def place_all(self, released_bytes: int = 0) -> None:
+    async def place_all(self, released_bytes: int | None = 0) -> None:
         """Find the groups of all stored alerts, as after a reload, with pauses.
 
         The resolved alerts that only their groups have kept from the last collection are removed first, if they have
         left those since. With frequent reloads they would otherwise be in a group again at every collection.
-        :meth:`Admission.shed` explains ``released_bytes``.
+        :meth:`Admission.shed` explains ``released_bytes``. With None, no alert is shed.
         """
         if self._collected_us is not None:
             age_ns = (self._clock.monotonic_us() - self._collected_us) * 1000
@@ -374,7 +374,8 @@ class AlertStore:
         shed = self.admission.shed_rows
         while start:
             first = max(start, 0)
-            self.admission.shed(first, STEP_ITEMS, released_bytes)
+            if released_bytes is not None:
+                self.admission.shed(first, STEP_ITEMS, released_bytes)
             if shed:
                 # The groups before the reload still hold the alerts that were shed, so a sweep would route those too.
                 for row in range(first, first + STEP_ITEMS):

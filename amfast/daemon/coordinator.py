@@ -460,7 +460,9 @@ class Coordinator:
             parts.gate.costs = receiver_costs(new.config)
         old_groups = sum(leaving.count_groups() for leaving in self._leaving)
         twice_bytes = counted_twice(old_groups, len(timers or ()), self.nflog.count_entries())
-        await parts.store.place_all(deficit_bytes + twice_bytes)
+        # Admission has kept room for a reload that makes the same groups again.
+        is_same = previous is not None and previous.root.ways() == new.root.ways()
+        await parts.store.place_all(None if is_same else deficit_bytes + twice_bytes)
         await dispatcher.routed()
         for leaving in self._leaving:
             await dispatcher.succeed(leaving)

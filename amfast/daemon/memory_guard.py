@@ -2,11 +2,11 @@
 
 Near the limit three things happen, in this order:
 
-1. The node gives up what is cheap: freed memory, earlier forms of alerts, and resolved alerts that were notified.
+1. The node gives up what is cheap: freed memory, earlier forms of alerts, and what is left of notified resolutions.
 2. Large work waits for other large work (``dispatch/flush_gate.py``), and large requests find no room.
 3. New alerts of whatever fills the node are refused (``alerts/admission.py``).
 
-``runtime/memory_budget.py`` explains how the last of the memory is divided.
+``runtime/memory_shares.py`` explains how the last of the memory is divided.
 """
 
 from __future__ import annotations
@@ -39,6 +39,7 @@ from amfast.queries.alert_queries import AlertQueries
 from amfast.receivers.memory import message_bytes
 from amfast.runtime.clock import Clock
 from amfast.runtime.memory_budget import MemoryBudget
+from amfast.runtime.slices import in_steps
 from amfast.runtime.tasks import Tasks
 
 GROUP_BYTES: Final = 1000
@@ -58,6 +59,10 @@ ATTEMPT_BYTES: Final = 40_000
 """An attempt takes this much for its connection, if that has TLS."""
 ATTEMPTS_LINE: Final = 0.12
 """Attempts leave this part of the capacity free. It lies below the line of the flushes, so that those can end."""
+LOG_LINE: Final = 0.16
+"""The entries of peers leave this part of the capacity free (``notify/log/log_room.py``)."""
+LEFT_BY_LOG: Final = 0.45
+"""At a start the log is read first. It leaves the alerts this part of what was free before."""
 SURVEYED_PART: Final = 1 / 64
 """The groups are surveyed again when alerts of this part of the capacity have come."""
 GATE_MARGIN: Final = 0.10
@@ -115,11 +120,13 @@ class MemoryGuard:
         self._queries = queries
         self._clock = clock
         self.gate = FlushGate(budget, clock)
+        self._first_free_bytes = budget.free_bytes
         self._needs = Needs()
         self._unsurveyed_bytes = 0
-        self._is_survey_due = False
         self._attempts_measured_until_us = 0
         self._is_short = asyncio.Event()
+        if budget.has_limit:
+            nflog.room.spare_bytes = self._spare_for_log
         store.admission.groups = self
         store.admission.on_short = self._is_short.set
 
@@ -136,14 +143,14 @@ class MemoryGuard:
             await self._is_short.wait()
             self._is_short.clear()
             await self._store.collect_garbage()
+            await in_steps(self._nflog.forgetting_finished(), self._clock.pause)
             await self._clock.sleep(RELIEF_S)
 
     def poll(self) -> None:
         """Measure, because the limit, other processes and the flushes change without a word."""
         admission = self._store.admission
         if self._store.table.parsed_bytes > FEW_BYTES and self._budget.has_limit:
-            self._is_survey_due = admission.is_watching or not self.gate.is_open
-            admission.measure()
+            admission.measure(is_exact=admission.is_watching or not self.gate.is_open)
             self.gate.forget_ended()
 
     def free_bytes(self) -> int:
@@ -151,9 +158,14 @@ class MemoryGuard:
         self._budget.measure()
         return self._budget.free_bytes
 
+    def _spare_for_log(self) -> int:
+        if self._queries.dispatcher is None:
+            return self.free_bytes() - int(LEFT_BY_LOG * self._first_free_bytes)
+        return self.free_bytes() - self._budget.part(LOG_LINE)
+
     def has_free(self, part: float) -> bool:
-        """Whether a part of the capacity is free now."""
-        return self.free_bytes() >= self._budget.part(part)
+        """Whether a part of what was free before the data folder was read is still free."""
+        return self.free_bytes() >= part * max(self._first_free_bytes, 0)
 
     def lacks_room_for_attempts(self, began_us: Sequence[int]) -> bool:
         """Whether no further attempt fits beside those that are under way. ``began_us`` has their times, in order."""
@@ -165,15 +177,15 @@ class MemoryGuard:
         young = len(began_us) - bisect_left(began_us, now_us - ALLOCATED_US)
         return self._budget.free_bytes - young * ATTEMPT_BYTES < self._budget.part(ATTEMPTS_LINE)
 
-    def needs(self, taken_bytes: int) -> tuple[int, int]:
+    def needs(self, taken_bytes: int, *, is_exact: bool) -> tuple[int, int]:
         budget, dispatcher = self._budget, self._queries.dispatcher
         if dispatcher is None:
             # At the start the alerts are read before they are routed. Most floods then make one group.
             return len(self._store) * ALERT_BYTES, 0
         self._unsurveyed_bytes += taken_bytes
-        if self._is_survey_due or self._unsurveyed_bytes > budget.part(SURVEYED_PART):
+        if is_exact or self._unsurveyed_bytes > budget.part(SURVEYED_PART):
             self._needs = self.gate.survey(dispatcher.groups())
-            self._unsurveyed_bytes, self._is_survey_due = 0, False
+            self._unsurveyed_bytes = 0
         needs = self._needs
         self.gate.is_open = needs.at_once_bytes + budget.part(FLUSH_LINE + GATE_MARGIN) < budget.free_bytes
         group_bytes = (
@@ -183,7 +195,7 @@ class MemoryGuard:
         )
         return needs.reserved_bytes + self._unsurveyed_bytes, group_bytes
 
-    def note_refused(self, labels: Labels, ends_ns: int) -> bool:
+    def agree_to_refusal(self, labels: Labels, ends_ns: int) -> bool:
         if (dispatcher := self._queries.dispatcher) is None:
             return True
         now_ns = self._clock.now_ns()
@@ -234,5 +246,11 @@ class MemoryGuard:
             "gauge",
             "Groups whose flush is due, and waits until others have ended.",
             sum(count for _, count, _ in self.gate.waiting()),
+        )
+        yield single(
+            "amfast_memory_refused_log_entries_total",
+            "counter",
+            "Entries of the notification log from peers or the disk that found no room. Each may cost a duplicate.",
+            self._nflog.room.refused,
         )
         yield from self._store.admission.floods.metrics()

@@ -12,7 +12,7 @@ from collections import deque
 from typing import Generic, TypeVar
 
 from amfast.model.labels import Labels
-from amfast.runtime.memory_budget import is_critical
+from amfast.model.severity import is_critical
 
 T = TypeVar("T")
 

@@ -1,4 +1,4 @@
-"""Has flushes wait for each other while memory is short. ``runtime/memory_budget.py`` explains lines and reserves.
+"""Has flushes wait for each other while memory is short. ``runtime/memory_shares.py`` explains lines and reserves.
 
 A flush takes memory for as long as it lasts, and it lasts for as long as its receiver is down. With 50,000 groups, or
 one group of 150,000 alerts, that can be more than the alerts themselves take. The gate stands open while all groups
@@ -8,7 +8,7 @@ could flush at once. Otherwise each flush asks first:
 * Below the line, a small flush begins if one of its alerts may have more of the reserve. So the groups of a flood wait,
   and other groups of the same route pass them.
 * Below the line, a large flush begins if it is the only large one of its route and can fit at all. Admission keeps the
-  memory for that free (:attr:`Needs.reserved_bytes`), so a receiver that is down cannot hold up that of another route.
+  memory for that free (:attr:`Needs.reserved_bytes`).
 
 A flush that waits is made as soon as others have ended, with the alerts as they are then.
 """
@@ -24,10 +24,10 @@ from amfast._ext.alerts.grouping import GroupRows
 from amfast.dispatch.group_state import BEFORE_DELIVERING, GroupState
 from amfast.dispatch.route import Route
 from amfast.model.dataclass import dataclass
-from amfast.model.labels import Labels
 from amfast.model.named_tuple import NamedTuple
 from amfast.runtime.clock import Clock, Timer
-from amfast.runtime.memory_budget import MemoryBudget, Shares
+from amfast.runtime.memory_budget import MemoryBudget
+from amfast.runtime.memory_shares import Reserves, Shares
 
 RELOAD_BYTES: Final = 600
 """A reload takes this much for each group, because it makes the new ones before it frees the old ones."""
@@ -41,9 +41,11 @@ LARGE_BYTES: Final = 256 << 10
 """A flush that takes more is large."""
 FLUSH_LINE: Final = 0.14
 """Flushes leave this part of the capacity free, which is room for ``amfast-tool`` in a container of 256 MiB."""
+RESERVED_ROUTES: Final = 2
+"""Admission keeps room for the large flushes of so many routes, so that one receiver that is down holds up no other."""
 LARGE_MARGIN: Final = 0.06
 """Admission keeps up to this part more free for large flushes, so that they too end at about ``FLUSH_LINE``."""
-RESERVES: Final = 0.03, 0.01, 0.01
+FLUSH_RESERVES: Final = Reserves(name=0.03, label_names=0.01, nothing=0.01)
 ROUND_S: Final = 0.05
 """While flushes wait, the gate looks at this interval whether they fit."""
 ROUND_FLUSHES: Final = 200
@@ -88,7 +90,7 @@ class Needs(NamedTuple):
     """What the groups of a dispatcher will take besides the memory that they have."""
 
     reserved_bytes: int = 0
-    """The largest flush of each route, what the first flushes leave behind, and a reload."""
+    """The largest flushes, what the first flushes leave behind, and a reload."""
     at_once_bytes: int = 0
     """All flushes at the same time."""
     groups: int = 0
@@ -99,8 +101,6 @@ class _Passed:
     """A flush that the gate has let begin."""
 
     size: int
-    labels: Labels | None
-    """The labels under which a small flush is charged."""
     allocated_us: int
     """From this time on, a measurement includes the flush."""
     is_taken_over: bool = False
@@ -115,7 +115,7 @@ class FlushGate:
         self.is_open = True
         self.costs: Mapping[str, ReceiverCost] = {}
         """By the names of the receivers in force."""
-        self._shares = Shares(budget, RESERVES)
+        self._shares = Shares(budget, FLUSH_RESERVES)
         self._passed: dict[GatedGroup, _Passed] = {}
         self._large_routes: set[Route] = set()
         """The routes on which a large flush is under way."""
@@ -147,7 +147,9 @@ class FlushGate:
                 # A flush that is under way has about half of its estimate already.
                 missing_bytes = size // 2 if group.is_flushing else size
                 largest[group.route] = max(missing_bytes, largest.get(group.route, 0))
-        large_bytes = sum(largest.values())
+        sizes = sorted(largest.values(), reverse=True)
+        # The other routes take turns, and keep only their entries in the log.
+        large_bytes = sum(sizes[:RESERVED_ROUTES]) + sum(sizes[RESERVED_ROUTES:]) // 10
         large_bytes += min(large_bytes, self._budget.part(LARGE_MARGIN))
         reserved_bytes = large_bytes + count * RELOAD_BYTES + unflushed * NOTIFIED_BYTES
         return Needs(reserved_bytes, at_once_bytes, count)
@@ -184,9 +186,10 @@ class FlushGate:
         size = self._estimate(group)
         free_bytes = self._budget.free_bytes - self._unallocated_bytes
         fits = size <= free_bytes - self._budget.part(FLUSH_LINE)
-        labels = None
         if size > LARGE_BYTES:
-            if not (fits or (size // 2 <= free_bytes and group.route not in self._large_routes)):
+            # A flush that succeeds takes less than half its estimate. Beside others it has to fit as a whole.
+            needed_bytes = size if self._large_routes else size // 2
+            if not (fits or (needed_bytes <= free_bytes and group.route not in self._large_routes)):
                 return False
             self._large_routes.add(group.route)
         elif group.rows and size:
@@ -195,7 +198,7 @@ class FlushGate:
             if (labels := next(granted, None)) is None:
                 return False
             self._shares.charge(group, labels, size, is_from_reserve=not fits)
-        self._passed[group] = _Passed(size, labels, now_us + ALLOCATED_US)
+        self._passed[group] = _Passed(size, now_us + ALLOCATED_US)
         self._unallocated_bytes += size + TAKEOVER_BYTES
         return True
 
@@ -212,6 +215,8 @@ class FlushGate:
                 passed.allocated_us = now_us + ALLOCATED_US
             if now_us < passed.allocated_us:
                 self._unallocated_bytes += passed.size
+            elif passed.size > LARGE_BYTES:
+                self._unallocated_bytes += passed.size // 4  # A large flush grows while it retries.
             if not passed.is_taken_over:
                 self._unallocated_bytes += TAKEOVER_BYTES
             if passed.size > LARGE_BYTES:
@@ -219,8 +224,8 @@ class FlushGate:
         self._budget.measure()
 
     def _release(self, group: GatedGroup) -> None:
-        if (labels := self._passed.pop(group).labels) is not None:
-            self._shares.release(group, labels)
+        del self._passed[group]
+        self._shares.release(group)
 
     def _stop_waiting(self, route: Route, group: GatedGroup) -> None:
         del self._waiting[route][group]

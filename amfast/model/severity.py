@@ -5,6 +5,8 @@ from __future__ import annotations
 from functools import lru_cache
 from typing import Final
 
+from amfast.model.labels import Labels
+
 _RANKS: Final = {
     name: rank
     for rank, names in enumerate(
@@ -34,3 +36,8 @@ def rank_of(severity: str) -> int:
 def urgency_of(severity: str) -> int:
     """What is notified first: 0, which is critical. An unknown severity is as urgent as a warning."""
     return _URGENCY_BY_RANK[rank_of(severity)]
+
+
+def is_critical(labels: Labels) -> bool:
+    """Whether an alert has a severity that is notified first."""
+    return urgency_of(labels.get("severity", "")) == 0

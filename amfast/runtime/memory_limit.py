@@ -7,6 +7,7 @@ back is counted: the cache of files is not.
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Iterator
 from pathlib import Path, PurePosixPath
 from typing import Final, Protocol
@@ -14,6 +15,8 @@ from typing import Final, Protocol
 from amfast.model.named_tuple import NamedTuple
 
 _KIB: Final = 1024
+_BLOCK_BYTES: Final = 72
+"""The objects of groups and flushes have at least this size on average."""
 _OWN_FIELDS: Final = "RssAnon:", "RssShmem:", "VmPTE:"
 _V1_FIELDS: Final = "total_rss", "total_shmem"
 _V2_FIELDS: Final = "anon", "shmem", "sock", "kernel_stack", "pagetables", "slab_unreclaimable"
@@ -44,6 +47,13 @@ class Memory(Protocol):
         """What this process takes now. Asking costs some microseconds."""
         ...
 
+    def reusable_bytes(self, own_bytes: int, /) -> int:
+        """A low estimate of how much of ``own_bytes`` is free for Python's objects.
+
+        Python returns memory only in whole arenas, and after a flood a few objects are left in each.
+        """
+        ...
+
     def limit(self) -> MemoryLimit | None:
         """The limit that leaves this process the least; None if none is known. Asking reads several files."""
         ...
@@ -56,10 +66,20 @@ class KernelMemory:
         self._flag_bytes = flag_bytes
         self._root = root
         self._status = root / "proc/self/status"
+        self._most_blocks = self._own_at_most_blocks = self._least_own_since = 0
         self._cgroups = list(_cgroup_folders(root))
 
     def own_bytes(self) -> int:
         return _sum_of(_numbers_in(self._status), _OWN_FIELDS) * _KIB
+
+    def reusable_bytes(self, own_bytes: int) -> int:
+        blocks = sys.getallocatedblocks()
+        self._least_own_since = min(self._least_own_since, own_bytes)
+        returned_bytes = self._own_at_most_blocks - self._least_own_since
+        reusable_bytes = (self._most_blocks - blocks) * _BLOCK_BYTES - returned_bytes
+        if reusable_bytes <= 0:
+            self._most_blocks, self._own_at_most_blocks, self._least_own_since = blocks, own_bytes, own_bytes
+        return max(reusable_bytes, 0)
 
     def limit(self) -> MemoryLimit | None:
         return min(self._limits(self.own_bytes()), key=lambda limit: limit.capacity_bytes, default=None)

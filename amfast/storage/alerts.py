@@ -45,8 +45,8 @@ PAUSES_MAX: Final = 100
 JOINED_FRAMES: Final = 8
 JOINED_BYTES: Final = 256 << 10
 """Frames go to a thread once there are so many or they are so large, as waking it costs as much as making one."""
-FREE_PARTS: Final = {b"G": 0.35, b"O": 0.12, b"D": 0.12, b"N": 0.12}
-"""Frames of these kinds are read only while such a part of the memory is free, as a flood has thousands of them.
+FREE_PARTS: Final = {b"G": 0.35, b"O": 0.15, b"D": 0.15, b"N": 0.15}
+"""Frames of these kinds are read only while such a part of the memory is left, as a flood has thousands of them.
 
 The timers are given up first. A group without its timer is flushed at once, which loses nothing.
 """
@@ -96,7 +96,7 @@ class Contents:
     config_hash: Callable[[], int] = int
     """This returns the hash of the configuration under which the timers were set, or 0 if there is none."""
     has_free: Callable[[float], bool] = lambda _part: True
-    """This says whether a part of the memory is free."""
+    """This says whether a part of the memory that was free at first is left."""
 
 
 @dataclass(slots=True)

@@ -49,14 +49,17 @@ class _Memory:
     def own_bytes(self) -> int:
         if self.app is None:
             return AT_REST_BYTES
-        own = AT_REST_BYTES + 600 * self.app.store.table.held
+        own = AT_REST_BYTES + 600 * (self.app.store.table.held + self.app.nflog.count_entries())
         for group in self.app.groups():
-            own += 1000 + text_bytes(group.rows) + 1200 * group.rows.has_flushed
+            own += 1000 + text_bytes(group.rows) + 600 * group.rows.has_flushed
             own += group.is_flushing * (4500 + 100 * len(group.rows))
         if (coordinator := self.app._coordinator) is not None:
             own += self._machines.attempt_bytes * coordinator._parts.context.outbox.traffic.under_way
         self._machines.peak_bytes = max(self._machines.peak_bytes, own)
         return own
+
+    def reusable_bytes(self, _own_bytes: int) -> int:
+        return 0
 
     def limit(self) -> MemoryLimit:
         return MemoryLimit(self._machines.limit_bytes, 0, "its cgroup")

@@ -7,6 +7,7 @@ each a record (``record.py``).
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Collection, Generator, Iterable, Iterator, Sequence
 from typing import Final
 
@@ -19,6 +20,7 @@ from amfast.model.metric import Family, Histogram, single
 from amfast.notify.log import formats
 from amfast.notify.log.formats import hidden, revealed
 from amfast.notify.log.log_keys import RATE, Key
+from amfast.notify.log.log_room import LogRoom, is_finished
 from amfast.notify.log.receiver_data import texts_in
 from amfast.notify.log.record import NO_HASHES, NO_RECORD, NO_TIMES, RESOLVED_KEPT_NS, Record
 from amfast.notify.log.writer import is_later, signature, writer_of
@@ -55,6 +57,7 @@ class NotificationLog:
         self._writer = ""
         self._signature = b""
         self.persistence: Persistence = NoPersistence()
+        self.room = LogRoom()
         self._logged: LargeDict[Key, LogRecord] = LargeDict()
         self._noted: LargeDict[Key, Record] = LargeDict()
         """The records that have notes."""
@@ -191,6 +194,8 @@ class NotificationLog:
             self._changes[key[1]] += 1
         record = None if shared is entry else LogRecord(shared).record
         notified_ns = 0 if old is None else old.notified_ns
+        if old is None:
+            self.room.counts[key[1]] += 1
         logged = self._logged[key] = LogRecord(entry, notified_ns, record)
         if (noted := self._noted.get(key)) is not None and noted.entry is not entry:
             # Deliveries compare entries by identity, so a record must never have another one than the log.
@@ -292,6 +297,7 @@ class NotificationLog:
 
     def _forget_entry(self, key: Key) -> None:
         self._logged.pop(key)
+        self.room.note_forgotten(key[1])
         self._ahead_since_us.pop(key, None)
         self._collided.discard(key[0])
         if (record := self._noted.get(key)) is not None:
@@ -346,18 +352,32 @@ class NotificationLog:
         Raises ValueError, with nothing merged, for data that does not decode.
         """
         unknown = without_known(data, self._logged)
-        return self._take(decode_entries(unknown)) if unknown else 0
+        return self._take(self._affordable(decode_entries(unknown), Counter())) if unknown else 0
 
     def merging(self, data: bytes | memoryview) -> Iterator[None]:
         """Merge gossiped entries in steps, with the result of :meth:`merge`."""
         entries: list[EntryFields] = large_list(())
+        taken: Counter[str] = Counter()
         for portion in record_batches(data, STEP_BYTES, of_entries=True):
-            entries += decode_entries(without_known(portion, self._logged))
+            entries += self._affordable(decode_entries(without_known(portion, self._logged)), taken)
             yield
         for batch in batches(entries):
             self._take(batch)
             yield
         yield from emptying(entries)
+
+    def _affordable(self, entries: list[EntryFields], taken: Counter[str]) -> list[EntryFields]:
+        """Leave out the new keys that find no room. ``taken`` counts by receiver those that are not stored yet."""
+        if self.room.spare_bytes is None:
+            return entries
+        affordable = []
+        for entry in entries:
+            if self._logged.get(entry[:4]) is None:
+                if not self.room.admits(entry, taken[entry.receiver]):
+                    continue
+                taken[entry.receiver] += 1
+            affordable.append(entry)
+        return affordable
 
     def _take(self, entries: Iterable[EntryFields]) -> int:
         """Take over the entries that are newer than the stored ones; returns how many."""
@@ -389,9 +409,10 @@ class NotificationLog:
 
     def load(self, data: bytes) -> None:
         """Take over a file's records as they stand, the last one of a key winning. Raises ValueError."""
-        for shared in decode_entries(data):
-            key = shared[:4]
-            self._store(key, revealed(shared), self._logged.get(key), shared)
+        for portion in record_batches(data, STEP_BYTES, of_entries=True):
+            for shared in self._affordable(decode_entries(portion), Counter()):
+                key = shared[:4]
+                self._store(key, revealed(shared), self._logged.get(key), shared)
 
     def is_certain(self, record: bytes) -> bool:
         """Whether the bytes are one delimited record of an entry beyond doubt."""
@@ -431,6 +452,20 @@ class NotificationLog:
         count = len(gone)
         yield from emptying(gone)
         return count
+
+    def forgetting_finished(self) -> Generator[None, None, None]:
+        """While memory is short, forget in steps the groups of a flood whose resolution was notified."""
+        if not any(map(self.room.is_crowded, self.room.counts)):
+            return
+        for keys in batches(self._logged):
+            for key in keys:
+                if (logged := self._logged.get(key)) is None or not self.room.is_crowded(key[1]):
+                    continue
+                record = self.record_of(key)
+                if is_finished(logged.entry) and not (record.owed or record.pending):
+                    self._forget_entry(key)
+                    self._note(key, NO_RECORD)
+            yield
 
     def metrics(self) -> Iterator[Family]:
         yield single("alertmanager_nflog_queries_total", "counter", "Look-ups in the log.", self._find.calls)

@@ -323,3 +323,65 @@ def test_the_inhibition_rules_remember_few_targets_of_a_flood_and_still_inhibit(
         assert len(messages(nodes, "chat")[0].firing) == len(held(nodes)) - 1 > 2 * TARGETS_WHEN_SHORT
         (equal,) = nodes.nodes[0].app._queries.mutes.inhibitor._equals
         assert len(equal.targets) <= TARGETS_WHEN_SHORT
+
+
+def test_the_floods_name_is_still_paged_for_another_team(machines):
+    machines.limit_bytes = 32 * MIB
+    with started() as nodes:
+        flood(
+            nodes, lambda number: slow(number) | {"team": "shop", "host": f"{number // 300}"}, range(20_000)
+        )
+        assert len(held(nodes)) < 15_000
+        nodes.post(*(slow(number) | {"team": "db", "host": "db1"} for number in range(100)))
+        nodes.pass_s(5.5)
+        assert [len(message.firing) for message in messages(nodes, "page")] == [100]
+
+
+def test_a_node_that_is_beyond_all_lines_keeps_its_alerts_at_a_reload_and_takes_an_outage(machines):
+    with started() as nodes:
+        flood(nodes)
+        nodes.pass_s(10)
+        before = held(nodes)
+        machines.limit_bytes = machines.peak_bytes + MIB // 2
+        nodes.pass_s(3)
+        nodes.reload()
+        nodes.post(*({"alertname": "Down", "team": "db", "instance": f"{host}"} for host in range(100)))
+        nodes.pass_s(5.5)
+        assert held(nodes) == before
+        assert [len(message.firing) for message in messages(nodes, "page")] == [100]
+
+
+def test_many_routes_that_take_the_same_alerts_cause_no_early_refusal_and_all_hear_of_them(machines):
+    machines.limit_bytes = 64 * MIB
+    routes = [{"matchers": [f"path!={route}"], "continue": True} for route in range(10)]
+    receivers = [{"name": "chat", "webhook_configs": [{"url": "http://chat/"}]}]
+    config = json.dumps({"route": {"receiver": "chat", "routes": routes}, "receivers": receivers})
+    with Nodes(config, 1, "chat") as nodes:
+        flood(nodes, numbers=range(9000))
+        nodes.pass_s(45)
+        assert [len(message.firing) for message in messages(nodes, "chat")] == [9000] * 10
+
+
+def test_a_log_that_does_not_fit_is_read_in_part_and_other_receivers_keep_their_entries(machines):
+    machines.has_guard = False
+    with started("path") as nodes:
+        flood(nodes, ends_in_s=1000)
+        nodes.pass_s(10)
+        nodes.post({"alertname": "Earlier", "team": "db"})
+        nodes.pass_s(10)
+        machines.has_guard = True
+        nodes.restart(0)
+        nodes.pass_s(70)
+        assert nodes.nodes[0].app.nflog.count_entries() < 0.75 * FLOOD
+        assert len(messages(nodes, "page")) == 1
+        assert_others_are_paged(nodes)
+
+
+def test_a_flood_whose_alerts_come_and_go_leaves_no_log_that_fills_the_node(machines):
+    machines.limit_bytes = 28 * MIB
+    with started("path") as nodes:
+        for wave in range(8):
+            flood(nodes, numbers=range(3000 * wave, 3000 * wave + 3000), ends_in_s=30)
+            nodes.pass_s(90)
+        assert len(messages(nodes, "chat")) > 2 * 15_000
+        assert nodes.nodes[0].app.nflog.count_entries() < 15_000
