@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Final
 
 from amfast._ext.alerts import incidents
@@ -12,12 +13,15 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.slices import batches
 
 ROWS_PER_FRAME: Final = 5000
+SET_ASIDE_WHEN_SHORT: Final = 10_000
+"""While memory is short, no more incidents are taken over for alerts that the node lacks, such as refused ones."""
 
 
 class Incidents:
     """Looks incidents up, and exchanges them with the file of alerts and with peers."""
 
-    def __init__(self, table: Table, clock: Clock) -> None:
+    def __init__(self, table: Table, clock: Clock, is_memory_short: Callable[[], bool] = bool) -> None:
+        self._is_memory_short = is_memory_short
         self._table = table
         self._clock = clock
         self._resolved_elsewhere: set[int] = set()
@@ -60,7 +64,13 @@ class Incidents:
 
         Returns the number of alerts whose incidents began earlier than was known.
         """
-        return incidents.merge(self._table, records, self._clock.now_ns() // 1000, shift_ns // 1000)
+        set_aside = self._table.set_aside
+        kept = max(len(set_aside), SET_ASIDE_WHEN_SHORT)
+        count = incidents.merge(self._table, records, self._clock.now_ns() // 1000, shift_ns // 1000)
+        if len(set_aside) > kept and self._is_memory_short():
+            while len(set_aside) > kept:
+                set_aside.popitem()
+        return count
 
     def dump_resolved(self, start: int) -> tuple[int, bytes]:
         """Write one slice of the incidents whose alerts a sender has resolved, as :meth:`dump` does."""

@@ -101,11 +101,11 @@ class AlertStore:
         self._local_offset_s = local_offset_s
         self.places = Places(self.table)
         self.recent = RecentAlerts(self.table)
-        self.incidents = Incidents(self.table, clock)
         self.unconfirmed = UnconfirmedAlerts(clock)
         self.admission = Admission(
             self.table, budget or MemoryBudget(None, clock), clock, log, per_alertname_max
         )
+        self.incidents = Incidents(self.table, clock, self.admission.is_short)
         self._per_alertname_max = per_alertname_max
         self._names_in_metrics = names_in_metrics
         self._saved_limit = 0
@@ -406,13 +406,6 @@ class AlertStore:
         """
         with self.admitted_under(self._saved_limit):
             return restore(self.table, data, saved_at_ns, self._clock.now_ns(), LEASE_NS)
-
-    def restore_incidents(self, data: bytes) -> None:
-        """Load the incidents of one frame, after the alerts. Raises ValueError."""
-        self.incidents.merge(data)
-        # The incident of an alert that was refused is set aside, and takes a quarter of what the alert would have.
-        while self.admission.refused and len(self.table.set_aside) > MANY_ALERTS:
-            self.table.set_aside.popitem()
 
     async def clock_set(self, step_ns: int) -> None:
         """After a step of the wall clock, move the ends of the alerts that were posted without one."""

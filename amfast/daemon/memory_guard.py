@@ -61,7 +61,7 @@ ATTEMPTS_LINE: Final = 0.12
 """Attempts leave this part of the capacity free. It lies below the line of the flushes, so that those can end."""
 LOG_LINE: Final = 0.16
 """The entries of peers leave this part of the capacity free (``notify/log/log_room.py``)."""
-LEFT_BY_LOG: Final = 0.45
+LEFT_BY_LOG: Final = 0.5
 """At a start the log is read first. It leaves the alerts this part of what was free before."""
 SURVEYED_PART: Final = 1 / 64
 """The groups are surveyed again when alerts of this part of the capacity have come."""

@@ -155,7 +155,7 @@ def saved_alerts(
     contents = replace(
         contents,
         incidents=store.incidents.dump,
-        take_incidents=store.restore_incidents,
+        take_incidents=store.incidents.merge,
         recent=store.recent,
         limit=store.limit,
         take_limit=store.restore_limit,
