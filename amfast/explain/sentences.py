@@ -259,7 +259,9 @@ def _no_such_alert(about: Explanation, unknown: Unknown) -> Iterator[str]:
     if about.coverage is not None and not unknown.retests:
         nor = f", and the history has none since {moment(about.coverage.since_ns)}"
     yield f"{_NO_SUCH_ALERT}{nor}.{_meant(unknown)}"
-    if (flood := unknown.flood) is not None:
+    if (flood := unknown.flood) is not None and flood.goes_on:
+        yield f"It may have been refused, and would be again, whatever follows here: {flood.sentence}."
+    elif flood is not None:
         yield (
             f"It may have been refused for lack of memory, as alerts with {flood.description} were until "
             f"{moment(about.now_ns - flood.ago_ms * 1_000_000)}. To take them all, {flood.remedy}."

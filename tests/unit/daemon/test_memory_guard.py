@@ -203,6 +203,9 @@ def test_the_log_the_health_a_metric_and_explain_name_the_flood_and_the_remedy(c
         assert families["amfast_flood_refused_alerts_total"].samples == [
             (("Slow",), FLOOD - len(held(nodes)))
         ]
+        assert "would be again" in json.dumps(
+            nodes.get("explain?filter=alertname=Slow&filter=path=/x", node=1)
+        )
 
         nodes.pass_s(3600)
         assert nodes.get("cluster")["problems"] == []

@@ -1,0 +1,16 @@
+"""The page names a flood on each of its views."""
+
+from playwright.sync_api import expect
+
+from tests.e2e.test_flood import flood
+from tests.support.node_process import NodeProcess
+
+from .conftest import Visitor
+
+
+def test_the_header_names_the_flood_and_the_remedy(tmp_path, visitor: Visitor) -> None:
+    with NodeProcess(tmp_path, "--memory.limit=80MiB") as node:
+        flood(node)
+        strip = visitor.open(node.url).locator("#trouble")
+        expect(strip).to_contain_text('new alerts with alertname="Slow" are refused')
+        expect(strip).to_contain_text("give the node more than the 80 MiB of --memory.limit")
