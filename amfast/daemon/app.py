@@ -55,6 +55,7 @@ from amfast.dispatch.flush import STAGGER
 from amfast.dispatch.group import Group
 from amfast.events import Event, Recording, Started, Stopped
 from amfast.explain import explainer
+from amfast.explain.forecast_room import ForecastRoom
 from amfast.matching.matcher import Matcher
 from amfast.matching.search_thread import SearchThread
 from amfast.model.errors import AmfastError
@@ -160,6 +161,7 @@ class App:
         """What inhibition and silences have muted, as far as the history knows."""
         self._mutes_in_force = MutesInForce()
         self._explain_thread = SearchThread(clock)
+        self._forecast_room = ForecastRoom(self._memory.free_bytes)
         self._web = WebAccess(options, clock, environment, self._tasks)
         self._answers = AnsweringParts(self._peer, self._history, self._nflog, self._recording, clock)
         on_lost_alerts, free_bytes = self._store.senders.note_over_limit, self._memory.free_bytes
@@ -451,6 +453,7 @@ class App:
             peer=self._peer,
             wait_s=self._cluster_wait_s() * (1 + STAGGER),
             thread=self._explain_thread,
+            room=self._forecast_room,
             shown_node=self._answers.shown_node,
             history=None if history is None else history.answer,
             has_history=self._answers.history is not None,

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 from collections import defaultdict
-from collections.abc import Awaitable, Callable, Generator, Sequence
+from collections.abc import Awaitable, Callable, Generator, Iterable, Sequence
 from dataclasses import field
 from typing import Any, Final
 
@@ -18,7 +18,7 @@ from amfast.history.query import LAST_NS, HistoryQuery, NoHistory, TooMuch
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.coverage import Coverage, Gap
 from amfast.model.dataclass import dataclass
-from amfast.model.entry_kinds import OF_FLUSHES, TEST_REASON
+from amfast.model.entry_kinds import CHANGES, OF_FLUSHES, TEST_REASON
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, make_labels
 from amfast.model.members import NONSENSE
@@ -36,6 +36,8 @@ _SHARED_SIZE: Final = 100
 _OWN_SIZE: Final = 1000
 """The same for the page of one alert, which is read if others have filled the shared one."""
 _OWN_PAGES_MAX: Final = 10
+_PAGE_ALERTS: Final = 1500
+"""A page has at most so many alerts in all its entries, since each takes 4 kB while the page is read."""
 _ANSWER_NS: Final = 60 * NS
 """A notification may be answered this long after its alert's end, and a member be missed as long after its death."""
 
@@ -135,14 +137,16 @@ class Inquiry:
         return shared if own_page.has_failed else own_page
 
     async def of_any(self) -> Evidence:
-        """The latest page, whatever the labels."""
-        return await self._read((), _SHARED_SIZE)
+        """The alerts that have last begun or ended, whatever their labels."""
+        return await self._read((), _SHARED_SIZE, CHANGES)
 
-    async def _read(self, matchers: Sequence[Matcher], size: int) -> Evidence:
+    async def _read(self, matchers: Sequence[Matcher], size: int, kinds: Iterable[str] = _KINDS) -> Evidence:
         if self._ask is None:
             return Evidence(lack=self._lack)
         try:
-            query = HistoryQuery(matchers, kinds=_KINDS, limit=size, alerts=size)
+            query = HistoryQuery(
+                matchers, kinds=tuple(kinds), limit=size, alerts=size, page_alerts=_PAGE_ALERTS
+            )
             page = json.loads(await self._ask(query))
             return await in_steps(_evidence_in(page, self._find_silence), self._pause)
         except NoHistory as error:

@@ -33,6 +33,7 @@ from amfast.explain.alert_facts import (
 from amfast.explain.evidence import AskHistory, Evidence, Inquiry
 from amfast.explain.expired_silences import ExpiredSilences
 from amfast.explain.explanation_json import as_json
+from amfast.explain.forecast_room import ForecastRoom, RoomClaim
 from amfast.explain.intervals import muting_intervals
 from amfast.explain.near import near_labels
 from amfast.explain.past import add_unrecorded_silences, may_have_fired_ns
@@ -109,6 +110,7 @@ class ExplainerParts:
     """When the configuration in force was read."""
     delay: Span
     """The time of ``--dispatch.start-delay``."""
+    room: ForecastRoom
     floods: Callable[[], Awaitable[Sequence[Flood]]] | None = None
     """Asks the members which alerts they have refused for lack of memory."""
 
@@ -121,6 +123,13 @@ async def explain(
     If an alert has exactly the labels that the matchers name, it is the only one. If the node has none, those of the
     history are explained, or else what would happen to one. With ``at_ns`` the alerts begin to fire at that time.
     """
+    with RoomClaim(parts.room) as claim:
+        return await _explain(parts, claim, matchers, limit, at_ns)
+
+
+async def _explain(
+    parts: ExplainerParts, claim: RoomClaim, matchers: Sequence[Matcher], limit: int, at_ns: int | None
+) -> tuple[int, list[ex.Explanation]]:
     labels = _labels(matchers)
     while True:
         await parts.routing.wait_loaded()
@@ -133,7 +142,7 @@ async def explain(
         gone = []
         if not alerts:
             gone = [past_labels for past_labels, _ in (await inquiry.of_all()).alerts.values()]
-        explainer = _Explainer(parts, inquiry, at_ns)
+        explainer = _Explainer(parts, claim, inquiry, at_ns)
         explanations = [
             await explainer.explanation(alert.labels, alert) for alert in alerts if explainer.has_room
         ]
@@ -217,7 +226,8 @@ def _passes(matchers: Iterable[Matcher], labels: Labels, budget: Budget | None) 
 class _Explainer:
     """Explains the alerts of one request."""
 
-    def __init__(self, parts: ExplainerParts, inquiry: Inquiry, at_ns: int | None) -> None:
+    def __init__(self, parts: ExplainerParts, claim: RoomClaim, inquiry: Inquiry, at_ns: int | None) -> None:
+        self._claim = claim
         self._parts = parts
         self._inquiry = inquiry
         self._at_ns = at_ns
@@ -467,8 +477,12 @@ class _Explainer:
         coming: Sequence[NextNotification | None] = [None] * len(receiver.integrations)
         has_alert = is_restored = is_kept_open = False
         held_until_us = foreseen_until_ns = gap = None
+        forecast, lacks_memory = None, False
         if about.is_there and group is not None and receiver.integrations:
-            forecast = self._forecast(about, group, receiver)
+            forecast = await self._forecast(about, group, receiver)
+            if lacks_memory := forecast is None:
+                foreseen_until_ns = about.now_ns
+        if forecast is not None:
             coming = await forecast.next_notifications(about.hash)
             dry_run = forecast.dry_run
             if None in coming:
@@ -502,6 +516,7 @@ class _Explainer:
             is_kept_open=is_kept_open,
             unconfirmed=None if gap is None else (gap.member, self._wall_ns(gap.until_us), gap.is_cut_off),
             foreseen_until_ns=foreseen_until_ns,
+            lacks_memory=lacks_memory,
             held_until_ns=self._wall_ns(held_until_us),
             flushed_at_ns=None if group is None else self._wall_ns(group.flushed_us),
             is_flushing=group is not None and group.is_flushing,
@@ -537,9 +552,12 @@ class _Explainer:
         times_ns = receiver.fallback_times_ns(group_key, None if is_told else regular_ns)
         return ex.ExplainedFallback(receiver.fallback, receiver.fallback_after_ns, *times_ns, stand_ins)
 
-    def _forecast(self, about: AlertFacts, group: Group, receiver: ReceiverReader) -> Forecast:
+    async def _forecast(self, about: AlertFacts, group: Group, receiver: ReceiverReader) -> Forecast | None:
+        """The forecast of an alert's group; None if memory is too short for it."""
         key = group, tuple(silence.id for silence in about.silences)
         if key not in self._forecasts:
+            if not await self._claim.fits(len(group.rows)):
+                return None
             if any(group is earlier_group for earlier_group, _ in self._forecasts):
                 self._forecast_again += len(group.rows)
             self._forecasts[key] = Forecast(group, receiver, self._parts.clock, self._now_ns, about.hash)

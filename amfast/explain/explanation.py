@@ -194,6 +194,8 @@ class ExplainedGroup:
     """The first notification of an alert that begins at another time; None if none was found."""
     foreseen_until_ns: int | None = None
     """An integration without a next notification may have one after this time; None if none can."""
+    lacks_memory: bool = False
+    """Whether no flush was forecast, because memory is too short for a group of this size."""
     unconfirmed: tuple[str, int | None, bool] | None = None
     """The :class:`amfast.model.unconfirmed.ReportGap` for which the alert is no news, with a wall time."""
     is_kept_open: bool = False

@@ -77,6 +77,8 @@ def _all(about: Explanation) -> Iterator[str]:
     delay = about.delay
     if about.now_ns < delay.until_ns or delay.since_ns <= since_ns < until_ns < delay.until_ns:
         yield f"By --dispatch.start-delay, the node sends nothing before {moment(delay.until_ns)}."
+    for receiver in dict.fromkeys(group.receiver for group in about.groups if group.lacks_memory):
+        yield f"The node has not worked out what {receiver} gets next: memory is too short for so large a group."
     is_due = any(integration.next for group in about.groups for integration in group.integrations)
     if about.turn is not None and is_due:
         yield from _turn(about, about.turn)
@@ -229,6 +231,8 @@ def sentence(about: Explanation, group: ExplainedGroup, integration: ExplainedIn
         has_no_message = integration.has_missed and not (integration.next or integration.last)
         if group.unconfirmed is not None and integration.last is not None and integration.last.fires:
             has_no_message = integration.next is None
+        if group.lacks_memory and (integration.last is None or integration.last.fires):
+            has_no_message = True
         then = "" if has_no_message else f"; {_resolution(integration, name)}"
         return f"{_end(about)}{then}.{_hint_at_key(about, group, integration)}"
     if integration.last is None:
@@ -405,11 +409,10 @@ def _firing(about: Explanation, group: ExplainedGroup, integration: ExplainedInt
     notified = ""
     if last is not None:
         notified = f"{name} was notified{notified_at(last)}{_of_which_firing(about, last)}"
-    if coming is None and group.foreseen_until_ns is not None and about.inhibited is None:
+    foreseen_ns = None if group.lacks_memory else group.foreseen_until_ns
+    if coming is None and foreseen_ns is not None and about.inhibited is None:
         was = f"{notified}, and" if notified else name
-        return (
-            f"{was} gets nothing of it by {moment(group.foreseen_until_ns)}; the node has not looked further."
-        )
+        return f"{was} gets nothing of it by {moment(foreseen_ns)}; the node has not looked further."
     if (
         coming is None
         and (group.is_restored or group.unconfirmed)

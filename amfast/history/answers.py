@@ -32,8 +32,6 @@ T = TypeVar("T")
 Replies = Mapping[str, bytes | Unasked]
 Asking = Generator[Mapping[str, bytes], Replies, T]
 
-PAGE_ALERTS_MAX: Final = 10_000
-"""A page ends before the entry that would bring it beyond this many alerts."""
 PAGE_BYTES_MAX: Final = 8 << 20
 """A page ends when it has this many bytes. If one entry's alerts have more, it shows only some of them."""
 ROUNDS_MAX: Final = 8
@@ -212,7 +210,7 @@ class _Page:
         alerts = 0
         for count, line in enumerate(lines[: self._question.limit]):
             alerts += min(len(line.entry.alerts), self._question.alerts)
-            if count and alerts > PAGE_ALERTS_MAX:
+            if count and alerts > self._question.page_alerts:
                 return lines[:count]
         return lines[: self._question.limit]
 

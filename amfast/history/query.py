@@ -12,6 +12,8 @@ from amfast.model.span import Span
 
 SHOWN: Final = 10
 """An entry shows this many alerts unless the query asks for more."""
+PAGE_ALERTS_MAX: Final = 10_000
+"""A page ends before the entry that would bring it beyond this many alerts."""
 STEPS_MAX: Final = 500
 GROUPS_MAX: Final = 250
 LAST_NS: Final = (1 << 63) - 1
@@ -57,6 +59,8 @@ class HistoryQuery:
     """Each entry shows at most this many of its alerts."""
     words: Sequence[str] = ()
     """The alert that fulfils the matchers also has to have each of these texts, as in a search of firing alerts."""
+    page_alerts: int = PAGE_ALERTS_MAX
+    """The page may be smaller than ``PAGE_ALERTS_MAX``. Only the node that puts it together needs to know."""
 
 
 class Counting(NamedTuple):

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from hashlib import blake2b
 from heapq import nsmallest
+from itertools import chain, repeat
 from operator import attrgetter
 from typing import Any, Final
 from zlib import crc32
@@ -170,17 +171,20 @@ class HistorySelection:
         self, entry: HistoryEntry, fields: dict[str, Any], position: Position
     ) -> Selected | None:
         relevant = self._relevant_alerts(entry)
+        listed: Iterable[tuple[int, int]]
         if entry.kind in CHANGES:
-            states = dict(zip(entry.alerts, entry.others, strict=True))
+            listed = zip(entry.alerts, entry.others, strict=True)
         elif entry.kind == "silence" and relevant is not None:
-            states = dict.fromkeys(self._chosen.matched_by(fields["silence"]["matchers"]), 1)
-            if not states:
+            if not (matched := self._chosen.matched_by(fields["silence"]["matchers"])):
                 return None
+            listed = zip(matched, repeat(1))
         else:
-            states = dict.fromkeys(entry.others, 0) | dict.fromkeys(entry.alerts, 1)
-        alerts = states.keys() if relevant is None else relevant.intersection(states)
+            listed = chain(zip(entry.others, repeat(0)), zip(entry.alerts, repeat(1)))
+        # The notification of a flood has a hundred thousand alerts, of which a query may want one.
+        states = {alert: state for alert, state in listed if relevant is None or alert in relevant}
+        alerts = states.keys()
         if entry.kind in NOTIFICATIONS:
-            firing = sum([states[alert] for alert in alerts])
+            firing = sum(states.values())
             fields |= {"firing": firing, "resolved": len(alerts) - firing}
         else:
             fields["total"] = len(alerts)
