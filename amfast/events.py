@@ -207,12 +207,12 @@ class SilenceMuted:
 
 @dataclass(frozen=True, slots=True)
 class Silenced:
-    """Silences muted an alert. One event names all, as there may be thousands. Only the history records this."""
+    """Silences muted some alerts. One event names all, as there may be thousands. Only the history records this."""
 
     silences: Iterable[Silence]
     """The silences, usually as one object for all alerts that they mute together."""
-    hash: int
-    """The hash of the alert's labels. The labels themselves would take ten times the memory while the event waits."""
+    hashes: Sequence[int]
+    """The alerts. An event for each would take twenty times the memory while it waits, and a flood's would be lost."""
     is_over: bool = False
 
 

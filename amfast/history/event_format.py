@@ -74,7 +74,7 @@ class EventFormatter:
             mute = self._silenced.setdefault(
                 (id(event.silences), event.is_over), (at_ns, event.silences, array("Q"))
             )
-            mute[2].append(event.hash)
+            mute[2].extend(event.hashes)
         elif isinstance(event, Inhibited):
             self._add_inhibited(at_ns, event)
         elif isinstance(event, GroupMuted):

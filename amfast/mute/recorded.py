@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterable, Sequence
+from array import array
+from collections import defaultdict
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Sequence
 from functools import partial
 from typing import Final, TypeVar
 
@@ -20,7 +22,7 @@ from amfast.model.span import Span
 from amfast.mute.inhibition import Inhibitor, Verdict
 from amfast.mute.silences import Silences
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import STEP_ITEMS, batches
+from amfast.runtime.slices import STEP_ITEMS
 
 T = TypeVar("T")
 
@@ -36,6 +38,10 @@ _WORTH_REMEMBERING: Final = 3
 """To ask about fewer alerts costs no more than to check that they are still the same."""
 Marks = Callable[[], int]
 """Gives the marks of which an alert has one if it may be muted. The other alerts are not checked."""
+_Match = tuple[int, int, tuple[str, ...], bool]
+"""The position of an alert, its key, the silences that match it, and whether these are all."""
+_Verdict = tuple[int, int, tuple[str, ...]]
+"""The position of an alert, its key, and the silences that mute it now."""
 
 
 class LastMutes:
@@ -44,6 +50,8 @@ class LastMutes:
     def __init__(self) -> None:
         self._last: LargeDict[int, int] = LargeDict()
         """By the key of an alert, the cause XOR the alert's start. The mute of another firing is news."""
+        self._latest = 0
+        """The last value. Alerts that began together share this object, which saves a third of the memory."""
 
     def news(self, cohort: Cohort, cause: int) -> Cohort:
         """Remember the cause for some alerts, and give those for which it is new.
@@ -55,8 +63,10 @@ class LastMutes:
         last = self._last
         news = []
         for position, key, starts_ns in cohort:
-            if last.get(key) != cause ^ starts_ns:
-                last[key] = cause ^ starts_ns
+            if self._latest != cause ^ starts_ns:
+                self._latest = cause ^ starts_ns
+            if last.get(key) != self._latest:
+                last[key] = self._latest
                 news.append((position, key, starts_ns))
         return news
 
@@ -315,12 +325,13 @@ class RecordingSilences:
             return NO_MUTES
         if (matches := self._matching_at_once(alerts, asked)) is None:
             return None
-        muted = []
-        for (position, key), matching in zip(asked, matches, strict=True):
-            if ids := matching and silences.active(matching, now_ns):
-                muted.append(position)
-            if is_recorded:
-                self._record(alerts, position, key, ids)
+        verdicts = [
+            (position, key, matching and silences.active(matching, now_ns))
+            for (position, key), matching in zip(asked, matches, strict=True)
+        ]
+        muted = [position for position, _, ids in verdicts if ids]
+        if is_recorded:
+            self._record(alerts, verdicts)
         if len(alerts) < _WORTH_REMEMBERING:
             return MutesFound(muted)
         # A silence that begins or ends at this very moment is a change too.
@@ -361,15 +372,17 @@ class RecordingSilences:
             await silences.wait_indexed()
             version = silences.version
             muted = []
-            matches = await self._matching(alerts, deadline_us)
-            for count, (position, key, matching, is_known) in enumerate(matches, 1):
-                ids = silences.active(matching, now_ns) if matching else ()
-                if ids:
-                    muted.append(position)
-                if is_recorded and (ids or is_known):
-                    self._record(alerts, position, key, ids)
-                if len(matching) > STEP_ITEMS or count % STEP_ITEMS == 0:
-                    await self._clock.pause()
+            async for matches in self._matching(alerts, deadline_us):
+                verdicts = []
+                for position, key, matching, is_known in matches:
+                    ids = silences.active(matching, now_ns) if matching else ()
+                    if ids:
+                        muted.append(position)
+                    if is_recorded and (ids or is_known):
+                        verdicts.append((position, key, ids))
+                    if len(matching) > STEP_ITEMS:
+                        await self._clock.pause()
+                self._record(alerts, verdicts)
             if silences.version == version:
                 break  # Otherwise an alert that was checked early may be silenced by now, or no longer.
         return muted
@@ -389,8 +402,8 @@ class RecordingSilences:
         await silences.wait_indexed()
         # The alerts of a storm share their silences, and those of several days may have gathered.
         by_silences: dict[tuple[str, ...], tuple[tuple[str, ...], int]] = {}
-        for batch in batches(await self._matching(alerts, self._searches.deadline_us())):
-            for position, _, matching, _ in batch:
+        async for matches in self._matching(alerts, self._searches.deadline_us()):
+            for position, _, matching, _ in matches:
                 if matching not in by_silences:
                     by_silences[matching] = self._acknowledging(matching, now_ns)
                 active, end_ns = by_silences[matching]
@@ -398,7 +411,6 @@ class RecordingSilences:
                     acknowledged_by[position] = active
                 elif end_ns:
                     ends_ns[position] = end_ns
-            await self._clock.pause()
         return acknowledged_by, ends_ns
 
     def _acknowledging(self, matching: tuple[str, ...], now_ns: int) -> tuple[tuple[str, ...], int]:
@@ -415,7 +427,9 @@ class RecordingSilences:
     async def next_change_ns(self, alerts: Alerts, since_ns: int) -> int | None:
         """The first time after ``since_ns`` at which a silence of one of the alerts begins or ends."""
         id_lists = {
-            matching for _, _, matching, _ in await self._matching(alerts, self._searches.deadline_us())
+            matching
+            async for matches in self._matching(alerts, self._searches.deadline_us())
+            for _, _, matching, _ in matches
         }
         times = (self._silences.next_change_ns(matching, since_ns) for matching in id_lists)
         return min((time for time in times if time is not None), default=None)
@@ -424,25 +438,22 @@ class RecordingSilences:
         """By the positions of alerts, the times of their silences that end after ``since_ns``."""
         by_position: dict[int, Sequence[Span]] = {}
         by_silences: dict[tuple[str, ...], Sequence[Span]] = {}
-        for batch in batches(await self._matching(alerts, self._searches.deadline_us())):
-            for position, _, matching, _ in batch:
+        async for matches in self._matching(alerts, self._searches.deadline_us()):
+            for position, _, matching, _ in matches:
                 if matching not in by_silences:
                     by_silences[matching] = self._silences.spans(matching, since_ns)
                 by_position[position] = by_silences[matching]
-            await self._clock.pause()
         return by_position
 
-    async def _matching(
-        self, alerts: Alerts, deadline_us: int
-    ) -> list[tuple[int, int, tuple[str, ...], bool]]:
-        """For each alert that a silence may match: its position, its key, the silences, and whether these are all."""
+    async def _matching(self, alerts: Alerts, deadline_us: int) -> AsyncIterator[list[_Match]]:
+        """The alerts that a silence may match, a step at a time. Those of a whole flood would take megabytes."""
         silences = self._silences
         deadlines = self._searches.deadlines
-        matches = []
-        cached = 0
         for start in range(0, len(alerts), STEP_ITEMS):
             if start:
                 await self._clock.pause()
+            matches = []
+            cached = 0
             for position, key in alerts.marked(start, STEP_ITEMS, self._marks()):
                 if (matching := silences.known(key)) is not None:
                     cached += 1
@@ -454,35 +465,41 @@ class RecordingSilences:
                     silences.matching, silences.search, labels, key, deadline_us
                 )
                 matches.append((position, key, ids, is_known))
-        if cached:
-            silences.count_known(cached)
-        return matches
+            if cached:
+                silences.count_known(cached)
+            yield matches
 
-    def _record(self, alerts: Alerts, position: int, key: int, ids: tuple[str, ...]) -> None:
-        if not ids:
-            self._last.forget_alerts([key])
-            return
+    def _record(self, alerts: Alerts, verdicts: Iterable[_Verdict]) -> None:
+        """Tell the event recorder each time, and the history only what is new."""
         to_recorder, to_history = self._recording.to_recorder, self._recording.to_history
-        if ids is not self._hashed_ids:
-            self._hashed_ids = ids
-            self._cause = hash(ids)
-        (starts_ns,) = alerts.starts_ns(position, 1)
-        if to_history is not None and not self._last.news([(position, key, starts_ns)], self._cause):
-            to_history = None
-        if to_recorder is None and to_history is None:
-            return
-        labels = alerts.labels_at(position)
-        # The same silences mute many alerts of a group.
+        news: dict[tuple[tuple[str, ...], bool], array[int]] = defaultdict(partial(array, "Q"))
+        for position, key, ids in verdicts:
+            if not ids:
+                self._last.forget_alerts([key])
+                continue
+            if to_recorder is not None:
+                labels = alerts.labels_at(position)
+                fingerprint = label_fingerprint(labels)
+                for silence in self._stored_silences(ids):
+                    to_recorder(SilenceMuted(silence, labels, fingerprint))
+            if to_history is None:
+                continue
+            if ids is not self._hashed_ids:
+                self._hashed_ids = ids
+                self._cause = hash(ids)
+            (starts_ns,) = alerts.starts_ns(position, 1)
+            if cohort := self._last.news([(position, key, starts_ns)], self._cause):
+                news[ids, alerts.has_texts and alerts.has_ended(position)].extend(_hashes_of(alerts, cohort))
+        if to_history is not None:
+            for (ids, is_over), hashes in news.items():
+                to_history(Silenced(self._stored_silences(ids), hashes, is_over=is_over))
+
+    def _stored_silences(self, ids: tuple[str, ...]) -> Iterable[Silence]:
+        """The same silences mute many alerts of a group, so the last ones are kept."""
         if (ids, self._silences.version) != self._stored_for:
             self._stored = self._silences.stored(ids)
             self._stored_for = (ids, self._silences.version)
-        if to_recorder is not None:
-            fingerprint = label_fingerprint(labels)
-            for silence in self._stored:
-                to_recorder(SilenceMuted(silence, labels, fingerprint))
-        if to_history is not None:
-            is_over = alerts.has_texts and alerts.has_ended(position)
-            to_history(Silenced(self._stored, alert_hash(labels), is_over=is_over))
+        return self._stored
 
 
 def _last_end_ns(acknowledgements: Iterable[Silence], now_ns: int) -> int:

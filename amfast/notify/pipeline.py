@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterator, Sequence
-from functools import partial
+from functools import partial, reduce
 from itertools import filterfalse
 from typing import ClassVar, Final
 
@@ -26,7 +26,7 @@ from amfast.notify.decision.rules import begun_anew, has_muted_news
 from amfast.notify.decision.terms import listed_ago_ns
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.log.log_keys import IntegrationName
-from amfast.notify.log.record import NO_HASHES, latest
+from amfast.notify.log.record import NO_HASHES, latest, united
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget, Rest
 from amfast.notify.sending.fallback import Fallback, FallbackSettings
 from amfast.notify.sending.side_by_side import SideBySide, combined
@@ -113,7 +113,7 @@ class Pipeline:
                 end()
         if not isinstance(outcome, frozenset):
             return partial(self._to_end, outcome, flush, end) if end is not None or unconfirmed else outcome
-        return outcome | (unconfirmed & self._told_or_owed(flush)) if unconfirmed else outcome
+        return united(outcome, unconfirmed & self._told_or_owed(flush)) if unconfirmed else outcome
 
     def stage_at_once(self, flush: Flush, alerts: Alerts) -> Staged | None:
         context = self.context
@@ -188,7 +188,7 @@ class Pipeline:
             if not isinstance(rest := delivery.begin(flush, alerts), frozenset):
                 rests.append(rest)
             elif rest:
-                pending |= rest
+                pending = united(pending, rest)
         if len(rests) == 1 and not pending:
             return partial(rests[0], self._renew, stagger_s, None)
         if not rests:
@@ -228,7 +228,7 @@ class Pipeline:
         if self.fallback is not None:
             for delivery in self.deliveries:
                 self.fallback.forget(delivery, flush, alerts)
-        return NO_HASHES.union(*[delivery.pass_over(flush, alerts) for delivery in self._all_deliveries])
+        return reduce(united, [each.pass_over(flush, alerts) for each in self._all_deliveries], NO_HASHES)
 
     def _stand_by(self, flush: Flush, _alerts: Alerts) -> frozenset[int]:
         """Leave the log and all that is owed to the twin on duty, and keep the alerts whose end it has yet to notify.
@@ -238,9 +238,7 @@ class Pipeline:
         return self._told_or_owed(flush)
 
     def _told_or_owed(self, flush: Flush) -> frozenset[int]:
-        return frozenset[int]().union(
-            *[delivery.record(flush).told_or_owed for delivery in self._all_deliveries]
-        )
+        return reduce(united, [each.record(flush).told_or_owed for each in self._all_deliveries], NO_HASHES)
 
     def destinations(self, receiver: str) -> Iterator[tuple[IntegrationName, tuple[Destination, bool]]]:
         """See :meth:`amfast.notify.sending.outbox.Outbox.on_reload`."""

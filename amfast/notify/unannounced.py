@@ -42,6 +42,7 @@ class Departures:
         """Find the causes, in steps. ``alerts`` are all of the flush, also the muted."""
         resolved = frozenset(alerts.resolved)
         if all(announced.send_resolved and announced.hashes >= resolved for announced in self._before):
+            self._before = ()  # The sets of a flood would take megabytes until the flush ends.
             return
         stale = [_of_earlier_firings(alerts, resolved, announced) for announced in self._before]
         no_news = frozenset[int]().union(*stale)

@@ -34,7 +34,7 @@ from amfast.notify.decision.due import ALL_RESOLVED, FIRST, MORE_FIRING, REPEAT,
 from amfast.notify.decision.storms import drop_named
 from amfast.notify.log.formats import READING_STEP_NS
 from amfast.notify.log.receiver_data import acknowledged_ns, all_listed_ns, announced_in, surely_firing_in
-from amfast.notify.log.record import NO_HASHES, Hashes, Lost, Partial, Record, latest
+from amfast.notify.log.record import NO_HASHES, Hashes, Lost, Partial, Record, latest, united
 
 LOOK_AGAIN_US: Final = 10_000_000
 """After a start, a group in which only doubted alerts fire is flushed this often, to see whether they are repeated."""
@@ -132,11 +132,12 @@ def muted_alerts_stay_open(case: Case) -> Case:
         return case
     # The mute ends the attempts, one of which may have opened an incident. Those of a relapse go on.
     maybe_told = record.maybe_fired and record.maybe_fired - terms.relapses(case)
-    muted = (record.told | maybe_told).intersection(flush.muted)
     in_group = record.pending if flush.is_escalation else record.pending.intersection(case.alerts.hashes)
-    if not (muted or record.pending):
+    pending = united(united(record.told, maybe_told).intersection(flush.muted), in_group)
+    if not (pending or record.pending):
         return case
-    return case.noting(record._replace(pending=muted | in_group))
+    # An unchanged note is made again all the same, since the log would let it expire.
+    return case.noting(record._replace(pending=pending))
 
 
 def has_muted_news(case: Case) -> bool:
@@ -515,7 +516,7 @@ def _is_over(draft: _DraftMessage) -> bool:
         return False
     if not draft.case.role.send_resolved:
         return bool(draft.known)
-    return not (draft.known | draft.case.record.omitted).isdisjoint(draft.resolved)
+    return not united(draft.known, draft.case.record.omitted).isdisjoint(draft.resolved)
 
 
 def _only_seems_over(draft: _DraftMessage) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable
+from itertools import filterfalse
 
 from amfast.dispatch.flush import Acknowledged, Flush
 from amfast.model.alert import NEVER_NS
@@ -69,8 +70,10 @@ def named_as_over(record: Record, alerts: Alerts) -> Hashes:
 
 def old_resolutions(record: Record, alerts: Alerts) -> Hashes:
     """The resolutions that Prometheus sends again for 15 minutes after they were notified."""
-    unknown = frozenset(alerts.resolved) - record.told_or_owed
-    return ended_before(alerts, dict.fromkeys(unknown, record.at_ns)) if record.entry else NO_HASHES
+    if record.entry is None:
+        return NO_HASHES
+    unknown = tuple(filterfalse(record.told_or_owed.__contains__, alerts.resolved))
+    return ended_before(alerts, dict.fromkeys(unknown, record.at_ns))
 
 
 def reminders(flush: Flush, notified_ns: int) -> Hashes:

@@ -13,6 +13,7 @@ depend on the clocks of the nodes. ``formats.py`` says where each note is stored
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping
+from itertools import chain, repeat
 from types import MappingProxyType
 from typing import Final
 
@@ -99,7 +100,7 @@ class Record(NamedTuple):
     @property
     def omitted(self) -> Hashes:
         """The alerts that were sent as firing, although the entry need not have them."""
-        return self.left_out | self.pending
+        return united(self.left_out, self.pending)
 
     @property
     def told(self) -> Hashes:
@@ -147,7 +148,10 @@ class Record(NamedTuple):
         return self._replace(owed=self.owed.difference(hashes)) if self.owed else self
 
     def with_pending(self, hashes: Collection[int]) -> Record:
-        return self._replace(pending=self.pending.union(hashes)) if hashes else self
+        if not hashes:
+            return self
+        is_known = self.pending.issuperset(hashes)
+        return self._replace(pending=self.pending if is_known else united(self.pending, frozenset(hashes)))
 
     def with_ends(self, hashes: Collection[int], at_ns: int) -> Record:
         return self._replace(ended_ns={**self.ended_ns, **dict.fromkeys(hashes, at_ns)}) if hashes else self
@@ -166,13 +170,15 @@ class Record(NamedTuple):
             # A peer whose flush has found an alert over lists it as resolved, even if nobody has announced it.
             owed = owed.difference(entry.firing if is_of_go_member else announced_in(entry))
         if self.resolved not in ((), entry.resolved) and self.at_ns > now_ns - RESOLVED_KEPT_NS:
-            resolved_ns = _of_last_messages({**resolved_ns, **dict.fromkeys(self.resolved, self.at_ns)})
+            resolved_ns = _of_last_messages(
+                dict(chain(resolved_ns.items(), zip(self.resolved, repeat(self.at_ns))))
+            )
         if resolved_ns and not resolved_ns.keys().isdisjoint(entry.firing):
             resolved_ns = among(resolved_ns, resolved_ns.keys() - entry.firing)
         return self._replace(
             entry=entry,
             left_out=frozenset(self.firing) - listed or self.left_out - listed or NO_HASHES,
-            pending=self.pending and self.pending - listed,
+            pending=self.pending if self.pending.isdisjoint(listed) else self.pending - listed,
             owed=owed,
             maybe_fired=self.maybe_fired and (self.maybe_fired & self.pending) - listed,
             resolved_ns=resolved_ns,
@@ -194,6 +200,11 @@ class Record(NamedTuple):
 NO_RECORD: Final = Record()
 
 
+def united(first: Hashes, second: Hashes) -> Hashes:
+    """The union of two sets. Mostly one is empty, and ``|`` would copy the other, which takes megabytes in a flood."""
+    return first | second if first and second else first or second
+
+
 def latest(*sources: Times) -> dict[int, int]:
     """The latest time that any source has for each alert."""
     times_ns: dict[int, int] = {}
@@ -209,5 +220,7 @@ def among(times_ns: Times, hashes: Iterable[int]) -> Times:
 
 
 def _of_last_messages(resolved_ns: Times) -> Times:
-    oldest_ns = sorted(set(resolved_ns.values()))[-_MESSAGES_MAX:][0]
+    if len(times_ns := set(resolved_ns.values())) <= _MESSAGES_MAX:
+        return resolved_ns
+    oldest_ns = sorted(times_ns)[-_MESSAGES_MAX]
     return {alert_hash: at_ns for alert_hash, at_ns in resolved_ns.items() if at_ns >= oldest_ns}

@@ -36,7 +36,7 @@ from amfast.notify.log.receiver_data import (
     WARNING_CHARS_MAX,
     with_texts,
 )
-from amfast.notify.log.record import NO_HASHES, Hashes, Record
+from amfast.notify.log.record import NO_HASHES, Hashes, Record, united
 from amfast.notify.sending.message import build_notification, carried_receiver_data, texts_to_log
 from amfast.notify.sending.outgoing import Outgoing, Refresh
 from amfast.notify.sending.progress import RunEnd
@@ -331,7 +331,7 @@ class Delivery(DeliveryRecords):
     def _to_keep(self, key: Key) -> Hashes:
         """The alerts that the group has to keep when they are resolved, as the integration has yet to hear of that."""
         record = self.context.nflog.notes(key)
-        return NO_HASHES if record is None else record.pending | record.owed
+        return NO_HASHES if record is None else united(record.pending, record.owed)
 
     def outgoing(self, key: Key) -> Outgoing | None:
         """The notification of a group that is on its way; None if there is none."""

@@ -57,12 +57,12 @@ class RunOut:
         rules = self.rules()
         has_doubts = rules.has_doubts
         resolved = frozenset(alerts.resolved)
-        candidates = resolved.union(alert_hash for _, alert_hash, _, _ in alerts.restored(alerts.now_ns, ()))
+        restored = {alert_hash for _, alert_hash, _, _ in alerts.restored(alerts.now_ns, ())}
         gaps = {}
         for position, alert_hash in enumerate(alerts.hashes):
             if position and position % STEP_ITEMS == 0:
                 yield
-            if not (has_doubts or alert_hash in candidates):
+            if not (has_doubts or alert_hash in resolved or alert_hash in restored):
                 continue
             stored = alerts.stored_at(position)
             gap = self.copies.gap_of(stored)

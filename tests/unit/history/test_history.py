@@ -80,7 +80,7 @@ def test_one_event_gives_an_entry_for_each_silence_that_mutes_its_alert() -> Non
     alerts = [{"alertname": "A", "message": long_text(size, 1)} for size in (100_000, 20)]
     silences = tuple([Silence(one, (), 0, NS, 0, "ops", "node drain", {}) for one in ("a", "b", "c")])
     for labels in alerts:
-        event_format.add(0, Silenced(silences, alert_hash(labels)))
+        event_format.add(0, Silenced(silences, [alert_hash(labels)]))
     exhaust(event_format.silenced())
     assert [list(row.alerts) for row in event_format.rows()] == [list(map(alert_hash, alerts))] * 3
 
@@ -91,7 +91,7 @@ def test_a_silence_has_one_entry_for_all_alerts_that_it_muted_whatever_others_di
     alerts: list[Labels] = [{"alertname": str(number)} for number in range(4)]
     both = (first, second)
     for at_ns, (by, labels) in enumerate(zip((both, (second,), both, (third, first)), alerts, strict=True)):
-        event_format.add(at_ns, Silenced(by, alert_hash(labels)))
+        event_format.add(at_ns, Silenced(by, [alert_hash(labels)]))
     exhaust(event_format.silenced())
     hashes = [alert_hash(labels) for labels in alerts]
     found = {json.loads(f"{{{row.details[1:]}}}")["by"]["silence"]: row for row in event_format.rows()}

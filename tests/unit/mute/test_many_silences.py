@@ -141,9 +141,11 @@ def test_the_history_hears_of_an_alert_once_however_many_silences_mute_it() -> N
             1,
             2,
         ]
-        assert [event.hash for event in heard] == [alert_hash(alert(**some).labels) for some in labels]
+        assert [hashed for event in heard for hashed in event.hashes] == [
+            alert_hash(alert(**some).labels) for some in labels
+        ]
         assert len(list(heard[0].silences)) == ALIKE
-        assert heard[0].silences is heard[1].silences is heard[2].silences, "or each would take kilobytes"
+        assert len(heard) == 1, "or each would take kilobytes"
         found = [silences.silencing(some) for some in labels]
         assert found[0] is found[1] is found[2]
 
