@@ -27,7 +27,7 @@ from amfast.template.values import (
     GoKind,
     Integer,
     LazySlice,
-    Measured,
+    OwnLength,
     Type,
     Value,
     type_of,
@@ -137,9 +137,9 @@ def _bounds(indexes: tuple[Value, ...], length: int) -> list[int]:
 def _length(item: Value, in_interface: bool = False) -> int:
     """Implement ``len``. ``in_interface`` says that a nil has the type ``interface {}``."""
     if isinstance(item, str):
-        return Measured(len(item) if item.isascii() else len(bytes_of(item)))
+        return OwnLength(len(item) if item.isascii() else len(bytes_of(item)))
     if isinstance(item, list | dict):
-        return Measured(len(item))
+        return OwnLength(len(item))
     if isinstance(item, LazySlice):
         return item.count()
     if item is None:

@@ -13,7 +13,7 @@ from typing import Final
 from amfast.model.lazy_regex import lazy_regex
 from amfast.template.printing import NIL, Printer
 from amfast.template.quoting import REPLACEMENT
-from amfast.template.values import INTS, UINTS, GoKind, Measured, Value, type_of
+from amfast.template.values import INTS, UINTS, GoKind, OwnLength, Value, type_of
 from amfast.template.verbs import Flags
 
 _SIZE_MAX: Final = 1_000_000
@@ -32,7 +32,7 @@ def text(value: Value) -> str:
     """Return what ``{{value}}`` prints."""
     if type(value) is str:
         return value
-    if type(value) is int or type(value) is Measured:
+    if type(value) is int or type(value) is OwnLength:
         return str(value)
     if value is None:
         return "<no value>"

@@ -78,9 +78,7 @@ class Renderer:
     @cached_property
     def _templates(self) -> templates.Templates:
         current = self._current
-        begun = values.Function("__begun", (gotime.TIME,), values.BOOL, current.has_begun)
-        callable_here = _functions(current.now, current.route_label) | {begun.name: begun}
-        parsed = templates.Templates.of(self._sources, callable_here, current.meter)
+        parsed = templates.Templates.of(self._sources, _functions(current), current.meter)
         parsed.fixed = self.fixed
         return parsed
 
@@ -175,7 +173,7 @@ class _Current:
         """Implement ``__begun`` of the default mail. Unlike the result of ``since``, a yes holds for a retry too."""
         if time.ns < self._now().ns + _AHEAD_NS:
             return True
-        self.now()
+        self.now()  # A no may change, so it counts as a reading of the clock.
         return False
 
     def route_label(self, name: str) -> str:
@@ -231,22 +229,25 @@ def near_function(error: TemplateError) -> str:
         return ""
     if unknown in _INSTEAD:
         return f", write {_INSTEAD[unknown]}"
-    spellings = {name.lower(): name for name in (*builtin.BUILTINS, *_functions(lambda: gotime.ZERO, str))}
+    spellings = {
+        name.lower(): name for name in (*builtin.BUILTINS, *_functions(_Current(lambda: gotime.ZERO)))
+    }
     near = difflib.get_close_matches(unknown.lower(), spellings, n=1, cutoff=_NEAR)
     return f', did you mean "{spellings[near[0]]}"?' if near else ""
 
 
 def check(name: str, text: str) -> None:
     """Raise TemplateError if the text of a file cannot be parsed."""
-    templates.Templates.of([(name, text)], _functions(lambda: gotime.ZERO, str))
+    templates.Templates.of([(name, text)], _functions(_Current(lambda: gotime.ZERO)))
 
 
-def _functions(
-    now: Callable[[], gotime.GoTime], route_label: Callable[[str], str]
-) -> dict[str, values.Function]:
+def _functions(current: _Current) -> dict[str, values.Function]:
     """Return the functions that templates may call besides the built-in ones of the language."""
-    route_labels = values.Function("routeLabels", (values.STRING,), values.STRING, route_label)
-    return {**functions.FUNCTIONS, **functions.timed(now), route_labels.name: route_labels}
+    own = (
+        values.Function("routeLabels", (values.STRING,), values.STRING, current.route_label),
+        values.Function("__begun", (gotime.TIME,), values.BOOL, current.has_begun),
+    )
+    return {**functions.FUNCTIONS, **functions.timed(current.now), **{each.name: each for each in own}}
 
 
 class _RouteLabels:

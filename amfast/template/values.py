@@ -205,7 +205,7 @@ class Integer(int):
         return new
 
 
-class Measured(int):
+class OwnLength(int):
     """The length of a text or list that a template has made. Having no arithmetic, templates count positions so."""
 
     __slots__ = ()
@@ -214,7 +214,7 @@ class Measured(int):
 class Count(int):
     """The length of an abridged list (``alert_lists.py``). Its value counts the listed items, and it prints as all.
 
-    It also compares as all, unless either side is a position: a :class:`Measured` number, or the length of a slice.
+    It also compares as all, unless either side is a position: an :class:`OwnLength`, or the length of a slice.
     """
 
     in_all: int
@@ -237,7 +237,7 @@ class Count(int):
         return self._minus(0) > 0
 
     def _minus(self, other: Value) -> int:
-        if self.is_of_slice or type(other) is Measured or (type(other) is Count and other.is_of_slice):
+        if self.is_of_slice or type(other) is OwnLength or (type(other) is Count and other.is_of_slice):
             return int(self) - int(other)
         return self.in_all - Count.printed(other)
 
@@ -262,7 +262,7 @@ class Count(int):
     __hash__ = int.__hash__
 
 
-TYPES[Count] = TYPES[Measured] = INT
+TYPES[Count] = TYPES[OwnLength] = INT
 
 
 class LazySlice:
