@@ -695,11 +695,6 @@ async def _(node: RunningNode, most: int) -> None:
     millions = most // 1_000_000
     template = '{{printf "' + "%%1000000s" * millions + '%%%ds"' + ' ""' * (millions + 1) + " | len}}"
     await renders_up_to(node, template.__mod__, 0, f"at most {most} characters")
-
-
-@holds("output with an emoji, which quadruples its memory")
-async def _(node: RunningNode, most: int) -> None:
-    await node.start()
     template = r'{{$x := printf "%%1000s" "\U0001F525"}}{{range %d}}{{$x}}{{end}}'
     await renders_up_to(node, template.__mod__, most // 1000, f"longer than {most} characters")
 
