@@ -156,6 +156,10 @@ class Stories:
         by_spot = {spot: _RowAlerts({}, {}) for spot in row.spots}
         while not (self._summary.begin() and self._summary.collect(row.group.rows, by_spot)):
             yield
+        if len(by_spot) == 1:
+            # Most rows have one spot, and a copy of a flood's alerts for each group would take megabytes.
+            ((spot, alerts),) = by_spot.items()
+            return dict.fromkeys(row.spots[spot], alerts)
         by_group: dict[Group, _RowAlerts] = defaultdict(lambda: _RowAlerts({}, {}))
         # Each node finds the spots in another order, which must not change the order of the receivers.
         for spot, groups in sorted(row.spots.items(), key=lambda pair: (-len(pair[1]), pair[1][0].route.id)):
@@ -167,7 +171,7 @@ class Stories:
 
     def _add(self, story: _ReceiverStory, group: Group, alerts: _RowAlerts) -> Generator[None, None, None]:
         receiver = story.receiver
-        began_ns = alerts.active | alerts.acknowledged
+        began_ns = alerts.active | alerts.acknowledged if alerts.acknowledged else alerts.active
         story.groups[group] = alerts
         for integration in receiver.integrations:
             notified = frozenset[int]()

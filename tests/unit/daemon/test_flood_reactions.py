@@ -88,6 +88,10 @@ def test_a_large_forecast_waits_for_the_request_before_it_and_a_small_one_does_n
     run_virtual(main)
 
 
+def test_the_list_of_incidents_takes_little_for_each_alert_of_a_flood(nodes: Nodes) -> None:
+    assert peak_bytes(lambda: nodes.get("alerts/groups/summary?incidents=true")) < 260 * ALERTS
+
+
 def test_to_silence_a_flood_takes_little_for_each_alert_and_the_history_has_all(nodes: Nodes) -> None:
     nodes.silence("alertname=Slow", for_s=3600)
     peak = peak_bytes(lambda: nodes.pass_s(60))
@@ -98,4 +102,4 @@ def test_to_silence_a_flood_takes_little_for_each_alert_and_the_history_has_all(
 def test_the_resolution_of_a_flood_takes_little_for_each_alert(nodes: Nodes) -> None:
     flood(nodes, ends_in_s=0)
     peak = peak_bytes(lambda: nodes.pass_s(60))
-    assert peak < 300 * ALERTS
+    assert peak < 270 * ALERTS
