@@ -542,6 +542,7 @@ class App:
             not_before_us=self._started_us + int(self._options.dispatch_start_delay_s * 1e6),
             run=self._environment.run,
             gate=self._memory.gate,
+            spare_for_text=self._memory.spare_for_text,
         )
 
     def _cold_start(self, *, has_saved_alerts: bool) -> ColdStart:

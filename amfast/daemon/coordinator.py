@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import sys
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Generator, Iterator, Mapping, Sequence
 from functools import partial
@@ -108,6 +109,7 @@ class LastingParts:
     on_flushed: Callable[[Group, Flush, Alerts], Awaitable[None]] | None = None
     """See :attr:`amfast.dispatch.group.GroupContext.on_flushed`."""
     gate: FlushGate | None = None
+    spare_for_text: Callable[[], int] = lambda: sys.maxsize
 
 
 @dataclass(frozen=True, slots=True)
@@ -351,6 +353,7 @@ class Coordinator:
         began_ns = self._parts.clock.now_ns()
         await self._secret_files.read_new(config)
         templates = await self._parts.run(partial(self._parts.load_templates, config))
+        templates.spare_bytes = self._parts.spare_for_text
         new = self._prepare(config, templates, *await self._parts.run(partial(self._index_matchers, config)))
         findings = await self._parts.run(partial(examine, config, new.root))
         enforce_access = self._parts.prepare_access(config)

@@ -80,7 +80,6 @@ _log = logging.getLogger("amfast")
 def receiver_costs(config: Config) -> dict[str, ReceiverCost]:
     """Return what the messages of each receiver take."""
     by_name = {receiver.name: receiver for receiver in config.receivers}
-    estimate = partial(message_bytes, has_template_files=bool(config.templates))
     costs = {}
     for name, receiver in by_name.items():
         fallback = by_name.get(receiver.extra.fallback)
@@ -88,7 +87,7 @@ def receiver_costs(config: Config) -> dict[str, ReceiverCost]:
         costs[name] = ReceiverCost(
             WAITING_BYTES * len(integrations) + (TASKS_BYTES if fallback else 0),
             ALERT_BYTES if integrations else 0,
-            tuple(partial(estimate, integration) for integration in integrations),
+            tuple(partial(message_bytes, integration) for integration in integrations),
         )
     return costs
 
@@ -157,6 +156,10 @@ class MemoryGuard:
         """How much memory is free now."""
         self._budget.measure()
         return self._budget.free_bytes
+
+    def spare_for_text(self) -> int:
+        """How much memory one long text may take now."""
+        return self.free_bytes() - self._budget.part(ATTEMPTS_LINE)
 
     def _spare_for_log(self) -> int:
         if self._queries.dispatcher is None:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Final
 
-from amfast.config.receivers.email import EmailConfig
 from amfast.config.receivers.rocketchat import RocketchatConfig
 from amfast.config.receivers.webhook import WebhookConfig
 from amfast.config.types import IntegrationConfig
@@ -19,27 +18,17 @@ _FITTED_BYTES_MAX: Final = 32 << 20
 """A message that is fitted to a service's limit takes no more, as it keeps few objects and stops its renderings."""
 _ROCKETCHAT_BYTES_MAX: Final = 4 * OUTPUT_MAX
 """Rocket.Chat's text has no limit but that of templates, and is held in pieces, joined, and encoded."""
-_PAYLOAD_PER_TEXT_BYTE: Final = 20
-"""``toJson .Alerts`` takes 4 bytes for each byte of the alerts. For short alerts with an emoji that rises to 19."""
-_MAIL_PER_TEXT_BYTE: Final = 40
-"""A table with styled cells takes 9 bytes for each byte of the alerts. For short ones with an emoji that is 37."""
-_DEFAULT_HTML: Final = EmailConfig().html
+BYTES_PER_CHAR: Final = 10
+"""A payload or a mail takes up to so many bytes for each character: in pieces, joined and encoded, with an emoji."""
 
 
-def message_bytes(config: IntegrationConfig, text_bytes: int, *, has_template_files: bool = True) -> int:
+def message_bytes(config: IntegrationConfig, text_bytes: int) -> int:
     """Return an upper estimate for alerts whose labels, annotations and URLs are ``text_bytes`` of JSON in all.
 
-    Python takes four bytes for every character of a text that has an emoji, and any alert may bring one.
+    A payload or a mail takes more if the memory is free, and else lists fewer alerts (``Texts.make_room_for_all``).
     """
-    if isinstance(config, WebhookConfig):
-        if config.payload is not None:
-            return _FRAME_BYTES + _PAYLOAD_PER_TEXT_BYTE * text_bytes
+    if isinstance(config, WebhookConfig) and config.payload is None:
         # The status, the times and the names of the fields are added, and the pieces are joined.
         return _FRAME_BYTES + min(4 * text_bytes, 2 * WHOLE_BYTES_MAX)
-    # The default mail is fitted, but a file may define another one under its name.
-    if isinstance(config, EmailConfig) and (
-        has_template_files or config.text or config.html != _DEFAULT_HTML
-    ):
-        return _FRAME_BYTES + _MAIL_PER_TEXT_BYTE * text_bytes
     most = _ROCKETCHAT_BYTES_MAX if isinstance(config, RocketchatConfig) else _FITTED_BYTES_MAX
     return _FRAME_BYTES + min(_PER_TEXT_BYTE * text_bytes, most)

@@ -15,6 +15,7 @@ from amfast.model.news import Ranking, news_counted
 from amfast.model.notification import Notification, NotifyError
 from amfast.receivers.built import Built
 from amfast.receivers.foreign_text import Defuse
+from amfast.receivers.memory import BYTES_PER_CHAR
 from amfast.runtime.pausing import pause_point
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS
 from amfast.template import data as template_data
@@ -22,12 +23,16 @@ from amfast.template import gotime
 from amfast.template.alert_lists import TemplateAlerts
 from amfast.template.errors import TemplateError
 from amfast.template.labels import KeyValues
-from amfast.template.meter import OUTPUT_PER_BYTE, UNSTOPPED
+from amfast.template.meter import OUTPUT_MAX, OUTPUT_PER_BYTE, UNSTOPPED
 from amfast.template.quoting import bytes_of
 from amfast.template.rendering import Renderer, brief, discreet
 
 _KEPT_CHARS_MAX: Final = 1 << 20
 """A longer text is not kept for a retry, because it would be in memory beside the body that is made of it."""
+_MEASURED_FROM_BYTES: Final = 64 << 10
+"""For alerts with less JSON than this, nobody asks how much memory is free."""
+_AFFORDABLE_CHARS_MIN: Final = 1_000_000
+"""A message may have so many characters however short the memory is, or its receiver would hear nothing."""
 
 
 def alerts_url(external_url: str, receiver: str) -> str:
@@ -98,13 +103,19 @@ class Texts:
         return alerts_url(self.data.external_url, self.data.receiver)
 
     def make_room_for_all(self) -> None:
-        """Let the limits of templates grow with the text of the alerts, for a message that has no limit of its own."""
+        """Let the limits of templates grow with the text of the alerts, for a message that has no limit of its own.
+
+        They shrink if the node lacks the memory for so long a text. The message then lists fewer alerts.
+        """
         json_bytes = 0
         writer = self.notification.alerts.json()
         while not writer.advance(STEP_BYTES):
             json_bytes += len(writer.take())
             pause_point()
         self.data.more_output = OUTPUT_PER_BYTE * json_bytes
+        if json_bytes > _MEASURED_FROM_BYTES:
+            affordable = max(self.templates.spare_bytes() // BYTES_PER_CHAR, _AFFORDABLE_CHARS_MIN)
+            self.data.more_output = min(self.data.more_output, affordable - OUTPUT_MAX)
         self.data.steps_max = template_data.steps_for(len(self.data.alerts)) + json_bytes
 
     def of_first(self, count: int, more_route_labels: Labels | None = None) -> Texts:

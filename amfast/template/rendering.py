@@ -5,6 +5,7 @@ from __future__ import annotations
 import difflib
 import hashlib
 import re
+import sys
 from collections.abc import Callable, Sequence
 from functools import cached_property
 from typing import Final
@@ -68,6 +69,8 @@ class Renderer:
         The ``built_in`` ones come first. If there are no others, they are parsed when the first text is rendered.
         """
         self.now = now
+        self.spare_bytes: Callable[[], int] = lambda: sys.maxsize
+        """Measures how much memory a long text may take."""
         self.fixed: dict[str, str] = {"": ""}
         """This caches the output of texts that do not depend on the data, as many default ones do not."""
         self._sources = (*built_in, *sources)

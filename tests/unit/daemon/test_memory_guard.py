@@ -388,3 +388,17 @@ def test_a_flood_whose_alerts_come_and_go_leaves_no_log_that_fills_the_node(mach
             nodes.pass_s(90)
         assert len(messages(nodes, "chat")) > 2 * 15_000
         assert nodes.nodes[0].app.nflog.count_entries() < 15_000
+
+
+@pytest.mark.parametrize(("limit_mib", "is_whole"), [(1000, True), (64, False)])
+def test_a_payload_lists_all_alerts_if_it_can_and_takes_no_room_from_them(machines, limit_mib, is_whole):
+    machines.limit_bytes = limit_mib * MIB
+    payload = {"alerts": "{{ .Alerts | toJson }}", "groupKey": "all", "notification_reason": "new"}
+    receivers = [{"name": "chat", "webhook_configs": [{"url": "http://chat/", "payload": payload}]}]
+    with Nodes(json.dumps({"route": {"receiver": "chat"}, "receivers": receivers}), 1, "chat") as nodes:
+        flood(nodes, lambda number: slow(number) | {"query": "x" * 300}, range(7000))
+        nodes.pass_s(35)
+        assert len(held(nodes)) == 7000
+        (message,) = messages(nodes, "chat")
+        assert 1000 < len(message.firing) <= 7000
+        assert (len(message.firing) == 7000) == is_whole

@@ -13,14 +13,11 @@ import pytest
 from amfast.client.answers import Answer
 from amfast.client.body import StreamedBody
 from amfast.config.load import loads
-from amfast.config.receivers.email import EmailConfig
-from amfast.config.receivers.webhook import WebhookConfig
 from amfast.model import news
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, Notification
 from amfast.receivers.factory import build
 from amfast.receivers.mail.client import Format, Mail
-from amfast.receivers.memory import message_bytes
 from amfast.receivers.payload import Pause
 from amfast.template import alert_lists, meter, templates
 from tests.support.flush_alerts import flushed_alerts
@@ -267,11 +264,3 @@ def test_a_template_that_runs_out_of_steps_is_given_fewer_alerts(kind: str, key:
     assert "500 pods" in body.decode()
     assert "2500 of 3000 alerts not shown" in body.decode()
     assert "takes too long" in made.trouble
-
-
-def test_the_estimate_of_memory_has_no_cap_for_a_message_that_may_list_all_alerts() -> None:
-    text_bytes = 1 << 30
-    for config in (WebhookConfig(payload="{{ toJson . }}"), EmailConfig(text=LIST), EmailConfig(html=LIST)):
-        assert message_bytes(config, text_bytes, has_template_files=False) > text_bytes
-    assert message_bytes(EmailConfig(), text_bytes, has_template_files=True) > text_bytes
-    assert message_bytes(EmailConfig(), text_bytes, has_template_files=False) < text_bytes
