@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable
-from itertools import filterfalse
 
 from amfast.dispatch.flush import Acknowledged, Flush
 from amfast.model.alert import NEVER_NS
@@ -70,10 +69,10 @@ def named_as_over(record: Record, alerts: Alerts) -> Hashes:
 
 def old_resolutions(record: Record, alerts: Alerts) -> Hashes:
     """The resolutions that Prometheus sends again for 15 minutes after they were notified."""
-    if record.entry is None:
+    if record.entry is None or (known := record.told_or_owed).issuperset(alerts.resolved):
         return NO_HASHES
-    unknown = tuple(filterfalse(record.told_or_owed.__contains__, alerts.resolved))
-    return ended_before(alerts, dict.fromkeys(unknown, record.at_ns))
+    ends, at_ns = zip(alerts.hashes, alerts.ends_ns(NEVER_NS), strict=True), record.at_ns
+    return frozenset(alert_hash for alert_hash, end_ns in ends if end_ns < at_ns and alert_hash not in known)
 
 
 def reminders(flush: Flush, notified_ns: int) -> Hashes:
