@@ -42,7 +42,9 @@ PEAK_LINE: Final = 0.08
 """The same holds for this part, which has to be left when the flushes have taken what the stored alerts need."""
 WATCH_MARGIN: Final = 0.15
 """The accounts are opened this part of the capacity before the line is reached."""
-CRITICAL_MARGIN: Final = 0.03
+NEAR_MARGIN: Final = 0.03
+"""This part of the capacity before the line, the node gives up what is cheap."""
+CRITICAL_MARGIN: Final = 0.01
 """For critical alerts the lines lie lower by this part of the capacity, so that they are refused last."""
 ADMITTED_MARGIN: Final = 0.02
 """So they do for alerts that a member or an earlier process has taken. A member then mostly has room for them."""
@@ -66,11 +68,15 @@ GIVE_BACK_US: Final = 5_000_000
 class Groups(Protocol):
     """What admission has to know of the groups of alerts. See :class:`amfast.daemon.memory_guard.MemoryGuard`."""
 
-    def needs(self, taken_bytes: int, /, *, is_exact: bool) -> tuple[int, int]:
-        """The bytes that must be free for flushes and a reload, and the bytes that the groups of an average alert take.
+    def needs(self, taken_bytes: int, /, *, is_exact: bool) -> int:
+        """The bytes that must be free for flushes and a reload.
 
         ``taken_bytes`` have been stored since the last call. Unless ``is_exact``, an earlier survey may answer.
         """
+        ...
+
+    def cost_of(self, labels: Labels, /) -> int:
+        """The bytes that a further alert adds to its groups and to those needs."""
         ...
 
     def agree_to_refusal(self, labels: Labels, ends_ns: int, /) -> bool:
@@ -101,7 +107,7 @@ class Admission:
         self.over_name_limit = 0
         """How many of them ``--alerts.per-alertname-limit`` has refused since the store has last logged that."""
         self._is_admitted_before = self._is_under_same_limit = False
-        self._spare_bytes = self._group_bytes = 0
+        self._spare_bytes = 0
         self._taken_bytes = self._measured_at_bytes = self._credit_ends_at_bytes = 0
         """The bytes taken since the last measurement, and two values of ``Table.parsed_bytes``."""
         self._given_back_us: int | None = None
@@ -137,9 +143,9 @@ class Admission:
         owed_bytes = 0
         budget.measure()
         if self.groups is not None and budget.has_limit:
-            owed_bytes, self._group_bytes = self.groups.needs(taken_bytes, is_exact=is_exact)
+            owed_bytes = self.groups.needs(taken_bytes, is_exact=is_exact)
         needed_bytes = max(budget.part(FREE_LINE), owed_bytes + budget.part(PEAK_LINE))
-        if budget.free_bytes < needed_bytes + budget.part(CRITICAL_MARGIN):
+        if budget.free_bytes < needed_bytes + budget.part(NEAR_MARGIN):
             self._give_back()
             self.on_short()
         reusable_bytes = min(
@@ -148,7 +154,7 @@ class Admission:
         self._spare_bytes = budget.free_bytes + reusable_bytes - needed_bytes
         calm_bytes = self._spare_bytes - budget.part(WATCH_MARGIN)
         # The accounts are closed only well above the point at which they were opened, or they would be lost in a dip.
-        self.is_watching = calm_bytes < budget.part(CRITICAL_MARGIN if self.is_watching else 0)
+        self.is_watching = calm_bytes < budget.part(NEAR_MARGIN if self.is_watching else 0)
         if not self.is_watching:
             self._shares.clear()
         self._taken_bytes, self._measured_at_bytes = 0, table.parsed_bytes
@@ -197,6 +203,9 @@ class Admission:
         """Whether so many more bytes would have to come from a reserve, if the lines lie lower by a margin."""
         return self._taken_bytes + size > self._spare_bytes + self._budget.part(margin)
 
+    def _cost_of(self, labels: Labels) -> int:
+        return 0 if self.groups is None else self.groups.cost_of(labels)
+
     def _charge(self, stored: StoredAlert, labels: Labels, size: int, *, is_from_reserve: bool) -> None:
         self._shares.charge(stored.key, labels, size, is_from_reserve=is_from_reserve)
         self._taken_bytes += size
@@ -210,7 +219,6 @@ class Admission:
         labels = new.labels
         if is_own_alert(labels):  # There is at most one for each heartbeat or silence.
             return True
-        size += self._group_bytes
         margin = CRITICAL_MARGIN * is_critical(labels) + ADMITTED_MARGIN * self._is_admitted_before
         is_short = must_ask and self._is_short(size, margin)
         if is_short and self._refuses(labels, size, ends_ns):
@@ -224,7 +232,7 @@ class Admission:
             return False
         self.shed_rows.pop(new.row, None)
         if must_ask:
-            self._charge(new, labels, size, is_from_reserve=is_short)
+            self._charge(new, labels, size + self._cost_of(labels), is_from_reserve=is_short)
         return True
 
     def _refuses(self, labels: Labels, size: int, ends_ns: int) -> bool:
@@ -266,14 +274,17 @@ class Admission:
         self._table.parsed_bytes += count * PLACED_BYTES
         if not (self._budget.has_limit and self._must_ask()):
             return
-        size = PLACED_BYTES + self._group_bytes
         for stored in self._table.having([], start, count)[1]:
             labels = stored.labels
-            is_short = self._is_short(size - released_bytes, HELD_MARGIN)
-            if is_short and not is_own_alert(labels) and self._refuses(labels, size, stored.ends_at_ns):
+            is_short = self._is_short(-released_bytes, HELD_MARGIN)
+            if (
+                is_short
+                and not is_own_alert(labels)
+                and self._refuses(labels, PLACED_BYTES, stored.ends_at_ns)
+            ):
                 self._remove(stored)
             else:
-                self._charge(stored, labels, size, is_from_reserve=is_short)
+                self._charge(stored, labels, PLACED_BYTES + self._cost_of(labels), is_from_reserve=is_short)
 
     def _remove(self, stored: StoredAlert) -> None:
         stored.forget()

@@ -459,13 +459,16 @@ class Coordinator:
         self._follow_pipelines(new)
         self._warn_of_removed(previous, new)
         self.resolve_timeout_ns = new.config.global_.resolve_timeout_ns
+        released_bytes = None
         if parts.gate is not None:
             parts.gate.costs = receiver_costs(new.config)
-        old_groups = sum(leaving.count_groups() for leaving in self._leaving)
-        twice_bytes = counted_twice(old_groups, len(timers or ()), self.nflog.count_entries())
-        # Admission has kept room for a reload that makes the same groups again.
-        is_same = previous is not None and previous.root.ways() == new.root.ways()
-        await parts.store.place_all(None if is_same else deficit_bytes + twice_bytes)
+            # Admission has kept room for a reload that makes the same groups again.
+            if previous is None or previous.root.ways() != new.root.ways():
+                old_groups = (group for leaving in self._leaving for group in leaving.groups())
+                # The timers of alerts that the start has refused leave gaps that are of little use.
+                resumed, logged = min(len(timers or ()), len(parts.store)), self.nflog.count_entries()
+                released_bytes = deficit_bytes + counted_twice(parts.gate, old_groups, resumed, logged)
+        await parts.store.place_all(released_bytes)
         await dispatcher.routed()
         for leaving in self._leaving:
             await dispatcher.succeed(leaving)

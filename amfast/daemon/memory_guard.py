@@ -14,7 +14,7 @@ from __future__ import annotations
 import asyncio
 import logging
 from bisect import bisect_left
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from typing import Final
 
@@ -22,19 +22,22 @@ from amfast.alerts.store import AlertStore
 from amfast.config.types import Config
 from amfast.dispatch.flush_gate import (
     ALLOCATED_US,
-    FLUSH_LINE,
     MEASURED_US,
-    NOTIFIED_BYTES,
     RELOAD_BYTES,
+    SMALL_LINE,
+    TAKEOVER_BYTES,
     FlushGate,
     Needs,
     ReceiverCost,
 )
+from amfast.dispatch.group import Group
+from amfast.matching.budget import Budget, OverBudgetError
 from amfast.model.cluster_health import Flood
-from amfast.model.labels import Labels
+from amfast.model.labels import Labels, label_key
 from amfast.model.metric import Family, single
+from amfast.notify.log.log_room import ENTRY_BYTES
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.log.refusal_log import record_refusal
+from amfast.notify.log.refusal_log import is_news, record_refusal
 from amfast.queries.alert_queries import AlertQueries
 from amfast.receivers.memory import message_bytes
 from amfast.runtime.clock import Clock
@@ -50,10 +53,10 @@ WAITING_BYTES: Final = 5000
 """A flush takes this much for each integration that it waits for, whatever its alerts."""
 TASKS_BYTES: Final = 12_000
 """With a fallback it takes this much more, as it then keeps its tasks while it waits."""
-ALERT_BYTES: Final = 620
+ALERT_BYTES: Final = 750
 """For each alert a flush takes up to this much: its snapshots, sets of hashes, and its entry in the log.
 
-That is while it retries and its group changes. A flush that succeeds at once takes less than half.
+That is while it retries and its group changes, or on a peer when they resolve. One that succeeds at once takes a third.
 """
 ATTEMPT_BYTES: Final = 40_000
 """An attempt takes this much for its connection, if that has TLS."""
@@ -92,14 +95,17 @@ def receiver_costs(config: Config) -> dict[str, ReceiverCost]:
     return costs
 
 
-def counted_twice(old_groups: int, timers: int, logged: int) -> int:
+def counted_twice(gate: FlushGate, old_groups: Iterable[Group], timers: int, logged: int) -> int:
     """Return by how many bytes the node seems fuller than it is while a reload or a start routes all alerts anew.
 
     The old groups and the saved timers are about to be freed. And the new groups count as never flushed, although
     what a first flush leaves behind is there already: all of it after a reload, and the log's entry after a start.
     """
-    at_start = timers * TIMER_BYTES + min(timers, logged) * NOTIFIED_BYTES // 2
-    return old_groups * (RELOAD_BYTES + NOTIFIED_BYTES) + at_start
+    at_start = timers * TIMER_BYTES + min(2 * timers, logged) * ENTRY_BYTES
+    return (
+        sum(RELOAD_BYTES + gate.notified_bytes(old.rows.receiver, old.values) for old in old_groups)
+        + at_start
+    )
 
 
 class MemoryGuard:
@@ -121,6 +127,10 @@ class MemoryGuard:
         self.gate = FlushGate(budget, clock)
         self._first_free_bytes = budget.free_bytes
         self._needs = Needs()
+        self._coming_groups: set[int] = set()
+        """The hashes of the groups that were paid for since the last poll. The alerts of a request are routed later."""
+        self._with_muted_refusals: set[Group] = set()
+        """Since the last poll, a muted alert of these groups was refused. Further ones are not asked about."""
         self._unsurveyed_bytes = 0
         self._attempts_measured_until_us = 0
         self._is_short = asyncio.Event()
@@ -151,6 +161,8 @@ class MemoryGuard:
         if self._store.table.parsed_bytes > FEW_BYTES and self._budget.has_limit:
             admission.measure(is_exact=admission.is_watching or not self.gate.is_open)
             self.gate.forget_ended()
+            self._with_muted_refusals.clear()
+            self._coming_groups.clear()
 
     def free_bytes(self) -> int:
         """How much memory is free now."""
@@ -180,36 +192,68 @@ class MemoryGuard:
         young = len(began_us) - bisect_left(began_us, now_us - ALLOCATED_US)
         return self._budget.free_bytes - young * ATTEMPT_BYTES < self._budget.part(ATTEMPTS_LINE)
 
-    def needs(self, taken_bytes: int, *, is_exact: bool) -> tuple[int, int]:
+    def needs(self, taken_bytes: int, *, is_exact: bool) -> int:
         budget, dispatcher = self._budget, self._queries.dispatcher
         if dispatcher is None:
             # At the start the alerts are read before they are routed. Most floods then make one group.
-            return len(self._store) * ALERT_BYTES, 0
+            return len(self._store) * ALERT_BYTES
         self._unsurveyed_bytes += taken_bytes
         if is_exact or self._unsurveyed_bytes > budget.part(SURVEYED_PART):
             self._needs = self.gate.survey(dispatcher.groups())
             self._unsurveyed_bytes = 0
         needs = self._needs
-        self.gate.is_open = needs.at_once_bytes + budget.part(FLUSH_LINE + GATE_MARGIN) < budget.free_bytes
-        group_bytes = (
-            (GROUP_BYTES + NOTIFIED_BYTES + RELOAD_BYTES)
-            * needs.groups
-            // max(len(self._store), needs.groups, 1)
-        )
-        return needs.reserved_bytes + self._unsurveyed_bytes, group_bytes
+        self.gate.is_open = needs.at_once_bytes + budget.part(SMALL_LINE + GATE_MARGIN) < budget.free_bytes
+        return needs.reserved_bytes + self._unsurveyed_bytes
+
+    def cost_of(self, labels: Labels) -> int:
+        if (dispatcher := self._queries.dispatcher) is None:
+            return ALERT_BYTES
+        size = 0
+        for route in dispatcher.routes_of(labels):
+            receiver, values = route.options.receiver, route.group_values(labels)
+            name = hash((route, values))
+            costs = self.gate.costs.get(receiver, ReceiverCost())
+            if name not in self._coming_groups and dispatcher.group_of(route, labels) is None:
+                self._coming_groups.add(name)
+                lasting_bytes = GROUP_BYTES + RELOAD_BYTES + self.gate.notified_bytes(receiver, values)
+                size += max(lasting_bytes, (costs.flush_bytes + costs.alert_bytes + TAKEOVER_BYTES) // 2)
+            else:
+                size += costs.alert_bytes
+        return size
 
     def agree_to_refusal(self, labels: Labels, ends_ns: int) -> bool:
         if (dispatcher := self._queries.dispatcher) is None:
             return True
         now_ns = self._clock.now_ns()
-        renewed = [
+        groups = [
             group
-            for group in dispatcher.groups_of(labels)
-            if record_refusal(self._nflog, group.key, ends_ns, now_ns)
+            for group in filter(
+                None, (dispatcher.group_of(route, labels) for route in dispatcher.routes_of(labels))
+            )
+            if group not in self._with_muted_refusals and is_news(self._nflog, group.key, ends_ns, now_ns)
         ]
+        # A muted alert keeps no group open, or silencing a flood would hold back the resolutions of other alerts.
+        if groups and self._is_muted(labels):
+            self._with_muted_refusals.update(groups)
+            return True
+        for group in groups:
+            record_refusal(self._nflog, group.key, ends_ns, now_ns)
         # A group whose alerts have all ended holds their resolution back, and with it their memory. One firing alert
         # lets that message go.
-        return all(group.has_firing() for group in renewed)
+        return all(group.has_firing() for group in groups)
+
+    def _is_muted(self, labels: Labels) -> bool:
+        """Whether a silence or an inhibition rule mutes an alert that is not stored. In doubt none does."""
+        silences, inhibitor = self._queries.mutes.silences, self._queries.mutes.inhibitor
+        key = label_key(labels)
+        try:
+            is_silenced = silences.active(silences.matching(labels, key, Budget()))
+            return bool(is_silenced or inhibitor.verdict(labels, key, budget=Budget()))
+        except OverBudgetError:
+            return False
+        finally:
+            silences.forget_alerts([key])
+            inhibitor.forget_alerts([key])
 
     def floods(self) -> tuple[Flood, ...]:
         return self._store.admission.floods.reported()

@@ -126,16 +126,12 @@ class Dispatcher:
         """The group of alerts with these labels on a route that takes them, if it is there."""
         return self._groups.get(route, route.group_values(labels))
 
-    def groups_of(self, labels: Labels) -> list[Group]:
-        """The present groups that an alert with these labels would join; none if routing it takes long."""
+    def routes_of(self, labels: Labels) -> tuple[Route, ...]:
+        """The routes that would take an alert with these labels; none if routing it takes long."""
         try:
-            routes = self._route_cache.of(labels, Budget()).routes
+            return self._route_cache.of(labels, Budget()).routes
         except OverBudgetError:
-            return []
-        return [group for route in routes if (group := self.group_of(route, labels)) is not None]
-
-    def count_groups(self) -> int:
-        return len(self._groups)
+            return ()
 
     @property
     def render_labels(self) -> RenderLabels:

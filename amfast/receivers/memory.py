@@ -14,7 +14,7 @@ _FRAME_BYTES: Final = 64 << 10
 """Any message may take this much, however short its alerts are."""
 _PER_TEXT_BYTE: Final = 10
 """The objects of alerts and the texts made of them take up to so many bytes for each byte of the alerts."""
-_FITTED_BYTES_MAX: Final = 32 << 20
+_FITTED_BYTES_MAX: Final = 16 << 20
 """A message that is fitted to a service's limit takes no more, as it keeps few objects and stops its renderings."""
 _ROCKETCHAT_BYTES_MAX: Final = 4 * OUTPUT_MAX
 """Rocket.Chat's text has no limit but that of templates, and is held in pieces, joined, and encoded."""

@@ -41,6 +41,8 @@ from amfast.runtime.memory_budget import MemoryBudget
 
 FIRST_BYTES: Final = 8 << 10
 """An account is judged on the next level until it holds this much, which is some six alerts."""
+CRITICAL_FACTOR: Final = 1.5
+"""The reserves of critical alerts are larger by this factor."""
 LARGE_BYTES: Final = 128 << 10
 """An account of a name that holds this much begins to learn its usual labels."""
 SAMPLE_ALERTS: Final = 64
@@ -142,7 +144,8 @@ class Shares:
         """The level at which an alert cannot have so many bytes of a reserve; None if they are granted."""
         accounts = self._accounts_of(labels)
         level = self._level_of(accounts, size)
-        left = self._budget.part(self._reserves[level]) - self._spent[level, accounts.critical]
+        reserve = self._reserves[level] * (CRITICAL_FACTOR if accounts.critical else 1)
+        left = self._budget.part(reserve) - self._spent[level, accounts.critical]
         if self._held[accounts[level]] + size > left:
             return level
         # Without this, a flood of a hundred names would take all but a hundredth of the reserve.

@@ -1,14 +1,13 @@
 """A real node stays within its memory. The test watches it as the kernel would."""
 
-import json
 import threading
 from contextlib import contextmanager
-from http.client import HTTPConnection
 from pathlib import Path
 
 import pytest
 
 from tests.support.node_process import NodeProcess
+from tests.support.runaway_rule import flood, post
 from tests.support.sink import Sink
 from tests.support.waiting import wait_until
 
@@ -45,20 +44,6 @@ def within_the_limit(node):
         is_over.set()
         watcher.join()
     assert LIMIT_MIB / 2 < peak_kib[0] / 1024 < LIMIT_MIB
-
-
-def post(node, alerts):
-    connection = HTTPConnection(node.address)
-    connection.request("POST", "/api/v2/alerts", json.dumps(alerts), {"Content-Type": "application/json"})
-    assert connection.getresponse().status == 200
-    connection.close()
-
-
-def flood(node):
-    for first in range(0, 150_000, 500):
-        paths = [f"/api/orders/{number}" for number in range(first, first + 500)]
-        labels = [{"alertname": "Slow", "path": path} for path in paths]
-        post(node, [{"labels": each, "annotations": {"summary": each["path"] * 10}} for each in labels])
 
 
 def assert_pages(node, pager, name):

@@ -34,6 +34,8 @@ class SmallMachines:
             )
             return memory.app
 
+        # This memory has no history and no gossip, for which a real node keeps so much free.
+        monkeypatch.setattr("amfast.dispatch.flush_gate.LARGE_MARGIN_BYTES", 0)
         monkeypatch.setattr(contract_node, "App", with_memory)
 
     @property

@@ -27,11 +27,13 @@ def refused_until_ns(nflog: NotificationLog, group_key: str) -> int:
     return 0 if entry is None else min(entry.expires_at_ns, entry.timestamp_ns + BELIEVED_NS)
 
 
-def record_refusal(nflog: NotificationLog, group_key: str, ends_ns: int, now_ns: int) -> bool:
-    """Note that a refused alert of a group fires until a time. Returns whether an entry was written."""
-    until_ns = min(ends_ns, now_ns + BELIEVED_NS)
+def is_news(nflog: NotificationLog, group_key: str, ends_ns: int, now_ns: int) -> bool:
+    """Whether the log has yet to hear that a refused alert of a group fires until about a time."""
     known_ns = refused_until_ns(nflog, group_key)
-    if now_ns < known_ns and until_ns <= known_ns + RENEWED_NS:
-        return False
-    nflog.record(key_of_refusals(group_key), _NO_ALERT, (), (until_ns - now_ns) // LOGGED_INTERVALS)
-    return True
+    return known_ns <= now_ns or min(ends_ns, now_ns + BELIEVED_NS) > known_ns + RENEWED_NS
+
+
+def record_refusal(nflog: NotificationLog, group_key: str, ends_ns: int, now_ns: int) -> None:
+    """Note that a refused alert of a group fires until a time."""
+    lasts_ns = min(ends_ns - now_ns, BELIEVED_NS)
+    nflog.record(key_of_refusals(group_key), _NO_ALERT, (), lasts_ns // LOGGED_INTERVALS)

@@ -2,8 +2,8 @@
 
 from playwright.sync_api import expect
 
-from tests.e2e.test_flood import flood
 from tests.support.node_process import NodeProcess
+from tests.support.runaway_rule import flood
 
 from .conftest import Visitor
 

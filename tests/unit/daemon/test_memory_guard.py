@@ -179,7 +179,7 @@ def test_resolved_alerts_make_room_for_refused_ones():
     with started() as nodes:
         flood(nodes)
         nodes.pass_s(10)
-        flood(nodes, numbers=range(3000), ends_in_s=0)
+        flood(nodes, numbers=range(2500), ends_in_s=0)
         nodes.pass_s(80)
         flood(nodes, numbers=range(FLOOD - 2000, FLOOD))
         assert held(nodes) >= set(range(FLOOD - 2000, FLOOD))
@@ -402,3 +402,32 @@ def test_a_payload_lists_all_alerts_if_it_can_and_takes_no_room_from_them(machin
         (message,) = messages(nodes, "chat")
         assert 1000 < len(message.firing) <= 7000
         assert (len(message.firing) == 7000) == is_whole
+
+
+@pytest.mark.parametrize("severity", ["critical", "warning"])
+def test_a_second_outage_reaches_the_pager_while_the_floods_flushes_wait_for_a_dead_chat(machines, severity):
+    machines.limit_bytes = 48 * MIB
+    receivers = [{"name": "team", "webhook_configs": [{"url": "http://page/"}, {"url": "http://chat/"}]}]
+    route = {"receiver": "team", "group_by": ["..."], "group_wait": "5s"}
+    with Nodes(json.dumps({"route": route, "receivers": receivers}), 1, "chat page") as nodes:
+        nodes.receivers["chat"].mode = "refuses"
+        flood(nodes, ends_in_s=1000)
+        nodes.pass_s(10)
+        before = len(nodes.nodes[0].app.store)
+        for first in range(0, 1000, 50):
+            hosts = range(first, first + 50)
+            nodes.post(*({"alertname": "Down", "host": f"{host}", "severity": severity} for host in hosts))
+        taken = len(nodes.nodes[0].app.store) - before
+        nodes.pass_s(6)
+        assert sum("Down" in message.group for message in messages(nodes, "page")) == taken > 90
+
+
+def test_a_silenced_flood_holds_back_no_resolution_of_another_alert_in_its_group():
+    with started("namespace") as nodes:
+        nodes.silence("alertname=Slow", for_s=3600)
+        nodes.post({"alertname": "Down"})
+        flood(nodes)
+        nodes.pass_s(10)
+        nodes.post({"alertname": "Down"}, ends_in_s=0)
+        nodes.pass_s(60)
+        assert [len(message.firing) for message in messages(nodes, "chat")] == [1, 0]
