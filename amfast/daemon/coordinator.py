@@ -465,7 +465,6 @@ class Coordinator:
             # Admission has kept room for a reload that makes the same groups again.
             if previous is None or previous.root.ways() != new.root.ways():
                 old_groups = (group for leaving in self._leaving for group in leaving.groups())
-                # The timers of alerts that the start has refused leave gaps that are of little use.
                 resumed, logged = min(len(timers or ()), len(parts.store)), self.nflog.count_entries()
                 released_bytes = deficit_bytes + counted_twice(parts.gate, old_groups, resumed, logged)
         await parts.store.place_all(released_bytes)

@@ -100,6 +100,7 @@ def counted_twice(gate: FlushGate, old_groups: Iterable[Group], timers: int, log
 
     The old groups and the saved timers are about to be freed. And the new groups count as never flushed, although
     what a first flush leaves behind is there already: all of it after a reload, and the log's entry after a start.
+    ``timers`` leaves out those of alerts that a start has refused, as the gaps that they leave are of little use.
     """
     at_start = timers * TIMER_BYTES + min(2 * timers, logged) * ENTRY_BYTES
     return (
@@ -129,8 +130,6 @@ class MemoryGuard:
         self._needs = Needs()
         self._coming_groups: set[int] = set()
         """The hashes of the groups that were paid for since the last poll. The alerts of a request are routed later."""
-        self._with_muted_refusals: set[Group] = set()
-        """Since the last poll, a muted alert of these groups was refused. Further ones are not asked about."""
         self._unsurveyed_bytes = 0
         self._attempts_measured_until_us = 0
         self._is_short = asyncio.Event()
@@ -161,7 +160,6 @@ class MemoryGuard:
         if self._store.table.parsed_bytes > FEW_BYTES and self._budget.has_limit:
             admission.measure(is_exact=admission.is_watching or not self.gate.is_open)
             self.gate.forget_ended()
-            self._with_muted_refusals.clear()
             self._coming_groups.clear()
 
     def free_bytes(self) -> int:
@@ -225,16 +223,10 @@ class MemoryGuard:
         if (dispatcher := self._queries.dispatcher) is None:
             return True
         now_ns = self._clock.now_ns()
-        groups = [
-            group
-            for group in filter(
-                None, (dispatcher.group_of(route, labels) for route in dispatcher.routes_of(labels))
-            )
-            if group not in self._with_muted_refusals and is_news(self._nflog, group.key, ends_ns, now_ns)
-        ]
+        found = (dispatcher.group_of(route, labels) for route in dispatcher.routes_of(labels))
+        groups = [group for group in filter(None, found) if is_news(self._nflog, group.key, ends_ns, now_ns)]
         # A muted alert keeps no group open, or silencing a flood would hold back the resolutions of other alerts.
         if groups and self._is_muted(labels):
-            self._with_muted_refusals.update(groups)
             return True
         for group in groups:
             record_refusal(self._nflog, group.key, ends_ns, now_ns)

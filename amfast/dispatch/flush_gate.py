@@ -9,7 +9,7 @@ could flush at once. Otherwise each flush asks first:
   and other groups of the same route pass them. The reserve is large, as a second outage needs it while the flushes of
   the first wait for a receiver that is down.
 * Below the line, a large flush begins if it is the only large one of its route and can fit at all. Admission keeps the
-  memory for that free (:attr:`Needs.reserved_bytes`).
+  memory for that free (:attr:`Needs.reserved_bytes`). Further ones ask for the reserve, as small ones do.
 
 A flush that waits is made as soon as others have ended, with the alerts as they are then.
 """
@@ -60,6 +60,8 @@ FLUSH_RESERVES: Final = Reserves(name=0.18, label_names=0.04, nothing=0.04)
 """Admission charges half a flush to a reserve a third as large, so every alert that it lets in is flushed at once."""
 KEPT_FROM_FLOOD: Final = 0.15
 """A name with more than ``FLOOD_GROUPS`` groups does not get this part of the reserve, only what it needs to go on."""
+KEPT_FROM_LARGE: Final = FLUSH_RESERVES.name - (LARGE_LINE - LAST_LINE)
+"""Large flushes do not get this part, because their line lies lower."""
 ROUND_S: Final = 0.05
 """While flushes wait, the gate looks at this interval whether they fit."""
 ROUND_FLUSHES: Final = 200
@@ -144,6 +146,7 @@ class FlushGate:
         self._first_flushes: Counter[int] = Counter()
         """How many have passed, by their route together with the name, and with the label names, of their alerts."""
         self._round: Timer | None = None
+        self._is_making_round = False
 
     def _estimate(self, group: GatedGroup) -> int:
         """How many bytes a flush of a group takes at most."""
@@ -220,14 +223,25 @@ class FlushGate:
         return line
 
     def _decide_large(self, group: GatedGroup, size: int) -> _Line | None:
-        free_bytes = self._budget.free_bytes - self._unallocated_bytes
-        fits = size <= free_bytes - self._budget.part(LARGE_LINE)
+        budget, shares = self._budget, self._shares
+        free_bytes = budget.free_bytes - self._unallocated_bytes
         # A flush that succeeds takes less than half its estimate. Beside others it has to fit as a whole.
         needed_bytes = size if self._large_routes else size // 2
-        if not (fits or (needed_bytes <= free_bytes and group.route not in self._large_routes)):
-            return group.route, size.bit_length()  # A huge flush does not hold up one that is merely large.
-        self._large_routes.add(group.route)
-        return None
+        is_first_of_route = group.route not in self._large_routes and needed_bytes <= free_bytes
+        fits = is_first_of_route or size <= free_bytes - budget.part(LARGE_LINE)
+        fits_reserve = size <= free_bytes - budget.part(LAST_LINE)
+        asked_bytes = size + budget.part(KEPT_FROM_LARGE)
+        # Rounds are too frequent to look at every alert. That is done each time that the group is due.
+        asked = islice(group.rows.stored(), None if fits_reserve and not self._is_making_round else 1)
+        line: _Line | None = None
+        for labels in (stored.labels for stored in asked):
+            if fits or (fits_reserve and shares.refusing_level(labels, asked_bytes) is None):
+                shares.charge(group, labels, size, is_from_reserve=not fits)
+                self._large_routes.add(group.route)
+                return None
+            # A huge flush does not hold up one that is merely large.
+            line = group.route, size.bit_length(), shares.account_of(labels)
+        return line
 
     def _decide_small(self, group: GatedGroup, size: int) -> _Line | None:
         """The flush may begin if any of its alerts may have the memory."""
@@ -237,7 +251,7 @@ class FlushGate:
         for labels in (stored.labels for stored in group.rows.stored() if size):
             critical = is_critical(labels)
             by_label_names = group.route, critical, tuple(labels)
-            by_name = group.route, critical, labels.get("alertname")
+            by_name = group.route, self._shares.account_of(labels)
             is_flood = self._first_flushes[hash(by_name)] >= FLOOD_GROUPS
             asked_bytes = size + TAKEOVER_BYTES + is_flood * budget.part(KEPT_FROM_FLOOD)
             level = None if fits else self._shares.refusing_level(labels, asked_bytes)
@@ -296,15 +310,19 @@ class FlushGate:
 
     def _make_round(self) -> None:
         """Let the first groups of each line begin, until one has to go on waiting. The shortest lines come first."""
-        for groups in sorted(self._lines.values(), key=len):
-            for group, due_us in list(islice(groups.items(), ROUND_FLUSHES)):
-                if self.is_open or group.is_halted:
-                    self._stop_waiting(group)
-                if not group.is_halted:
-                    group.on_due(due_us)
-                if self.is_waiting(group):
-                    break
-        self._round = self._clock.call_later(ROUND_S, self._make_round) if self._lines else None
+        self._is_making_round = True
+        try:
+            for groups in sorted(self._lines.values(), key=len):
+                for group, due_us in list(islice(groups.items(), ROUND_FLUSHES)):
+                    if self.is_open or group.is_halted:
+                        self._stop_waiting(group)
+                    if not group.is_halted:
+                        group.on_due(due_us)
+                    if self.is_waiting(group):
+                        break
+        finally:
+            self._is_making_round = False
+            self._round = self._clock.call_later(ROUND_S, self._make_round) if self._lines else None
 
     def forget_ended(self) -> None:
         """Let go of the groups whose flushes have ended, which the gate would else keep until the next one asks."""

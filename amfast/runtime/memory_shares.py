@@ -134,6 +134,10 @@ class Shares:
             self._last_accounts = accounts
         return self._last_accounts
 
+    def account_of(self, labels: Labels) -> int:
+        """A number that stands for an alert's account on the first level."""
+        return self._accounts_of(labels).name
+
     def _level_of(self, accounts: _Accounts, size: int) -> Level:
         for level in (Level.NAME, Level.LABEL_NAMES):
             if self._held[accounts[level]] + size > FIRST_BYTES:

@@ -404,12 +404,16 @@ def test_a_payload_lists_all_alerts_if_it_can_and_takes_no_room_from_them(machin
         assert (len(message.firing) == 7000) == is_whole
 
 
+def with_pager_and_dead_chat(*group_by):
+    receivers = [{"name": "team", "webhook_configs": [{"url": "http://page/"}, {"url": "http://chat/"}]}]
+    route = {"receiver": "team", "group_by": group_by, "group_wait": "5s"}
+    return Nodes(json.dumps({"route": route, "receivers": receivers}), 1, "chat page")
+
+
 @pytest.mark.parametrize("severity", ["critical", "warning"])
 def test_a_second_outage_reaches_the_pager_while_the_floods_flushes_wait_for_a_dead_chat(machines, severity):
     machines.limit_bytes = 48 * MIB
-    receivers = [{"name": "team", "webhook_configs": [{"url": "http://page/"}, {"url": "http://chat/"}]}]
-    route = {"receiver": "team", "group_by": ["..."], "group_wait": "5s"}
-    with Nodes(json.dumps({"route": route, "receivers": receivers}), 1, "chat page") as nodes:
+    with with_pager_and_dead_chat("...") as nodes:
         nodes.receivers["chat"].mode = "refuses"
         flood(nodes, ends_in_s=1000)
         nodes.pass_s(10)
@@ -420,6 +424,45 @@ def test_a_second_outage_reaches_the_pager_while_the_floods_flushes_wait_for_a_d
         taken = len(nodes.nodes[0].app.store) - before
         nodes.pass_s(6)
         assert sum("Down" in message.group for message in messages(nodes, "page")) == taken > 90
+
+
+@pytest.mark.parametrize("severity", ["critical", "warning"])
+def test_a_large_group_of_a_second_outage_passes_the_large_groups_of_a_flood(machines, severity):
+    machines.limit_bytes = 48 * MIB
+    with with_pager_and_dead_chat("alertname", "service") as nodes:
+        nodes.receivers["chat"].mode = "refuses"
+        text = {"text": "x" * 400}
+        flood(nodes, lambda number: slow(number) | text | {"service": f"{number // 50}"}, range(25_000))
+        nodes.pass_s(20)
+        nodes.post(
+            *({"alertname": "Down", "host": f"{host}", "severity": severity} | text for host in range(40))
+        )
+        nodes.pass_s(6)
+        assert [len(message.firing) for message in messages(nodes, "page") if "Down" in message.group] == [40]
+
+
+def test_the_floods_name_in_another_namespace_does_not_wait_behind_it(machines, monkeypatch):
+    machines.limit_bytes = 48 * MIB
+    monkeypatch.setattr("amfast.dispatch.flush_gate.FLOOD_GROUPS", 500)
+    with with_pager_and_dead_chat("...") as nodes:
+        nodes.receivers["chat"].mode = "refuses"
+        flood(nodes, lambda number: slow(number) | {"namespace": "shop"}, ends_in_s=1000)
+        nodes.pass_s(10)
+        flood(nodes, lambda number: slow(number) | {"namespace": "bank"}, range(150))
+        nodes.pass_s(6)
+        assert sum("bank" in message.group for message in messages(nodes, "page")) == 150
+
+
+def test_a_silenced_alert_among_the_refused_ones_does_not_have_the_group_called_resolved():
+    with started() as nodes:
+        nodes.silence("path=/0", for_s=3600)
+        flood(nodes, numbers=range(1, FLOOD), ends_in_s=1000)
+        taken = sorted(held(nodes))
+        for minute in range(8):
+            flood(nodes, numbers=taken, ends_in_s=240 if minute < 6 else 0)
+            nodes.post(slow(0), *map(slow, range(FLOOD, FLOOD + 200)), ends_in_s=240)
+            nodes.pass_s(120)
+        assert all(message.firing for message in messages(nodes, "chat"))
 
 
 def test_a_silenced_flood_holds_back_no_resolution_of_another_alert_in_its_group():
