@@ -1,7 +1,7 @@
 """A real node stays within its memory. The test watches it as the kernel would."""
 
 import threading
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from pathlib import Path
 
 import pytest
@@ -29,17 +29,21 @@ receivers:
 def within_the_limit(node):
     peak_kib, is_over = [0], threading.Event()
 
+    def look():
+        status = dict(
+            line.split(":", 1) for line in Path(f"/proc/{node.pid}/status").read_text().splitlines()
+        )
+        peak_kib[0] = max(peak_kib[0], int(status["RssAnon"].split()[0]))
+
     def watch():
         while not is_over.wait(0.01):
-            status = dict(
-                line.split(":", 1) for line in Path(f"/proc/{node.pid}/status").read_text().splitlines()
-            )
-            peak_kib[0] = max(peak_kib[0], int(status["RssAnon"].split()[0]))
+            look()
 
     watcher = threading.Thread(target=watch)
     watcher.start()
     try:
         yield
+        look()
     finally:
         is_over.set()
         watcher.join()
@@ -66,7 +70,8 @@ def test_a_flood_and_the_start_after_it_stay_within_the_limit_and_other_alerts_a
         with NodeProcess(tmp_path, "--memory.limit=0", config=config.replace("1s", "1h")) as node:
             flood(node)
         node = NodeProcess(tmp_path, f"--memory.limit={LIMIT_MIB}MiB", config=config)
-        with node, within_the_limit(node):
+        with closing(node), within_the_limit(node):
+            node.wait_ready()
             assert_pages(node, pager, "Afterwards")
     finally:
         pager.close()
