@@ -177,8 +177,12 @@ class MemoryGuard:
         return self.free_bytes() - self._budget.part(LOG_LINE)
 
     def has_free(self, part: float) -> bool:
-        """Whether a part of what was free before the data folder was read is still free."""
-        return self.free_bytes() >= part * max(self._first_free_bytes, 0)
+        """Whether a part of what was free before the data folder was read is still free.
+
+        If alerts of the folder were refused, twice as much has to be, because shedding more of them takes memory too.
+        """
+        factor = 2 if self._store.admission.floods.reported() else 1
+        return self.free_bytes() >= factor * part * max(self._first_free_bytes, 0)
 
     def lacks_room_for_attempts(self, began_us: Sequence[int]) -> bool:
         """Whether no further attempt fits beside those that are under way. ``began_us`` has their times, in order."""
