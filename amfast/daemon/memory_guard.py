@@ -227,8 +227,8 @@ class MemoryGuard:
         if (dispatcher := self._queries.dispatcher) is None:
             return True
         now_ns = self._clock.now_ns()
-        found = (dispatcher.group_of(route, labels) for route in dispatcher.routes_of(labels))
-        groups = [group for group in filter(None, found) if is_news(self._nflog, group.key, ends_ns, now_ns)]
+        existing = (dispatcher.group_of(route, labels) for route in dispatcher.routes_of(labels))
+        groups = [group for group in existing if group and is_news(self._nflog, group.key, ends_ns, now_ns)]
         # A muted alert keeps no group open, or silencing a flood would hold back the resolutions of other alerts.
         if groups and self._is_muted(labels):
             return True
