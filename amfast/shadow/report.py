@@ -90,7 +90,7 @@ def _file(file: TriedFile) -> Iterator[str]:
         yield f"No setting that the node prints differs from the file, but it {other}."
     else:
         since = ", which was reloaded during the run" if file.was_reloaded else ""
-        yield f"The file differs from the cluster's{since}. From the cluster's to this one:"
+        yield f"The file differs from the cluster's{since}. It changes these settings:"
         yield from (f"  {place}: {setting.in_words()}" for place, setting in file.changes)
     yield "Secrets, such as webhook URLs, cannot be compared. Nor can template files and empty lists."
 
