@@ -18,6 +18,7 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 
 import uvloop
+from about import conditions
 from alert_feed import Client
 from pinned import SENDER_CORE, start
 from processes import NAMES, Machine, Node, cpu_ns, free_port, kinds
@@ -186,6 +187,7 @@ def main() -> None:
     flags = parser.parse_args()
     os.sched_setaffinity(0, {SENDER_CORE})
     uvloop.run(measure(flags.groups, flags.interval))
+    print(f"\n{conditions()}")
 
 
 if __name__ == "__main__":

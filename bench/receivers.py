@@ -22,6 +22,7 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Final, cast
 
+from about import conditions
 from aiosmtpd.controller import Controller
 from alert_feed import RefusedError
 from cells import ratio
@@ -233,6 +234,7 @@ def main() -> None:
             continue
         cells = f"{amfast_us:,.0f} µs", f"{go_us:,.0f} µs" if go_us else ""
         print(f"| {kind} | {' | '.join(cells)} | {ratio(*cells)} |", flush=True)
+    print(f"\n{conditions()}")
 
 
 if __name__ == "__main__":

@@ -154,9 +154,8 @@ def main() -> None:
                     os.kill(nodes.pop(0).pid, signal.SIGKILL)
                 else:
                     post(nodes, starts, ends)
-        print(
-            "| chat | | all alerts are named | messages | the last after |\n| --- | --- | ---: | ---: | ---: |"
-        )
+        print("| channel | | all alerts are named | messages | the last after |")
+        print("| --- | --- | ---: | ---: | ---: |")
         for name, service in SERVICES.items():
             for program in chats:
                 print(f"| {service.title} | {program.title} | {chats[program][name].cells(began_s)} |")

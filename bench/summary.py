@@ -37,7 +37,9 @@ def figures(*, with_details: bool) -> dict[str, tuple[str, list[str]]]:
     headlines = {
         "CPU time of a node in an outage of 30,000 alerts over 15 minutes": of_row("default_timers", _CPU),
         "memory of a node in that outage": of_row("default_timers", _MEMORY),
-        "firing alerts that a node can hold and notify within 256 MiB": of_column("capacity", "alerts held"),
+        "small alerts in one group that a node can hold and notify within 256 MiB": of_column(
+            "capacity", "alerts held"
+        ),
         "time from a start until the node is ready": of_column("start", "ready after"),
         "memory of an idle node": of_column("start", "memory"),
     }
@@ -46,14 +48,14 @@ def figures(*, with_details: bool) -> dict[str, tuple[str, list[str]]]:
     leads = {kind: value(ratio(*cells[:2])) for kind, cells in rows(blocks()["receivers"]).items()}
     weakest = min(filter(leads.get, leads), key=leads.get, default="none")
     return headlines | {
-        "CPU time of a node in the same outage within 3 minutes, with short timers": of_row("outage", _CPU),
-        "alerts that were never notified in it": of_row("outage", "alerts missing"),
-        "alerts that were notified late in it": of_row("outage", "alerts late"),
-        "duplicate notifications in it": of_row("outage", "notifications copied"),
+        "CPU time of a node in a 3-minute outage of 30,000 alerts, with short timers": of_row("outage", _CPU),
+        "alerts never notified in the 3-minute outage": of_row("outage", "alerts missing"),
+        "alerts notified late in the 3-minute outage": of_row("outage", "alerts late"),
+        "duplicate notifications in the 3-minute outage": of_row("outage", "notifications copied"),
         "CPU time of a node in an outage of 1,000 alerts, with short timers": of_row("small_outage", _CPU),
         "CPU time of one notification to a webhook": of_column("notify_path", "CPU time each"),
         "the same when many are due at once": of_row("receivers", "webhook"),
-        f"the same to {weakest}, where amfast gains least": of_row("receivers", weakest),
+        f"the same for amfast's worst kind of receiver, `{weakest}`": of_row("receivers", weakest),
     }
 
 
