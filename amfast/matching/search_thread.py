@@ -6,6 +6,7 @@ without a budget.
 
 from __future__ import annotations
 
+import asyncio
 from _thread import start_new_thread
 from collections.abc import Callable, Hashable
 from concurrent.futures import Future
@@ -92,14 +93,13 @@ class SearchThread:
     def _start_first(self) -> None:
         job = next(iter(self._jobs.values()))
         try:
-            # Thread.start would hold the event loop until the system runs the thread.
-            start_new_thread(job.run, ())
+            _begin(job.run)
         except RuntimeError as error:  # The system grants no further thread.
             job.outcome.set_exception(error)
         self._clock.call_later(_POLL_S, self._poll)
 
     def _poll(self) -> None:
-        """Look whether the first job is done. A thread could not wake an event loop whose time is virtual."""
+        """Look whether the first job is done."""
         key, job = next(iter(self._jobs.items()))
         if not job.outcome.done():
             self._clock.call_later(_POLL_S, self._poll)
@@ -110,6 +110,15 @@ class SearchThread:
         job.done.set()
         if self._jobs:
             self._start_first()
+
+
+def _begin(search: Callable[[], None]) -> None:
+    """Run a search in a new thread, or on the event loop if its time is virtual and would run on meanwhile."""
+    if getattr(asyncio.get_running_loop(), "is_virtual", False):
+        search()
+    else:
+        # Thread.start would hold the event loop until the system runs the thread.
+        start_new_thread(search, ())
 
 
 async def wait_until(deadline_us: int | None, gate: Gate, clock: Clock) -> None:

@@ -37,7 +37,7 @@ class VirtualLoop(asyncio.SelectorEventLoop):
     """An event loop whose ``time()`` is virtual. A task belongs to the process that has started it."""
 
     is_virtual = True
-    """``runtime/disk_threads.py`` asks for this, and then leaves its work to :meth:`run_in_executor`."""
+    """Code that would start a thread asks for this, and then works on the loop, as :meth:`run_in_executor` does."""
 
     def __init__(self) -> None:
         self._jumping = _Jumping()

@@ -29,7 +29,7 @@ class HeldSearches:
             return search_to_end(pattern, program, value)
 
         monkeypatch.setattr(Pattern, "_search_to_end", checked)
-        monkeypatch.setattr(search_thread, "start_new_thread", lambda target, _args: self._start(target))
+        monkeypatch.setattr(search_thread, "_begin", self._start)
 
     def _start(self, target: Callable[[], None]) -> None:
         self.begun += 1

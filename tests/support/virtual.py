@@ -10,6 +10,7 @@ from typing import Any, TypeVar
 from weakref import WeakSet
 
 from amfast.virtual.loop import START_NS, unretrieved
+from amfast.virtual.loop import VirtualLoop as SimulatorLoop
 
 T = TypeVar("T")
 
@@ -36,6 +37,9 @@ class _JumpingSelector(selectors.DefaultSelector):
 
 class VirtualLoop(asyncio.SelectorEventLoop):
     """A loop whose ``time()`` is virtual, and which keeps the errors that nobody has handled."""
+
+    is_virtual = True
+    run_in_executor = SimulatorLoop.run_in_executor
 
     def __init__(self) -> None:
         self._jumping = _JumpingSelector()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import itertools
 import json
+import time
 from pathlib import Path
 from xml.etree.ElementTree import fromstring
 
@@ -13,6 +14,7 @@ import yaml
 
 from amfast.config.receivers import BUILT
 from amfast.config.receivers.robots import ROBOTS
+from amfast.matching.regex import Pattern
 from amfast.oncall.heartbeats import Heartbeats
 from amfast.tool.__main__ import main
 from tests.support.every_kind import entry
@@ -28,6 +30,21 @@ WARNING = "alerts: [{labels: {alertname: Disk, severity: warning, instance: db1}
 def test_a_start_may_be_written_as_yaml_libraries_and_date_write_it(run: Run, start: str) -> None:
     info = "alerts: [{labels: {alertname: A, severity: info}}]"
     assert run(f"start: {start}", info, "notified: []") == (0, "t.yml: 1 passed, 0 failed\n")
+
+
+def test_an_alert_whose_route_takes_long_to_find_is_notified_on_time(
+    run: Run, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    search_to_end = Pattern._search_to_end
+
+    def on_a_busy_machine(*arguments):
+        time.sleep(0.2)
+        return search_to_end(*arguments)
+
+    monkeypatch.setattr(Pattern, "_search_to_end", on_a_busy_machine)
+    config = receiver_with(SLACK, "group_wait: 0s, routes: [{matchers: ['message=~\".*disk[0-9]+\"']}]")
+    alerts = f"alerts: [{{labels: {{alertname: A, message: '{'it was closed; ' * 30_000}disk7'}}}}]"
+    assert run(alerts, "notified: [{receiver: team, by: 1s}]", config=config) == PASSED
 
 
 def test_the_examples_pass_and_fit_the_schema(capsysbinary: pytest.CaptureFixture[bytes]) -> None:

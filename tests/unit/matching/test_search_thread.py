@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import threading
+import time
 import weakref
 from functools import partial
 
@@ -14,6 +15,7 @@ from amfast.matching.regex import Pattern
 from amfast.matching.search_thread import SearchThread
 from tests.support.searches import HeldSearches
 from tests.support.virtual import VirtualClock, run_virtual
+from tests.support.web import RealClock
 
 LONG = "it was closed; " * 30_000
 
@@ -47,10 +49,18 @@ def test_only_what_is_over_budget_goes_to_a_thread() -> None:
             value, budget
         ), threading.get_ident() != threading.main_thread().ident
 
-    async def main(clock: VirtualClock) -> None:
-        thread = SearchThread(clock)
+    async def main() -> None:
+        thread = SearchThread(RealClock())
         assert await thread.within_budget_or_apart(partial(match, "closed; ")) == (True, False)
         assert await thread.within_budget_or_apart(partial(match, LONG)) == (True, True)
+
+    asyncio.run(main())
+
+
+def test_virtual_time_does_not_run_away_from_a_slow_search() -> None:
+    async def main(clock: VirtualClock) -> None:
+        await SearchThread(clock).run(partial(time.sleep, 0.05))
+        assert clock.elapsed_s == 0.001
 
     run_virtual(main)
 
