@@ -54,8 +54,10 @@ def figures(*, with_details: bool) -> dict[str, tuple[str, list[str]]]:
         "duplicate notifications in the 3-minute outage": of_row("outage", "notifications copied"),
         "CPU time of a node in an outage of 1,000 alerts, with short timers": of_row("small_outage", _CPU),
         "CPU time of one notification to a webhook": of_column("notify_path", "CPU time each"),
-        "the same when many are due at once": of_row("receivers", "webhook"),
-        f"the same for amfast's worst kind of receiver, `{weakest}`": of_row("receivers", weakest),
+        "CPU time of one notification to a webhook, when many are due at once": of_row(
+            "receivers", "webhook"
+        ),
+        f"the same to `{weakest}`, which is amfast's worst case": of_row("receivers", weakest),
     }
 
 
