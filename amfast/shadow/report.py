@@ -54,7 +54,9 @@ def in_words(verdict: ShadowVerdict) -> Iterator[str]:
         if not finding.is_withheld_page:
             others[finding.judgement.outcome].append(finding)
     doubtful = [finding for finding in verdict.findings if finding.is_doubtful_page]
-    yield from _section("The cluster has paged, and amfast would not, or later:", _by_reason(withheld, None))
+    yield from _section(
+        "The cluster has paged, and amfast would page later or never:", _by_reason(withheld, None)
+    )
     yield from _section(
         "The cluster has repeated, and amfast would not, or less often:", _repeats(verdict.repeats)
     )
@@ -191,10 +193,11 @@ def _by_reason(findings: Sequence[NewsFinding], names_max: int | None = _NAMES_S
 
 def _what(finding: NewsFinding) -> str:
     if finding.amfast_ns is None:
-        return f"{finding.what} only from the cluster"
+        return f"{finding.what}, notified only by the cluster"
     if finding.cluster_ns is None:
-        return f"{finding.what} only from amfast"
-    return f"{finding.what} {'later' if finding.cluster_ns < finding.amfast_ns else 'earlier'} from amfast"
+        return f"{finding.what}, notified only by amfast"
+    when = "later" if finding.cluster_ns < finding.amfast_ns else "earlier"
+    return f"{finding.what}, notified {when} by amfast"
 
 
 def _by_name(findings: Sequence[NewsFinding], names_max: int | None = _NAMES_SHOWN) -> Iterator[str]:

@@ -299,7 +299,7 @@ def _relapse(case: NewsCase) -> Judgement | None:
         return Judgement(
             NewsOutcome.ON_PURPOSE,
             "it came back after it had ended under a mute",
-            "An alert that comes back after five minutes or more is notified again",
+            "Suppose that an alert resolves while it is muted, and fires again",
         )
     if is_still_told or (previous is not None and not all(case.sends_resolved)):
         return _not_known("the last message may still have had its earlier firing")

@@ -66,7 +66,7 @@ def _report(verdict: ReplayVerdict) -> Iterator[str]:
         names[finding.outcome].append(difference.whom)
         if finding.outcome is ReplayOutcome.CHANGES:
             before, after = difference.notifications
-            yield from ("", f"{difference.whom}: {_many(before, 'notification')}, then {after}")
+            yield from ("", f"{difference.whom}: {_many(before, 'notification')}, {after} with this file")
             yield from map(_setting, finding.settings)
             yield from _lines(difference, past.end_ns)
     changes = [finding.difference for finding in verdict.findings if finding.outcome is ReplayOutcome.CHANGES]

@@ -50,7 +50,7 @@ def test_a_new_route_to_the_same_receiver_pages_at_the_reload(tool: Replay) -> N
     status, out = tool(new, *entries)
     assert status == 2
     assert out.endswith("""
-team/webhook[0]: 2 notifications, then 2
+team/webhook[0]: 2 notifications, 2 with this file
   the reload itself would send 1 notification, at once
     1 alert notified again
       1 Disk, at 2026-12-18 09:00:00  instance=a
@@ -165,7 +165,7 @@ def test_an_alert_that_still_waits_is_only_later(tool: Replay, new: str, by: str
     status, out = tool(new, change(0, "Disk"), until(3))
     assert status == 2, out
     assert "no longer" not in out
-    assert "1 notification, then 1" in out
+    assert "1 notification, 1 with this file" in out
     assert f"1 alert would be notified later, by {by} (taking 1 to go on firing)" in out
 
 
@@ -176,8 +176,11 @@ def test_a_changed_address_is_a_change_and_a_secret_one_is_not_shown(tool: Repla
     assert status == 2, out
     assert "hunter" not in out
     assert "Nothing changes" not in out
-    assert "team/webhook[0]: 1 notification, then 1\n  url changes\n" in out
-    assert "mail/email[0]: 0 notifications, then 0\n  to changes from a@x.example to c@x.example\n" in out
+    assert "team/webhook[0]: 1 notification, 1 with this file\n  url changes\n" in out
+    assert (
+        "mail/email[0]: 0 notifications, 0 with this file\n  to changes from a@x.example to c@x.example\n"
+        in out
+    )
 
 
 @pytest.mark.parametrize("kind", BUILT)

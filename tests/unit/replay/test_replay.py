@@ -244,7 +244,7 @@ def test_the_tool_says_what_changes_and_so_does_its_status(
     assert capsysbinary.readouterr().out.decode() == (
         "2 alerts fired between 2026-12-18 09:01:00 and 2026-12-18 09:25:00.\n"
         "\n"
-        "team/webhook[0]: 1 notification, then 1\n"
+        "team/webhook[0]: 1 notification, 1 with this file\n"
         "  1 alert would no longer be notified\n"
         "    1 without a name, at 2026-12-18 09:01:00  a=1\n"
         "  1 alert would be notified later, by 1m30s\n"

@@ -124,9 +124,7 @@ def test_a_short_alert_that_only_one_side_has_flushed_is_not_known() -> None:
     story.tells(DISK | {"host": "b"}, 250)
     verdict = story.verdict()
     assert reasons(verdict) == {("notKnown", "it ended soon, and may have fallen between two flushes")}
-    named = (
-        "chat/webhook[0]: 1 firing only from the cluster. Why: it ended soon.*\n +1 Disk, such as {host=b}"
-    )
+    named = "chat/webhook[0]: 1 firing, notified only by the cluster. Why: it ended soon.*\n +1 Disk, such as {host=b}"
     assert re.search(named.replace("[0]", r"\[0]"), "\n".join(in_words(verdict)))
 
 

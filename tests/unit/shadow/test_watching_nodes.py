@@ -58,7 +58,7 @@ def test_a_mistake_in_the_file_is_found_with_its_reason(
 def test_a_page_that_amfast_would_withhold_comes_first(night: Shadow) -> None:
     verdict = verdict_of(night.observed, CONFIG.replace("severity=critical", "severity=critcal"))
     titles = [line for line in in_words(verdict) if line.endswith(":")]
-    assert titles[1:3] == ["The cluster has paged, and amfast would not, or later:", "Different:"]
+    assert titles[1:3] == ["The cluster has paged, and amfast would page later or never:", "Different:"]
     assert titles[-1] == "This does not prove:"
     assert [news["withheldPage"] for news in as_json(verdict)["news"]] == [True, False]
 
