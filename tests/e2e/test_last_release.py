@@ -130,6 +130,12 @@ def test_its_tool_works_with_this_node(start_cluster, sink, tmp_path):
         ("0.6.0/tests", "test routing.test.yml", "6 passed"),
         ("0.6.0/tests", "test on-call.test.yml", "7 passed"),
         ("0.6.0/tests", "test incidents.test.yml", "6 passed"),
+        ("0.7.0/cluster", "check-config alertmanager.yml", "SUCCESS"),
+        ("0.7.0/cluster/demo", "check-config alertmanager.yml", "SUCCESS"),
+        ("0.7.0/compose", "check-config alertmanager.yml", "SUCCESS"),
+        ("0.7.0/tests", "test routing.test.yml", "6 passed"),
+        ("0.7.0/tests", "test on-call.test.yml", "7 passed"),
+        ("0.7.0/tests", "test incidents.test.yml", "6 passed"),
     ],
 )
 def test_the_examples_of_releases_pass_with_this_version(example, words, verdict):
