@@ -32,6 +32,7 @@ from amfast.model.cluster_health import (
     Report,
 )
 from amfast.model.metric import Measured
+from amfast.model.stranded import Stranded
 from amfast.model.timestamp import NS
 from amfast.notify.reading.health import IntegrationHealth
 from amfast.runtime.clock import Clock
@@ -47,6 +48,7 @@ LISTED_MAX: Final = 50
 """A report lists at most this many failing integrations, and as many absent peers and warnings."""
 _ERROR_CHARS_MAX: Final = 300
 _WARNING_CHARS_MAX: Final = 400
+_NAMED_GROUPS_MAX: Final = 3
 _REPORT_BYTES_MAX: Final = 512 << 10
 _UNREADABLE: Final = "its report cannot be read"
 _REPEATED_NS: Final = 300 * NS
@@ -54,7 +56,7 @@ _REPEATED_NS: Final = 300 * NS
 _FIRST_FIELDS: Final = 10
 """The report of every version has this many fields."""
 _APPENDED_FIELDS: Final = 11
-"""These are the lists of texts from the holes on, which older versions do not report. The floods follow them."""
+"""These are the lists of texts from the holes on, which older versions do not report. Lists of rows follow them."""
 _FILES: Final = {
     "amfast_silences_disk_failing": "silences",
     "amfast_nflog_disk_failing": "nflog",
@@ -230,6 +232,7 @@ class Health:
             flags=(NO_SHARING_FLAG,) if peer is not None and self._sharing is None else (),
             contents=(self._in_force.config.content_digest, self._in_force.config.extra_content_digest),
             floods=self._memory.floods(),
+            stranded=tuple(_stranded(*each) for each in self._in_force.stranded()[:LISTED_MAX]),
         )
 
     def _not_sharing_with(self) -> Iterator[tuple[str, str]]:
@@ -303,7 +306,7 @@ def decode_report(data: bytes) -> Report:
         appended: list[Any] = [
             *map(_appended_texts, values[_FIRST_FIELDS : _FIRST_FIELDS + _APPENDED_FIELDS])
         ]
-        appended += map(_floods, values[_FIRST_FIELDS + _APPENDED_FIELDS :][:1])
+        appended += map(_appended_rows, values[_FIRST_FIELDS + _APPENDED_FIELDS :], _ROW_READERS)
         return Report(
             version,
             config_hash,
@@ -337,12 +340,23 @@ def _failing_integration(values: object) -> FailingIntegration:
         return FailingIntegration(*_row(values, str, str, str))
 
 
-def _floods(rows: object) -> tuple[Flood, ...]:
-    """Read the floods. As with the other appended fields, nonsense does not spoil the report."""
+def _stranded(receiver: str, kind: str, group_keys: Sequence[str], incidents: int) -> Stranded:
+    return Stranded(receiver, kind, _appended_texts(list(group_keys[:_NAMED_GROUPS_MAX])), incidents)
+
+
+_ROW_READERS: Final[Sequence[Callable[[object], object]]] = (
+    lambda row: Flood(*_row(row, str, str, str, int)),
+    lambda row: _stranded(*_row(row, str, str, list, int)),
+)
+"""These read a row of each list at the end of a report."""
+
+
+def _appended_rows(rows: object, read: Callable[[object], object]) -> tuple[object, ...]:
+    """Read one of the lists of rows. As with the other appended fields, nonsense does not spoil the report."""
     if not isinstance(rows, list):
         return ()
     try:
-        return tuple(Flood(*_row(row, str, str, str, int)) for row in rows[:LISTED_MAX])
+        return tuple(map(read, rows[:LISTED_MAX]))
     except ValueError:
         return ()
 

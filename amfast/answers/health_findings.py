@@ -17,6 +17,7 @@ from amfast.model.cluster_health import (
     MemberHealth,
     Report,
 )
+from amfast.model.stranded import Stranded
 from amfast.model.timestamp import Time, format_ms
 
 _LISTED_MAX: Final = 5
@@ -71,6 +72,7 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
     ]
     said = {problem.text for problem in problems}
     warnings = [
+        *_stranded(reports),
         *_shared("partly", {member: report.flaws for member, report in reports.items()}),
         *_differing(
             "template",
@@ -170,6 +172,28 @@ def _shared(kind: str, texts_by_member: Mapping[str, Sequence[str]]) -> Iterator
             members_by_text.setdefault(text, {})[member] = None
     for text, members in members_by_text.items():
         yield Finding(kind, tuple(members), text)
+
+
+def _stranded(reports: Mapping[str, Report]) -> Iterator[Finding]:
+    """Yield one finding for each kind of service of a receiver, although the members may count differently."""
+    by_service: dict[tuple[str, str], dict[str, Stranded]] = defaultdict(dict)
+    for member, report in reports.items():
+        for stranded in report.stranded:
+            by_service[stranded.receiver, stranded.kind][member] = stranded
+    for by_member in by_service.values():
+        receiver, kind, group_keys, count = max(by_member.values(), key=attrgetter("count"))
+        incidents, stay, their, them = f"{count} incidents", "stay", "their", "them"
+        if count == 1:
+            incidents, stay, their, them = "1 incident", "stays", "its", "it"
+        groups = ", ".join(group_keys)
+        if count > len(group_keys):
+            groups += f" and {count - len(group_keys)} more"
+        text = (
+            f"{incidents} at {receiver}/{kind} {stay} open, since the configuration no longer has {their} "
+            f"destination: {groups}; close {them} at the service, "
+            "or put the integration back until the alerts have ended"
+        )
+        yield Finding("stranded", tuple(by_member), text)
 
 
 def _outages(reports: Mapping[str, Report], now_ns: int) -> Iterator[Finding]:

@@ -7,6 +7,7 @@ from typing import Protocol
 
 from amfast.config.types import Config
 from amfast.dispatch.route import Route
+from amfast.model.stranded import Stranded
 from amfast.notify.reading.health import IntegrationHealth
 
 
@@ -33,5 +34,7 @@ class InForce(Protocol):
     def health(self, receiver: str, /) -> Iterator[IntegrationHealth]: ...
 
     def is_used(self, receiver: str, /) -> bool: ...
+
+    def stranded(self) -> Sequence[Stranded]: ...
 
     async def backlogs(self) -> Sequence[tuple[str, str, int]]: ...

@@ -38,6 +38,7 @@ from amfast.model.labels import Labels
 from amfast.model.metric import Family, single
 from amfast.model.notification import Notification
 from amfast.model.pace import TemplatedAddress
+from amfast.model.stranded import Stranded
 from amfast.model.timestamp import NS
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import IntervalsByName
@@ -637,6 +638,10 @@ class Coordinator:
         mutes = self._parts.queries.mutes
         is_muted = partial(mutes.is_muted, deadline_us=mutes.search_deadline_us())
         return await backlogs(self._parts.context.outbox, is_muted, self._parts.clock)
+
+    def stranded(self) -> Sequence[Stranded]:
+        """The incidents that stay open because their destination has left the configuration."""
+        return ()
 
     def metrics(self) -> Iterator[Family]:
         yield single(

@@ -7,6 +7,7 @@ from typing import Final, Literal
 from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
 from amfast.model.named_tuple import NamedTuple
+from amfast.model.stranded import Stranded
 from amfast.model.timestamp import Time, format_ms
 
 SHARING_IS_OFF: Final = "sharing is off on this node"
@@ -115,6 +116,7 @@ class Report:
     """The digests of its two files of configuration, without comments. An older member does not report them."""
     floods: tuple[Flood, ...] = ()
     """The floods of the last day."""
+    stranded: tuple[Stranded, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

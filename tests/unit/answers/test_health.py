@@ -10,6 +10,7 @@ import pytest
 from amfast.answers.health import KIND, decode_report
 from amfast.answers.health_findings import conclude
 from amfast.model.cluster_health import FailingIntegration
+from amfast.model.stranded import Stranded
 from amfast.model.timestamp import NS, parse_rfc3339
 from tests.support.health import BY_ALERT, CONFIG, health, problems, reload
 from tests.support.nodes import Nodes, get
@@ -174,6 +175,21 @@ def test_a_failing_disk_shows_at_the_other_node(monkeypatch):
         monkeypatch.undo()
         nodes.pass_s(30)
         assert found(nodes) == ("ok", [])
+
+
+def test_incidents_that_stay_open_are_one_warning_however_many_members_know_of_them(monkeypatch):
+    keys = tuple(f'{{}}:{{host="{host}"}}' for host in "abcd")
+    with Nodes(CONFIG, 3) as nodes:
+        for node, count in zip(nodes.nodes[1:], (6, 7), strict=True):
+            stranded = [Stranded("db", "pagerduty", keys, count), Stranded("web", "jira", keys[:1], 1)]
+            monkeypatch.setattr(node.app.health._in_force, "stranded", stranded.copy)
+        answer = health(nodes)
+    many, one = (warning for warning in answer.warnings if warning.kind == "stranded")
+    assert (answer.verdict, len(many.members)) == ("ok", 2)
+    assert many.text.startswith("7 incidents at db/pagerduty stay open")
+    assert '{}:{host="c"} and 4 more; close them at the service' in many.text
+    assert one.text.startswith("1 incident at web/jira stays open")
+    assert 'destination: {}:{host="a"}; close it' in one.text
 
 
 def test_a_member_of_a_later_version_with_another_view_is_understood():
