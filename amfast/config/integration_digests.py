@@ -1,4 +1,4 @@
-"""Short names for an integration's settings and for its service, which are the same on all nodes and show no secret."""
+"""Digests of an integration's settings, audience and service, which are the same on all nodes and show no secret."""
 
 from __future__ import annotations
 
@@ -10,20 +10,19 @@ from typing import Final
 
 from amfast.config.files import read_secret
 from amfast.config.kinds import JoinedName, Secret
+from amfast.config.receivers.common import value_of
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import IntegrationConfig
 from amfast.config.url import Url
 from amfast.model.lazy_regex import lazy_regex
 
-_ADDRESS_KEYS: Final = ("api_url", "url", "webhook_url", "smarthost")
-_RECIPIENT_KEYS: Final = (
-    *("to", "channel", "room_id", "routing_key", "responders", "project"),
-    *("to_user", "to_party", "to_tag", "topic_arn", "target_arn", "phone_number"),
-    *("service_key", "api_key", "user_key", "chat_id", "channel_id"),
-)
-"""These keys of integrations choose among the recipients behind one destination."""
 _HOST: Final = lazy_regex(r"://(?:[^/?#]*@)?([^/?#]*)")
+_URL_PASSWORD: Final = lazy_regex(r"^(\w+://[^/?#:]*):[^/?#]*@")
+_MAY_READ_RECEIVER: Final = lazy_regex(r"(?s)\{\{.*(?:Receiver|\btemplate\b|\bblock\b)")
 _DIGITS: Final = 8
+_AUDIENCE_BYTES: Final = 6
+_CREDENTIALS_BYTES: Final = 2
+"""These are too few to confirm the guess of a password."""
 
 
 def settings_digest(config: IntegrationConfig) -> str:
@@ -31,22 +30,66 @@ def settings_digest(config: IntegrationConfig) -> str:
     return _digest(_plain(config))
 
 
+def audience_digest(config: IntegrationConfig, receiver_name: str) -> bytes:
+    """Changes only with what decides who reads the messages, as the file has it.
+
+    The notification log stores it, so a later version has to give the same. The name of the receiver counts only if a
+    template may choose the readers by it.
+    """
+    audience = _as_written(config.audience())
+    texts = list(_texts_in(audience))
+    name = receiver_name if any(map(_MAY_READ_RECEIVER.search, texts)) else ""
+    return _hashed([config.kind, audience, name])[:_AUDIENCE_BYTES]
+
+
+def credentials_digest(config: IntegrationConfig) -> bytes:
+    """Tells apart integrations with one audience, by their secrets and files as written, and a webhook's payload."""
+    credentials = [_written_text(value) for value in credentials_of(config)]
+    return _hashed([credentials, _plain(getattr(config, "payload", None))])[:_CREDENTIALS_BYTES]
+
+
+def credentials_of(value: object, key: str = "") -> Iterator[object]:
+    """The secrets, the names of files and the passwords of URLs in a part of a configuration."""
+    if isinstance(value, Secret) or (value and isinstance(value, str) and key.endswith(("_file", "files"))):
+        yield value
+    elif isinstance(value, Url):
+        yield from filter(None, [value.password()])
+    elif isinstance(value, tuple):
+        for item in value:
+            yield from credentials_of(item, key)
+    elif is_dataclass(value):
+        for field in fields(value):
+            yield from credentials_of(getattr(value, field.name), field.name)
+
+
+def _as_written(value: object) -> object:
+    """A value without what is unset, without the order of its lists, and without the password of a URL."""
+    if isinstance(value, Mapping):
+        return sorted((name, written) for name, item in value.items() if (written := _as_written(item)))
+    if isinstance(value, tuple):
+        return sorted(map(_as_written, value), key=ascii)
+    if is_dataclass(value) and not isinstance(value, Secret | Url):
+        return _as_written({field.name: getattr(value, field.name) for field in fields(value)})
+    return _URL_PASSWORD.sub(r"\1@", _written_text(value)) if value else ""
+
+
+def _written_text(value: object) -> str:
+    while isinstance(value, JoinedName):
+        value = value.written
+    if isinstance(value, Secret) and value.written:
+        return value.written
+    return value.reveal() if isinstance(value, Secret | Url) else str(value)
+
+
 def address_digest(config: IntegrationConfig) -> str:
-    """Changes only with the keys that say where the messages go, and to whom."""
-    keys = *_ADDRESS_KEYS, *_RECIPIENT_KEYS
-    values = [getattr(config, key + ending, None) for key in keys for ending in ("", "_file")]
-    return _digest([config.kind, _plain(values)])
-
-
-def is_address_key(key: str) -> bool:
-    """Whether a key of an integration says where the messages go, or to whom."""
-    return key.removesuffix("_file") in (*_ADDRESS_KEYS, *_RECIPIENT_KEYS, "message_thread_id")
+    """The audience of an integration, whichever receiver has it."""
+    return audience_digest(config, "").hex()
 
 
 def address_templates(config: IntegrationConfig) -> list[str]:
     """The templates that choose where the messages go, or to whom."""
-    values = [_plain(getattr(config, key, "")) for key in (*_ADDRESS_KEYS, *_RECIPIENT_KEYS)]
-    return [text for text in _texts_in(values) if TEMPLATE_MARK in text]
+    values = [_plain(value_of(config, key)) for key in config.audience_keys()]
+    return list(dict.fromkeys(text for text in _texts_in(values) if TEMPLATE_MARK in text))
 
 
 def _texts_in(value: object) -> Iterator[str]:
@@ -65,8 +108,9 @@ def name_digest(receiver: str, kind: str) -> str:
 def service_digest(config: IntegrationConfig) -> str:
     """Is the same for the integrations of one kind that reach the same host."""
     addresses = [
-        _plain(getattr(config, key, None) or _address_in(getattr(config, f"{key}_file", "")))
-        for key in _ADDRESS_KEYS
+        _plain(value_of(config, key) or _address_in(getattr(config, f"{key}_file", "")))
+        for key in config.audience_keys()
+        if key.endswith(("url", "host"))
     ]
     # An address that is no URL, such as that of a mail server, counts as a whole.
     hosts = [_HOST.findall(str(address))[:1] or address for address in addresses]
@@ -97,4 +141,8 @@ def _plain(value: object) -> object:
 
 
 def _digest(value: object) -> str:
-    return hashlib.sha256(ascii(value).encode()).hexdigest()[:_DIGITS]
+    return _hashed(value).hex()[:_DIGITS]
+
+
+def _hashed(value: object) -> bytes:
+    return hashlib.sha256(ascii(value).encode()).digest()

@@ -14,6 +14,7 @@ from typing import Final, TypeVar
 from amfast.config.http import HttpConfig
 from amfast.config.integration_digests import address_templates, service_digest
 from amfast.config.kinds import Secret
+from amfast.config.receivers.common import value_of
 from amfast.config.receivers.slack import SlackConfig
 from amfast.config.receivers.telegram import TelegramConfig
 from amfast.config.receivers.wechat import WechatConfig
@@ -34,8 +35,6 @@ from amfast.template.rendering import Renderer
 T = TypeVar("T")
 
 _DIGEST_BYTES: Final = 8
-_SECRET_KEYS: Final = ("url", "url_file", "api_key", "routing_key", "service_key", "user_key")
-_ROOM_KEYS: Final = ("channel", "room_id", "message_thread_id", "to_user", "to_party", "to_tag")
 _TEMPLATED_HOST: Final = lazy_regex(r"(?:\w+://)?[^/]*\{\{")
 _PRIVATE_CHAT: Final = lazy_regex(r"[0-9]{1,19}")
 _ALERTS_SEEN: Final = 100
@@ -58,7 +57,7 @@ def destination_of(
 
     ``amfast.yml`` may give its ``receiver`` a pace.
     """
-    texts = [text for key in config.destination_keys() for text in _texts(key, _value(config, key))]
+    texts = [text for key in config.destination_keys() for text in _texts(key, value_of(config, key))]
     if isinstance(config, TelegramConfig) and config.chat_id_file and _PRIVATE_CHAT.fullmatch(texts[-1]):
         config = replace(config, chat_id=int(texts[-1]))
     make = partial(_of_service, config, receiver)
@@ -86,8 +85,8 @@ def chat_of(config: IntegrationConfig, templates: Renderer) -> ChatOf | None:
     """Return where people read an integration's messages, whichever receiver has it; None unless that is a chat."""
     if not config.is_chat:
         return None
-    texts = [text for key in config.destination_keys() for text in _texts(key, _value(config, key))]
-    texts += [str(getattr(config, key, "")) for key in _ROOM_KEYS]
+    texts = [text for key in config.destination_keys() for text in _texts(key, value_of(config, key))]
+    texts += [text for key in config.audience_keys() for text in (key, *_texts(key, value_of(config, key)))]
     if not any(TEMPLATE_MARK in text for text in texts):
         return _digest(config.kind, *texts)
     return partial(_rendered, lambda rendered: _digest(config.kind, *rendered), texts, templates)
@@ -95,7 +94,11 @@ def chat_of(config: IntegrationConfig, templates: Renderer) -> ChatOf | None:
 
 def address_of(config: IntegrationConfig, templates: Renderer) -> TemplatedAddress | None:
     """Return how templates choose the address of an integration; None if it has only one."""
-    in_secrets = (text for key in _SECRET_KEYS for text in _texts(key, getattr(config, key, None)))
+    values = {key: value_of(config, key) for key in config.audience_keys()}
+    secrets = {
+        key: value for key, value in values.items() if isinstance(value, Secret) or key.endswith("_file")
+    }
+    in_secrets = (text for key, value in secrets.items() for text in _texts(key, value))
     secret_templates = [text for text in in_secrets if TEMPLATE_MARK in text]
     if not (texts := list(dict.fromkeys([*address_templates(config), *secret_templates]))):
         return None
@@ -125,14 +128,6 @@ def _without_query(make: Callable[[Sequence[str]], Destination], texts: Sequence
     A gateway may take the text of a message in the query, and a pace for each text would limit nothing.
     """
     return make([text.partition("?")[0] for text in texts])
-
-
-def _value(config: object, path: str) -> object:
-    """Return the value of a key such as ``http_config.proxy_url``, or None if a block on the way is not set."""
-    for key in path.split("."):
-        if config:
-            config = getattr(config, key)
-    return config
 
 
 def _texts(key: str, value: object) -> Iterator[str]:

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import field
 from typing import Final
 
-from amfast.config.integration_digests import is_address_key
+from amfast.config.receivers.common import is_audience_key
 from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
 from amfast.model.named_tuple import NamedTuple
@@ -119,7 +119,7 @@ class ShadowVerdict:
         counts = self.counts
         has_failures = any(flaw.is_failure for flaw in self.flaws)
         has_other_recipients = any(
-            place in self.called and is_address_key(setting.key) for place, setting in self.file.own_changes
+            place in self.called and is_audience_key(setting.key) for place, setting in self.file.own_changes
         )
         if (
             counts[NewsOutcome.DIFFERENT]

@@ -6,12 +6,14 @@ from collections.abc import Mapping
 from dataclasses import dataclass, fields, replace
 from typing import ClassVar, Final, Self, TypeVar
 
-from amfast.config.containers import BlockOf
+from amfast.config.containers import BlockOf, ListOf, MapOf
 from amfast.config.globals import global_of
+from amfast.config.headers import canonical
 from amfast.config.http import HttpConfig
-from amfast.config.kinds import BOOL, Secret
+from amfast.config.kinds import BOOL, HTML_TEMPLATE, TEMPLATE, Secret
 from amfast.config.receivers.inspection import Keys
-from amfast.config.schema import Block, YamlCursor, key
+from amfast.config.schema import Block, KeyRow, YamlCursor, key, rows_of
+from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.url import Url
 from amfast.model.hints import Hints
 from amfast.model.lazy_regex import lazy_regex
@@ -25,6 +27,17 @@ OWN_HTTP: Final = "How HTTP requests are made. Replaces the global `http_config`
 _TEXT_KEYS: Final = ("text", "message", "message_text", "content")
 _JSON: Final = lazy_regex(r"""\s*(?:\{\s*"|\{\{[^{}]*\btoJson\b[^{}]*\}\}\s*$)""")
 """A template that begins as an object does, or that is one call of ``toJson``."""
+_USER_KEYS: Final = (
+    "http_config.basic_auth.username",
+    "http_config.basic_auth.username_file",
+    "http_config.oauth2.client_id",
+)
+_NO_AUDIENCE: Final = lazy_regex(r"password|^(?:http|tls)_config$|_ns$")
+_AUDIENCE_WORD: Final = lazy_regex(
+    r"(?:^|_)(?:to|cc|bcc|channel|room|chat|thread|topic|stream|user|recipient|responder|team|project|phone|number"
+    r"|target|key|id)s?(?:_|$)|^(?:api_|webhook_)?url$"
+)
+"""Tells the templates that choose an address or recipients from those of the message, by their names."""
 _BY_KIND: Final[dict[str, type[IntegrationBlock]]] = {}
 
 
@@ -62,8 +75,20 @@ class IntegrationBlock(Block):
         """The configuration for a receiver that a route names. Some values are filled in only then."""
         return self
 
+    def audience_keys(self) -> tuple[str, ...]:
+        """The keys whose values decide who reads a message: the address, and the recipients behind it.
+
+        A key too many costs a duplicate when it is edited, and a key too few a page. So unless a kind says otherwise,
+        these are all keys but switches, durations, passwords and the templates of the message.
+        """
+        return tuple(row.field for row in rows_of(type(self)) if _may_name_audience(row))
+
+    def audience(self) -> dict[str, object]:
+        """The values of :meth:`audience_keys`. The order of a tuple does not count."""
+        return {name: value_of(self, name) for name in self.audience_keys()}
+
     def destination_keys(self) -> tuple[str, ...]:
-        """The keys whose values name the destination. Unless a kind says otherwise, these are addresses and secrets."""
+        """The keys by whose values the service counts a rate. By default these are addresses and secrets."""
         return tuple(
             field.name
             for field in fields(self)
@@ -87,6 +112,31 @@ class IntegrationBlock(Block):
         """Warn of settings that Alertmanager accepts although they can never work."""
 
 
+def _may_name_audience(row: KeyRow) -> bool:
+    if isinstance(row.default, bool) or _NO_AUDIENCE.search(row.field):
+        return False
+    is_template = row.kind in (TEMPLATE, HTML_TEMPLATE) or isinstance(row.kind, ListOf | MapOf)
+    return not is_template or _AUDIENCE_WORD.search(row.field) is not None
+
+
+def value_of(block: object, path: str) -> object:
+    """The value of a key such as ``http_config.proxy_url`` or ``headers.Cc``; None if it is not set."""
+    for name in path.split("."):
+        block = dict(block).get(name) if isinstance(block, tuple) else getattr(block, name, None)
+    return block
+
+
+def listed(text: str, separator: str) -> tuple[str, ...]:
+    """The names in a list of recipients. A template counts as a whole."""
+    names = [text] if TEMPLATE_MARK in text else text.split(separator)
+    return tuple(filter(None, map(str.strip, names)))
+
+
+def is_audience_key(name: str) -> bool:
+    """Whether a key decides who reads the messages of any kind."""
+    return any(name in block().audience_keys() for block in _BY_KIND.values())
+
+
 def block_of(kind: str) -> type[IntegrationBlock]:
     """The class that declares what is true of a kind. An unknown kind has the defaults."""
     return _BY_KIND.get(kind, IntegrationBlock)
@@ -102,6 +152,15 @@ class HttpIntegration(IntegrationBlock):
 
     http_config: HttpConfig | None = key(HTTP_CONFIG, None, OWN_HTTP)
     """The HTTP settings, which are None until the global ones are filled in."""
+
+    def audience(self) -> dict[str, object]:
+        """A gateway may also choose the tenant by the name of the user, or by a header."""
+        headers = (self.http_config and self.http_config.http_headers) or ()
+        return {
+            **IntegrationBlock.audience(self),
+            **{name: value_of(self, name) for name in _USER_KEYS},
+            **{f"header {canonical(name)}": header.values for name, header in headers},
+        }
 
     def checked(self, cursor: YamlCursor) -> Self:
         return with_http(self, cursor)

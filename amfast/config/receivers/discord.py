@@ -31,6 +31,9 @@ class DiscordConfig(HttpIntegration):
     username: str = key(TEXT, "", "Name of the sender.")
     avatar_url: str = key(TEXT, "", "Picture of the sender.")
 
+    def audience_keys(self) -> tuple[str, ...]:
+        return "webhook_url", "webhook_url_file"
+
     def destination_keys(self) -> tuple[str, ...]:
         return "webhook_url", "webhook_url_file"
 

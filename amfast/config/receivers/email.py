@@ -88,6 +88,16 @@ class EmailConfig(IntegrationBlock):
             return None
         return HttpConfig(oauth2=oauth2, tls_config=oauth2.tls_config)
 
+    def audience_keys(self) -> tuple[str, ...]:
+        return "smarthost", "headers.To", "to", *(f"headers.{name}" for name in COPY_HEADERS)
+
+    def audience(self) -> dict[str, object]:
+        """It makes no difference whether a mailbox gets a copy, nor how it is spelt out."""
+        smarthost, shown, *lists = IntegrationBlock.audience(self).values()
+        mailed = {address for text in lists if text for address in _addresses(str(text))}
+        only_shown = set(_addresses(str(shown or ""))) - mailed
+        return {"smarthost": str(smarthost).lower(), "to": tuple(mailed), "headers.To": tuple(only_shown)}
+
     def destination_keys(self) -> tuple[str, ...]:
         return "smarthost", "auth_username"
 
@@ -175,6 +185,12 @@ class EmailConfig(IntegrationBlock):
             if self.threading.thread_by_date not in _THREADED:
                 cursor.refuse("needs thread_by_date, none or daily", "threading")
         return tuple(headers.items())
+
+
+def _addresses(text: str) -> list[str]:
+    """The addresses in a list of recipients. A template or a malformed list counts as a whole."""
+    boxes, problems = mailboxes(text)
+    return [text] if problems or TEMPLATE_MARK in text else [box.address.lower() for box in boxes]
 
 
 def with_oauth2(integrations: tuple[T, ...], oauth2: OAuth2) -> tuple[T, ...]:

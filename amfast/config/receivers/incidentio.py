@@ -42,6 +42,9 @@ class IncidentioConfig(HttpIntegration):
     )
     metadata: Pairs = key(MapOf(TEMPLATE), (), "More facts, sent beside the alerts.")
 
+    def audience_keys(self) -> tuple[str, ...]:
+        return "url", "url_file"
+
     def hints(self) -> Hints:
         return Hints("{url}", "{alert_source_token}", "max_alerts")
 

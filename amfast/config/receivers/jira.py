@@ -93,6 +93,9 @@ class JiraConfig(HttpIntegration):
     )
     fields: Mapping[str, Any] | None = key(FREE_MAP, None, "More fields, templates in their texts.")
 
+    def audience_keys(self) -> tuple[str, ...]:
+        return "api_url", "project"
+
     def hints(self) -> Hints:
         return Hints(
             "api_url",

@@ -99,6 +99,9 @@ class MattermostConfig(HttpIntegration):
     props: MattermostProps | None = key(BlockOf(lambda: MattermostProps), None, "For some clients.")
     priority: MattermostPriority | None = key(BlockOf(lambda: MattermostPriority), None, "How urgent it is.")
 
+    def audience_keys(self) -> tuple[str, ...]:
+        return "webhook_url", "webhook_url_file", "channel"
+
     def takes_notices(self) -> bool:
         """A post with a ``type`` is drawn by a plugin, which need not show the text of a notice."""
         return not self.type and HttpIntegration.takes_notices(self)

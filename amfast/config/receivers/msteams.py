@@ -29,6 +29,9 @@ class MsteamsConfig(HttpIntegration):
     summary: str = key(TEMPLATE, default("msteams.default.summary"), "Short form.")
     text: str = key(TEMPLATE, default("msteams.default.text"), "Text.")
 
+    def audience_keys(self) -> tuple[str, ...]:
+        return "webhook_url", "webhook_url_file"
+
     def pace(self) -> Pace:
         """This was the rate of a connector. The address of a workflow gets its own (``receivers/services.py``)."""
         return Pace((Rate(60, 30),), after_refusal=Rate(4, 1), has_pauses=True, lends_reserve=True)

@@ -30,6 +30,9 @@ class Msteamsv2Config(HttpIntegration):
     title: str = key(TEMPLATE, default("msteamsv2.default.title"), "Title.")
     text: str = key(TEMPLATE, default("msteamsv2.default.text"), "Text.")
 
+    def audience_keys(self) -> tuple[str, ...]:
+        return "webhook_url", "webhook_url_file"
+
     def pace(self) -> Pace:
         """This is the Flow bot's rate. A workflow answers 202 beyond it too, and may then fail unseen."""
         return Pace((Rate(25, 300),), has_pauses=True)

@@ -71,6 +71,10 @@ class OpsgenieConfig(HttpIntegration):
     priority: str = key(TEMPLATE, "", "`P1` to `P5`.")
     update_alerts: bool = key(BOOL, False, "Whether texts of an open alert are brought up to date.")
 
+    def audience_keys(self) -> tuple[str, ...]:
+        """A key belongs to an account, and often to one team."""
+        return "api_url", "api_key", "api_key_file", "responders"
+
     def hints(self) -> Hints:
         return Hints(
             "api_url",

@@ -86,6 +86,9 @@ class PagerdutyConfig(HttpIntegration):
         shown=True,
     )
 
+    def audience_keys(self) -> tuple[str, ...]:
+        return "url", "service_key", "service_key_file", "routing_key", "routing_key_file"
+
     def hints(self) -> Hints:
         hints = Hints("url", "{routing_key}", "description, details, links and images", _REFUSALS)
         if self.service_key or self.service_key_file:

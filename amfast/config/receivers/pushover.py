@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import ClassVar, Final
 
 from amfast.config.kinds import BOOL, GO_DURATION_WITH_UNIT, PATH, SECRET_TEMPLATE, TEMPLATE, Secret
-from amfast.config.receivers.common import HttpIntegration, default
+from amfast.config.receivers.common import HttpIntegration, default, listed
 from amfast.config.receivers.inspection import Keys
 from amfast.config.schema import key
 from amfast.model.dataclass import dataclass
@@ -45,6 +45,12 @@ class PushoverConfig(HttpIntegration):
     ttl_ns: int = key(GO_DURATION_WITH_UNIT, 0, "How long the message is kept; 0 for ever.", name="ttl")
     html: bool = key(BOOL, False, "Whether the text is HTML.", excludes=("monospace",))
     monospace: bool = key(BOOL, False, "Whether all letters are of one width.")
+
+    def audience_keys(self) -> tuple[str, ...]:
+        return "user_key", "user_key_file", "device"
+
+    def audience(self) -> dict[str, object]:
+        return HttpIntegration.audience(self) | {"device": listed(self.device, ",")}
 
     def destination_keys(self) -> tuple[str, ...]:
         """The limit is kept for each application and proxy, so that one whose requests hang holds up no other."""

@@ -40,6 +40,9 @@ class RobotConfig(HttpIntegration):
         "IDs of users to mention while alerts fire, or `all`. Commas or spaces separate several.",
     )
 
+    def audience_keys(self) -> tuple[str, ...]:
+        return "url", "url_file"
+
     def destination_keys(self) -> tuple[str, ...]:
         return "url", "url_file"
 

@@ -77,6 +77,9 @@ class RocketchatConfig(HttpIntegration):
     link_names: bool = key(BOOL, False, "Whether names become links.", shown=True)
     actions: tuple[RocketchatAction, ...] = key(ListOf(BlockOf(lambda: RocketchatAction)), (), "Buttons.")
 
+    def audience_keys(self) -> tuple[str, ...]:
+        return "api_url", "channel"
+
     def pace(self) -> Pace:
         """The rate is a setting of the server, and some roles have none. A refusal lasts up to a minute."""
         return Pace(is_announced=True, has_pauses=True, lends_reserve=True)

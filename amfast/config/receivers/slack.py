@@ -141,6 +141,9 @@ class SlackConfig(HttpIntegration):
         shown=True,
     )
 
+    def audience_keys(self) -> tuple[str, ...]:
+        return "api_url", "api_url_file", "channel"
+
     def destination_keys(self) -> tuple[str, ...]:
         """Slack counts for each channel. One URL may serve many, as older webhooks follow ``channel``."""
         is_app = self.http_config is not None and self.http_config.authorization is not None

@@ -54,6 +54,9 @@ class SnsConfig(HttpIntegration):
     attributes: Pairs = key(MapOf(TEMPLATE), (), "Attributes, templates on both sides.")
     use_aws_http_client: bool = key(BOOL, False, "Let AWS' library make the requests.")
 
+    def audience_keys(self) -> tuple[str, ...]:
+        return ("api_url", *_TARGETS)
+
     def destination_keys(self) -> tuple[str, ...]:
         return ("api_url", *_TARGETS)
 

@@ -43,6 +43,9 @@ class TelegramConfig(HttpIntegration):
         GO_DURATION, 0, "Time limit of one request; with 0, it depends on group_interval.", name="timeout"
     )
 
+    def audience_keys(self) -> tuple[str, ...]:
+        return "api_url", "chat_id", "chat_id_file", "message_thread_id"
+
     def destination_keys(self) -> tuple[str, ...]:
         return "api_url", "bot_token", "bot_token_file", "chat_id", "chat_id_file"
 

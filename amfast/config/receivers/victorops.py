@@ -50,6 +50,10 @@ class VictoropsConfig(HttpIntegration):
     )
     custom_fields: Pairs = key(MapOf(TEMPLATE), (), "More fields.")
 
+    def audience_keys(self) -> tuple[str, ...]:
+        """The API key names the account."""
+        return "api_url", "api_key", "api_key_file", "routing_key"
+
     def hints(self) -> Hints:
         return Hints(
             "api_url",

@@ -26,6 +26,9 @@ class WebexConfig(HttpIntegration):
     message: str = key(TEMPLATE, default("webex.default.message"), "Text.")
     room_id: str = key(TEMPLATE, "", "Room to post to.", required=True, shown=True)
 
+    def audience_keys(self) -> tuple[str, ...]:
+        return "api_url", "room_id"
+
     def pace(self) -> Pace:
         """Webex publishes no rate. Its ``Retry-After`` holds for all requests of a token."""
         return Pace(has_pauses=True)

@@ -33,6 +33,9 @@ class WebhookConfig(HttpIntegration):
     )
     payload: Any = key(ANYTHING, None, "JSON to post instead, with templates in its texts.")
 
+    def audience_keys(self) -> tuple[str, ...]:
+        return "url", "url_file"
+
     def hints(self) -> Hints:
         return Hints(
             "{url}", "basic_auth, authorization or oauth2 in http_config", "{url}, payload and max_alerts"

@@ -8,7 +8,7 @@ from typing import ClassVar, Final
 from amfast.config.addresses import URL
 from amfast.config.globals import global_of, slashed
 from amfast.config.kinds import BOOL, PATH, SECRET_TEMPLATE, TEMPLATE, Secret, Word
-from amfast.config.receivers.common import HttpIntegration, default, needed, with_http
+from amfast.config.receivers.common import HttpIntegration, default, listed, needed, with_http
 from amfast.config.schema import YamlCursor, key
 from amfast.config.url import Url
 from amfast.model.dataclass import dataclass
@@ -41,6 +41,13 @@ class WechatConfig(HttpIntegration):
     to_tag: str = key(TEMPLATE, default("wechat.default.to_tag"), "Tags.")
     agent_id: str = key(TEMPLATE, default("wechat.default.agent_id"), "Application.")
     message_type: str = key(_TYPE, "text", "Form of the text.")
+
+    def audience_keys(self) -> tuple[str, ...]:
+        return "api_url", "corp_id", "agent_id", "to_user", "to_party", "to_tag"
+
+    def audience(self) -> dict[str, object]:
+        lists = {name: listed(text, "|") for name, text in self.recipients().items()}
+        return HttpIntegration.audience(self) | {"to_user": (), "to_party": (), "to_tag": ()} | lists
 
     def destination_keys(self) -> tuple[str, ...]:
         """These name the application. Its limit is for each of the :meth:`recipients`."""
