@@ -25,7 +25,7 @@ from amfast.config.containers import (
 )
 from amfast.config.emit import Tree
 from amfast.config.http import OAuth2
-from amfast.config.kinds import BOOL, DURATION, TEXT, Text
+from amfast.config.kinds import BOOL, BOOL_OR_UNSET, DURATION, TEXT, Text
 from amfast.config.pace import PACE
 from amfast.config.receivers.inspection import inspect_integrations
 from amfast.config.receivers.robots import ROBOTS, DingtalkConfig, FeishuConfig, RobotConfig, WecomConfig
@@ -147,10 +147,11 @@ class ReceiverExtra(Block):
         "The receiver's channels get one line when somebody acknowledges alerts that they were told of.",
         lost="the channels do not hear of acknowledgements",
     )
-    resolve_while_muted: bool = key(
-        BOOL,
-        False,
-        "The resolution of a silenced or inhibited alert is sent once no alert of its group fires.",
+    resolve_while_muted: bool | None = key(
+        BOOL_OR_UNSET,
+        None,
+        "The resolution of a muted alert is sent once no alert of its group fires. Without the key, that holds for "
+        "PagerDuty, Opsgenie, VictorOps, incident.io and Jira, where an open incident swallows the next page.",
         lost="a resolution waits for the end of its mute",
     )
     dingtalk_configs: tuple[DingtalkConfig, ...] = key(
@@ -201,6 +202,10 @@ class ReceiverExtra(Block):
             lacking["resolve_while_muted"] = "no integration with send_resolved"
         for name, what in lacking.items():
             cursor.at_key(name, cursor.values[name]).warn(f"has no effect, as the receiver has {what}")
+
+    def resolves_while_muted(self, *, keeps_incidents: bool) -> bool:
+        """Whether ``resolve_while_muted`` holds for an integration of the receiver."""
+        return keeps_incidents if self.resolve_while_muted is None else self.resolve_while_muted
 
     @property
     def robots(self) -> tuple[RobotConfig, ...]:

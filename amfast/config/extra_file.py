@@ -140,7 +140,8 @@ def losses(config: Config) -> Iterator[str]:
 def _losses(block: Block) -> Iterator[str]:
     for row in rows_of(type(block)):
         value: Any = getattr(block, row.field)
-        if row.lost and value != row.default:
+        # A key that turns something off asks for what Alertmanager does anyway.
+        if row.lost and value not in (row.default, False):
             yield f"{row.name}: {row.lost}"
         elif isinstance(value, Block):
             yield from (f"{row.name}.{line}" for line in _losses(value))

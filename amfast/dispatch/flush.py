@@ -239,7 +239,9 @@ class Unusual(NamedTuple):
 
     # The pipeline notes this, for the deliveries.
     is_over_under_mute: bool = False
-    """For ``resolve_while_muted``: whether all alerts have surely ended, some muted, and no quiet time holds."""
+    """For ``resolve_while_muted``: whether all alerts have surely ended, and some of them are muted."""
+    is_over_in_quiet_time: bool = False
+    """Whether that is so while a time interval mutes the route."""
 
     # The stages note these, for the deliveries.
     muted_after_end: frozenset[int] = frozenset()

@@ -330,8 +330,8 @@ class Pipeline:
                 self.context.counts.suppressed[reason] += dropped
         if not self.deliveries:
             return flush
-        if self._resolves_while_muted and self._is_over_under_mute(flush, alerts):
-            flush = flush._replace(unusual=flush.unusual._replace(is_over_under_mute=True))
+        if self._resolves_while_muted and not alerts.firing:
+            flush = self._note_end_under_mute(flush, alerts)
         has_passed = frozenset(passed.hashes).__contains__
         return flush._replace(
             muted=tuple(filterfalse(has_passed, alerts.hashes)),
@@ -339,12 +339,16 @@ class Pipeline:
             muted_resolved=tuple(filterfalse(has_passed, alerts.resolved)),
         )
 
-    def _is_over_under_mute(self, flush: Flush, alerts: Alerts) -> bool:
+    def _note_end_under_mute(self, flush: Flush, alerts: Alerts) -> Flush:
         """The stages after the inhibition do not see the alerts that it has dropped, so they are asked here."""
-        if alerts.firing or any(stage.is_quiet(flush) for stage in self.stages):
-            return False
+        is_quiet = any(stage.is_quiet(flush) for stage in self.stages)
+        if is_quiet and not flush.is_quiet_time and len(flush.shifts) > 1:
+            return flush  # Nobody has looked whether a twin is on duty, which may have other alerts.
         run_out = self.context.run_out
-        return run_out is None or not completed(run_out.finding(alerts, self.context.clock))
+        if run_out is not None and completed(run_out.finding(alerts, self.context.clock)):
+            return flush
+        unusual = flush.unusual._replace(is_over_under_mute=True, is_over_in_quiet_time=is_quiet)
+        return flush._replace(unusual=unusual)
 
     def _background(self, flush: Flush, alerts: Alerts) -> Background:
         cases = [delivery.case(flush, alerts) for delivery in self.deliveries]

@@ -11,7 +11,7 @@ from tests.blackbox.complaint import Complaint
 from tests.blackbox.debts import ORDER, Debt, News, debts_of
 from tests.blackbox.destination import PATIENCE_S, Destination
 from tests.blackbox.facts import ALWAYS, NEWS_S, Facts
-from tests.blackbox.kinds import AT_ONCE, COSTLY, PAUSING, REFUSING, Window
+from tests.blackbox.kinds import AT_ONCE, COSTLY, PAUSING, REFUSING, WITH_INCIDENTS, Window
 from tests.blackbox.notice_rules import counted, discreet, named, noticed, promised, replaced
 from tests.blackbox.on_call_rules import acknowledged, early, handed, heard, marked, spaced
 from tests.blackbox.plan import Alert, Outlet
@@ -61,12 +61,13 @@ def true(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint
     facts = destination.facts
     for message in destination.messages:
         moment = message.at_s - NEWS_S, message.at_s
+        closes_incident = not message.firing and destination.outlet.server.kind in WITH_INCIDENTS
         for alert in (*message.firing, *message.resolved):
             firing, is_said_to_fire = facts.firing[alert], alert in message.firing
             as_said = firing if is_said_to_fire else without(ALWAYS, [*firing, *facts.awaited[alert]])
             if is_said_to_fire and destination.believes_firing(alert, message.at_s):
                 as_said = [*as_said, *facts.lent[alert]]
-            if covers(facts.surely_silenced[alert], *moment):
+            if covers(facts.surely_silenced[alert], *moment) and not closes_incident:
                 yield Complaint(message.at_s, alert, f"{alert.name} was sent although it is silenced")
             elif is_said_to_fire and _is_late_page(destination, alert, message):
                 continue

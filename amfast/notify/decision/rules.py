@@ -152,6 +152,8 @@ def _ended_under_mute(case: Case) -> Hashes:
     """With ``resolve_while_muted``, the muted alerts that the receiver may know, once nothing of the group fires."""
     if not (case.flush.unusual.is_over_under_mute and case.role.resolves_while_muted):
         return NO_HASHES
+    if case.flush.unusual.is_over_in_quiet_time and not block_of(case.role.kind).kept_for_a_group:
+        return NO_HASHES  # A message would disturb the quiet. Closing an incident wakes nobody.
     return (case.record.told | case.record.maybe_fired).intersection(case.flush.muted_resolved)
 
 
