@@ -31,6 +31,7 @@ from amfast.model.cluster_health import (
     MemberHealth,
     Report,
 )
+from amfast.model.duplication import Duplication
 from amfast.model.metric import Measured
 from amfast.model.stranded import Stranded
 from amfast.model.timestamp import NS
@@ -100,6 +101,7 @@ class Health:
         disks: Sequence[Measured],
         limited_ns: Callable[[], int],
         memory: MemoryTroubles,
+        duplications: Callable[[], tuple[Duplication, ...]],
         sender_warnings: Callable[[], Sequence[str]],
         silence_warnings: Callable[[], Iterable[Finding]],
         access: AccessTroubles,
@@ -115,6 +117,7 @@ class Health:
         self._disks = disks
         self._limited_ns = limited_ns
         self._memory = memory
+        self._duplications = duplications
         self._sender_warnings = sender_warnings
         self._silence_warnings = silence_warnings
         self._clocks = None if peer is None else MemberClocks(peer, clock, log)
@@ -233,6 +236,7 @@ class Health:
             contents=(self._in_force.config.content_digest, self._in_force.config.extra_content_digest),
             floods=self._memory.floods(),
             stranded=tuple(_stranded(*each) for each in self._in_force.stranded()[:LISTED_MAX]),
+            duplications=self._duplications(),
         )
 
     def _not_sharing_with(self) -> Iterator[tuple[str, str]]:
@@ -347,6 +351,7 @@ def _stranded(receiver: str, kind: str, group_keys: Sequence[str], incidents: in
 _ROW_READERS: Final[Sequence[Callable[[object], object]]] = (
     lambda row: Flood(*_row(row, str, str, str, int)),
     lambda row: _stranded(*_row(row, str, str, list, int)),
+    lambda row: Duplication(*_row(row, str, str, int)),
 )
 """These read a row of each list at the end of a report."""
 

@@ -17,6 +17,7 @@ from amfast.model.cluster_health import (
     MemberHealth,
     Report,
 )
+from amfast.model.duplication import Duplication
 from amfast.model.stranded import Stranded
 from amfast.model.timestamp import Time, format_ms
 
@@ -73,6 +74,7 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
     said = {problem.text for problem in problems}
     warnings = [
         *_stranded(reports),
+        *_duplicates(reports),
         *_shared("partly", {member: report.flaws for member, report in reports.items()}),
         *_differing(
             "template",
@@ -194,6 +196,19 @@ def _stranded(reports: Mapping[str, Report]) -> Iterator[Finding]:
             "or put the integration back until the alerts have ended"
         )
         yield Finding("stranded", tuple(by_member), text)
+
+
+def _duplicates(reports: Mapping[str, Report]) -> Iterator[Finding]:
+    """Yield one finding for each cause, however many members have had their notifications sent again."""
+    by_cause: dict[str, dict[str, Duplication]] = defaultdict(dict)
+    for member, report in reports.items():
+        for duplication in report.duplications:
+            by_cause[duplication.cause][member] = duplication
+    for by_member in by_cause.values():
+        integrations = _listed(sorted({each.integration for each in by_member.values()}))
+        advice = max(by_member.values(), key=attrgetter("took_ms")).advice
+        text = f"several members send the same notifications, lately to {integrations}. The likely cause: {advice}"
+        yield Finding("duplicates", tuple(by_member), text)
 
 
 def _outages(reports: Mapping[str, Report], now_ns: int) -> Iterator[Finding]:

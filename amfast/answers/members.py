@@ -24,15 +24,19 @@ from amfast.cluster.requests import RequestError, understands_requests
 from amfast.cluster.roster import LiveMember
 from amfast.events import NodeChanged, Recording
 from amfast.history.query import NoHistory, TooMuch
+from amfast.model.duplication import DuplicateCause
 from amfast.model.members import NONSENSE, Unasked, shown_name
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.runtime.clock import Clock
+from amfast.sharing.policy import configurations_in
 
 TIMEOUT_S: Final = 5.0
 """An answer waits this long for a member. One that has died counts as a member for some seconds more."""
 UNSIGNED_MAX: Final = 100
 _NOTICED_NS: Final = 60 * NS
 """A member that has gone may have written an entry of the log up to this long after this node last saw it."""
+_UNSTEADY_US: Final = 180_000_000
+"""For this long after a member has come or gone, that explains a duplicate."""
 _PRIVATE: Final = (
     "has a sign-in or access rules, and gossip has no TLS that verifies clients (--cluster.tls-config)"
 )
@@ -56,6 +60,7 @@ class ClusterMembers:
         self._since_ns = clock.now_ns()
         self._unsigned: dict[str, int | None] = {}
         """These members do not name themselves in the log. Each that has gone has the time of that."""
+        self._unsteady_until_us = 0
         peer.roster.watch(self._on_change)
 
     @property
@@ -141,6 +146,15 @@ class ClusterMembers:
         is_certain = len(possible) == 1 and at_ns >= self._since_ns
         return possible[0] if is_certain else ""
 
+    def cause_of_duplicates(self) -> DuplicateCause | None:
+        """Return what is wrong with the members that may have two of them send one notification."""
+        if self._clock.monotonic_us() < self._unsteady_until_us:
+            return DuplicateCause.MEMBERS
+        roster = self._peer.roster
+        announced = (roster.fields, *(member.fields for member in roster.others()))
+        in_force = {digest for fields in announced for digest in configurations_in(fields)[:1]}
+        return DuplicateCause.CONFIGURATIONS if len(in_force) > 1 else None
+
     def _by_shown_name(self) -> dict[str, LiveMember]:
         """Return the other members. One that had this node's address, or another's, before a restart is left out."""
         members = {_shown(member): member for member in self._peer.roster.others()}
@@ -150,6 +164,8 @@ class ClusterMembers:
     def _on_change(self, name: str) -> None:
         member = self._peer.roster.get(name)
         before = self._live.pop(name, None)
+        if (before is None) != (member is None) and self._peer.is_settled:
+            self._unsteady_until_us = self._clock.monotonic_us() + _UNSTEADY_US
         if before in self._unsigned and before not in self._live.values():
             self._unsigned[before] = self._clock.now_ns()
         if member is None:

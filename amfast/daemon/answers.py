@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from amfast import __version__
 from amfast.answers.cluster_answers import ClusterAnswers
@@ -10,11 +10,14 @@ from amfast.answers.members import ClusterMembers, private
 from amfast.cluster.peer import Peer
 from amfast.cluster.questions import BYTES
 from amfast.daemon.coordinator import Coordinator
+from amfast.daemon.parts import logger
 from amfast.events import NodeChanged, Recording
 from amfast.history.asking import KIND, ClusterHistory
 from amfast.history.history import History
 from amfast.history.query import NoHistory
 from amfast.matching.search_thread import SearchThread
+from amfast.model.duplication import Duplication
+from amfast.notify.health.duplicates import Duplicates
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.reading.peer_notifications import PeerNotifications
 from amfast.runtime.clock import Clock
@@ -36,6 +39,7 @@ class AnsweringParts:
         self._nflog = nflog
         self._recording = recording
         self._clock = clock
+        self._duplicates: Duplicates | None = None
         self.members = None
         if peer is not None:
             self.members = ClusterMembers(peer, clock, recording)
@@ -44,6 +48,21 @@ class AnsweringParts:
         self.history = None if history is None else ClusterHistory(history, self.members)
         self.logged: PeerNotifications | None = None
         """This knows what other nodes have notified. It is None if clustering is off."""
+
+    def watch_duplicates(
+        self, peer_timeout_s: float, last_peer_wait_s: Callable[[], float]
+    ) -> Duplicates | None:
+        """Begin to compare the peers' notifications with those of this node. Returns None if clustering is off."""
+        if self.members is not None:
+            cause = self.members.cause_of_duplicates
+            self._duplicates = Duplicates(
+                self._nflog, peer_timeout_s, last_peer_wait_s, cause, self._clock, logger("cluster")
+            )
+        return self._duplicates
+
+    def duplications(self) -> tuple[Duplication, ...]:
+        """See :meth:`amfast.notify.health.duplicates.Duplicates.going_on`."""
+        return () if self._duplicates is None else self._duplicates.going_on()
 
     def begin_recording(self) -> None:
         """Record what happens from now on. Call this once the node has its address and has read its files."""
@@ -61,6 +80,8 @@ class AnsweringParts:
 
     def begin(self, coordinator: Coordinator) -> Iterator[None]:
         """Return the steps that have waited for the first configuration."""
+        if self._duplicates is not None:
+            coordinator.applied.listen(self._duplicates.forget_sent)
         if self.logged is not None:
             coordinator.applied.listen(self.logged.follow_configuration)
             yield from self.logged.begin(lambda: (coordinator.config, coordinator.routes))

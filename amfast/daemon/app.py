@@ -248,6 +248,9 @@ class App:
         self._open_folder()
         self._web.check_start(config)
         self._answers.begin_recording()
+        self._counts.duplicates = self._answers.watch_duplicates(
+            options.cluster_peer_timeout_s, self._last_peer_wait_s
+        )
         self._downtime_news.begin()
         if self._peer is not None:
             self._replicate(self._peer)
@@ -605,6 +608,7 @@ class App:
             disks=[self._folder] if self._history is None else [self._folder, self._history],
             limited_ns=lambda: self._store.limited_ns,
             memory=self._memory,
+            duplications=self._answers.duplications,
             sender_warnings=self._store.senders.warnings,
             silence_warnings=self._excluding.warnings,
             log=parts.logger("cluster"),
@@ -660,14 +664,8 @@ class App:
             self._folder,
             self.health.missing_files,
         ]
-        if self._peer is not None:
-            measured.append(self._peer)
-        if self.sharing is not None:
-            measured.append(self.sharing)
-        if self._history is not None:
-            measured.append(self._history)
-        if self._recorder is not None:
-            measured.append(self._recorder)
+        optional = self._peer, self.sharing, self._history, self._recorder
+        measured += [part for part in optional if part is not None]
         return Site(
             ports,
             options,

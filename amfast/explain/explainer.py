@@ -321,11 +321,14 @@ class _Explainer:
         """The notification log mostly suffices for an alert that fires, which spares the history a search.
 
         But the log forgets an alert that expires. If its sender was only cut off, it comes back with its old start.
-        Nor does the log say what has held up a page, or where an earlier configuration has sent it.
+        Nor does the log say what has held up a page, where an earlier configuration has sent it, or whether
+        several nodes have.
         """
         integrations = [integration for group in groups for integration in group.integrations]
         has_doubt = any(integration.doubt for integration in integrations)
-        if has_doubt or any(group.is_restored for group in groups):
+        has_peers = self._parts.peer is not None and len(self._parts.peer.members()) > 1
+        may_have_copies = has_peers and self._parts.history and any(each.last for each in integrations)
+        if has_doubt or may_have_copies or any(group.is_restored for group in groups):
             return True
         if any(integration.last and integration.last.has_only_changes for integration in integrations):
             return True

@@ -235,6 +235,18 @@ class PastMute(NamedTuple):
         return NEVER_NS
 
 
+class PastMessage(NamedTuple):
+    """A notification in the history that has had the alert."""
+
+    integration: tuple[str, str]
+    group_id: str
+    fires: bool
+    checksum: str
+    """This is equal for notifications with the same alerts."""
+    node: str
+    at_ns: int
+
+
 @dataclass(slots=True)
 class LastFiring:
     """What the history has of the last firing of an alert. Integrations are given by receiver and name.
@@ -281,6 +293,8 @@ class LastFiring:
     """The routes that took it when it began. Earlier versions have not recorded them."""
     unannounced: dict[str, WhyUnannounced] = field(default_factory=dict)
     """By receiver, the cause that its group has recorded. Earlier versions have recorded none."""
+    messages: list[PastMessage] = field(default_factory=list)
+    """The notifications of its incident whose nodes are known, the earliest first."""
     named_ns: dict[tuple[str, str], int] = field(default_factory=dict)
     """When a notice has named it as over to an integration."""
     no_news: set[str] = field(default_factory=set)

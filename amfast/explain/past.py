@@ -7,7 +7,7 @@ from dataclasses import replace
 from itertools import chain
 from typing import Any, Final
 
-from amfast.explain.explanation import LastFiring, LastNotification, PastMute, PastRoute
+from amfast.explain.explanation import LastFiring, LastNotification, PastMessage, PastMute, PastRoute
 from amfast.explain.roles import is_fallback, recorded_owner
 from amfast.model.alert import NEVER_NS
 from amfast.model.duration import parse_duration
@@ -166,6 +166,11 @@ def _last_incident(mentions: Sequence[Mention]) -> tuple[LastFiring, Sequence[Me
             first = past.notified_first.get(_integration(mention))
             if first is not None and mention.at_ns < (first.at_ns or 0):
                 past.errors_before_page.setdefault(_integration(mention), _error(mention))
+    past.messages = [
+        _message(mention)
+        for mention in chain.from_iterable(firings)
+        if "checksum" in mention.entry and "node" in mention.entry
+    ][::-1]
     past.lacks_start = not any(mention.kind == "fired" for mention in firings[-1])
     past.incident_began_ns = _incident_began_ns(events[: sum(map(len, firings))])
     _note_mutes(past, [mention for mention in reversed(mentions) if mention.kind in MUTES])
@@ -418,6 +423,14 @@ def _notification(mention: Mention) -> LastNotification:
         warning=mention.entry.get("warning", ""),
         has_only_changes="onlyChanges" in mention.entry,
         waited_ns=int(mention.entry.get("waitedSeconds", 0)) * NS,
+    )
+
+
+def _message(mention: Mention) -> PastMessage:
+    entry = mention.entry
+    fires = mention.alert["state"] == "firing"
+    return PastMessage(
+        _integration(mention), entry["group"]["id"], fires, entry["checksum"], entry["node"], mention.at_ns
     )
 
 

@@ -9,6 +9,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
+from amfast.explain.copies import copies
 from amfast.explain.explanation import (
     ExplainedFallback,
     ExplainedGroup,
@@ -65,6 +66,7 @@ def _all(about: Explanation) -> Iterator[str]:
     if about.unknown is not None:
         yield from _no_such_alert(about, about.unknown)
     yield from _notifications(about)
+    yield from copies(about)
     if about.wrong_clock:
         doubt = "It may have ended" if about.state == "firing" else "It may still fire"
         yield f"{doubt}, because {about.wrong_clock}."

@@ -186,6 +186,9 @@ class HistorySelection:
         if entry.kind in NOTIFICATIONS:
             firing = sum(states.values())
             fields |= {"firing": firing, "resolved": len(alerts) - firing}
+            if self._node and entry.kind == "notified":
+                # Sums do not depend on the order, in which the records of two nodes may differ.
+                fields["checksum"] = f"{crc32(b'%d %d' % (sum(entry.alerts), sum(entry.others))):08x}"
         else:
             fields["total"] = len(alerts)
         keeps_all = self._is_compared and entry.kind in BY_ALERT

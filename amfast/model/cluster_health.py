@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final, Literal
 
 from amfast.model.dataclass import dataclass
+from amfast.model.duplication import Duplication
 from amfast.model.labels import Labels
 from amfast.model.named_tuple import NamedTuple
 from amfast.model.stranded import Stranded
@@ -117,6 +118,7 @@ class Report:
     floods: tuple[Flood, ...] = ()
     """The floods of the last day."""
     stranded: tuple[Stranded, ...] = ()
+    duplications: tuple[Duplication, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

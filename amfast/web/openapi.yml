@@ -1191,6 +1191,9 @@ components:
         firing: *integer
         resolved: *integer
         attempts: *integer
+        checksum:
+          type: string
+          description: In a cluster, this is equal for notifications with the same firing and resolved alerts, whatever the filter.
         fromLog: &fromLog {type: boolean, description: Only the notification log shows this notification.}
         error: {type: string, description: One that begins with `never arrived` means that the alerts will not be sent there.}
         warning: {type: string, description: What did not work of a notification that was delivered.}

@@ -73,6 +73,14 @@ groups:
       description: >-
         The service takes no more, so alerts are notified late. amfast-tool cluster names the receiver if firing alerts
         wait. Route this alert to another service, or it waits too.
+  - alert: AmfastNotificationsDuplicated
+    # The duplicates of one restart or network fault leave the range before the wait is over.
+    expr: sum by (job) (increase(amfast_notifications_duplicated_total{job="alertmanager"}[30m])) > 0
+    for: 40m
+    labels: {severity: warning}
+    annotations:
+      summary: Several nodes keep sending the same notifications
+      description: The label cause of amfast_notifications_duplicated_total has the likely cause, and amfast-tool cluster the remedy.
   - alert: AmfastAlertsNotShared
     expr: >-
       min by (job, instance) (amfast_shared_alerts_peer{job="alertmanager"}) == 0

@@ -215,3 +215,17 @@ tests:
     eval_time: 15m
     exp_samples:
     - {labels: '{alertname="AmfastSenderRefused", instance="a"}', value: 1}
+
+- name: duplicates come once, and later go on
+  interval: 1m
+  input_series:
+  - {series: 'amfast_notifications_duplicated_total{job="alertmanager", instance="a", cause="members"}', values: '0 0 40x140'}
+  - {series: 'amfast_notifications_duplicated_total{job="alertmanager", instance="a", cause="gossip"}', values: '0x70 1x20 2x20 3x20'}
+  promql_expr_test:
+  - expr: count(max_over_time(ALERTS{alertstate="firing"}[1h]))
+    eval_time: 60m
+    exp_samples: []
+  - expr: sum by (alertname) (ALERTS{alertstate="firing"})
+    eval_time: 120m
+    exp_samples:
+    - {labels: '{alertname="AmfastNotificationsDuplicated"}', value: 1}

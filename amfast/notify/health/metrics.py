@@ -11,6 +11,7 @@ from amfast.config.receivers import BUILT
 from amfast.model.dataclass import dataclass
 from amfast.model.metric import Family, Histogram
 from amfast.model.notification import FailureReason
+from amfast.notify.health.duplicates import Duplicates
 
 INTEGRATIONS = BUILT
 """The kinds of ``alertmanager.yml`` have their series from the start, so that rates work before the first notification.
@@ -48,6 +49,8 @@ class NotifyCounts:
         """The attempts to send a notice, by the kind of integration and the result."""
         self.short_flushes = self.long_flushes = 0
         self.decisions = self.decisions_of_rules = 0
+        self.duplicates: Duplicates | None = None
+        """This is None if clustering is off."""
 
     def of(self, integration: str, receiver: str) -> IntegrationCounts:
         """The counters for the notifications of a receiver through a kind of integration."""
@@ -111,6 +114,8 @@ class NotifyCounts:
             [(("short",), self.short_flushes), (("long",), self.long_flushes)],
             ("way",),
         )
+        if self.duplicates is not None:
+            yield from self.duplicates.metrics()
         predicted = self.decisions - self.decisions_of_rules
         yield Family(
             "amfast_decisions_total",

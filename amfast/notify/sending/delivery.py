@@ -493,9 +493,14 @@ class Delivery(DeliveryRecords):
         data, texts = carried_receiver_data(due), texts_to_log(due, before, notification)
         if data or texts:
             data = with_texts(data, texts)
-        return nflog.record(
+        at_ns = nflog.record(
             key, due.firing, due.resolved, interval_ns, data, is_on_time=is_on_time, hides_firing=hides_firing
         )
+        if (duplicates := self.context.counts.duplicates) is not None:
+            duplicates.note_entry(
+                key, due_us, sent_us, case.flush.repeat_interval_ns if due.sent_alerts else 0
+            )
+        return at_ns
 
     def _report(self, outgoing: Outgoing, group: GroupInfo, at_ns: int) -> None:
         """Report a delivered notification to the event recorder and the history."""

@@ -1,0 +1,67 @@
+"""Duplicate notifications that go on, and the words for their causes."""
+
+from __future__ import annotations
+
+from enum import StrEnum
+from typing import Final
+
+from amfast.model.duration import format_duration
+from amfast.model.named_tuple import NamedTuple
+from amfast.model.timestamp import NS
+
+COPY_NS: Final = 120 * NS
+"""A duplicate follows within this time and the peer wait. Later, the same alerts may have a reason of their own."""
+
+
+class DuplicateCause(StrEnum):
+    """Why a member has likely sent a notification again. The values are labels of a metric."""
+
+    SLOW_RECEIVER = "slow_receiver"
+    DELAYED = "delayed"
+    CLOCKS = "clocks"
+    MEMBERS = "members"
+    CONFIGURATIONS = "configurations"
+    COLLISION = "collision"
+    GOSSIP = "gossip"
+
+
+_ADVICE: Final[dict[str, str]] = {
+    DuplicateCause.SLOW_RECEIVER: (
+        "the service takes up to {took} to answer, and the next member waits only for --cluster.peer-timeout; "
+        "raise that flag at all members"
+    ),
+    DuplicateCause.DELAYED: (
+        "the first member needs retries or waits for its turn, so that the next one sends too; "
+        "see why attempts fail, or raise --cluster.peer-timeout"
+    ),
+    DuplicateCause.CLOCKS: "the clock of a member is ahead, so that it repeats too early; synchronize the clocks",
+    DuplicateCause.MEMBERS: (
+        "members keep losing sight of each other; see whether they restart, and open the gossip port for TCP and UDP"
+    ),
+    DuplicateCause.CONFIGURATIONS: "the configurations differ; give all members the same files, and reload each",
+    DuplicateCause.COLLISION: (
+        "members send at the same moment; give all the same --cluster.peer-timeout, "
+        "and see whether the first one lacks CPU"
+    ),
+    DuplicateCause.GOSSIP: (
+        "gossip comes late or is lost; check the network between the members and their CPU, "
+        "or raise --cluster.peer-timeout"
+    ),
+}
+
+
+class Duplication(NamedTuple):
+    """That other members keep sending what a node has sent."""
+
+    cause: str
+    """A member of a later version may know more than those of :class:`DuplicateCause`."""
+    integration: str
+    """This has got the last duplicate, such as ``pager/webhook[0]``."""
+    took_ms: int
+    """The longest time for which the node has waited for the answer to such a notification."""
+
+    @property
+    def advice(self) -> str:
+        """The cause in words, and what to do."""
+        took = format_duration(max(round(self.took_ms / 1000), 1) * NS)
+        return _ADVICE.get(self.cause, "unknown to this version").format(took=took)
