@@ -132,3 +132,19 @@ def test_of_a_storm_only_the_first_notifications_are_remembered_and_later_ones_t
         nodes.post(*({"i": name} for name in "fghij"))
         nodes.pass_s(20)
         assert counted(nodes) == {"slow_receiver": 3}
+
+
+def test_retries_that_use_up_the_peer_timeout_are_the_cause():
+    with Nodes(BY_ALERT, 2).without_probes() as nodes:
+        nodes.receivers["page"].mode = "fails"
+        heal = nodes.cut_off(0)
+        nodes.post({"i": "a"})
+        nodes.pass_s(13)
+        nodes.receivers["page"].mode = "well"
+        nodes.receivers["page"].cut_off = {1}
+        nodes.pass_s(15)
+        nodes.receivers["page"].cut_off = set()
+        nodes.pass_s(40)
+        heal()
+        nodes.pass_s(100)
+        assert (len(nodes.notified), counted(nodes)) == (2, {"delayed": 1})
