@@ -10,7 +10,8 @@ from typing import Final
 
 from amfast.config.files import read_secret
 from amfast.config.kinds import JoinedName, Secret
-from amfast.config.receivers.common import value_of
+from amfast.config.receivers.common import block_of, value_of
+from amfast.config.schema import rows_of
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import IntegrationConfig
 from amfast.config.url import Url
@@ -44,11 +45,19 @@ def audience_digest(config: IntegrationConfig, receiver_name: str) -> bytes:
 
 def credentials_digest(config: IntegrationConfig) -> bytes:
     """Tells apart integrations with one audience, by their secrets and files as written, and a webhook's payload."""
-    credentials = [_written_text(value) for value in credentials_of(config)]
+    credentials = [_written_text(value) for value in _credentials(config)]
     return _hashed([credentials, _plain(getattr(config, "payload", None))])[:_CREDENTIALS_BYTES]
 
 
-def credentials_of(value: object, key: str = "") -> Iterator[object]:
+def login_digest(config: IntegrationConfig) -> str:
+    """Is the same for integrations that reach their service in the same way, and with the same credentials."""
+    audience = config.audience_keys()
+    keys = [row.field for row in rows_of(block_of(config.kind)) if row.field not in audience]
+    credentials = [_written_text(value) for key in keys for value in _credentials(getattr(config, key), key)]
+    return _hashed([credentials, _as_written(getattr(config, "http_config", None))]).hex()
+
+
+def _credentials(value: object, key: str = "") -> Iterator[object]:
     """The secrets, the names of files and the passwords of URLs in a part of a configuration."""
     if isinstance(value, Secret) or (value and isinstance(value, str) and key.endswith(("_file", "files"))):
         yield value
@@ -56,10 +65,10 @@ def credentials_of(value: object, key: str = "") -> Iterator[object]:
         yield from filter(None, [value.password()])
     elif isinstance(value, tuple):
         for item in value:
-            yield from credentials_of(item, key)
+            yield from _credentials(item, key)
     elif is_dataclass(value):
         for field in fields(value):
-            yield from credentials_of(getattr(value, field.name), field.name)
+            yield from _credentials(getattr(value, field.name), field.name)
 
 
 def _as_written(value: object) -> object:

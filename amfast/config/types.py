@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import field
 from typing import ClassVar, Final, Protocol, Self
 
@@ -70,6 +70,7 @@ class IntegrationConfig(Protocol):
     """``webhook``, ``email`` …"""
     is_chat: ClassVar[bool]
     kept_for_a_group: ClassVar[str]
+    default_timeout_s: ClassVar[float]
 
     @property
     def send_resolved(self) -> bool: ...
@@ -81,6 +82,8 @@ class IntegrationConfig(Protocol):
     def audience(self) -> dict[str, object]: ...
 
     def destination_keys(self) -> tuple[str, ...]: ...
+
+    def counted(self, texts: Sequence[str]) -> Sequence[str]: ...
 
     def pace(self) -> Pace: ...
 

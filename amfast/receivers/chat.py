@@ -5,24 +5,31 @@ from __future__ import annotations
 from abc import abstractmethod
 from bisect import bisect_right
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import replace
 from typing import Any, Final, TypeVar
 
-from amfast.config.receivers.common import HttpIntegration
+from amfast.config.kinds import Secret
+from amfast.config.receivers.common import HttpIntegration, IntegrationBlock, value_of
+from amfast.config.url import Url
 from amfast.model.lazy_regex import lazy_regex
 from amfast.model.notice import LINE_CHARS, Notice
 from amfast.model.notification import Notification, NotifyError
 from amfast.receivers.fallback_texts import FallbackTexts
-from amfast.receivers.limits import Limit
+from amfast.receivers.limits import Limit, utf8_bytes
 from amfast.receivers.markups import WITHOUT_ESCAPES, Markup, percent_encoded
+from amfast.receivers.notifier import text_in_file
 from amfast.receivers.pager import Pager
 from amfast.receivers.requests import cut_to_chars, filled
+from amfast.receivers.services import kind_at
 from amfast.receivers.texts import Texts
 
 NOTICE_TITLE: Final = "Notice"
 """A notice has this title where the messages have one. Its own words are all in the text, which has room for them."""
 NOTICE_COLOR: Final = "808080"
 """Grey says neither that something fires nor that it is resolved."""
+_SURE_BYTES: Final = 1000
+"""A notice that was refused is sent once more at this size."""
 _UNSAFE_IN_LINK: Final = lazy_regex(r"(?P<spared>^\w+://[^/\s]*)|[^A-Za-z0-9/:?#&=%+,;._-]")
 
 C = TypeVar("C", bound=HttpIntegration)
@@ -35,8 +42,32 @@ class Chat(Pager[C]):
         notification = texts.notification
         if notification.notice is None:
             await super().send(texts)
-        else:
-            await self.announce(FallbackTexts(texts), NoticeText(notification.notice, notification))
+            return
+        service = self.foreign_service()
+        notice = NoticeText(notification.notice, notification, service.notice_bytes if service else 0)
+        try:
+            await self.announce(FallbackTexts(texts), notice)
+        except NotifyError as error:
+            # Nothing is known of the limit of a server that only imitates the service, nor of its words for it.
+            is_refused = not (error.retry or error.is_misdirected) and error.reason == "clientError"
+            if not is_refused or notice.written_bytes <= _SURE_BYTES:
+                raise
+            await self.announce(
+                FallbackTexts(texts), NoticeText(notification.notice, notification, _SURE_BYTES)
+            )
+
+    def foreign_service(self) -> type[IntegrationBlock] | None:
+        """The kind of the service behind the address, if that is known to be another than the integration's own."""
+        for key in self.config.audience_keys():
+            value = value_of(self.config, key)
+            address = value.reveal() if isinstance(value, Secret | Url) else ""
+            if value and key.endswith("url_file"):
+                with suppress(NotifyError):  # The attempt reports this, if it needs the file.
+                    address = text_in_file(str(value), key)
+            if address:
+                kind = kind_at(address)
+                return None if kind is type(self.config) else kind
+        return None
 
     def shown_text(self, notification: Notification) -> str:
         """See :class:`amfast.model.notification.Integration`."""
@@ -81,9 +112,15 @@ def shown_of_post(post: Mapping[str, Any]) -> Iterator[str]:
 
 
 class NoticeText:
-    """Writes a notice for a service's limit, and notes in the notification how many lines have had room."""
+    """Writes a notice for a service's limit, and notes in the notification how many lines have had room.
 
-    def __init__(self, notice: Notice, notification: Notification) -> None:
+    ``most_bytes`` lowers that limit, unless it is 0.
+    """
+
+    def __init__(self, notice: Notice, notification: Notification, most_bytes: int = 0) -> None:
+        self.written_bytes = 0
+        """The size of the text that was written last."""
+        self._most_bytes = most_bytes
         self.is_reply = notice.is_reply
         self.link = _UNSAFE_IN_LINK.sub(percent_encoded, notice.link)
         """The address in the web UI, without a character that would end a link early."""
@@ -99,6 +136,11 @@ class NoticeText:
 
         ``in_paragraphs`` is for Markdown that ignores a single line break, and makes no link of a bare address.
         """
+        if 0 < self._most_bytes < limit.most:
+            own_size = limit.size
+            limit = limit._replace(
+                most=self._most_bytes, size=lambda text: max(own_size(text), utf8_bytes(text))
+            )
         notice = self._notice
         gap = "\n\n" if in_paragraphs else "\n"
         headline = self.headline(markup)
@@ -123,7 +165,9 @@ class NoticeText:
         if size(count) > limit.most:
             count = max(bisect_right(range(count), limit.most, key=size) - 1, 0)
         self._notification.lines_shown = count
-        return limit.truncate(headline, below_headline(count))
+        text = limit.truncate(headline, below_headline(count))
+        self.written_bytes = utf8_bytes(text)
+        return text
 
     def body(
         self,

@@ -6,13 +6,12 @@ import hashlib
 import math
 import re
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from typing import Final, TypeVar
 
 from amfast.config.http import HttpConfig
-from amfast.config.integration_digests import address_templates, service_digest
+from amfast.config.integration_digests import address_templates, login_digest, service_digest
 from amfast.config.kinds import Secret
 from amfast.config.receivers.common import value_of
 from amfast.config.receivers.slack import SlackConfig
@@ -66,7 +65,7 @@ def destination_of(
     if isinstance(config, WechatConfig):
         recipients = config.recipients()
         texts += recipients.values()
-        make = partial(_of_recipients, config.kind, config.pace(), receiver, tuple(recipients))
+        make = partial(_of_recipients, config, receiver, tuple(recipients))
     if not any(TEMPLATE_MARK in text for text in texts):
         return make(texts)
     receiver_pace = None if receiver is None else receiver.extra.pace
@@ -82,14 +81,19 @@ def announcing_chat_of(config: IntegrationConfig, templates: Renderer, receiver:
 
 
 def chat_of(config: IntegrationConfig, templates: Renderer) -> ChatOf | None:
-    """Return where people read an integration's messages, whichever receiver has it; None unless that is a chat."""
+    """Return where people read an integration's messages, whichever receiver has it; None unless that is a chat.
+
+    One notice serves all integrations of a chat. A gateway may choose the readers by the credentials, so those count.
+    """
     if not config.is_chat:
         return None
-    texts = [text for key in config.destination_keys() for text in _texts(key, value_of(config, key))]
-    texts += [text for key in config.audience_keys() for text in (key, *_texts(key, value_of(config, key)))]
+    keys = dict.fromkeys((*config.audience_keys(), *config.destination_keys()))
+    named = [(key.removesuffix("_file"), text) for key in keys for text in _texts(key, value_of(config, key))]
+    texts = [text for _, text in named]
+    digest = partial(_digest, config.kind, login_digest(config), *(key for key, _ in named))
     if not any(TEMPLATE_MARK in text for text in texts):
-        return _digest(config.kind, *texts)
-    return partial(_rendered, lambda rendered: _digest(config.kind, *rendered), texts, templates)
+        return digest(*texts)
+    return partial(_rendered, lambda rendered: digest(*rendered), texts, templates)
 
 
 def address_of(config: IntegrationConfig, templates: Renderer) -> TemplatedAddress | None:
@@ -152,21 +156,26 @@ def _rendered(
 ) -> T:
     """Call ``make`` with the rendered texts.
 
-    If a template fails, it gets them unrendered. All such notifications then share a pace, which errs on the slow side.
+    A template that fails stays unrendered. The others still tell apart the readers of such notifications.
     """
     alerts = notification.alerts
     data = data_of(notification, listing=MessageListing(alerts.first(_ALERTS_SEEN), alerts))
     data.steps_max = _STEPS_MAX
-    with suppress(TemplateError):
-        return make([templates.text(text, data, _CHARS_MAX) for text in texts])
-    return make(texts)
+    rendered = []
+    for text in texts:
+        try:
+            rendered.append(templates.text(text, data, _CHARS_MAX))
+        except TemplateError:
+            rendered.append(text)
+    return make(rendered)
 
 
 def _of_recipients(
-    kind: str, service_pace: Pace, receiver: Receiver | None, keys: Sequence[str], texts: Sequence[str]
+    config: IntegrationConfig, receiver: Receiver | None, keys: Sequence[str], texts: Sequence[str]
 ) -> Destination:
     """Make the destination of a service that counts for each recipient. The last texts are the lists of ``keys``."""
-    application, lists = texts[: -len(keys)], texts[-len(keys) :]
+    application, lists = config.counted(texts[: -len(keys)]), texts[-len(keys) :]
+    kind, service_pace = config.kind, config.pace()
     names = sorted(
         {
             f"{key} {name}"

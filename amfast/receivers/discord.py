@@ -22,7 +22,7 @@ from amfast.receivers.simplified import Simplified, differences
 
 _TITLE: Final = default("discord.default.title")
 _MESSAGE: Final = default("discord.default.message")
-_CONTENT: Final = Limit(2000)
+_CONTENT: Final = Limit(DiscordConfig.notice_bytes)
 _TITLE_CHARS: Final = 256
 _DESCRIPTION: Final = Limit(4096, note=markdown_note)
 _URLS_REMEMBERED: Final = 1000

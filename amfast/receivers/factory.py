@@ -14,6 +14,7 @@ from amfast.config.receivers.robots import ROBOTS
 from amfast.config.types import IntegrationConfig, Receiver
 from amfast.model.errors import AmfastError
 from amfast.model.notification import Integration, Notification
+from amfast.receivers.default_timeout import DefaultTimeout
 from amfast.receivers.file_retry import FileRetry
 from amfast.receivers.hints import Hinted
 from amfast.receivers.mail.client import MailClient
@@ -56,6 +57,8 @@ def build(
             integration = _INTEGRATIONS[config.kind](config, index, client, templates, pause)
         except AmfastError as error:
             raise AmfastError(f"receiver {receiver.name!r}, {config.kind}[{index}]: {error}") from None
+        if config.default_timeout_s and getattr(config, "timeout_ns", 0) <= 0:
+            integration = DefaultTimeout(integration, config.default_timeout_s)
         if config.kind != "email":  # A mail server's refusal gets its hint where the conversation is known.
             integration = Hinted(integration, config)
         if receiver.extra.only_changes:

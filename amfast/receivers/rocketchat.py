@@ -27,7 +27,7 @@ from amfast.receivers.requests import Request, address, cut_to_chars, filled, js
 
 _TITLE: Final = default("rocketchat.default.title")
 _TITLE_CHARS: Final = 1024
-_MESSAGE: Final = Limit(5000, utf16_units, markdown_note)
+_MESSAGE: Final = Limit(RocketchatConfig.notice_bytes, utf16_units, markdown_note)
 """This is the default limit of a message. None is known for an attachment, so it applies only after a refusal."""
 _SIZE_EXCEEDED: Final = b"error-message-size-exceeded"
 _BAD_REQUEST: Final = 400

@@ -14,6 +14,7 @@ from amfast.config.kinds import Secret
 from amfast.config.receivers.common import HttpIntegration
 from amfast.config.url import url_problem
 from amfast.model.notification import NotifyError
+from amfast.receivers.default_timeout import UNHURRIED_S
 from amfast.receivers.notifier import Notifier, with_parts
 from amfast.receivers.payload import Pause, check_status
 from amfast.receivers.requests import Request
@@ -47,7 +48,7 @@ class Sender(Notifier[C]):
                 request.url,
                 headers=request.headers,
                 body=request.body,
-                timeout_s=self._timeout_s,
+                timeout_s=self._timeout_s or (UNHURRIED_S.get() if request.once else None),
                 config=request.config or self._http_config,
                 sign=request.sign,
                 once=request.once,

@@ -1,56 +1,58 @@
-"""Recognises the service behind an address, because a rate belongs to the service and not to the key that names it.
+"""Recognises the service behind an address, because limits belong to the service and not to the key that names it.
 
 For example, Discord takes Slack's format at ``…/webhooks/1/token/slack``. A ``slack_configs`` with that URL and a
-``discord_configs`` with ``…/webhooks/1/token`` are one destination, with Discord's rate.
+``discord_configs`` with ``…/webhooks/1/token`` are one destination, with Discord's rate and Discord's size of a notice.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import lru_cache
 from typing import Final
 
-from amfast.config.receivers.discord import DiscordConfig
+from amfast.config.receivers.common import IntegrationBlock, declared_kinds
 from amfast.config.receivers.msteams import MsteamsConfig
 from amfast.config.receivers.msteamsv2 import Msteamsv2Config
-from amfast.config.receivers.robots import DingtalkConfig, FeishuConfig, WecomConfig
+from amfast.config.receivers.service_urls import plain_url
 from amfast.config.receivers.slack import SlackConfig
 from amfast.config.receivers.webhook import WebhookConfig
 from amfast.config.types import IntegrationConfig
-from amfast.model.lazy_regex import lazy_regex
 
-_BY_ADDRESS: Final[dict[str, type[IntegrationConfig]]] = {
-    r"(?:\w+\.)?discord(?:app)?\.com/api/(?:v\d+/)?webhooks/": DiscordConfig,
-    r"hooks\.slack\.com/services/": SlackConfig,
-    r"oapi\.dingtalk\.com/robot/send": DingtalkConfig,
-    r"open\.(?:feishu\.cn|larksuite\.com)/open-apis/bot/": FeishuConfig,
-    r"qyapi\.weixin\.qq\.com/cgi-bin/webhook/send": WecomConfig,
-}
-_ADDRESS: Final = lazy_regex(f"(?i)https?://(?:{'|'.join(f'({address})' for address in _BY_ADDRESS)})")
-_SERVICES: Final = tuple(_BY_ADDRESS.values())
-_SLACK_FORMAT: Final = lazy_regex(r"/slack(?=\?|$)")
-_WORKFLOW: Final = lazy_regex(
-    r"(?i)[^?]*(?:/workflows/[^/?]+/triggers/|/powerautomate/|\.logic\.azure\.\w+[:/])"
-)
+_ADDRESSES_REMEMBERED: Final = 1000
 _TEAMS_CARD: Final = "application/vnd.microsoft.card"
+
+
+@lru_cache(_ADDRESSES_REMEMBERED)
+def kind_at(address: str) -> type[IntegrationBlock] | None:
+    """The kind of the service that an address shows; None for an unknown server, and for a text that is no URL."""
+    if (url := plain_url(address)) is not None:
+        for kind in declared_kinds():
+            if kind.service_url is not None and kind.service_url.fits(url):
+                return kind
+    return None
 
 
 def service_behind(
     config: IntegrationConfig, texts: Sequence[str]
 ) -> tuple[IntegrationConfig, Sequence[str]]:
-    """The kind whose limits hold for an integration, and the texts that name the destination there.
+    """The kind whose limits hold for an integration, and the texts by which it counts.
 
     ``texts`` are the values of the integration's ``destination_keys``, with their templates rendered.
     """
     for text in texts:
-        if (known := _ADDRESS.match(text)) and known.lastindex:
-            service = _SERVICES[known.lastindex - 1]
-            return (config, texts) if type(config) is service else (service(), [_SLACK_FORMAT.sub("", text)])
-        if _WORKFLOW.match(text) and _sends_cards(config):
-            return Msteamsv2Config(), texts
-    return config, texts
+        kind = kind_at(text)
+        if kind is None or not _has_rate_of(kind, config):
+            continue
+        if kind is SlackConfig and isinstance(config, SlackConfig):
+            break  # The channel counts too.
+        service = kind()
+        return service, service.counted([text])
+    return config, config.counted(texts)
 
 
-def _sends_cards(config: IntegrationConfig) -> bool:
+def _has_rate_of(kind: type[IntegrationBlock], config: IntegrationConfig) -> bool:
     """A workflow that gets no card may call or text somebody, and must not wait for the rate of a channel."""
-    is_webhook_with_card = isinstance(config, WebhookConfig) and _TEAMS_CARD in str(config.payload)
-    return is_webhook_with_card or isinstance(config, MsteamsConfig)
+    if kind is Msteamsv2Config:
+        is_webhook_with_card = isinstance(config, WebhookConfig) and _TEAMS_CARD in str(config.payload)
+        return is_webhook_with_card or isinstance(config, MsteamsConfig | Msteamsv2Config)
+    return bool(kind().pace().rates) or kind is SlackConfig

@@ -8,6 +8,7 @@ from typing import Any, Final
 
 from amfast.client.answers import Answer
 from amfast.config.receivers.common import default
+from amfast.config.receivers.discord import DiscordConfig
 from amfast.config.receivers.slack import SlackAction, SlackConfig, SlackConfirm
 from amfast.model.lazy_regex import lazy_regex
 from amfast.model.notification import FailureReason, Notification, NotifyError
@@ -28,12 +29,12 @@ _MESSAGE_TEXT: Final = Limit(40_000)
 _TEXT: Final = Limit(8000, utf8_bytes)
 _FIELD: Final = Limit(2000)
 """Slack accepts longer texts than these, and truncates them without an error."""
-_NOTICE: Final = Limit(4000, utf8_bytes)
-"""Slack asks for no more than this, and Discord takes little more in Slack's format."""
+_NOTICE: Final = Limit(SlackConfig.notice_bytes, utf8_bytes)
+"""Slack asks for no more than this."""
 _SHOWS_ATTACHMENTS: Final = lazy_regex(
-    r"^https://(?:[\w-]+\.)*(?:slack|slack-gov|discord|discordapp)\.com/|/hooks/(?:[a-z0-9]{26}|\w{17,24}/\w{48})$"
+    r"^https://(?:[\w-]+\.)*(?:slack|slack-gov)\.com/|/hooks/(?:[a-z0-9]{26}|\w{17,24}/\w{48})$"
 )
-"""These are the URLs of Slack, Discord, Mattermost and Rocket.Chat, which show both a text and its attachment.
+"""These are the URLs of Slack, Mattermost and Rocket.Chat, which show both a text and its attachment.
 
 Any other server may read only one of the two, so it gets a notice in both.
 """
@@ -102,6 +103,12 @@ class Slack(Chat[SlackConfig]):
         config = self.config
         url = self.secret_url(config.api_url, config.api_url_file, "api_url_file")
         text = notice.fitted(_NOTICE, _PLAIN)
+        if self.foreign_service() is DiscordConfig:
+            # Discord documents a size for the text, but none for an attachment in Slack's format.
+            self._reply(
+                await self.ask(Request(url, json_body(_addressed(config, fallback) | {"text": text}))), {}
+            )
+            return
         attachment = notice.attachment(text, fallback.word(config.title_link))
         # Slack has no escapes for emphasis, but reads none in a text that mrkdwn_in does not list.
         attachment |= {

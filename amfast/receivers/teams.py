@@ -24,8 +24,7 @@ TITLE_CHARS: Final = 500
 """Teams has no limit for a title. This one leaves room for the text in a card of any size."""
 CARD_BYTES: Final = 25_000
 """Teams takes about 28 KB with what it adds to a card. A workflow answers 202 to a larger card and then drops it."""
-_BYTES_SURE: Final = 12_000
-"""Connectors have been reported to refuse cards from 14,000 bytes on."""
+_BYTES_SURE: Final = MsteamsConfig.notice_bytes
 _FAILED: Final = b"Webhook message delivery failed"
 _STATUS: Final = lazy_regex(rb"returned HTTP error ([45]\d\d)")
 
@@ -50,7 +49,6 @@ class Teams(Chat[C]):
     async def announce(self, fallback: FallbackTexts, notice: NoticeText) -> None:  # noqa: ARG002 - the address is no template
         config = self.config
         url = self.secret_url(config.webhook_url, config.webhook_url_file, "webhook_url_file")
-        # Nobody makes a second attempt with a shorter notice, so a connector gets the size that it surely takes.
         most = _BYTES_SURE if isinstance(config, MsteamsConfig) else CARD_BYTES
         build = partial(self.notice_card, notice.headline())
         check_accepted(

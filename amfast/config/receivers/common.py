@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, fields, replace
 from typing import ClassVar, Final, Self, TypeVar
 
@@ -12,6 +12,7 @@ from amfast.config.headers import canonical
 from amfast.config.http import HttpConfig
 from amfast.config.kinds import BOOL, HTML_TEMPLATE, TEMPLATE, Secret
 from amfast.config.receivers.inspection import Keys
+from amfast.config.receivers.service_urls import ServiceUrl, plain_url
 from amfast.config.schema import Block, KeyRow, YamlCursor, key, rows_of
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.url import Url
@@ -27,6 +28,7 @@ OWN_HTTP: Final = "How HTTP requests are made. Replaces the global `http_config`
 _TEXT_KEYS: Final = ("text", "message", "message_text", "content")
 _JSON: Final = lazy_regex(r"""\s*(?:\{\s*"|\{\{[^{}]*\btoJson\b[^{}]*\}\}\s*$)""")
 """A template that begins as an object does, or that is one call of ``toJson``."""
+_CHAT_TIMEOUT_S: Final = 60
 _USER_KEYS: Final = (
     "http_config.basic_auth.username",
     "http_config.basic_auth.username_file",
@@ -60,6 +62,15 @@ class IntegrationBlock(Block):
     """The service's name, if it calls and escalates by itself. An acknowledgement in amfast does not stop that."""
     is_retried_on_429: ClassVar[bool] = False
     """Whether Alertmanager retries a 429 whatever time it names. It leaves the other kinds to the next flush."""
+    default_timeout_s: ClassVar[float] = 0
+    """When a request counts as hanging and is repeated, unless ``timeout`` is set; 0 for at the next flush.
+
+    It is short where the service merges a repeat, and long where that is a duplicate. A chat has a minute by default.
+    """
+    service_url: ClassVar[ServiceUrl | None] = None
+    """How the service's webhooks look. Its limits then hold for every kind that posts to one."""
+    notice_bytes: ClassVar[int] = 0
+    """The size to which another kind has to keep a notice that it posts to this service; 0 if its own will do."""
     known_words: ClassVar[Mapping[str, tuple[str, ...]]] = {}
     """By key, the only values that the service knows. Another one gets a warning."""
 
@@ -70,6 +81,8 @@ class IntegrationBlock(Block):
         if "kind" in vars(cls):
             _BY_KIND[cls.kind] = cls
             cls.is_chat |= cls.kind in CHATS
+            if cls.is_chat and not cls.default_timeout_s:
+                cls.default_timeout_s = _CHAT_TIMEOUT_S
 
     def used(self) -> Self:
         """The configuration for a receiver that a route names. Some values are filled in only then."""
@@ -95,6 +108,16 @@ class IntegrationBlock(Block):
             if field.name.endswith(("_file", "http_config"))
             or isinstance(getattr(self, field.name), Secret | Url)
         )
+
+    def counted(self, texts: Sequence[str]) -> Sequence[str]:
+        """The rendered values of :meth:`destination_keys`, without what makes no difference to the service."""
+        if self.pace() == UNPACED:
+            return texts
+        form = self.service_url
+        return [
+            text if (url := plain_url(text)) is None else str(form.counted_in(url) if form else url)
+            for text in texts
+        ]
 
     def pace(self) -> Pace:
         """The limits that the service documents for one destination."""
@@ -134,7 +157,12 @@ def listed(text: str, separator: str) -> tuple[str, ...]:
 
 def is_audience_key(name: str) -> bool:
     """Whether a key decides who reads the messages of any kind."""
-    return any(name in block().audience_keys() for block in _BY_KIND.values())
+    return any(name in block().audience_keys() for block in declared_kinds())
+
+
+def declared_kinds() -> Iterable[type[IntegrationBlock]]:
+    """The classes of all kinds."""
+    return _BY_KIND.values()
 
 
 def block_of(kind: str) -> type[IntegrationBlock]:

@@ -7,6 +7,7 @@ from typing import ClassVar
 from amfast.config.addresses import SECRET_URL
 from amfast.config.kinds import PATH, TEMPLATE, TEXT, Secret
 from amfast.config.receivers.common import HttpIntegration, default
+from amfast.config.receivers.service_urls import ServiceUrl
 from amfast.config.schema import key
 from amfast.model.dataclass import dataclass
 from amfast.model.hints import Hints
@@ -18,6 +19,14 @@ class DiscordConfig(HttpIntegration):
     """Posts to a Discord channel."""
 
     kind: ClassVar[str] = "discord"
+    service_url: ClassVar = ServiceUrl(
+        r"(?:\w+\.)?discord(?:app)?\.com",
+        r"/api/(?:v\d+/)?webhooks/([^/?]+/[^/?]+)",
+        r"/api/webhooks/\1",
+        usual_host="discord.com",
+        telltale=r"/api/(?:v\d+/)?webhooks/\d+/[^/?]+/slack(?:\?|$)",
+    )
+    notice_bytes: ClassVar = 2000
     is_chat: ClassVar = True
     ONE_OF: ClassVar = (("webhook_url", "webhook_url_file"),)
 

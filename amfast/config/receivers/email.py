@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import ClassVar, Final, TypeVar
 
@@ -49,6 +50,8 @@ class EmailConfig(IntegrationBlock):
 
     kind: ClassVar[str] = "email"
     is_mail: ClassVar = True
+    default_timeout_s: ClassVar[float] = 60
+    """This holds for each step before the mail itself, where a repeat is no duplicate."""
     is_retried_on_429: ClassVar = True
 
     send_resolved: bool = key(BOOL, False, "Whether resolved alerts are notified.", shown=True)
@@ -100,6 +103,10 @@ class EmailConfig(IntegrationBlock):
 
     def destination_keys(self) -> tuple[str, ...]:
         return "smarthost", "auth_username"
+
+    def counted(self, texts: Sequence[str]) -> Sequence[str]:
+        """Hosts and mailboxes have no letter case."""
+        return [text.lower() for text in texts]
 
     def pace(self) -> Pace:
         if self._is_microsoft:

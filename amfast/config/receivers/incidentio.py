@@ -20,6 +20,7 @@ class IncidentioConfig(HttpIntegration):
     """Posts to incident.io. Files in its own `http_config` are relative to the working directory."""
 
     kind: ClassVar[str] = "incidentio"
+    default_timeout_s: ClassVar[float] = 30
     kept_for_a_group: ClassVar = "alert"
     ringing_service: ClassVar = "incident.io"
     is_retried_on_429: ClassVar = True
@@ -36,7 +37,7 @@ class IncidentioConfig(HttpIntegration):
     timeout_ns: int = key(
         GO_DURATION,
         0,
-        "Time limit of one attempt; with 0, it depends on group_interval.",
+        "Time limit of one attempt; with 0, 30s, and more for a slow server.",
         name="timeout",
         shown=True,
     )

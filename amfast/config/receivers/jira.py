@@ -71,6 +71,7 @@ class JiraConfig(HttpIntegration):
     """Opens, changes and resolves issues in Jira."""
 
     kind: ClassVar[str] = "jira"
+    default_timeout_s: ClassVar[float] = 60
     kept_for_a_group: ClassVar = "issue"
     is_retried_on_429: ClassVar = True
 

@@ -7,6 +7,7 @@ from typing import ClassVar
 from amfast.config.addresses import SECRET_URL
 from amfast.config.kinds import PATH, TEMPLATE, Secret
 from amfast.config.receivers.common import HttpIntegration, default
+from amfast.config.receivers.service_urls import ServiceUrl
 from amfast.config.schema import key
 from amfast.model.dataclass import dataclass
 from amfast.model.hints import Hints, Status
@@ -18,6 +19,12 @@ class MsteamsConfig(HttpIntegration):
     """Posts to Microsoft Teams in the format of its retired connectors. Prefer `msteamsv2_configs`."""
 
     kind: ClassVar[str] = "msteams"
+    service_url: ClassVar = ServiceUrl(
+        r"[\w.-]+\.webhook\.office\.com|outlook\.office(?:365)?\.com", r"/webhook(?:b2)?/[^?]+"
+    )
+    notice_bytes: ClassVar = 12_000
+    """Connectors have been reported to refuse cards from 14,000 bytes on."""
+    default_timeout_s: ClassVar[float] = 130
     is_chat: ClassVar = True
     ONE_OF: ClassVar = (("webhook_url", "webhook_url_file"),)
 

@@ -9,6 +9,7 @@ from amfast.config.addresses import SECRET_URL
 from amfast.config.globals import global_of
 from amfast.config.kinds import PATH, TEMPLATE, Secret
 from amfast.config.receivers.common import HttpIntegration, default, with_http
+from amfast.config.receivers.service_urls import ServiceUrl
 from amfast.config.schema import YamlCursor, key
 from amfast.model.dataclass import dataclass
 from amfast.model.hints import Hints
@@ -20,6 +21,13 @@ class Msteamsv2Config(HttpIntegration):
     """Posts to a Microsoft Teams channel through a workflow. Takes the global `proxy_url` if it has none."""
 
     kind: ClassVar[str] = "msteamsv2"
+    service_url: ClassVar = ServiceUrl(
+        r"[\w.-]+\.logic\.azure\.\w+",
+        r"/workflows/[^/?]+",
+        telltale=r"(?i)^[^?]*(?:/workflows/[^/?]+/triggers/|/powerautomate/)",
+    )
+    default_timeout_s: ClassVar[float] = 130
+    """A workflow may take 120 s."""
     is_chat: ClassVar = True
     ONE_OF: ClassVar = (("webhook_url", "webhook_url_file"),)
 

@@ -44,6 +44,7 @@ class OpsgenieConfig(HttpIntegration):
     """Opens and closes alerts at Opsgenie."""
 
     kind: ClassVar[str] = "opsgenie"
+    default_timeout_s: ClassVar[float] = 30
     kept_for_a_group: ClassVar = "alert"
     ringing_service: ClassVar = "Opsgenie"
     is_retried_on_429: ClassVar = True

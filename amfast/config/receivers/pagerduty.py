@@ -54,6 +54,7 @@ class PagerdutyConfig(HttpIntegration):
     """Opens and closes incidents at PagerDuty. A service key means its events API 1, a routing key its API 2."""
 
     kind: ClassVar[str] = "pagerduty"
+    default_timeout_s: ClassVar[float] = 30
     kept_for_a_group: ClassVar = "incident"
     ringing_service: ClassVar = "PagerDuty"
     is_retried_on_429: ClassVar = True
@@ -81,7 +82,7 @@ class PagerdutyConfig(HttpIntegration):
     timeout_ns: int = key(
         GO_DURATION,
         0,
-        "Time limit of one attempt; with 0, it depends on group_interval.",
+        "Time limit of one attempt; with 0, 30s, and more for a slow server.",
         name="timeout",
         shown=True,
     )

@@ -22,6 +22,8 @@ class PushoverConfig(HttpIntegration):
     """Sends a message through Pushover."""
 
     kind: ClassVar[str] = "pushover"
+    default_timeout_s: ClassVar[float] = 30
+    """A repeat is a duplicate here, but Pushover allows only two connections."""
     known_words: ClassVar = {"priority": ("-2", "-1", "0", "1", "2")}
     ONE_OF: ClassVar = (("user_key", "user_key_file"), ("token", "token_file"))
 

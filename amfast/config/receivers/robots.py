@@ -9,6 +9,7 @@ from amfast.config.addresses import SECRET_URL
 from amfast.config.containers import ListOf
 from amfast.config.kinds import PATH, SECRET, TEMPLATE, TEXT, Secret, Word
 from amfast.config.receivers.common import HttpIntegration, default, with_http
+from amfast.config.receivers.service_urls import ServiceUrl
 from amfast.config.schema import YamlCursor, key
 from amfast.model.dataclass import dataclass
 from amfast.model.pace import Pace, Rate
@@ -63,6 +64,9 @@ class DingtalkConfig(ProtectedRobotConfig):
     """Posts to a group of DingTalk through a custom robot."""
 
     kind: ClassVar[str] = "dingtalk"
+    service_url: ClassVar = ServiceUrl(
+        r"oapi\.dingtalk\.com", r"/robot/send\?(?:.*&)?(access_token=[^&]*)", r"/robot/send?\1"
+    )
 
     mention_mobiles: tuple[str, ...] = key(_TEMPLATES, (), _MOBILES)
 
@@ -76,6 +80,12 @@ class FeishuConfig(ProtectedRobotConfig):
     """Posts a card to a group of Feishu or Lark through a custom robot."""
 
     kind: ClassVar[str] = "feishu"
+    service_url: ClassVar = ServiceUrl(
+        r"open\.(?:feishu\.cn|larksuite\.com|larkoffice\.com)",
+        r"/open-apis/bot/(?:v\d+/)?hook/([^/?]+)",
+        r"/open-apis/bot/v2/hook/\1",
+        usual_host="open.feishu.cn",
+    )
 
     def pace(self) -> Pace:
         return Pace((Rate(100, 60),), after_refusal=Rate(5, 1), has_pauses=True)
@@ -86,6 +96,9 @@ class WecomConfig(RobotConfig):
     """Posts to a group of WeCom through a group robot."""
 
     kind: ClassVar[str] = "wecom"
+    service_url: ClassVar = ServiceUrl(
+        r"qyapi\.weixin\.qq\.com", r"/cgi-bin/webhook/send\?(?:.*&)?(key=[^&]*)", r"/cgi-bin/webhook/send?\1"
+    )
 
     mention_mobiles: tuple[str, ...] = key(_TEMPLATES, (), f"{_MOBILES} Needs `message_type: text`.")
     message_type: str = key(

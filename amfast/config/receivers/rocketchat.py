@@ -10,6 +10,7 @@ from amfast.config.containers import BlockOf, ListOf
 from amfast.config.globals import global_of
 from amfast.config.kinds import BOOL, BOOL_OR_UNSET, PATH, SECRET_OR_EMPTY, TEMPLATE, TEXT, Secret
 from amfast.config.receivers.common import HttpIntegration, default, with_http, with_secret
+from amfast.config.receivers.service_urls import ServiceUrl
 from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.url import Url
 from amfast.model.dataclass import dataclass
@@ -48,6 +49,8 @@ class RocketchatConfig(HttpIntegration):
     """Posts to Rocket.Chat."""
 
     kind: ClassVar[str] = "rocketchat"
+    service_url: ClassVar = ServiceUrl("", telltale=r"/hooks/\w{17,24}/\w{48}$")
+    notice_bytes: ClassVar = 5000
     is_chat: ClassVar = True
 
     send_resolved: bool = key(BOOL, False, "Whether resolved alerts are notified.", shown=True)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import ClassVar, Final
 
@@ -21,6 +22,7 @@ from amfast.config.kinds import (
     may_equal,
 )
 from amfast.config.receivers.common import HttpIntegration, default, with_http
+from amfast.config.receivers.service_urls import ServiceUrl
 from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.url import Url
 from amfast.model.dataclass import dataclass
@@ -87,6 +89,8 @@ class SlackConfig(HttpIntegration):
     """Posts to Slack, through an incoming webhook (`api_url`) or as an app (`app_token`)."""
 
     kind: ClassVar[str] = "slack"
+    service_url: ClassVar = ServiceUrl(r"hooks\.slack(?:-gov)?\.com", r"/services/[^?]+")
+    notice_bytes: ClassVar = 4000
     is_chat: ClassVar = True
 
     send_resolved: bool = key(BOOL, False, "Whether resolved alerts are notified.", shown=True)
@@ -136,7 +140,7 @@ class SlackConfig(HttpIntegration):
     timeout_ns: int = key(
         GO_DURATION,
         0,
-        "Time limit of one attempt; with 0, it depends on group_interval.",
+        "Time limit of one attempt; with 0, 60s, and more for a slow server.",
         name="timeout",
         shown=True,
     )
@@ -149,6 +153,10 @@ class SlackConfig(HttpIntegration):
         is_app = self.http_config is not None and self.http_config.authorization is not None
         keys = "api_url", "api_url_file", "channel"
         return (*keys, "http_config") if is_app else keys
+
+    def counted(self, texts: Sequence[str]) -> Sequence[str]:
+        """A channel may be written with or without its ``#``."""
+        return HttpIntegration.counted(self, [text.removeprefix("#") for text in texts])
 
     def pace(self) -> Pace:
         return Pace(after_refusal=Rate(1, 1), has_pauses=True)

@@ -42,6 +42,7 @@ class SnsConfig(HttpIntegration):
     """Publishes through AWS' notification service, to one target."""
 
     kind: ClassVar[str] = "sns"
+    default_timeout_s: ClassVar[float] = 60
     is_retried_on_429: ClassVar = True
 
     api_url: str = key(TEMPLATE, "", "Where the API is; if unset, by region.")

@@ -22,6 +22,8 @@ class TelegramConfig(HttpIntegration):
     """Sends a message as a Telegram bot."""
 
     kind: ClassVar[str] = "telegram"
+    default_timeout_s: ClassVar[float] = 130
+    """Telegram holds a message beyond its rate back, and delivers it late."""
     is_chat: ClassVar = True
     ONE_OF: ClassVar = (("chat_id", "chat_id_file"),)
 
@@ -40,7 +42,7 @@ class TelegramConfig(HttpIntegration):
     disable_notifications: bool = key(BOOL, False, "Whether the message comes without a sound.")
     parse_mode: str = key(_PARSE_MODE, "HTML", "Markup of the text; empty for none.")
     timeout_ns: int = key(
-        GO_DURATION, 0, "Time limit of one request; with 0, it depends on group_interval.", name="timeout"
+        GO_DURATION, 0, "Time limit of one request; with 0, 130s, and more for a slow server.", name="timeout"
     )
 
     def audience_keys(self) -> tuple[str, ...]:

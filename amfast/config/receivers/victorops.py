@@ -28,6 +28,7 @@ class VictoropsConfig(HttpIntegration):
     """Opens and closes incidents at VictorOps (Splunk On-Call)."""
 
     kind: ClassVar[str] = "victorops"
+    default_timeout_s: ClassVar[float] = 30
     kept_for_a_group: ClassVar = "incident"
     ringing_service: ClassVar = "VictorOps"
     known_words: ClassVar = {"message_type": ("INFO", "WARNING", "CRITICAL")}

@@ -27,7 +27,7 @@ class WebhookConfig(HttpIntegration):
     timeout_ns: int = key(
         GO_DURATION,
         0,
-        "Time limit of one attempt; with 0, it depends on group_interval.",
+        "Time limit of one attempt; with 0, until the group's next flush.",
         name="timeout",
         shown=True,
     )

@@ -39,6 +39,7 @@ from amfast.config.receivers.email import EmailConfig
 from amfast.config.tls import TlsConfig
 from amfast.model.notification import ANSWER_S, MAIL_MIN_S, STEP_SHARE, NotifyError
 from amfast.model.version import USER_AGENT
+from amfast.receivers.default_timeout import UNHURRIED_S
 from amfast.receivers.mail.client import Credentials, Format, Mail
 from amfast.receivers.mail.errors import (
     HELLO_HINT,
@@ -365,7 +366,8 @@ class SmtpConnection:
             reply = await self._smtp.execute_command(b"DATA")
             if reply.code != SMTPStatus.start_input:
                 raise SMTPDataError(reply.code, reply.message)
-        with self._step("the mail", reply_s(), may_deliver=True):
+        # A repeat from here on is a second mail, so the server gets all the time that there is.
+        with self._step("the mail", max(reply_s(), (UNHURRIED_S.get() or 0) * STEP_SHARE), may_deliver=True):
             if (protocol := self._smtp.protocol) is None or (transport := self._smtp.transport) is None:
                 raise SMTPServerDisconnected("")
             watch = SlowReaderWatch(transport) if len(message) > UNREAD_BYTES else None

@@ -22,6 +22,29 @@ SLACK_APP = (
 DISCORD = "discord_configs: [{webhook_url: 'http://chat/hook'}]"
 TELEGRAM = "telegram_configs: [{api_url: 'http://chat', bot_token: '1:a', chat_id: -5}]"
 WEBHOOK = "webhook_configs: [{url: 'http://chat/hook'}]"
+AT = "'http://chat/'"
+KEYS = {
+    "discord": f"webhook_url: {AT}",
+    "dingtalk": f"url: {AT}",
+    "feishu": f"url: {AT}",
+    "incidentio": f"url: {AT}, alert_source_token: t",
+    "jira": f"api_url: {AT}, project: P, issue_type: Bug",
+    "mattermost": f"webhook_url: {AT}",
+    "msteams": f"webhook_url: {AT}",
+    "msteamsv2": f"webhook_url: {AT}",
+    "opsgenie": f"api_url: {AT}, api_key: k",
+    "pagerduty": f"url: {AT}, routing_key: k",
+    "pushover": "user_key: u, token: t",
+    "rocketchat": f"api_url: {AT}, token: t, token_id: i",
+    "slack": f"api_url: {AT}",
+    "telegram": f"api_url: {AT}, bot_token: '1:a', chat_id: 5",
+    "victorops": f"api_url: {AT}, api_key: k, routing_key: r",
+    "webex": f"api_url: {AT}, room_id: r, http_config: {{authorization: {{credentials: t}}}}",
+    "webhook": f"url: {AT}",
+    "wechat": f"api_url: {AT}, api_secret: s, corp_id: c, agent_id: '1', to_user: ann",
+    "wecom": f"url: {AT}",
+}
+"""The keys with which each kind that speaks HTTP reaches the host ``chat``."""
 NOTICE = re.compile("waiting for this channel")
 
 

@@ -13,7 +13,7 @@ from tests.support.services.base import as_text
 from tests.support.small_cluster import Cluster, Hook
 from tests.support.templates import renderer
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.notify.destinations import Chat, alerts, config, singles
+from tests.unit.notify.destinations import KEYS, Chat, alerts, config, singles
 
 WORKFLOW = "https://x.api.powerplatform.com/powerautomate/automations/direct/workflows/1/triggers/manual/paths/invoke?sig=s"
 DISCORD = "https://discord.com/api/webhooks/1/token"
@@ -91,32 +91,52 @@ def test_a_webhook_that_may_page_by_other_means_keeps_no_rate(url):
     assert destination(f"webhook_configs: [{{url: '{url}'}}]").pace == UNPACED
 
 
+@pytest.mark.parametrize(
+    ("kind", "usual", "other"),
+    [
+        ("discord", DISCORD, f"{DISCORD}?wait=true&thread_id=5"),
+        ("discord", DISCORD, "https://Canary.DiscordApp.com:443/api/v10/webhooks/1/token/"),
+        ("discord", "http://proxy/api/webhooks/1/token", "http://PROXY/api/v9/webhooks/1/token?thread_id=5"),
+        ("slack", f"{DISCORD}/slack", f"{DISCORD}/slack/?wait=true"),
+        ("slack", "https://hooks.slack.com/services/T/B/s", "https://Hooks.Slack.com/services/T/B/s/?a=b"),
+        ("msteamsv2", WORKFLOW, WORKFLOW.replace("?", "?api-version=1&").replace(".com/", ".com:443/")),
+        ("msteamsv2", "http://bridge/flow", "http://Bridge:80/flow/"),
+        (
+            "dingtalk",
+            "https://oapi.dingtalk.com/robot/send?access_token=1",
+            "https://oapi.dingtalk.com/robot/send?timestamp=5&access_token=1&sign=s",
+        ),
+        (
+            "feishu",
+            "https://open.feishu.cn/open-apis/bot/v2/hook/1",
+            "https://open.larkoffice.com/open-apis/bot/v2/hook/1/",
+        ),
+        (
+            "wecom",
+            "https://qyapi.weixin.qq.com/cgi-bin/webhook/send?key=1",
+            "https://qyapi.weixin.qq.com/cgi-bin/webhook/send?key=1&debug=1",
+        ),
+    ],
+)
+def test_a_rate_is_that_of_the_webhook_whatever_else_its_url_holds(kind, usual, other):
+    def at(url: str):
+        key = "api_url" if kind == "slack" else "webhook_url"
+        return robot(kind, url) if kind in ROBOTS else destination(f"{kind}_configs: [{{{key}: '{url}'}}]")
+
+    assert at(usual) == at(other) != at(usual.replace("1", "2").replace("/B/", "/C/").replace("/flow", "/2"))
+
+
+def test_the_query_of_an_unknown_server_may_name_the_channel_and_keeps_rates_apart():
+    one, other = (
+        destination(f"discord_configs: [{{webhook_url: 'http://gateway/?to={to}'}}]") for to in "ab"
+    )
+    assert one != other
+
+
 def test_a_bridge_that_takes_the_cards_of_connectors_does_not_wait_for_the_rate_of_a_workflow():
     assert destination("msteams_configs: [{webhook_url: 'http://bridge/teams'}]").kind == "msteams"
 
 
-AT = "'http://chat/'"
-KEYS = {
-    "discord": f"webhook_url: {AT}",
-    "dingtalk": f"url: {AT}",
-    "feishu": f"url: {AT}",
-    "incidentio": f"url: {AT}, alert_source_token: t",
-    "jira": f"api_url: {AT}, project: P, issue_type: Bug",
-    "mattermost": f"webhook_url: {AT}",
-    "msteams": f"webhook_url: {AT}",
-    "msteamsv2": f"webhook_url: {AT}",
-    "opsgenie": f"api_url: {AT}, api_key: k",
-    "pagerduty": f"url: {AT}, routing_key: k",
-    "pushover": "user_key: u, token: t",
-    "rocketchat": f"api_url: {AT}, token: t, token_id: i",
-    "slack": f"api_url: {AT}",
-    "telegram": f"api_url: {AT}, bot_token: '1:a', chat_id: 5",
-    "victorops": f"api_url: {AT}, api_key: k, routing_key: r",
-    "webex": f"api_url: {AT}, room_id: r, http_config: {{authorization: {{credentials: t}}}}",
-    "webhook": f"url: {AT}",
-    "wechat": f"api_url: {AT}, api_secret: s, corp_id: c, agent_id: '1', to_user: ann",
-    "wecom": f"url: {AT}",
-}
 BEGINS_S = {
     "all wait": [0, 30],
     "its message waits": [0, 5, 30],

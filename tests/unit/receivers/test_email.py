@@ -21,6 +21,7 @@ from amfast.config.addresses import HostPort
 from amfast.config.kinds import Secret
 from amfast.config.tls import TlsConfig
 from amfast.model.notification import ANSWER_S, Notification, NotifyError
+from amfast.receivers.default_timeout import DefaultTimeout
 from amfast.receivers.email import Email
 from amfast.receivers.mail import connection, pool
 from amfast.receivers.mail.pool import SmtpPool
@@ -609,6 +610,20 @@ def test_a_mail_is_retried_in_time_if_the_server_does_not_confirm_it(
 
     first, second = asyncio.run(asyncio.wait_for(main(), PATIENCE_S))
     assert first.message["Message-Id"] == second.message["Message-Id"]
+
+
+def test_the_default_timeout_does_not_cut_off_a_mail_that_the_server_may_have(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(connection, "MAIL_MIN_S", 0.01)
+
+    async def main() -> None:
+        async with mail_server(silent=1) as there:
+            mail = DefaultTimeout(email(there), 0.3)
+            with pytest.raises(TimeoutError):
+                await asyncio.wait_for(mail.notify(notification(alert(alertname="X"))), 0.6)
+
+    asyncio.run(main())
 
 
 @pytest.mark.parametrize(("others_get_s", "it_gets_s"), [(10, 60), (300, 270)])

@@ -224,7 +224,6 @@ def test_a_notice_has_the_fields_the_sender_and_the_address_of_the_messages(kind
     ("url", "copies"),
     [
         ("https://hooks.slack.com/services/T1/B1/x", 1),
-        ("https://discord.com/api/webhooks/1/x/slack", 1),
         (f"https://mattermost.example/hooks/{'a' * 26}", 1),
         (f"https://rocket.example/hooks/{'a' * 24}/{'b' * 48}", 1),
         ("https://bot.example/hooks/alerts", 2),
@@ -234,6 +233,12 @@ def test_only_an_unknown_server_gets_a_notice_beside_the_attachment_too(url, cop
     arrival = posted("slack", notification(DISK, notice=STORM), **SLACK_APP | {"api_url": url})
     assert STORM.lines[0] in arrival.message["attachments"][0]["text"]
     assert arrival.text.count(STORM.lines[0]) == copies
+
+
+def test_discord_gets_a_notice_in_the_format_of_slack_as_text_alone():
+    keys = SLACK_APP | {"api_url": "https://discord.com/api/webhooks/1/x/slack"}
+    message = posted("slack", notification(DISK, notice=STORM), **keys).message
+    assert (STORM.lines[0] in message["text"], "attachments" in message) == (True, False)
 
 
 @pytest.mark.parametrize(("host", "copies"), [("discord.com", 1), ("bot.example", 2)])

@@ -154,7 +154,7 @@ def test_the_signature_is_what_openssl_computes(kind, sign):
 
 def test_a_signature_that_was_copied_with_the_url_is_replaced():
     group = Group("dingtalk", url=robot_url("dingtalk") + "&timestamp=1&sign=old", secret=SECRET)
-    http = group.integration._integration._http = GivenHttp([Answer(200, b'{"errcode":0}', {})])
+    http = group.integration._integration._integration._http = GivenHttp([Answer(200, b'{"errcode":0}', {})])
     group.attempt(notification(DISK))
     assert [http.asked[0]["url"].count(name) for name in ("timestamp=", "sign=", "=old")] == [1, 1, 0]
 
