@@ -43,6 +43,7 @@ from amfast.daemon.error_stream import STANDARD_ERROR
 from amfast.daemon.external_url import external_url, route_prefix
 from amfast.daemon.installation import Installation
 from amfast.daemon.integration_changes import IntegrationChanges
+from amfast.daemon.log_audiences import audiences_of
 from amfast.daemon.loop_clock import local_offset_s
 from amfast.daemon.maintenance import Maintenance
 from amfast.daemon.memory_guard import MemoryGuard
@@ -245,6 +246,7 @@ class App:
         if self._recorder is not None:
             await self._recorder.start(config.event_recorder)
             self._record(Started(API_VERSION, f"({_build_info().runtime})"))
+        self._nflog.audiences = audiences_of(config)
         self._open_folder()
         self._web.check_start(config)
         self._answers.begin_recording()
@@ -382,6 +384,7 @@ class App:
         # As if the alerts had been saved just now, so that a replay does not begin with a cold start.
         restored = Restored(saved_at_ns=self._clock.now_ns())
         if has_files:
+            self._nflog.audiences = audiences_of(config)
             self._folder.open()
             self._downtime_news.begin()
             from_files = await self._restore_alerts(config)

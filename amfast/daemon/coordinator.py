@@ -20,6 +20,7 @@ from amfast.config.receivers.common import block_of
 from amfast.config.types import Config, Receiver
 from amfast.daemon.config_changes import may_make_due
 from amfast.daemon.config_warnings import Findings, examine
+from amfast.daemon.log_audiences import audiences_of
 from amfast.daemon.memory_guard import counted_twice, receiver_costs
 from amfast.daemon.secret_files import SecretFiles
 from amfast.dispatch.dispatcher import Dispatcher
@@ -48,7 +49,8 @@ from amfast.notify.health.failed_addresses import FailedAddresses
 from amfast.notify.health.failing import named_integrations
 from amfast.notify.health.failure_log import renew_outage
 from amfast.notify.health.outage_changes import excuse_unreached, follow_configuration, follow_moves
-from amfast.notify.log.log_keys import key_of_integration
+from amfast.notify.log.audiences import Audiences
+from amfast.notify.log.log_keys import Key, key_of_integration
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.reading.backlogs import backlogs
@@ -128,6 +130,7 @@ class PreparedConfig:
     integrations: int
     known: Mapping[str, Sequence[TrackedIntegration]]
     """The integrations of each receiver, with the state of sending through them."""
+    audiences: Audiences
 
 
 class Coordinator:
@@ -358,7 +361,8 @@ class Coordinator:
         await self._secret_files.read_new(config)
         templates = await self._parts.run(partial(self._parts.load_templates, config))
         templates.spare_bytes = self._parts.spare_for_text
-        new = self._prepare(config, templates, *await self._parts.run(partial(self._index_matchers, config)))
+        audiences = await self._parts.run(partial(audiences_of, config))
+        new = self._prepare(config, templates, audiences, *await self._parts.run(partial(self._index_matchers, config)))
         findings = await self._parts.run(partial(examine, config, new.root))
         enforce_access = self._parts.prepare_access(config)
         await self._parts.trace(config.tracing)
@@ -403,7 +407,7 @@ class Coordinator:
         return root, RouteCache(root), inhibitor
 
     def _prepare(
-        self, config: Config, templates: Renderer, root: Route, route_cache: RouteCache, inhibitor: Inhibitor
+        self, config: Config, templates: Renderer, audiences: Audiences, root: Route, route_cache: RouteCache, inhibitor: Inhibitor
     ) -> PreparedConfig:
         stages = self._parts.stages(config, inhibitor)
         previous = {} if self._in_force is None else self._in_force.known
@@ -413,7 +417,7 @@ class Coordinator:
         }
         pipelines, integrations = self._pipelines(config, root, stages, templates, by_receiver)
         return PreparedConfig(
-            config, templates, root, route_cache, inhibitor, pipelines, integrations, by_receiver
+            config, templates, root, route_cache, inhibitor, pipelines, integrations, by_receiver, audiences
         )
 
     async def _put_in_force(self, new: PreparedConfig, timers: Mapping[GroupName, int] | None = None) -> None:
@@ -455,12 +459,13 @@ class Coordinator:
         parts.store.record(None if parts.context.recording.to_recorder is None else dispatcher.record)
         dispatcher.begin()
         previous, self._in_force = self._in_force, new
+        moved = self.nflog.follow(new.audiences)
         for receiver_name, integrations in new.known.items():
             earlier = () if previous is None else previous.known.get(receiver_name, ())
             follow_configuration(self.nflog, receiver_name, integrations, earlier)
             if previous is not None:
                 note_changes(integrations, earlier, parts.clock.now_ns())
-        self._follow_pipelines(new)
+        self._follow_pipelines(new, moved)
         self._warn_of_removed(previous, new)
         self.resolve_timeout_ns = new.config.global_.resolve_timeout_ns
         released_bytes = None
@@ -487,7 +492,7 @@ class Coordinator:
         await dispatcher.run()
         await parts.queries.let_go()
 
-    def _follow_pipelines(self, new: PreparedConfig) -> None:
+    def _follow_pipelines(self, new: PreparedConfig, moved: Callable[[Key], Key]) -> None:
         """Have the counts and the outbox, which outlast reloads, follow the receivers of a configuration."""
         context = self._parts.context
         context.counts.show(
@@ -497,7 +502,7 @@ class Coordinator:
             for integration in receiver.integrations
         )
         context.outbox.on_reload(
-            dict(pair for name, pipeline in new.pipelines.items() for pair in pipeline.destinations(name))
+            dict(pair for name, pipeline in new.pipelines.items() for pair in pipeline.destinations(name)), moved
         )
         context.outbox.on_peer_page = {
             name: pipeline.fallback.debts.on_peer_page

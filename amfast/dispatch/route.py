@@ -21,6 +21,7 @@ from amfast.matching.matcher_index import MatcherIndex, fulfils_any
 from amfast.model.dataclass import dataclass
 from amfast.model.group_name import id_of
 from amfast.model.labels import Labels, format_labels, label_values, make_labels
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.shift import ALL_LABELS, NO_ROTA, Rota, Shift
 from amfast.model.timestamp import NS
 
@@ -176,6 +177,28 @@ def build_routes(config: RouteConfig) -> Route:
             asked_labels = route.asked_labels.union(matcher.name for matcher in child.matchers)
             object.__setattr__(child, "asked_labels", asked_labels)
     return root
+
+
+class RouteOutline(NamedTuple):
+    """What a route's place in the tree says of the keys that its groups have in the notification log."""
+
+    key: str
+    receiver: str
+    group_by: tuple[str, ...]
+    goes_on: bool
+
+
+def route_outlines(
+    config: RouteConfig, inherited: RouteOptions = _ROOT_DEFAULTS, above: str = ""
+) -> Iterator[RouteOutline]:
+    """The routes of a configuration, parents first. That is much cheaper than :func:`build_routes`."""
+    options = _inherit(config, inherited)
+    key = above + format_matchers(config.matchers)
+    yield RouteOutline(
+        key, options.receiver, ALL_LABELS if options.group_by_all else options.group_by, config.continue_
+    )
+    for child in config.routes:
+        yield from route_outlines(child, options, f"{key}/")
 
 
 def _reachable(route: Route) -> Iterator[Route]:

@@ -14,6 +14,9 @@ and Alertmanager carries it along. A *row* stands in the node's own file of aler
 ``resolved_ns``    a row ``pager (recovered at 1700000000000000000)`` for each time
 the others         are only in memory
 =================  ===================================================================================================
+
+The file may be read under another configuration. So before the first row of an integration stands the row
+``pager (stamp)``, with the bytes of its stamp (``audiences.py``) in place of alerts.
 """
 
 from __future__ import annotations
@@ -28,7 +31,7 @@ from typing import Final
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
-from amfast.notify.log.log_keys import ALL_GROUPS, Key, log_key, with_receiver
+from amfast.notify.log.log_keys import ALL_GROUPS, IntegrationName, Key, log_key, with_receiver
 from amfast.notify.log.receiver_data import texts_in, with_texts
 from amfast.notify.log.record import Hashes, Lost, Partial, Record, Times, latest
 from amfast.notify.log.writer import writer_of
@@ -48,6 +51,7 @@ _HANDED_OVER: Final = " (owed)"
 SIDE_SUFFIXES: Final = _ENDED, _CORRECTED, _NAMED, _LOST, _PARTIAL, _HANDED_OVER
 _OWED_ROW: Final = " (unannounced)"
 _RESOLVED_ROW: Final = " (recovered at "
+_STAMP_ROW: Final = " (stamp)"
 _HIDDEN: Final = "amfast.firing"
 _REFUSED: Final = with_texts(b"", {"refused": "true"})
 _DIGITS_MAX: Final = 20
@@ -212,8 +216,27 @@ def rows_of(key: Key, record: Record) -> Iterator[list[object]]:
             yield [key[0].decode(), key[1] + suffix, key[2], key[3], sorted(hashes)]
 
 
-def read_row(row: object, saved_ns: int, record_of: Callable[[Key], Record]) -> tuple[Key, Record] | None:
-    """The key of a record, and that record with a row that was saved at a time. None if the row makes no sense."""
+def stamp_row(name: IntegrationName, stamp: bytes) -> list[object]:
+    return [ALL_GROUPS.decode(), name[0] + _STAMP_ROW, name[1], name[2], list(stamp)]
+
+
+def read_stamp_row(row: object) -> tuple[IntegrationName, bytes] | None:
+    """What :func:`stamp_row` was given; None for any other row."""
+    match row:
+        case [str(), str(name), str(kind), int(index), [*stamp]] if name.endswith(_STAMP_ROW):
+            with suppress(ValueError):
+                numbers = [number for number in stamp if isinstance(number, int)]
+                return (name.removesuffix(_STAMP_ROW), kind, index), bytes(numbers)
+    return None
+
+
+def read_row(
+    row: object, saved_ns: int, filed: Callable[[Key], Key], record_of: Callable[[Key], Record]
+) -> tuple[Key, Record] | None:
+    """The key of a record, and that record with a row that was saved at a time. None if the row makes no sense.
+
+    ``filed`` gives the present key for the one in the row.
+    """
     match row:
         case [str(group_key), str(name), str(kind), int(index), [*listed]]:
             hashes: Hashes = frozenset(alert_hash for alert_hash in listed if isinstance(alert_hash, int))
@@ -223,11 +246,11 @@ def read_row(row: object, saved_ns: int, record_of: Callable[[Key], Record]) -> 
             return None
     receiver, is_resolved, time = name.removesuffix(")").rpartition(_RESOLVED_ROW)
     if is_resolved and (times_ns := _numbers_in(time)):
-        record = record_of(key := log_key(group_key, receiver, kind, index))
+        record = record_of(key := filed(log_key(group_key, receiver, kind, index)))
         return key, record._replace(
             resolved_ns=latest(record.resolved_ns, dict.fromkeys(hashes, times_ns[0]))
         )
-    record = record_of(key := log_key(group_key, name.removesuffix(_OWED_ROW), kind, index))
+    record = record_of(key := filed(log_key(group_key, name.removesuffix(_OWED_ROW), kind, index)))
     # An entry that is older than the file may list an alert for an earlier outage.
     if record.at_ns >= saved_ns:
         hashes = hashes.difference(record.firing, record.resolved)

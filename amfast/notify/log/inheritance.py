@@ -8,7 +8,7 @@ its debts to the peers, in one entry for all groups.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection, Mapping
+from collections.abc import Collection
 from dataclasses import field
 from typing import Final
 
@@ -45,13 +45,15 @@ class Inheritance:
         """The alerts from before the reload that no new group has taken over yet."""
         self._heard: dict[IntegrationName, _Heard] | None = None
 
-    def on_reload(self, renamed: Mapping[IntegrationName, IntegrationName]) -> None:
-        """Note what waits to be announced. ``renamed`` has the new keys of integrations whose receiver was renamed."""
+    def on_reload(self) -> None:
+        """Note what waits to be announced."""
         self.owed = {}
         self._heard = None
         self._reloaded_ns = self._clock.now_ns()
+        audiences = self._nflog.audiences
         for key in self._nflog.owing:
-            self.owed.setdefault(renamed.get(key[1:], key[1:]), set()).update(self._nflog.record_of(key).owed)
+            heir = key[1:] if audiences is None else audiences.heir(key[1:])
+            self.owed.setdefault(heir, set()).update(self._nflog.record_of(key).owed)
 
     def take_debts(self, key: Key, flush: Flush, unmuted: Alerts) -> None:
         """Owe what a stopped node, or a group from before the reload, has owed for the alerts of a flush."""

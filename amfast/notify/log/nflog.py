@@ -2,7 +2,8 @@
 
 It is what keeps a second node, a restart or a reload from sending again. The entry with the latest timestamp wins
 wherever two meet (docs/development/alertmanager/storage.md, Merging). Beside the entries it holds the notes that make
-each a record (``record.py``).
+each a record (``record.py``). Both are filed under the keys that the configuration in force gives their audiences
+(``audiences.py``).
 """
 
 from __future__ import annotations
@@ -18,8 +19,9 @@ from amfast._ext.http.request_timer import TimedFunction
 from amfast.dispatch.flush import Flush
 from amfast.model.metric import Family, Histogram, single
 from amfast.notify.log import formats
+from amfast.notify.log.audiences import Audiences
 from amfast.notify.log.formats import hidden, revealed
-from amfast.notify.log.log_keys import RATE, Key
+from amfast.notify.log.log_keys import RATE, IntegrationName, Key
 from amfast.notify.log.log_room import LogRoom, is_finished
 from amfast.notify.log.receiver_data import texts_in
 from amfast.notify.log.record import NO_HASHES, NO_RECORD, NO_TIMES, RESOLVED_KEPT_NS, Record
@@ -55,7 +57,12 @@ class NotificationLog:
         self.peer_watchers: list[Callable[[EntryFields], object]] = []
         """Each is called with every entry that is taken over from a peer."""
         self._writer = ""
-        self._signature = b""
+        self.audiences: Audiences | None = None
+        """Set this before any entry comes, and then change it with :meth:`follow`. With None, no entry moves."""
+        self._own_fields: dict[IntegrationName, bytes] = {}
+        """The signature and the stamp of this node's entries, which all groups of an integration share."""
+        self._saved_stamps: dict[IntegrationName, bytes] = {}
+        """The stamps in the rows that were read so far, which come in several calls."""
         self.persistence: Persistence = NoPersistence()
         self.room = LogRoom()
         self._logged: LargeDict[Key, LogRecord] = LargeDict()
@@ -86,7 +93,7 @@ class NotificationLog:
     def sign_as(self, name: str) -> None:
         """Name this node in the entries that it writes from now on."""
         self._writer = name
-        self._signature = signature(name)
+        self._own_fields = {}
 
     def is_of_go_member(self, entry: EntryFields) -> bool:
         """Whether an entry lacks the name of its writer, which amfast adds in a cluster and Alertmanager does not."""
@@ -159,32 +166,50 @@ class NotificationLog:
         ``is_on_time`` says that it was sent right after the peer wait, however long its answer took.
         ``hides_firing`` is explained at :func:`amfast.notify.log.formats.hidden`.
 
-        The entry is stamped later than the one that it replaces, even if that came from a peer whose clock is ahead.
+        The entry is dated later than the one that it replaces, even if that came from a peer whose clock is ahead.
         Alertmanager keeps the peer's entry then, which goes on deduplicating against an outdated state.
         """
         now_ns = self._clock.now_ns()
         old = self._logged.get(key)
-        stamp_ns = now_ns if old is None else max(now_ns, old.entry.timestamp_ns + 1)
+        timestamp_ns = now_ns if old is None else max(now_ns, old.entry.timestamp_ns + 1)
         kept_ns = LOGGED_INTERVALS * repeat_interval_ns
         if not firing:
             kept_ns = min(kept_ns, self._retention_ns)
         expires_ns = now_ns + kept_ns
-        signed = self._signature
-        if self._writer and stamp_ns != now_ns:
-            signed = signature(self._writer, now_ns)
+        if (signed := self._own_fields.get(key[1:])) is None:
+            signed = self._own_fields[key[1:]] = self._signed(key[1:])
+        if timestamp_ns != now_ns:
+            signed = self._signed(key[1:], now_ns)
         entry = EntryFields(
-            *key, stamp_ns, tuple(sorted(firing)), tuple(sorted(resolved)), receiver_data, signed, expires_ns
+            *key,
+            timestamp_ns,
+            tuple(sorted(firing)),
+            tuple(sorted(resolved)),
+            receiver_data,
+            signed,
+            expires_ns,
         )
         self._merge_into_record(key, old, entry)
         shared = hidden(entry) if hides_firing else entry
         logged = self._store(key, entry, old, shared)
         if is_on_time:
-            logged.notified_ns = stamp_ns
+            logged.notified_ns = timestamp_ns
         if record := logged.record:
             self.persistence.add(record)
             if self.on_change is not None:
                 self.on_change(record)
         return now_ns
+
+    def _signed(self, name: IntegrationName, true_ns: int | None = None) -> bytes:
+        stamp = b"" if self.audiences is None else self.audiences.field_of(name)
+        return signature(self._writer, true_ns) + stamp if self._writer else stamp
+
+    def prolong(self, key: Key, until_ns: int) -> None:
+        """Keep a record until a time, although no message renews it. Each node does that by itself."""
+        self.keep(key, self.record_of(key))
+        if (logged := self._logged.get(key)) is not None and logged.entry.expires_at_ns < until_ns:
+            shared = _shared_form(logged)._replace(expires_at_ns=until_ns)
+            self.persistence.add(self._store(key, revealed(shared), logged, shared).record)
 
     def _store(self, key: Key, entry: EntryFields, old: LogRecord | None, shared: EntryFields) -> LogRecord:
         """Store an entry, which files and peers get in the form of ``shared``."""
@@ -203,6 +228,41 @@ class NotificationLog:
         if key[1].endswith(formats.SIDE_SUFFIXES):
             self._note(*formats.read_side_entry(key, entry, self.record_of))
         return logged
+
+    # Another configuration
+
+    def follow(self, audiences: Audiences) -> Callable[[Key], Key]:
+        """File all entries and notes for another configuration. Returns what gives the new key for an old one.
+
+        There is no pause, or the entry of a peer could replace one that has yet to move.
+        """
+        before, self.audiences, self._own_fields = self.audiences or audiences, audiences, {}
+        audiences.succeed(before, self._clock.now_ns())
+
+        def moved(key: Key) -> Key:
+            return audiences.key_for(key, before.stamp_of(key[1:]))
+
+        if audiences.listed == before.listed:
+            return moved
+        leaving = [entry[:4] for entry in self.entries() if audiences.filed(entry) is not entry]
+        entries = [audiences.filed(_shared_form(self._logged[key])) for key in leaving]
+        notes = {
+            key: (self._noted[key], self._next_flush_us.get(key)) for key in self._noted if moved(key) != key
+        }
+        for key in leaving:
+            self._forget_entry(key)
+        for key in notes:
+            self._note(key, NO_RECORD)
+        for shared in entries:
+            if (there := self._logged.get(shared[:4])) is None or is_later(shared, there.entry):
+                self.persistence.add(self._store(shared[:4], revealed(shared), there, shared).record)
+        for key, (record, next_flush_us) in notes.items():
+            present = self.record_of(new_key := moved(key))
+            joined = record._replace(entry=present.entry).owing(present.owed).with_pending(present.pending)
+            self._note(new_key, joined)
+            if next_flush_us is not None:
+                self._next_flush_us[new_key] = next_flush_us
+        return moved
 
     # Records
 
@@ -268,14 +328,27 @@ class NotificationLog:
 
     def rows(self) -> Iterator[list[object]]:
         """The notes that the file of alerts keeps."""
+        stamps: dict[IntegrationName, bytes] = {}
         for key, record in self.records_with_notes():
-            yield from formats.rows_of(key, record)
+            stamp = b"" if self.audiences is None else self.audiences.stamp_of(key[1:])
+            for row in formats.rows_of(key, record):
+                if stamps.get(key[1:], b"") != stamp:
+                    stamps[key[1:]] = stamp
+                    yield formats.stamp_row(key[1:], stamp)
+                yield row
 
     def restore_rows(self, rows: Sequence[object], saved_ns: int) -> None:
         """Take back what :meth:`rows` gave at a time. Raises ValueError, after all others, for what it never gave."""
         wrong = []
+        stamps = self._saved_stamps
+
+        def filed(key: Key) -> Key:
+            return key if self.audiences is None else self.audiences.key_for(key, stamps.get(key[1:], b""))
+
         for row in rows:
-            if restored := formats.read_row(row, saved_ns, self.record_of):
+            if stamped := formats.read_stamp_row(row):
+                stamps[stamped[0]] = stamped[1]
+            elif restored := formats.read_row(row, saved_ns, filed, self.record_of):
                 self.keep(*restored)
             else:
                 wrong.append(row)
@@ -358,16 +431,20 @@ class NotificationLog:
         """Merge gossiped entries in steps, with the result of :meth:`merge`."""
         entries: list[EntryFields] = large_list(())
         taken: Counter[str] = Counter()
+        filed_for = self.audiences
         for portion in record_batches(data, STEP_BYTES, of_entries=True):
             entries += self._affordable(decode_entries(without_known(portion, self._logged)), taken)
             yield
         for batch in batches(entries):
-            self._take(batch)
+            # A reload may have come between the steps.
+            self._take(batch if self.audiences is filed_for else self._affordable(list(batch), Counter()))
             yield
         yield from emptying(entries)
 
     def _affordable(self, entries: list[EntryFields], taken: Counter[str]) -> list[EntryFields]:
-        """Leave out the new keys that find no room. ``taken`` counts by receiver those that are not stored yet."""
+        """File entries, and leave out new keys that find no room. ``taken`` counts by receiver those not stored yet."""
+        if self.audiences is not None:
+            entries = list(map(self.audiences.filed, entries))
         if self.room.spare_bytes is None:
             return entries
         affordable = []
@@ -481,3 +558,8 @@ class NotificationLog:
             "Look-ups that found no entry.",
             self._find.misses,
         )
+
+
+def _shared_form(logged: LogRecord) -> EntryFields:
+    """An entry as files and peers have it."""
+    return decode_entries(logged.record)[0] if logged.record else logged.entry

@@ -141,7 +141,7 @@ class PeerNotifications:
     def _parsed(self, key: str, logged_as: str) -> GroupInfo:
         """Read the labels out of a group's key. Its route may be unknown here, if configurations differ."""
         receiver, owner = notified_and_owner(logged_as)
-        end = first_end = key.find("}:{") + 1
+        end = key.find("}:{") + 1
         for _ in range(10):  # The same characters may stand in the value of a matcher.
             if not end:
                 break
@@ -149,7 +149,7 @@ class PeerNotifications:
                 labels = _labels_in(key, end + 2)
                 return GroupInfo(key, labels, receiver, name=(route.name, route.group_values(labels)))
             end = key.find("}:{", end) + 1
-        return GroupInfo(key, _labels_in(key, first_end + 2), receiver, name=(key, ()))
+        return GroupInfo(key, group_labels_in(key), receiver, name=(key, ()))
 
 
 def _with_notes(delivered: Delivered, notes: dict[str, str]) -> Delivered:
@@ -164,6 +164,11 @@ def _with_notes(delivered: Delivered, notes: dict[str, str]) -> Delivered:
         details += ONLY_CHANGES_DETAILS
     delivered = delivered._replace(resolved=resolved, details=details)
     return delivered if listed is None else delivered.with_only(listed)
+
+
+def group_labels_in(key: str) -> dict[str, str]:
+    """Read the labels out of the key of a group whose route is not known."""
+    return _labels_in(key, key.find("}:{") + 3)
 
 
 def _labels_in(key: str, start: int) -> dict[str, str]:

@@ -69,6 +69,11 @@ class FallbackSettings(NamedTuple):
     """
 
 
+def logged_as_fallback(receiver: str, owner: str) -> str:
+    """The name in the log of a receiver that is notified as the fallback of another."""
+    return f"{receiver}{_OF}{owner})"
+
+
 def notified_and_owner(logged_as: str) -> tuple[str, str]:
     """Split the receiver's name in a log entry into the receiver that was notified and the route's own receiver.
 
@@ -99,9 +104,8 @@ class Fallback:
         self.settings = settings
         self._context = context
         self._first_deliveries = first
-        role = f"{_OF}{settings.owner})"
-        logged_as = settings.receiver + role
-        key_suffix = role if settings.has_own_key else ""
+        logged_as = logged_as_fallback(settings.receiver, settings.owner)
+        key_suffix = logged_as.removeprefix(settings.receiver) if settings.has_own_key else ""
         self.deliveries = tuple(
             delivery_class(target._replace(logged_as=logged_as, key_suffix=key_suffix), context)
             for target in settings.targets

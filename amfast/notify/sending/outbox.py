@@ -158,24 +158,19 @@ class Outbox:
         """The running event loop. It is cached because asking asyncio for it costs a system call each time."""
         return asyncio.get_running_loop()
 
-    def on_reload(self, integrations: Mapping[IntegrationName, tuple[Destination, bool]]) -> None:
+    def on_reload(
+        self, integrations: Mapping[IntegrationName, tuple[Destination, bool]], moved: Callable[[Key], Key]
+    ) -> None:
         """Take the destination and ``send_resolved`` of each integration of a new configuration.
 
-        Each waiting message to a fallback forgets when it is due, because ``fallback_after`` may have changed. An
-        integration with a new name and the same address counts as renamed, and inherits the old name's log entries.
+        ``moved`` gives the keys of the log in that configuration. Each waiting message to a fallback forgets when it is
+        due, because ``fallback_after`` may have changed.
         """
-        before, self._integrations = self._integrations, integrations
+        self._integrations = integrations
+        self.waiting = {moved(key): waiting for key, waiting in self.waiting.items()}
         for waiting in self.waiting.values():
             waiting.hold = None
-        added = {
-            _address(destination): key for key, (destination, _) in integrations.items() if key not in before
-        }
-        renamed = {
-            key: added[_address(destination)]
-            for key, (destination, _) in before.items()
-            if key not in integrations and _address(destination) in added
-        }
-        self.inheritance.on_reload(renamed)
+        self.inheritance.on_reload()
 
     def end_waits(self) -> None:
         """Before a reload, wake all waiting messages so that they end.
@@ -487,8 +482,3 @@ class Outbox:
         ):
             samples = [((kind,), float(number)) for kind, number in counts.items()]
             yield Family(f"amfast_{name}", "gauge", text, samples, ("integration",))
-
-
-def _address(destination: Destination) -> bytes:
-    """A digest of where a destination's messages go. It stays the same when the receiver is renamed."""
-    return b"".join(shared.digest for shared in destination.shared) or destination.digest

@@ -30,7 +30,7 @@ class Member(Sender):
         self.log.load(stored)
         self.outbox = Outbox(clock, self.log, random.Random(name), lambda: self.peer_wait_s)
         self.destination = Destination("webhook", b"chat", pace)
-        self.outbox.on_reload({KEY[1:]: (self.destination, False)})
+        self.outbox.on_reload({KEY[1:]: (self.destination, False)}, lambda key: key)
         self.queue = self.outbox.queue(self.destination)
 
     def send(self) -> None:
@@ -171,7 +171,7 @@ def test_the_entry_of_a_peer_ends_an_outage_only_if_a_message_was_sent_for_it(
 ) -> None:
     async def main(clock: VirtualClock) -> None:
         first, second = pair(clock)
-        second.outbox.on_reload({KEY[1:]: (second.destination, send_resolved)})
+        second.outbox.on_reload({KEY[1:]: (second.destination, send_resolved)}, lambda key: key)
         second.fail(second.begin(), DOWN)
         outage = second.queue.outage
         first.log.record(KEY, firing, (2,), HOUR_NS)

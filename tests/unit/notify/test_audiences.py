@@ -1,0 +1,157 @@
+"""An entry of the notification log counts for the audience that it was written for, whatever is edited."""
+
+from __future__ import annotations
+
+import pytest
+
+from amfast._ext.codec.pb import decode_entries, encode_entry
+from tests.support.edits import DB1, DB2, config, edit, end, fire_for, heard, hook
+from tests.support.nodes import Nodes
+
+HOSTS = "chat pager gateway trial"
+WAYS = pytest.mark.parametrize("how", ["reload", "restart", "kill"])
+ONCE = ["firing", "resolved"]
+
+
+def with_token(token: str, **keys) -> dict:
+    return hook("gateway", http_config={"authorization": {"credentials": token}}, **keys)
+
+
+def outage_with_edit(nodes: Nodes, text: str, how: str = "reload") -> None:
+    fire_for(nodes, 3, DB1)
+    edit(nodes, text, how)
+    fire_for(nodes, 5, DB1)
+    end(nodes, DB1)
+
+
+@WAYS
+@pytest.mark.parametrize(
+    "edited",
+    [
+        config({"team": ["pager", "chat"]}),
+        config({"ops": ["pager", "chat"]}, to="ops"),
+        config({"team": ["pager", hook("chat", timeout="7s", max_alerts=9)]}),
+        config({"team": ["pager", hook("chat", http_config={"authorization": {"credentials": "new"}})]}),
+    ],
+    ids=["inserted", "renamed", "timeout", "password"],
+)
+def test_a_new_destination_is_told_and_the_old_one_only_of_the_end(edited, how):
+    with Nodes(config({"team": ["chat"]}), receivers=HOSTS) as nodes:
+        outage_with_edit(nodes, edited, how)
+        assert heard(nodes, "chat") == heard(nodes, "pager") == ONCE
+
+
+@WAYS
+def test_another_address_at_the_same_position_is_told(how):
+    with Nodes(config({"team": ["chat"]}), receivers=HOSTS) as nodes:
+        outage_with_edit(nodes, config({"team": ["pager"]}), how)
+        assert (heard(nodes, "chat"), heard(nodes, "pager")) == (["firing"], ONCE)
+
+
+@WAYS
+def test_a_renamed_receiver_gets_the_resolution_that_was_due(how):
+    with Nodes(config({"team": ["chat"]}), receivers=HOSTS) as nodes:
+        fire_for(nodes, 3, DB1)
+        end(nodes, DB1, then_s=5)
+        edit(nodes, config({"ops": ["chat"]}, to="ops"), how)
+        if how == "kill":  # That may lose a resolution, which Prometheus repeats.
+            end(nodes, DB1)
+        nodes.pass_s(300)
+        assert heard(nodes, "chat") == ONCE
+
+
+@WAYS
+def test_the_resolution_of_a_silenced_alert_follows_its_destination(how):
+    with Nodes(config({"team": ["chat"]}, repeat_interval="5m"), receivers=HOSTS) as nodes:
+        fire_for(nodes, 2, DB1)
+        nodes.silence("instance=db1", for_s=7200)
+        fire_for(nodes, 70, DB1)
+        edit(nodes, config({"team": ["pager", "chat"]}, repeat_interval="5m"), how)
+        fire_for(nodes, 3, DB1)
+        end(nodes, DB1, then_s=3600)
+        assert (heard(nodes, "chat"), heard(nodes, "pager")) == (ONCE, [])
+
+
+def test_a_second_token_at_one_gateway_is_another_reader():
+    with Nodes(config({"team": [with_token("red", send_resolved=False)]}), receivers=HOSTS) as nodes:
+        outage_with_edit(
+            nodes, config({"team": [with_token("blue"), with_token("red", send_resolved=False)]})
+        )
+        assert heard(nodes, "gateway") == ["firing", "firing", "resolved"]
+
+
+def test_a_gateway_is_told_again_if_the_route_names_another_of_its_receivers():
+    receivers = {"team": ["gateway"], "ops": ["gateway"]}
+    with Nodes(config(receivers), receivers=HOSTS) as nodes:
+        outage_with_edit(nodes, config(receivers, to="ops"))
+        assert heard(nodes, "gateway") == ["firing", "firing", "resolved", "resolved"]
+
+
+def test_a_destination_that_is_put_back_is_not_told_again():
+    both = config({"team": ["chat", "pager"]})
+    with Nodes(both, receivers=HOSTS) as nodes:
+        fire_for(nodes, 3, DB1)
+        edit(nodes, config({"team": ["pager"]}))
+        outage_with_edit(nodes, both, "restart")
+        assert heard(nodes, "chat") == heard(nodes, "pager") == ONCE
+
+
+@pytest.mark.parametrize("how", ["reload", "restart", "replace"])
+@pytest.mark.parametrize("order", [(0, 1, 2), (2, 1, 0)])
+@pytest.mark.parametrize("name", ["team", "ops"])
+def test_a_change_rolls_through_a_cluster_without_a_duplicate(name, order, how):
+    with Nodes(config({"team": ["chat"]}), 3, HOSTS) as nodes:
+        fire_for(nodes, 3, DB1)
+        for index in order:
+            edit(nodes, config({name: ["pager", "chat"]}, to=name), how, only=index)
+            fire_for(nodes, 4, DB1)
+        end(nodes, DB1)
+        assert heard(nodes, "chat") == heard(nodes, "pager") == ONCE
+
+
+@pytest.mark.parametrize("trial", [0, 1])
+def test_a_trial_member_swallows_no_page_and_nobody_takes_turns(trial):
+    with Nodes(config({"team": ["pager"]}), 2, HOSTS) as nodes:
+        edit(nodes, config({"team": ["trial"]}), only=trial)
+        fire_for(nodes, 10, DB1)
+        fire_for(nodes, 10, DB1, DB2)
+        end(nodes, DB1, DB2)
+        assert heard(nodes, "pager") == heard(nodes, "trial") == ["firing", "firing", "resolved"]
+
+
+def as_alertmanager_writes_it(nodes: Nodes) -> bytes:
+    (entry,) = decode_entries(nodes.nodes[0].app.nflog.marshal())
+    return encode_entry(entry._replace(unknown=b"", timestamp_ns=entry.timestamp_ns + 1), entry.expires_at_ns)
+
+
+def merged(nodes: Nodes, entries: bytes) -> int:
+    async def merge() -> int:
+        return nodes.nodes[0].app.nflog.merge(entries)
+
+    return nodes._within(0, merge())
+
+
+def test_an_entry_of_alertmanager_counts_for_who_had_its_position_when_it_was_written():
+    with Nodes(config({"team": ["chat"]}), receivers=HOSTS) as nodes:
+        fire_for(nodes, 3, DB1)
+        nflog, of_go = nodes.nodes[0].app.nflog, as_alertmanager_writes_it(nodes)
+        assert merged(nodes, of_go) == 1
+        assert nflog.marshal() == of_go
+        silence = nodes.silence("instance=db1", for_s=3600)
+        edit(nodes, config({"team": ["pager", "chat"]}))
+        assert merged(nodes, of_go) == 0
+        nodes.expire(silence)
+        fire_for(nodes, 3, DB1)
+        end(nodes, DB1)
+        assert heard(nodes, "chat") == heard(nodes, "pager") == ONCE
+
+
+def test_alertmanager_finds_the_entries_at_the_positions_of_the_edited_file():
+    with Nodes(config({"team": ["chat"]}), receivers=HOSTS) as nodes:
+        fire_for(nodes, 3, DB1)
+        edit(nodes, config({"ops": ["pager", "chat"]}, to="ops"))
+        fire_for(nodes, 2, DB1)
+        entries = sorted(
+            decode_entries(nodes.nodes[0].app.nflog.marshal()), key=lambda entry: entry.timestamp_ns
+        )
+        assert [entry[1:4] for entry in entries] == [("ops", "webhook", 1), ("ops", "webhook", 0)]
