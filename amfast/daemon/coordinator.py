@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import logging
 import sys
-from collections import defaultdict
 from collections.abc import Awaitable, Callable, Generator, Iterator, Mapping, Sequence
 from functools import partial
 from typing import TypeVar
@@ -16,12 +15,13 @@ from amfast.client.http import HttpClient
 from amfast.config.integration_digests import service_digest
 from amfast.config.observability import EventRecorder as RecorderConfig
 from amfast.config.observability import Tracing as TracingConfig
-from amfast.config.receivers.common import block_of
 from amfast.config.types import Config, Receiver
 from amfast.daemon.config_changes import may_make_due
 from amfast.daemon.config_warnings import Findings, examine
+from amfast.daemon.former_groups import FormerGroups
 from amfast.daemon.log_audiences import audiences_of
 from amfast.daemon.memory_guard import counted_twice, receiver_costs
+from amfast.daemon.pipelines import PipelineBuilder
 from amfast.daemon.secret_files import SecretFiles
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.flush import Flush
@@ -38,14 +38,12 @@ from amfast.model.group_name import GroupName
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, single
 from amfast.model.notification import Notification
-from amfast.model.pace import TemplatedAddress
 from amfast.model.stranded import Stranded
 from amfast.model.timestamp import NS
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import IntervalsByName
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.attempts import TrackedIntegration, carried_over, note_changes
-from amfast.notify.health.failed_addresses import FailedAddresses
 from amfast.notify.health.failing import named_integrations
 from amfast.notify.health.failure_log import renew_outage
 from amfast.notify.health.outage_changes import excuse_unreached, follow_configuration, follow_moves
@@ -57,14 +55,10 @@ from amfast.notify.reading.backlogs import backlogs
 from amfast.notify.reading.channel_groups import GroupsByChannel
 from amfast.notify.reading.health import IntegrationHealth, health_of
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget
-from amfast.notify.sending.fallback import FallbackSettings
 from amfast.notify.sending.outgoing import Outgoing
 from amfast.notify.sending.progress import MessageState
-from amfast.notify.traced import TracedPipeline
 from amfast.notify.view.stages import Stage
 from amfast.queries.alert_queries import AlertQueries
-from amfast.receivers.destinations import address_of, announcing_chat_of, chat_of, destination_of
-from amfast.receivers.factory import build
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.template_warnings import typos
 from amfast.runtime.clock import Clock
@@ -127,7 +121,7 @@ class PreparedConfig:
     route_cache: RouteCache
     inhibitor: Inhibitor
     pipelines: Mapping[str, Pipeline]
-    integrations: int
+    builder: PipelineBuilder
     known: Mapping[str, Sequence[TrackedIntegration]]
     """The integrations of each receiver, with the state of sending through them."""
     audiences: Audiences
@@ -153,6 +147,7 @@ class Coordinator:
         """The hash of the configuration that :meth:`timers` follow. It changes only at the end of a reload."""
         self._leaving: list[Dispatcher] = []
         """Halted dispatchers whose groups the present one has not taken over yet, the latest last."""
+        self._former = FormerGroups(parts.store, parts.context, parts.clock, parts.log)
         self._secret_files = SecretFiles(parts.run)
         self._succeeded = False
         self._succeeded_at_s = 0.0
@@ -333,11 +328,13 @@ class Coordinator:
             self._parts.store.place = lambda _unplaced: None
             if self._parts.queries.dispatcher is not None:
                 await self._parts.queries.dispatcher.halt()
+            await self._former.halt()
             await self._late_inhibitions.stop()
 
     async def stop(self) -> None:
         """Forget the groups."""
         await self.halt()
+        self._former.let_go()
         if self._parts.queries.dispatcher is not None:
             await self._parts.queries.dispatcher.stop()
 
@@ -362,7 +359,9 @@ class Coordinator:
         templates = await self._parts.run(partial(self._parts.load_templates, config))
         templates.spare_bytes = self._parts.spare_for_text
         audiences = await self._parts.run(partial(audiences_of, config))
-        new = self._prepare(config, templates, audiences, *await self._parts.run(partial(self._index_matchers, config)))
+        new = self._prepare(
+            config, templates, audiences, *await self._parts.run(partial(self._index_matchers, config))
+        )
         findings = await self._parts.run(partial(examine, config, new.root))
         enforce_access = self._parts.prepare_access(config)
         await self._parts.trace(config.tracing)
@@ -407,7 +406,13 @@ class Coordinator:
         return root, RouteCache(root), inhibitor
 
     def _prepare(
-        self, config: Config, templates: Renderer, audiences: Audiences, root: Route, route_cache: RouteCache, inhibitor: Inhibitor
+        self,
+        config: Config,
+        templates: Renderer,
+        audiences: Audiences,
+        root: Route,
+        route_cache: RouteCache,
+        inhibitor: Inhibitor,
     ) -> PreparedConfig:
         stages = self._parts.stages(config, inhibitor)
         previous = {} if self._in_force is None else self._in_force.known
@@ -415,9 +420,20 @@ class Coordinator:
             receiver.name: carried_over(receiver.integrations, previous.get(receiver.name, ()))
             for receiver in config.receivers
         }
-        pipelines, integrations = self._pipelines(config, root, stages, templates, by_receiver)
+        parts = self._parts
+        builder = PipelineBuilder(
+            config,
+            templates,
+            stages,
+            by_receiver,
+            parts.context,
+            (parts.http, parts.mail),
+            parts.log,
+            parts.dry_targets,
+        )
+        pipelines = builder.for_routes(root)
         return PreparedConfig(
-            config, templates, root, route_cache, inhibitor, pipelines, integrations, by_receiver, audiences
+            config, templates, root, route_cache, inhibitor, pipelines, builder, by_receiver, audiences
         )
 
     async def _put_in_force(self, new: PreparedConfig, timers: Mapping[GroupName, int] | None = None) -> None:
@@ -451,6 +467,7 @@ class Coordinator:
         if parts.queries.dispatcher is not None:
             await parts.queries.dispatcher.halt(is_reload=True, end_waits=parts.context.outbox.end_waits)
             self._leaving.append(parts.queries.dispatcher)
+        await self._former.halt()
         deficit_bytes = self._deficit_bytes()
         parts.queries.dispatcher = dispatcher
         parts.queries.intervals = intervals
@@ -490,6 +507,7 @@ class Coordinator:
             dispatcher.resume(timers)
         parts.context.outbox.on_flushing_again()
         await dispatcher.run()
+        self._former.follow(new.audiences, dispatcher, new.builder.for_former_groups, parts.not_before_us)
         await parts.queries.let_go()
 
     def _follow_pipelines(self, new: PreparedConfig, moved: Callable[[Key], Key]) -> None:
@@ -502,7 +520,8 @@ class Coordinator:
             for integration in receiver.integrations
         )
         context.outbox.on_reload(
-            dict(pair for name, pipeline in new.pipelines.items() for pair in pipeline.destinations(name)), moved
+            dict(pair for name, pipeline in new.pipelines.items() for pair in pipeline.destinations(name)),
+            moved,
         )
         context.outbox.on_peer_page = {
             name: pipeline.fallback.debts.on_peer_page
@@ -531,80 +550,6 @@ class Coordinator:
             inhibitor.observe(stored)
         mutes.inhibitor = inhibitor
         store.on_news = inhibitor.observe
-
-    def _pipelines(
-        self,
-        config: Config,
-        root: Route,
-        stages: Sequence[Stage],
-        templates: Renderer,
-        by_receiver: Mapping[str, Sequence[TrackedIntegration]],
-    ) -> tuple[dict[str, Pipeline], int]:
-        """Make a pipeline for each receiver that can be notified, and count all their integrations."""
-        used = {route.options.receiver for route in root.walk()} | config.notified_without_route
-        targets: dict[str, list[DeliveryTarget]] = {}
-        sharers: dict[str, list[str]] = {}
-        pause = self._parts.context.clock.pause
-        pipeline = Pipeline if config.tracing is None else TracedPipeline
-        for receiver in config.receivers:
-            if receiver.name not in used:
-                attrs = {"receiver": receiver.name}
-                self._parts.log.info("Receiver not built, no route uses it", extra={"attrs": attrs})
-                continue
-            if self._parts.dry_targets is not None:
-                targets[receiver.name] = list(self._parts.dry_targets(receiver))
-                continue
-            try:
-                integrations = build(receiver, self._parts.http, self._parts.mail, templates, pause)
-            except AmfastError as error:
-                failed = {"attrs": {"err": str(error)}}
-                self._parts.log.error("A receiver cannot be built", extra=failed)  # noqa: TRY400
-                raise
-            targets[receiver.name] = [
-                DeliveryTarget(
-                    integration,
-                    attempts,
-                    destination_of(integration_config, templates, receiver),
-                    failed_addresses=self._failed_addresses(
-                        address_of(integration_config, templates), receiver.name, sharers
-                    ),
-                    chat=announcing_chat_of(integration_config, templates, receiver),
-                    channel=chat_of(integration_config, templates),
-                ).with_keys(receiver.extra, integration_config)
-                for integration, (integration_config, attempts) in zip(
-                    integrations, by_receiver[receiver.name], strict=True
-                )
-            ]
-        if missing := used - targets.keys():
-            raise AmfastError(f"routes name receivers that are not there: {', '.join(sorted(missing))}")
-        for lead, kinds in _colliding_kinds_of_leads(config, root).items():
-            suffix = f" (escalation to {lead})"
-            targets[lead] = [
-                target._replace(key_suffix=suffix) if target.integration.kind in kinds else target
-                for target in targets[lead]
-            ]
-        colliding = _with_colliding_fallback(config, root)
-        pipelines = {
-            receiver.name: pipeline(
-                stages,
-                targets[receiver.name],
-                self._parts.context,
-                _fallback(receiver, targets, has_own_key=receiver.name in colliding),
-                receiver.extra.min_age_ns,
-            )
-            for receiver in config.receivers
-            if receiver.name in targets
-        }
-        return pipelines, sum(map(len, targets.values()))
-
-    def _failed_addresses(
-        self, address: TemplatedAddress | None, receiver: str, sharers: dict[str, list[str]]
-    ) -> FailedAddresses | None:
-        """``sharers`` collects the receivers by the names of their templated addresses."""
-        if address is None:
-            return None
-        sharers.setdefault(address.name, []).append(receiver)
-        return FailedAddresses(self.nflog, self._parts.clock, address, receiver, sharers[address.name])
 
     def _warn(self, new: PreparedConfig, findings: Findings) -> None:
         """Log what cannot work in a configuration, beyond what reading it has logged, and keep it for the health."""
@@ -646,7 +591,7 @@ class Coordinator:
 
     def stranded(self) -> Sequence[Stranded]:
         """The incidents that stay open because their destination has left the configuration."""
-        return ()
+        return self._former.stranded()
 
     def metrics(self) -> Iterator[Family]:
         yield single(
@@ -696,7 +641,7 @@ class Coordinator:
                 "alertmanager_integrations",
                 "gauge",
                 "Integrations of receivers that routes name.",
-                float(self._in_force.integrations),
+                float(sum(len(pipeline.deliveries) for pipeline in self._in_force.pipelines.values())),
             )
             rules = float(len(config.inhibit_rules))
             yield single("alertmanager_inhibition_rules", "gauge", "Inhibition rules.", rules)
@@ -718,47 +663,6 @@ class Coordinator:
             yield from self._parts.context.outbox.metrics()
             if dispatcher is not None:
                 yield from dispatcher.metrics()
-
-
-def _fallback(
-    receiver: Receiver, targets: Mapping[str, Sequence[DeliveryTarget]], *, has_own_key: bool
-) -> FallbackSettings | None:
-    """Only the integrations of the other receiver are taken, so a fallback of the fallback is not followed."""
-    name, after_ns = receiver.extra.fallback, receiver.extra.fallback_after_ns
-    if not targets.get(name):
-        return None
-    return FallbackSettings(receiver.name, name, after_ns, targets[name], has_own_key)
-
-
-def _with_colliding_fallback(config: Config, root: Route) -> set[str]:
-    """The receivers whose fallback can get the same group key from another route, as its receiver or its fallback."""
-    fallbacks = {receiver.name: receiver.extra.fallback for receiver in config.receivers}
-    senders: dict[tuple[str, str], set[str]] = defaultdict(set)
-    for route in root.walk():
-        name = route.options.receiver
-        for notified in filter(None, (name, fallbacks.get(name))):
-            senders[route.key, notified].add(name)
-    return {name for (_, notified), names in senders.items() if len(names) > 1 for name in names - {notified}}
-
-
-def _colliding_kinds_of_leads(config: Config, root: Route) -> dict[str, set[str]]:
-    """By receiver with a ``min_age``, the services at which its incident could be that of another receiver.
-
-    Such a service would drop the escalation as a copy, and the lead's resolution would close the pager's incident.
-    """
-    receivers = {receiver.name: receiver for receiver in config.receivers}
-    senders: dict[tuple[str, str], set[str]] = defaultdict(set)
-    for route in root.walk():
-        for integration in receivers[route.options.receiver].integrations:
-            senders[route.key, integration.kind].add(route.options.receiver)
-    kinds: dict[str, set[str]] = defaultdict(set)
-    for (_, kind), names in senders.items():
-        if len(names) <= 1 or not block_of(kind).kept_for_a_group:
-            continue
-        for name in names:
-            if receivers[name].extra.min_age_ns:
-                kinds[name].add(kind)
-    return kinds
 
 
 def _render_labels(

@@ -97,5 +97,8 @@ class GroupRows:
         See docs/development/alertmanager/notify.md, Order within a group.
         """
 
+    def hold(self, stored: StoredAlert) -> None:
+        """Add an alert to a group that no place leads to. It must not be in the group yet."""
+
     def stored(self) -> list[StoredAlert]:
         """Return the rows as stored alerts."""

@@ -595,6 +595,10 @@ cdef class GroupRows:
             row.placed -= 1
         self.table.let_go(id)
 
+    def hold(self, StoredAlert stored not None):
+        self.epoch = self.places.epoch - 1  # No place counts this group among those of its rows.
+        self.add(stored.row)
+
     def stored(self):
         return [self.table.look_at(self.rows[i]) for i in range(self.size)]
 

@@ -1,0 +1,153 @@
+"""Sends the resolution of a former group (``former_groups.py``), through the stages and rules of any other flush."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from typing import Final
+
+from amfast._ext.alerts.grouping import GroupRows
+from amfast._ext.alerts.table import StoredAlert
+from amfast.alerts.store import AlertStore
+from amfast.config.types import DEFAULT_GROUP_INTERVAL_NS, DEFAULT_REPEAT_INTERVAL_NS
+from amfast.dispatch.flush import DetachedGroup, Flush, finished
+from amfast.dispatch.snapshots import snapshot_between_requests
+from amfast.events import GroupInfo
+from amfast.model.flush_alerts import Alerts
+from amfast.model.notification import Integration, Notification, NotifyError
+from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.log.log_keys import Key
+from amfast.notify.log.record import NO_HASHES, Hashes
+from amfast.notify.pipeline import Pipeline
+from amfast.notify.reading.peer_notifications import group_labels_in
+from amfast.notify.sending.delivery import Delivery, DeliveryTarget
+from amfast.notify.view.stages import Stage
+from amfast.runtime.clock import Clock
+
+_INTERVAL_US: Final = DEFAULT_GROUP_INTERVAL_NS // 1000
+"""A former group has no route. Its flush may take this long, and one that was refused is made again after as long."""
+_HELD_US: Final = 30_000_000
+"""While a mute or a doubt holds the resolution back, the group is flushed this often."""
+
+
+class FormerGroup(DetachedGroup):
+    """The alerts of one record. The group holds them, so that those which end stay in the store and in its file."""
+
+    def __init__(
+        self, key: Key, told: Hashes, alerts: Sequence[StoredAlert], store: AlertStore, clock: Clock
+    ) -> None:
+        super().__init__()
+        self.key = key
+        self.told = told
+        self.rows = GroupRows(store.places, key[1], lambda _rows: b"")
+        for stored in alerts:
+            self.rows.hold(stored)
+        self.is_complete = True
+        """Whether the node has all alerts in ``told``, or takes the others for ended."""
+        self.is_flushing = self.was_refused = False
+        self.kept_until_ns = 0
+        self._arrivals = store.arrivals
+        self._clock = clock
+        self._firing: StoredAlert | None = None
+        """The alert that was last seen to fire, which mostly spares a look at the others."""
+        self._due_us = 0
+        self._flushes = 1  # The first flush of a group would take over the debts of others.
+
+    def let_go(self) -> None:
+        """Release the alerts. A flush under way does that when it ends."""
+        self.is_halted = True
+        if not self.is_flushing:
+            self.rows.close()
+
+    def is_due(self) -> bool:
+        now_ns = self._clock.now_ns()
+        if self._firing is None or self._firing.ends_at_ns <= now_ns:
+            self._firing = next((each for each in self.rows.stored() if each.ends_at_ns > now_ns), None)
+        return self._firing is None and self.is_complete and self._clock.monotonic_us() >= self._due_us
+
+    async def flush(self, pipeline: Pipeline, receiver: str) -> None:
+        """Flush the group to the one integration of a pipeline, which belongs to ``receiver``."""
+        nflog, now_us = pipeline.context.nflog, self._clock.monotonic_us()
+        record = nflog.record_of(self.key)
+        # What has waited was taken over by the new groups. An attempt without an answer may have opened the incident.
+        nflog.keep(self.key, record._replace(owed=NO_HASHES).with_pending(record.maybe_fired))
+        group_key = self.key[0].decode(errors="replace")
+        labels = group_labels_in(group_key)
+        self._flushes += 1
+        flush = Flush(
+            self,
+            receiver,
+            group_key,
+            labels,
+            DEFAULT_REPEAT_INTERVAL_NS,
+            self._clock.now_ns(),
+            now_us + _INTERVAL_US,
+            began_us=now_us,
+            number=self._flushes,
+            group_info=GroupInfo(group_key, labels, receiver, name=(group_key, ())),
+            interval_us=_INTERVAL_US,
+        )
+        try:
+            async with asyncio.timeout(_INTERVAL_US / 1e6):
+                await finished(await pipeline(*await self._with_alerts(flush)))
+            self._due_us = self._clock.monotonic_us() + _HELD_US
+        except TimeoutError:
+            pass  # The service is down, and the next flush goes on trying.
+        except NotifyError as error:
+            error.with_traceback(
+                None
+            )  # The delivery has logged it, and the traceback refers to the error itself.
+            self._due_us, self.was_refused = now_us + _INTERVAL_US, not error.retry
+        finally:
+            self.is_flushing = False
+            if self.is_halted:
+                self.rows.close()
+
+    async def renew(self, flush: Flush, _alerts: Alerts) -> tuple[Flush, Alerts]:
+        return await self._with_alerts(
+            flush._replace(now_ns=self._clock.now_ns(), muted=(), muted_resolved=())
+        )
+
+    async def _with_alerts(self, flush: Flush) -> tuple[Flush, Alerts]:
+        """If an alert fires again, the flush gets none: its present group notifies it."""
+        snapshot = await snapshot_between_requests(
+            self.rows, self._arrivals, self._clock, None, with_texts=True
+        )
+        alerts = snapshot.alerts()
+        return flush, alerts.first(0) if alerts.firing else alerts
+
+
+class _FormerDelivery(Delivery):
+    def key(self, flush: Flush) -> Key:
+        """The record may be filed under another name than that of the integration which sends for it."""
+        return flush.group.key if isinstance(flush.group, FormerGroup) else super().key(flush)
+
+
+class FormerPipeline(Pipeline):
+    """Takes former groups to one integration, in messages that name the ``receiver`` which has opened the incident."""
+
+    _delivery_class = _FormerDelivery
+
+    def __init__(
+        self, stages: Sequence[Stage], target: DeliveryTarget, receiver: str, context: DeliveryContext
+    ) -> None:
+        integration = _InTheNameOf(receiver, target.integration)
+        super().__init__(stages, [target._replace(integration=integration, storm_notices=False)], context)
+
+
+class _InTheNameOf:
+    """A gateway may choose by the receiver's name who gets the resolution."""
+
+    def __init__(self, receiver: str, integration: Integration) -> None:
+        self.kind, self.index, self.send_resolved = (
+            integration.kind,
+            integration.index,
+            integration.send_resolved,
+        )
+        self.shown_text = integration.shown_text
+        self._receiver = receiver
+        self._integration = integration
+
+    async def notify(self, notification: Notification) -> None:
+        notification.receiver = self._receiver
+        await self._integration.notify(notification)

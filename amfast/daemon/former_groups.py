@@ -1,0 +1,311 @@
+"""Finds the groups that an edit has left behind, and has each resolved when its alerts have ended.
+
+A group's key has the matchers of its route and its group labels, and PagerDuty names an incident by that key. Say the
+route ``team="db"`` is widened to ``team=~"db|cache"`` while db1 fires. A group with a new key opens a new incident, and
+no group is left that would close the first. That one is a *former group*: a record of the log that has alerts as
+firing, none of which the routes lead to it any more. The same happens if a new route takes its alerts, or its route
+gets another receiver.
+
+Nothing but the record is stored. So each node finds the same former groups, also after a restart, and the log keeps
+them from sending twice. ``former_flush.py`` sends the resolution.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Sequence
+from functools import partial
+from typing import Final
+
+from amfast._ext.alerts.fingerprint import alert_hash
+from amfast._ext.alerts.table import StoredAlert
+from amfast._ext.codec.pb import EntryFields
+from amfast.alerts.store import AlertStore
+from amfast.config.receivers.common import block_of
+from amfast.daemon.former_flush import FormerGroup
+from amfast.dispatch.dispatcher import Dispatcher
+from amfast.model.labels import Labels
+from amfast.model.stranded import Stranded
+from amfast.model.timestamp import NS
+from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.log.audiences import Audiences, decoded, is_of_record, unparked
+from amfast.notify.log.log_keys import IntegrationName, Key, log_key
+from amfast.notify.log.record import Hashes, Record
+from amfast.notify.pipeline import Pipeline
+from amfast.notify.sending.fallback import notified_and_owner
+from amfast.runtime.clock import Clock
+from amfast.runtime.rounds import UNTIL_WOKEN, Rounds
+from amfast.runtime.slices import STEP_ITEMS, batches
+from amfast.runtime.tasks import Tasks
+
+ROUND_S: Final = 5.0
+"""While there are former groups, the node looks this often whether their alerts have ended."""
+_SEARCH_SPACING_US: Final = 30_000_000
+"""A search goes through all stored alerts, and is repeated no sooner than this."""
+_SOUGHT_US: Final = 150_000_000
+"""An alert that the node lacks for this long has ended, or Prometheus would have repeated it."""
+_KEPT_NS: Final = 86_400 * NS
+"""No repeat renews the record of a former group, so it is prolonged by this much when half of that has passed."""
+_FLUSHING_MAX: Final = 1000
+"""Each flush has a task, and all groups of a storm may end together."""
+_NAMED_MAX: Final = 5
+
+PipelineFor = Callable[[IntegrationName, str], Pipeline | None]
+"""Gives a pipeline for one integration, whose messages name a receiver; None if the integration cannot be built."""
+
+
+class FormerGroups:
+    """The former groups of the configuration in force."""
+
+    def __init__(
+        self, store: AlertStore, context: DeliveryContext, clock: Clock, log: logging.Logger
+    ) -> None:
+        self._store = store
+        self._nflog = context.nflog
+        self._clock = clock
+        self._log = log
+        self._tasks = Tasks(clock)
+        self._rounds = Rounds(clock, ROUND_S)
+        self._audiences = Audiences()
+        self._dispatcher: Dispatcher
+        self._pipeline_for: PipelineFor
+        self._groups: dict[Key, FormerGroup] = {}
+        self._suspects: dict[Key, int] = {}
+        """The records that may be those of former groups, and until when their alerts are sought."""
+        self._search_us = 0
+        self._flushing = 0
+        self._stranded: list[Key] = []
+        self._nflog.peer_watchers.append(self._on_peer_entry)
+
+    def follow(
+        self, audiences: Audiences, dispatcher: Dispatcher, pipeline_for: PipelineFor, not_before_us: int
+    ) -> None:
+        """Begin, after :meth:`halt`, with another configuration whose groups have their alerts."""
+        self._audiences, self._dispatcher, self._pipeline_for = audiences, dispatcher, pipeline_for
+        self._tasks.keep(partial(self._run, not_before_us))
+
+    async def halt(self) -> None:
+        """Send nothing more. The groups go on holding their alerts, which are then saved for the next process."""
+        await self._tasks.cancel()
+        self._flushing = 0
+        for group in self._groups.values():
+            group.is_flushing = False  # A task that is cancelled before it has begun runs no code.
+
+    def let_go(self) -> None:
+        for key in list(self._groups):
+            self._drop(key)
+
+    def stranded(self) -> Sequence[Stranded]:
+        """The incidents that stay open, because no integration of the configuration has their audience."""
+        group_keys = defaultdict(list)
+        for key in self._stranded:
+            if _open_in(self._nflog.record_of(key)):
+                group_keys[_receiver_of(key), key[2]].append(key[0].decode(errors="replace"))
+        return [
+            Stranded(*name, tuple(sorted(keys)[:_NAMED_MAX]), len(keys))
+            for name, keys in sorted(group_keys.items())
+        ]
+
+    async def _run(self, not_before_us: int) -> None:
+        await self._begin()
+        while True:
+            if self._suspects and self._clock.monotonic_us() >= self._search_us:
+                await self._examine()
+            for keys in batches(list(self._groups) if self._clock.monotonic_us() >= not_before_us else ()):
+                for key in keys:
+                    self._look_at(key)
+                await self._clock.pause()
+            await self._rounds.wait(0.0 if self._groups or self._suspects else UNTIL_WOKEN)
+
+    # Finding them
+
+    async def _begin(self) -> None:
+        """Go through the log. Without an edit, only the entries of Alertmanager and muted alerts are suspect."""
+        self._suspects, self._stranded, self._search_us = {}, [], 0
+        for entries in batches(self._nflog.entries()):
+            for entry in entries:
+                self._on_peer_entry(entry)
+            await self._clock.pause()
+        for records in batches(self._nflog.records_with_notes()):
+            for key, record in records:
+                if record.pending or record.maybe_fired:
+                    self._suspect(key)
+            await self._clock.pause()
+        self._stranded = [key for key in self._suspects if self._is_stranded(key)]
+        for stranded in self.stranded():
+            attrs = {"receiver": stranded.receiver, "integration": stranded.kind, "count": stranded.count}
+            self._log.warning(
+                "Incidents stay open, as their destination has left the configuration. Close them at the service",
+                extra={"attrs": {**attrs, "aggrGroups": " ".join(stranded.group_keys)}},
+            )
+        earlier, self._groups = self._groups, {}
+        try:
+            await self._examine()
+        finally:
+            for group in earlier.values():
+                group.let_go()
+
+    def _on_peer_entry(self, entry: EntryFields) -> None:
+        """While an edit rolls through the cluster, the members that lack it go on opening incidents."""
+        if entry.firing and not self._audiences.is_at_home(entry):
+            self._suspect(entry[:4])
+
+    def _suspect(self, key: Key) -> None:
+        if is_of_record(key) and self._audiences.stamp_of(key[1:]):
+            self._suspects.setdefault(key, self._clock.monotonic_us() + _SOUGHT_US)
+            self._rounds.wake()
+
+    def _is_stranded(self, key: Key) -> bool:
+        was_to_close = _keeps_incidents(key) and decoded(self._audiences.stamp_of(key[1:])).send_resolved
+        return was_to_close and self._audiences.sender_for(key[1:]) is None
+
+    async def _examine(self) -> None:
+        """Make the groups for those suspects whose alerts go elsewhere now."""
+        sought: dict[Key, Hashes] = {}
+        for keys in batches(list(self._suspects)):
+            for key in keys:
+                sender = self._audiences.sender_for(key[1:])
+                if sender and sender.stamp.send_resolved and (told := _open_in(self._nflog.record_of(key))):
+                    sought[key] = told
+                else:
+                    self._acquit(key)
+            await self._clock.pause()
+        await self._acquit_present(sought)
+        if not sought:
+            return
+        self._search_us = self._clock.monotonic_us() + _SEARCH_SPACING_US
+        found = await self._search(frozenset[int]().union(*sought.values()))
+        for key, told in sought.items():
+            alerts = [found[hashed] for hashed in told if hashed in found]
+            is_complete = len(alerts) == len(told) or self._clock.monotonic_us() >= self._suspects[key]
+            if is_complete:
+                del self._suspects[key]
+            if not alerts or await self._is_routed_to(key, alerts):
+                self._drop(key)
+            elif key not in self._groups or not self._groups[key].is_flushing:
+                self._make(key, told, alerts, is_complete=is_complete)
+            await self._clock.pause()
+
+    async def _acquit_present(self, sought: dict[Key, Hashes]) -> None:
+        """Most suspects are the records of groups that are still there, which needs no search."""
+        by_group = defaultdict(list)
+        for key in sought:
+            by_group[_group_of(key)].append(key)
+        for groups in batches(self._dispatcher.groups() if sought else ()):
+            for group in groups:
+                for key in by_group.pop((group.key, group.rows.receiver), ()):
+                    if any(
+                        alert_hash(each.labels) in sought[key] for each in group.rows.stored()[:STEP_ITEMS]
+                    ):
+                        del sought[key]
+                        self._acquit(key)
+            await self._clock.pause()
+
+    async def _search(self, hashes: Hashes) -> dict[int, StoredAlert]:
+        found: dict[int, StoredAlert] = {}
+        start = -1
+        while start:
+            start, alerts = self._store.table.having([], max(start, 0), STEP_ITEMS)
+            found |= {hashed: each for each in alerts if (hashed := alert_hash(each.labels)) in hashes}
+            await self._clock.pause()
+        return found
+
+    async def _is_routed_to(self, key: Key, alerts: Iterable[StoredAlert]) -> bool:
+        """Whether the present routes take one of the alerts to a record, whose own group then sees to it."""
+        own = _group_of(key)
+        for batch in batches(alerts):
+            if any(own in self._groups_of(stored.labels) for stored in batch):
+                return True
+            await self._clock.pause()
+        return False
+
+    def _groups_of(self, labels: Labels) -> list[tuple[str, str]]:
+        """The keys and receivers of an alert's groups."""
+        return [
+            (route.group_key(route.group_labels(route.group_values(labels))), route.options.receiver)
+            for route in self._dispatcher.routes_of(labels)
+        ]
+
+    def _make(self, key: Key, told: Hashes, alerts: list[StoredAlert], *, is_complete: bool) -> None:
+        group = FormerGroup(key, told, alerts, self._store, self._clock)
+        group.is_complete = is_complete
+        self._drop(key)
+        self._groups[key] = group
+
+    def _acquit(self, key: Key) -> None:
+        del self._suspects[key]
+        self._drop(key)
+
+    def _drop(self, key: Key) -> None:
+        if (group := self._groups.pop(key, None)) is not None:
+            group.let_go()
+
+    # Closing them
+
+    def _look_at(self, key: Key) -> None:
+        group, now_ns = self._groups[key], self._clock.now_ns()
+        if group.is_flushing:
+            return
+        if not (told := _open_in(self._nflog.record_of(key))):
+            self._drop(key)
+            return
+        if not told <= group.told:
+            self._suspect(key)
+            return
+        if group.kept_until_ns < now_ns + _KEPT_NS // 2 and not group.was_refused:
+            group.kept_until_ns = now_ns + _KEPT_NS
+            self._nflog.prolong(key, group.kept_until_ns)
+        if not group.is_due() or self._flushing >= _FLUSHING_MAX or self._shares_open_incident(key):
+            return
+        sender = self._audiences.sender_for(key[1:])
+        pipeline = sender and self._pipeline_for(sender.name, _receiver_of(key))
+        if sender and pipeline and (_keeps_incidents(key) or not self._hears_elsewhere(group)):
+            self._flushing += 1
+            group.is_flushing = True
+            self._tasks.begin(self._flush(group, pipeline, notified_and_owner(sender.name[0])[0]))
+        else:
+            self._drop(key)
+
+    async def _flush(self, group: FormerGroup, pipeline: Pipeline, receiver: str) -> None:
+        try:
+            await group.flush(pipeline, receiver)
+        finally:
+            self._flushing -= 1
+
+    def _shares_open_incident(self, key: Key) -> bool:
+        """Whether a present group with the same key has firing alerts at the same audience, under another receiver."""
+        others = ((key[0], *name) for name in self._audiences.with_audience_of(key[1:]))
+        return any(other not in self._groups and self._nflog.record_of(other).firing for other in others)
+
+    def _hears_elsewhere(self, group: FormerGroup) -> bool:
+        """Whether a chat hears of the alerts in their present groups. It has no incident, and wants one resolution."""
+        names = self._audiences.with_audience_of(group.key[1:])
+        for stored in group.rows.stored()[:STEP_ITEMS]:
+            hashed = alert_hash(stored.labels)
+            for group_key, receiver in self._groups_of(stored.labels):
+                keys = [log_key(group_key, *name) for name in names if name[0] == receiver]
+                for record in map(self._nflog.record_of, keys):
+                    if hashed in record.told_or_owed or record.recovered_ns([hashed]):
+                        return True
+        return False
+
+
+def _open_in(record: Record) -> Hashes:
+    """The alerts for which an incident may be open."""
+    return record.told | record.maybe_fired
+
+
+def _keeps_incidents(key: Key) -> bool:
+    block = block_of(key[2])
+    return block.may_keep_incidents or bool(block.kept_for_a_group)
+
+
+def _group_of(key: Key) -> tuple[str, str]:
+    """The key and the receiver of the group that would be flushed to a record. A parked one has no receiver."""
+    return key[0].decode(errors="replace"), "" if unparked(key[1])[1] else notified_and_owner(key[1])[1]
+
+
+def _receiver_of(key: Key) -> str:
+    """The receiver that the messages of a record have named."""
+    return notified_and_owner(unparked(key[1])[0])[0]

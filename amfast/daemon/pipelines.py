@@ -1,0 +1,179 @@
+"""Builds the integrations and pipelines of one configuration."""
+
+from __future__ import annotations
+
+import logging
+from collections import defaultdict
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+
+from amfast.client.http import HttpClient
+from amfast.config.receivers.common import block_of
+from amfast.config.types import Config, Receiver
+from amfast.daemon.former_flush import FormerPipeline
+from amfast.dispatch.route import Route
+from amfast.model.errors import AmfastError
+from amfast.model.pace import TemplatedAddress
+from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.health.attempts import TrackedIntegration
+from amfast.notify.health.failed_addresses import FailedAddresses
+from amfast.notify.log.log_keys import IntegrationName
+from amfast.notify.pipeline import Pipeline
+from amfast.notify.sending.delivery import DeliveryTarget
+from amfast.notify.sending.fallback import FallbackSettings, notified_and_owner
+from amfast.notify.traced import TracedPipeline
+from amfast.notify.view.stages import Stage
+from amfast.receivers.destinations import address_of, announcing_chat_of, chat_of, destination_of
+from amfast.receivers.factory import build
+from amfast.receivers.mail.client import MailClient
+from amfast.template.rendering import Renderer
+
+
+class PipelineBuilder:
+    """``known`` has the integrations of each receiver with their attempts. A replay gives ``dry_targets``."""
+
+    def __init__(
+        self,
+        config: Config,
+        templates: Renderer,
+        stages: Sequence[Stage],
+        known: Mapping[str, Sequence[TrackedIntegration]],
+        context: DeliveryContext,
+        clients: tuple[HttpClient, MailClient],
+        log: logging.Logger,
+        dry_targets: Callable[[Receiver], Sequence[DeliveryTarget]] | None,
+    ) -> None:
+        self._config = config
+        self._templates = templates
+        self._stages = stages
+        self._known = known
+        self._context = context
+        self._clients = clients
+        self._log = log
+        self._dry_targets = dry_targets
+        self._sharers: dict[str, list[str]] = {}
+        """The receivers, by the names of their templated addresses."""
+        self._targets: dict[str, list[DeliveryTarget]] = {}
+        self._former: dict[tuple[IntegrationName, str], Pipeline] = {}
+
+    def for_routes(self, root: Route) -> dict[str, Pipeline]:
+        """Make a pipeline for each receiver that can be notified. Raises AmfastError."""
+        config, targets = self._config, self._targets
+        used = {route.options.receiver for route in root.walk()} | config.notified_without_route
+        pipeline = Pipeline if config.tracing is None else TracedPipeline
+        for receiver in config.receivers:
+            if receiver.name in used:
+                targets[receiver.name] = self._targets_of(receiver)
+            else:
+                attrs = {"receiver": receiver.name}
+                self._log.info("Receiver not built, no route uses it", extra={"attrs": attrs})
+        if missing := used - targets.keys():
+            raise AmfastError(f"routes name receivers that are not there: {', '.join(sorted(missing))}")
+        for lead, kinds in _colliding_kinds_of_leads(config, root).items():
+            suffix = f" (escalation to {lead})"
+            targets[lead] = [
+                target._replace(key_suffix=suffix) if target.integration.kind in kinds else target
+                for target in targets[lead]
+            ]
+        colliding = _with_colliding_fallback(config, root)
+        return {
+            receiver.name: pipeline(
+                self._stages,
+                targets[receiver.name],
+                self._context,
+                _fallback(receiver, targets, has_own_key=receiver.name in colliding),
+                receiver.extra.min_age_ns,
+            )
+            for receiver in config.receivers
+            if receiver.name in targets
+        }
+
+    def for_former_groups(self, sender: IntegrationName, named: str) -> Pipeline | None:
+        """See :data:`amfast.daemon.former_groups.PipelineFor`. A receiver that no route uses is built only now."""
+        if (sender, named) not in self._former:
+            name = notified_and_owner(sender[0])[0]
+            if name not in self._targets:
+                receiver = next(each for each in self._config.receivers if each.name == name)
+                used = replace(
+                    receiver, integrations=tuple(config.used() for config in receiver.integrations)
+                )
+                try:
+                    self._targets[name] = self._targets_of(used)
+                except AmfastError:
+                    self._targets[name] = []
+            for target in self._targets[name]:
+                if (target.integration.kind, target.integration.index) == sender[1:]:
+                    self._former[sender, named] = FormerPipeline(self._stages, target, named, self._context)
+        return self._former.get((sender, named))
+
+    def _targets_of(self, receiver: Receiver) -> list[DeliveryTarget]:
+        if self._dry_targets is not None:
+            return list(self._dry_targets(receiver))
+        try:
+            integrations = build(receiver, *self._clients, self._templates, self._context.clock.pause)
+        except AmfastError as error:
+            self._log.error("A receiver cannot be built", extra={"attrs": {"err": str(error)}})
+            raise
+        return [
+            DeliveryTarget(
+                integration,
+                attempts,
+                destination_of(integration_config, self._templates, receiver),
+                failed_addresses=self._failed_addresses(
+                    address_of(integration_config, self._templates), receiver.name
+                ),
+                chat=announcing_chat_of(integration_config, self._templates, receiver),
+                channel=chat_of(integration_config, self._templates),
+            ).with_keys(receiver.extra, integration_config)
+            for integration, (integration_config, attempts) in zip(
+                integrations, self._known[receiver.name], strict=True
+            )
+        ]
+
+    def _failed_addresses(self, address: TemplatedAddress | None, receiver: str) -> FailedAddresses | None:
+        if address is None:
+            return None
+        sharers = self._sharers.setdefault(address.name, [])
+        sharers.append(receiver)
+        return FailedAddresses(self._context.nflog, self._context.clock, address, receiver, sharers)
+
+
+def _fallback(
+    receiver: Receiver, targets: Mapping[str, Sequence[DeliveryTarget]], *, has_own_key: bool
+) -> FallbackSettings | None:
+    """Only the integrations of the other receiver are taken, so a fallback of the fallback is not followed."""
+    name, after_ns = receiver.extra.fallback, receiver.extra.fallback_after_ns
+    if not targets.get(name):
+        return None
+    return FallbackSettings(receiver.name, name, after_ns, targets[name], has_own_key)
+
+
+def _with_colliding_fallback(config: Config, root: Route) -> set[str]:
+    """The receivers whose fallback can get the same group key from another route, as its receiver or its fallback."""
+    fallbacks = {receiver.name: receiver.extra.fallback for receiver in config.receivers}
+    senders: dict[tuple[str, str], set[str]] = defaultdict(set)
+    for route in root.walk():
+        name = route.options.receiver
+        for notified in filter(None, (name, fallbacks.get(name))):
+            senders[route.key, notified].add(name)
+    return {name for (_, notified), names in senders.items() if len(names) > 1 for name in names - {notified}}
+
+
+def _colliding_kinds_of_leads(config: Config, root: Route) -> dict[str, set[str]]:
+    """By receiver with a ``min_age``, the services at which its incident could be that of another receiver.
+
+    Such a service would drop the escalation as a copy, and the lead's resolution would close the pager's incident.
+    """
+    receivers = {receiver.name: receiver for receiver in config.receivers}
+    senders: dict[tuple[str, str], set[str]] = defaultdict(set)
+    for route in root.walk():
+        for integration in receivers[route.options.receiver].integrations:
+            senders[route.key, integration.kind].add(route.options.receiver)
+    kinds: dict[str, set[str]] = defaultdict(set)
+    for (_, kind), names in senders.items():
+        if len(names) <= 1 or not block_of(kind).kept_for_a_group:
+            continue
+        for name in names:
+            if receivers[name].extra.min_age_ns:
+                kinds[name].add(kind)
+    return kinds
