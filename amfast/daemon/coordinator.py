@@ -48,7 +48,7 @@ from amfast.notify.health.failing import named_integrations
 from amfast.notify.health.failure_log import renew_outage
 from amfast.notify.health.outage_changes import excuse_unreached, follow_configuration, follow_moves
 from amfast.notify.log.audiences import Audiences
-from amfast.notify.log.log_keys import Key, key_of_integration
+from amfast.notify.log.log_keys import key_of_integration
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.reading.backlogs import backlogs
@@ -476,13 +476,7 @@ class Coordinator:
         parts.store.record(None if parts.context.recording.to_recorder is None else dispatcher.record)
         dispatcher.begin()
         previous, self._in_force = self._in_force, new
-        moved = self.nflog.follow(new.audiences)
-        for receiver_name, integrations in new.known.items():
-            earlier = () if previous is None else previous.known.get(receiver_name, ())
-            follow_configuration(self.nflog, receiver_name, integrations, earlier)
-            if previous is not None:
-                note_changes(integrations, earlier, parts.clock.now_ns())
-        self._follow_pipelines(new, moved)
+        self._follow_receivers(previous, new)
         self._warn_of_removed(previous, new)
         self.resolve_timeout_ns = new.config.global_.resolve_timeout_ns
         released_bytes = None
@@ -510,9 +504,15 @@ class Coordinator:
         self._former.follow(new.audiences, dispatcher, new.builder.for_former_groups, parts.not_before_us)
         await parts.queries.let_go()
 
-    def _follow_pipelines(self, new: PreparedConfig, moved: Callable[[Key], Key]) -> None:
-        """Have the counts and the outbox, which outlast reloads, follow the receivers of a configuration."""
+    def _follow_receivers(self, previous: PreparedConfig | None, new: PreparedConfig) -> None:
+        """Have the log, the counts and the outbox, which outlast reloads, follow the receivers of a configuration."""
         context = self._parts.context
+        moved = self.nflog.follow(new.audiences)
+        for receiver_name, integrations in new.known.items():
+            earlier = () if previous is None else previous.known.get(receiver_name, ())
+            follow_configuration(self.nflog, receiver_name, integrations, earlier)
+            if previous is not None:
+                note_changes(integrations, earlier, context.clock.now_ns())
         context.counts.show(
             (integration.kind, receiver.name)
             for receiver in new.config.receivers

@@ -94,9 +94,8 @@ class FormerGroup(DetachedGroup):
         except TimeoutError:
             pass  # The service is down, and the next flush goes on trying.
         except NotifyError as error:
-            error.with_traceback(
-                None
-            )  # The delivery has logged it, and the traceback refers to the error itself.
+            # The delivery has logged it, and the traceback refers to the error itself.
+            error.with_traceback(None)
             self._due_us, self.was_refused = now_us + _INTERVAL_US, not error.retry
         finally:
             self.is_flushing = False

@@ -175,9 +175,9 @@ class FormerGroups:
         if not sought:
             return
         self._search_us = self._clock.monotonic_us() + _SEARCH_SPACING_US
-        found = await self._search(frozenset[int]().union(*sought.values()))
+        by_hash = await self._search(frozenset[int]().union(*sought.values()))
         for key, told in sought.items():
-            alerts = [found[hashed] for hashed in told if hashed in found]
+            alerts = [by_hash[hashed] for hashed in told if hashed in by_hash]
             is_complete = len(alerts) == len(told) or self._clock.monotonic_us() >= self._suspects[key]
             if is_complete:
                 del self._suspects[key]
@@ -203,13 +203,13 @@ class FormerGroups:
             await self._clock.pause()
 
     async def _search(self, hashes: Hashes) -> dict[int, StoredAlert]:
-        found: dict[int, StoredAlert] = {}
+        by_hash: dict[int, StoredAlert] = {}
         start = -1
         while start:
             start, alerts = self._store.table.having([], max(start, 0), STEP_ITEMS)
-            found |= {hashed: each for each in alerts if (hashed := alert_hash(each.labels)) in hashes}
+            by_hash |= {hashed: each for each in alerts if (hashed := alert_hash(each.labels)) in hashes}
             await self._clock.pause()
-        return found
+        return by_hash
 
     async def _is_routed_to(self, key: Key, alerts: Iterable[StoredAlert]) -> bool:
         """Whether the present routes take one of the alerts to a record, whose own group then sees to it."""

@@ -34,7 +34,7 @@ _STAMP_BYTES: Final = 13
 _SUFFIXES: Final = (*SIDE_SUFFIXES, FAILING)
 """The entries with these ends of their receivers go wherever their record goes."""
 _PARKED: Final = lazy_regex(rf"\(to ([0-9a-f]{{{2 * _STAMP_BYTES}}})\) ")
-_FOUND_MAX: Final = 10_000
+_HOMES_MAX: Final = 10_000
 _EARLIER_MAX: Final = 8
 
 
@@ -112,7 +112,8 @@ class Audiences:
             self._by_audience[listed.stamp.audience].append(listed)
         self._earlier: dict[IntegrationName, list[tuple[int, bytes]]] = {}
         """For the positions that reloads have changed, until when each had which stamp, the oldest first."""
-        self._found: dict[tuple[bytes, bytes], IntegrationName | None] = {}
+        self._homes: dict[tuple[bytes, bytes], IntegrationName | None] = {}
+        """What :meth:`_find` has given for each stamp and route."""
 
     def succeed(self, old: Audiences, now_ns: int) -> None:
         """Remember which audiences had the positions before a reload."""
@@ -160,14 +161,14 @@ class Audiences:
             return key
         receiver = _without_suffix(key[1])
         suffix = key[1][len(receiver) :]
-        if (stamp, route) not in self._found:
-            if len(self._found) >= _FOUND_MAX:
-                self._found.clear()
-            self._found[stamp, route] = self._find(decoded(stamp), route)
-        found = self._found[stamp, route]
-        if found is None or found[1] != key[2]:
-            found = f"(to {stamp.hex()}) {unparked(receiver)[0]}", key[2], key[3]
-        filed = key[0], found[0] + suffix, key[2], found[2]
+        if (stamp, route) not in self._homes:
+            if len(self._homes) >= _HOMES_MAX:
+                self._homes.clear()
+            self._homes[stamp, route] = self._find(decoded(stamp), route)
+        home = self._homes[stamp, route]
+        if home is None or home[1] != key[2]:
+            home = f"(to {stamp.hex()}) {unparked(receiver)[0]}", key[2], key[3]
+        filed = key[0], home[0] + suffix, key[2], home[2]
         return key if filed == key else filed
 
     def _find(self, stamp: Stamp, route: bytes) -> IntegrationName | None:
@@ -180,8 +181,8 @@ class Audiences:
         if own is not None and (route in own.routes or block_of(own.name[1]).may_keep_incidents):
             return own.name
         routed = [each for each in candidates if route in each.routes or (route == ALL_GROUPS and not own)]
-        found = routed[0] if len(routed) == 1 else own
-        return None if found is None else found.name
+        home = routed[0] if len(routed) == 1 else own
+        return None if home is None else home.name
 
     def _like(self, stamp: Stamp) -> list[Listed]:
         """The integrations for which an entry with a stamp may count, whatever its route."""
