@@ -246,8 +246,7 @@ class App:
         if self._recorder is not None:
             await self._recorder.start(config.event_recorder)
             self._record(Started(API_VERSION, f"({_build_info().runtime})"))
-        self._nflog.audiences = audiences_of(config)
-        self._open_folder()
+        self._open_folder(config)
         self._web.check_start(config)
         self._answers.begin_recording()
         self._counts.duplicates = self._answers.watch_duplicates(
@@ -307,7 +306,8 @@ class App:
         health.serve(self._tasks, self._store.clock_was_set)
         self._tasks.keep(partial(health.missing_files.watch, coordinator.applied))
 
-    def _open_folder(self) -> None:
+    def _open_folder(self, config: Config) -> None:
+        self._nflog.audiences = audiences_of(config)
         was_collecting = gc.isenabled()
         # What is read now stays in memory. To look through it for cycles again and again costs more than to read it.
         gc.disable()
