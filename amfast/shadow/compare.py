@@ -27,6 +27,7 @@ from amfast.shadow.observed import NEVER_NS, Observed, Told, WatchedFiring
 from amfast.shadow.rehearsal import Probe, Rehearsal, Rehearsed
 from amfast.shadow.repeats import compare_repeats
 from amfast.shadow.rules import (
+    CLOSED_UNDER_MUTE,
     Judgement,
     NewsCase,
     NewsOutcome,
@@ -139,6 +140,8 @@ def _judge_into(verdict: ShadowVerdict, case: NewsCase, pairing: _Pairing, paced
             for at_ns in case.probes_ns()
         ]
         judgement = judge(case)
+        if judgement == CLOSED_UNDER_MUTE:
+            pairing.closed_under_mute.add((case.firing, case.whom))
         # A new group is held to its group_wait only if nothing is in doubt.
         if judgement.outcome is NewsOutcome.NOT_KNOWN and _agrees(case, case.longest_wait_ns):
             judgement = Judgement(NewsOutcome.SAME)
@@ -200,6 +203,14 @@ class _Pairing:
             for receiver in config.receivers
             for whom, _, integration in named(receiver)
         }
+        self._resolving_while_muted = {
+            whom
+            for receiver in config.receivers
+            for whom, _, integration in named(receiver)
+            if receiver.extra.resolves_while_muted(keeps_incidents=bool(integration.kept_for_a_group))
+        }
+        self.closed_under_mute: set[tuple[WatchedFiring, str]] = set()
+        """The firings whose incident only amfast has closed, each with its integration, as far as they are judged."""
         self._leads = {receiver.name for receiver in config.receivers if receiver.extra.min_age_ns}
         self._is_amfast = "+amfast" in states[-1].version
         self._root = build_routes(config.route)
@@ -343,6 +354,8 @@ class _Pairing:
         case.changed_setting = self._file.changed_for(case.firing.labels, case.receiver)
         case.may_have_lost_source = self.sources.may_mislead(case.firing.labels, case.at_ns)
         case.is_always_muted = self.sources.is_always_muted(case.firing.labels)
+        case.resolves_while_muted = case.whom in self._resolving_while_muted
+        case.follows_closing = (case.firing.previous, case.whom) in self.closed_under_mute
         near = (
             what
             for span, what in observed.disturbances

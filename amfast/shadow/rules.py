@@ -24,7 +24,7 @@ from amfast.model.incident import QUIET_S
 from amfast.model.named_tuple import NamedTuple
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
-from amfast.shadow.observed import Told, WatchedFiring
+from amfast.shadow.observed import NEVER_NS, Told, WatchedFiring
 
 _PROBES_PER_FLUSH: Final = 12
 """How many times within ``flush_within_ns`` the rehearsal probes whether amfast mutes a disputed alert.
@@ -59,6 +59,11 @@ ALWAYS_MUTED: Final = Judgement(
     NewsOutcome.ON_PURPOSE,
     "a rule without a source is meant to mute it always, and the cluster has let it through",
     _ONE_SOURCE,
+)
+CLOSED_UNDER_MUTE: Final = Judgement(
+    NewsOutcome.ON_PURPOSE,
+    "its group ended while it was muted, and amfast closes the incident at once",
+    "An incident is closed as soon as all its alerts have ended, even while they are muted.",
 )
 
 
@@ -113,6 +118,10 @@ class NewsCase:
     """Whether the cluster may have remembered a source that does not inhibit the alert (``inhibitions.py``)."""
     is_always_muted: bool = False
     """Whether the alert is meant to reach nobody, as ``InfoInhibitor`` is."""
+    resolves_while_muted: bool = False
+    """Whether ``resolve_while_muted`` holds for the integration in amfast."""
+    follows_closing: bool = False
+    """Whether amfast has closed the incident of the alert's previous firing under a mute, and the cluster has not."""
     mutes: Sequence[tuple[int, str]] = ()
     """For each time of :meth:`probes_ns`, what mutes the alert in amfast then; an empty text if nothing does."""
 
@@ -188,6 +197,17 @@ def is_explained_by_config(case: NewsCase) -> bool:
     return bool(_routed_elsewhere(case) or _integration_differs(case))
 
 
+def _old_group_resolved(case: NewsCase) -> Judgement | None:
+    """Only amfast sent a resolution, to a receiver to which it does not route the alert. An earlier route did."""
+    if case.what is not Told.RESOLVED or case.cluster_ns != NEVER_NS or case.receiver in case.receivers:
+        return None
+    return Judgement(
+        NewsOutcome.ON_PURPOSE,
+        "an earlier route had notified it, and amfast closes that incident",
+        "A group still gets its resolution after its route has changed.",
+    )
+
+
 def _routed_elsewhere(case: NewsCase) -> Judgement | None:
     """The side that is behind does not route the alert to this receiver.
 
@@ -257,6 +277,20 @@ def _muted_in_cluster(case: NewsCase) -> Judgement | None:
     for kind, muted in case.firing.mutes:
         if muted.since_ns < case.at_ns < min(muted.until_ns, case.firing.ended.since_ns):
             return _different(f"the cluster has it as {kind}")
+    return None
+
+
+def _closed_under_mute(case: NewsCase) -> Judgement | None:
+    """Amfast sent a resolution during a mute, or paged for the alert's return, which for the cluster is no news."""
+    if case.is_amfast_behind or not case.resolves_while_muted:
+        return None
+    if case.what is Told.RESOLVED:
+        is_muted = dict(case.mutes).get(case.at_ns) or case.listed_mute(case.firing.ended)
+        return CLOSED_UNDER_MUTE if is_muted else None
+    if case.follows_closing:
+        return CLOSED_UNDER_MUTE._replace(
+            reason="it came back after amfast had closed its incident under a mute"
+        )
     return None
 
 
@@ -347,6 +381,7 @@ def _unexplained(case: NewsCase) -> Judgement:
 
 
 RULES: Final[Sequence[Callable[[NewsCase], Judgement | None]]] = (
+    _old_group_resolved,
     _routed_elsewhere,
     _other_config,
     _integration_differs,
@@ -354,6 +389,7 @@ RULES: Final[Sequence[Callable[[NewsCase], Judgement | None]]] = (
     _near_end_of_watch,
     _muted_in_amfast,
     _muted_in_cluster,
+    _closed_under_mute,
     _resolved_under_mute,
     _flapped,
     _relapse,

@@ -9,6 +9,7 @@ import pytest
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.model.timestamp import NS
 from amfast.shadow.report import DIFFERENCES, in_words
+from amfast.shadow.rules import CLOSED_UNDER_MUTE
 from amfast.virtual.loop import START_NS
 from tests.support.manual import ROOT
 from tests.unit.shadow.watching import CONFIG, DISK, OUTAGE, SLOW, Story, advises_the_move, reasons
@@ -43,6 +44,44 @@ def test_a_resolution_under_a_mute_and_the_return_of_its_alert_are_different_on_
     story.tells(SLOW, 130, "before")
     verdict = story.verdict()
     assert_is_on_purpose(verdict, 2)
+    assert verdict.outcome == "unchanged"
+
+
+@pytest.mark.parametrize("back_s", [930, 1800, 6000])
+@pytest.mark.parametrize("mute", ["inhibition", "time interval"])
+def test_an_incident_that_is_closed_under_a_mute_and_the_next_one_are_different_on_purpose(
+    mute: str, back_s: int
+) -> None:
+    config = CONFIG.replace(
+        'webhook_configs: [{url: "http://chat/"}]', "pagerduty_configs: [{routing_key: key}]"
+    )
+    if mute == "time interval":
+        config = config.replace("[{}]", "[{times: [{start_time: '08:05', end_time: '09:00'}]}]").replace(
+            "receiver: page}", "receiver: page}, {mute_time_intervals: [always]}"
+        )
+    story = Story(config)
+
+    def cluster_logs(what: str) -> None:
+        story.observed.take(["told", "chat/pagerduty[0]", what, START_NS + 130 * NS, [alert_hash(SLOW)]])
+
+    story.fires(SLOW, 100)
+    cluster_logs("firing")
+    story.fires(OUTAGE, 200)
+    story.tells(OUTAGE, 230)
+    if mute == "inhibition":
+        story.is_listed(SLOW, 210, "inhibited")
+    else:
+        story.ends(OUTAGE, 400)
+        story.tells(OUTAGE, 530, "resolved")
+    story.ends(SLOW, 700)
+    story.fires(SLOW, back_s)
+    cluster_logs("before")
+    if mute == "inhibition":
+        story.ends(OUTAGE, 3600)
+        story.tells(OUTAGE, 3830, "resolved")
+    verdict = story.verdict(config, until_s=9000)
+    assert_is_on_purpose(verdict, 2)
+    assert {finding.judgement.manual for finding in verdict.findings} == {CLOSED_UNDER_MUTE.manual}
     assert verdict.outcome == "unchanged"
 
 
