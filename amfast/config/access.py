@@ -9,6 +9,7 @@ from amfast.config.containers import TEXT_MAP, TEXTS, BlockOf, ListOf, MapOf, Pa
 from amfast.config.emit import Tree
 from amfast.config.files import read_secret
 from amfast.config.kinds import BOOL, FILE, TEXT, Text
+from amfast.config.matching import warn_of_names, warn_of_values
 from amfast.config.nodes import Sequence
 from amfast.config.schema import Block, JsonSchema, Kind, YamlCursor, key
 from amfast.matching.matcher import valid_label_name
@@ -144,6 +145,8 @@ class AccessRule(Block):
                 cursor.refuse(f"{name!r} must be the name of a label, and have a value", "only")
             elif "|" in value or "*" in value:
                 cursor.warn(f"{value!r} in only is no regular expression; write a rule for each value")
+        warn_of_names(cursor, "only", dict(self.only))
+        warn_of_values(cursor, "only")
         return self
 
 

@@ -29,11 +29,13 @@ from amfast.config.schema import (
 from amfast.matching.matcher import (
     Matcher,
     MatcherError,
+    MatcherPatternError,
     MatchType,
     matcher_order,
     parse_matchers,
     simple_matcher,
 )
+from amfast.matching.slips import slip_in_matcher, slip_in_syntax
 
 T = TypeVar("T")
 B = TypeVar("B", bound=Block)
@@ -178,10 +180,7 @@ class _Matchers(Kind[tuple[Matcher, ...]]):
                 return ()
         matchers: list[Matcher] = []
         for entry, text in items(cursor, _MATCHER_TEXT):
-            try:
-                matchers.extend(parse_matchers(text, cursor.walk.mode, entry.warn))
-            except MatcherError as error:
-                entry.refuse(_explained(error))
+            matchers += _read_matchers(entry, text)
         return tuple(sorted(matchers, key=matcher_order))
 
     def show(self, value: tuple[Matcher, ...]) -> Tree:
@@ -189,6 +188,25 @@ class _Matchers(Kind[tuple[Matcher, ...]]):
 
     def json_schema(self) -> JsonSchema:
         return {"type": "array", "items": {"type": "string"}}
+
+
+def _read_matchers(cursor: YamlCursor, text: str) -> tuple[Matcher, ...]:
+    of_grammar: list[str] = []
+    try:
+        matchers = parse_matchers(text, cursor.walk.mode, of_grammar.append)
+    except MatcherError as error:
+        slip = "" if isinstance(error, MatcherPatternError) else slip_in_syntax(text)
+        cursor.refuse(f"{error} ({slip})" if slip else _explained(error))
+        return ()
+    slips = [
+        f"the matcher does not work, as {slip}"
+        for matcher in matchers
+        if (slip := slip_in_matcher(matcher, text))
+    ]
+    # The grammar would advise to put quotes around the slip, and so to keep it.
+    for warning in slips or of_grammar:
+        cursor.warn(warning)
+    return matchers
 
 
 class _MatcherText(Text):
@@ -218,7 +236,7 @@ def _meant_matchers(node: Node) -> str:
 
 def _matcher_of(node: Node) -> Matcher | None:
     """The matcher in a text, if the text is so simple that it cannot be wrong."""
-    if not isinstance(node, Scalar) or is_null(node):
+    if not isinstance(node, Scalar) or is_null(node) or not node.text.isascii():
         return None
     try:
         return simple_matcher(node.text)

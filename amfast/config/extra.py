@@ -26,6 +26,7 @@ from amfast.config.containers import (
 from amfast.config.emit import Tree
 from amfast.config.http import OAuth2
 from amfast.config.kinds import BOOL, BOOL_OR_UNSET, DURATION, TEXT, Text
+from amfast.config.matching import warn_of_names, warn_of_values
 from amfast.config.pace import PACE
 from amfast.config.receivers.inspection import inspect_integrations
 from amfast.config.receivers.robots import ROBOTS, DingtalkConfig, FeishuConfig, RobotConfig, WecomConfig
@@ -259,6 +260,7 @@ class SilenceRules(Block):
         for name in self.must_name_one_of:
             if not valid_label_name(name, cursor.walk.mode):
                 cursor.refuse(f"invalid label name {name!r}", "must_name_one_of")
+        warn_of_names(cursor, "must_name_one_of", self.must_name_one_of)
         return self
 
 
@@ -281,6 +283,8 @@ class Expectation(Block):
                 cursor.refuse(f"the node sets the label {name!r} itself", "labels")
             elif not valid_label_name(name, cursor.walk.mode):
                 cursor.refuse(f"invalid label name {name!r}", "labels")
+        warn_of_names(cursor, "labels", dict(self.labels))
+        warn_of_values(cursor, "labels")
         return self
 
 

@@ -8,14 +8,13 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, Final
 
-from amfast.config.comments import values_lost_to_comments
 from amfast.config.containers import BlockOf
-from amfast.config.cursor import Advice, LocatedTemplate
+from amfast.config.cursor import Advice, LocatedTemplate, is_null
 from amfast.config.emit import Printed
 from amfast.config.extra import KNOWN, NOTIFIED, UNKNOWN, Extra, ReceiverExtra
 from amfast.config.globals import inherit_global
 from amfast.config.lines import document, lines_of
-from amfast.config.nodes import Mapping, content_digest
+from amfast.config.nodes import Mapping, Node, Scalar, Sequence, content_digest
 from amfast.config.receivers.email import with_oauth2
 from amfast.config.schema import Block, ConfigWalk, Rows, YamlCursor, read_block, rows_of
 from amfast.config.tree import ReceiverKind, rows
@@ -76,6 +75,7 @@ def read_extra(data: bytes, name: str, walk: ConfigWalk, first: Config | None) -
         walk.notes[KNOWN] = {receiver.name: receiver for receiver in first.receivers}
         inherit_global(cursor, first.global_)
     extra = read_block(Extra, cursor)
+    _refuse_missing_values(cursor, {node for node, _ in walk.problems})
     if walk.problems:
         raise ConfigError("\n".join(lines_of(name, walk.problems)))
     # Only the first document of a file is read, and rules that go unread would leave the node open.
@@ -88,10 +88,31 @@ def read_extra(data: bytes, name: str, walk: ConfigWalk, first: Config | None) -
         content_digest=content_digest(root),
         notified=frozenset(walk.notes.get(NOTIFIED, ())),
         unknown=frozenset(walk.notes.get(UNKNOWN, ())),
-        warnings=tuple(lines_of(name, [*walk.warnings, *values_lost_to_comments(data, root)])),
+        warnings=tuple(lines_of(name, walk.warnings)),
         unsupported=tuple(lines_of(name, walk.unsupported)),
         templates=tuple(template.in_file(name) for template in walk.templates),
     )
+
+
+def _refuse_missing_values(cursor: YamlCursor, refused: set[Node]) -> None:
+    """A key that a template or a wrong indentation has left empty would turn off what it was written to turn on.
+
+    ``refused`` has the nodes that have an error already.
+    """
+    node = cursor.node
+    if node in refused:
+        return
+    if isinstance(node, Mapping):
+        for name, value in node.entries:
+            if isinstance(name, Scalar) and name not in refused:
+                _refuse_missing_values(cursor.at_key(name.text, value), refused)
+    elif isinstance(node, Sequence):
+        for index, item in enumerate(node.items):
+            _refuse_missing_values(cursor.at_index(index, item), refused)
+    elif is_null(node):
+        cursor.refuse(
+            "has no value: write one, or leave the key out. A value that begins with # needs quotes"
+        )
 
 
 def joined(first: Config, file: ExtraFile) -> Config:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from amfast.config.containers import MATCHERS, REGEXP_MAP, TEXT_MAP, TEXTS, Pairs
 from amfast.config.kinds import TEXT
-from amfast.config.matching import check_match, united
+from amfast.config.matching import check_match, united, warn_of_names
 from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.types import InhibitRule
 from amfast.matching.matcher import Matcher, valid_label_name
@@ -36,6 +36,7 @@ class InhibitRuleBlock(Block):
         for name in self.equal:
             if not valid_label_name(name, cursor.walk.mode):
                 cursor.refuse(f"invalid label name {name!r}", "equal")
+        warn_of_names(cursor, "equal", self.equal)
         return self
 
     def rule(self) -> InhibitRule:

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
-from amfast.config.containers import Pairs
+from collections.abc import Iterable
+
+from amfast.config.containers import Pairs, entries
+from amfast.config.nodes import Mapping, Scalar
 from amfast.config.schema import YamlCursor
 from amfast.matching.matcher import Matcher, MatchType, matcher_order
+from amfast.matching.slips import slip_in_name, slip_in_value
 from amfast.model.lazy_regex import lazy_regex
 
 _CLASSIC_NAME = lazy_regex(r"[a-zA-Z_][a-zA-Z0-9_]*")
@@ -18,6 +22,26 @@ def check_match(cursor: YamlCursor, side: str, match: Pairs, match_re: Pairs) ->
     for name, _ in (*match, *match_re):
         if not _CLASSIC_NAME.fullmatch(name):
             cursor.refuse(f"invalid label name {name!r} in {side}match or {side}match_re")
+    warn_of_values(cursor, f"{side}match")
+    warn_of_values(cursor, f"{side}match_re")
+
+
+def warn_of_names(cursor: YamlCursor, key: str, names: Iterable[str]) -> None:
+    """Warn of the label names under a key of a block that no alert has."""
+    for slip in filter(None, map(slip_in_name, names)):
+        cursor.at_key(key, cursor.values[key]).warn(f"no alert has such a label, as {slip}")
+
+
+def warn_of_values(cursor: YamlCursor, key: str) -> None:
+    """Warn of the values that no label has, in a map from label names under a key of a block."""
+    node = cursor.values.get(key)
+    if not isinstance(node, Mapping) or key in cursor.invalid_keys:
+        return
+    for entry in entries(cursor.at_key(key, node)):
+        if isinstance(value := entry.node, Scalar) and (
+            slip := slip_in_value(value.text, is_quoted=not value.plain, is_expression=key.endswith("_re"))
+        ):
+            entry.warn(f"does not work, as {slip}")
 
 
 def united(match: Pairs, match_re: Pairs, matchers: tuple[Matcher, ...]) -> tuple[Matcher, ...]:

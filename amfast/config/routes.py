@@ -16,7 +16,7 @@ from amfast.config.containers import (
     Pairs,
 )
 from amfast.config.kinds import BOOL, DURATION_OR_UNSET, TEMPLATE, TEXT
-from amfast.config.matching import check_match, united
+from amfast.config.matching import check_match, united, warn_of_names
 from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.types import RouteConfig
 from amfast.matching.matcher import Matcher, valid_label_name
@@ -104,6 +104,7 @@ class RouteBlock(Block):
                 cursor.refuse(f"invalid label name {name!r}", "group_by")
             if name in names[:index]:
                 cursor.refuse(f"label {name!r} is there twice", "group_by")
+        warn_of_names(cursor, "group_by", names)
 
     def check_root(self, cursor: YamlCursor) -> None:
         """Report what the root lacks, and what only its children may have."""

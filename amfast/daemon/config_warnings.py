@@ -9,9 +9,10 @@ from typing import Final
 
 from amfast.config.types import Config
 from amfast.dispatch.route import Route
-from amfast.matching.matcher import Matcher, MatchType
+from amfast.matching.matcher import Matcher, MatchType, format_matchers
 from amfast.matching.matcher_index import needs_of
 from amfast.matching.samples import samples
+from amfast.matching.slips import contradiction
 from amfast.model.duration import format_duration
 from amfast.model.labels import Labels, format_labels
 from amfast.model.named_tuple import NamedTuple
@@ -24,6 +25,7 @@ _WITHOUT_SEVERITY: Final = (*USUAL_HEARTBEATS, "InfoInhibitor")
 _SAMPLES_MAX: Final = 100
 """So many alerts are routed for each route to a lead. A reload has to stay quick with hundreds of teams."""
 _VARYING_IN_REMINDERS: Final = (SILENCE_LABEL, "created_by")
+_ANY_OF: Final = 'for one of several values, write one matcher such as name=~"a|b"'
 
 
 class Findings(NamedTuple):
@@ -62,6 +64,8 @@ class SafetyNets:
     def warnings(self) -> list[str]:
         """Return a line for each finding, except those that reading the files has given with a line number."""
         return [
+            *_contradictions_in_routes(self._root, ()),
+            *_contradictions_in_rules(self._config),
             *self._unheard_heartbeats(),
             *self._heartbeats_beyond_their_teams(),
             *self._unheard_reminders(),
@@ -280,6 +284,35 @@ class SafetyNets:
         likely += [_WATCHDOG | labels for labels in likely if labels.get("alertname") in (None, "Watchdog")]
         named = [route for route in self._root.walk() if _asks_for(route.matchers, names)]
         return [*named, *(route for labels in likely for route in self._root.match(labels))]
+
+
+def _contradictions_in_routes(route: Route, above: tuple[Matcher, ...]) -> Iterator[str]:
+    matchers = (*above, *route.matchers)
+    if clash := contradiction(matchers):
+        advice = _ANY_OF if contradiction(route.matchers) else "move it out of the route above"
+        yield f"the route {route.name} gets no alerts, {_as_none_fulfils(clash)}: {advice}"
+        return
+    for child in route.children:
+        yield from _contradictions_in_routes(child, matchers)
+
+
+def _contradictions_in_rules(config: Config) -> Iterator[str]:
+    for index, rule in enumerate(config.inhibit_rules):
+        shared = [matcher for matcher in (*rule.source, *rule.target) if matcher.name in rule.equal]
+        if clash := contradiction(rule.source) or contradiction(rule.target):
+            yield f"inhibit_rules[{index}] inhibits nothing, {_as_none_fulfils(clash)}: {_ANY_OF}"
+        elif clash := contradiction(shared):
+            yield (
+                f"inhibit_rules[{index}] inhibits nothing, {_as_none_fulfils(clash)}: "
+                f"take {clash[0].name} out of equal"
+            )
+    for expectation in config.extra.expect:
+        if clash := contradiction(expectation.matchers):
+            yield f"the heartbeat {expectation.name!r} is always missing, {_as_none_fulfils(clash)}: {_ANY_OF}"
+
+
+def _as_none_fulfils(matchers: Sequence[Matcher]) -> str:
+    return f"as no value fulfils all of the matchers {format_matchers(matchers)}"
 
 
 def _paths(route: Route) -> Iterator[tuple[Route, ...]]:

@@ -26,6 +26,7 @@ from amfast.template.loading import load_templates
 from amfast.template.rendering import problem
 from amfast.tool.call import Call
 from amfast.tool.formats import printable
+from amfast.tool.merged_incidents import merging_notes
 from amfast.tool.retired_services import retirement_notes
 from amfast.tool.time_traps import TimeTraps
 from amfast.tool.unmarked_fallbacks import fallback_notes
@@ -84,6 +85,7 @@ def _passes(path: str, extra: str, call: Call, *, expand_env: bool, strict: bool
     findings = examine(config, root)
     # Notes are no warnings, because a file that has passed --strict in somebody's CI has to keep passing.
     notes = [*TimeTraps(config, root, findings.heartbeat_routes).notes(), *retirement_notes(config)]
+    notes += merging_notes(config, root)
     if templates is not None:
         warnings += typos(config, templates)
         notes += fallback_notes(config, root, templates)

@@ -27,10 +27,40 @@ def errors(extra: str, first: str = FIRST) -> list[str]:
     return str(raised.value).splitlines()
 
 
-@pytest.mark.parametrize("extra", ["", "# nothing yet\n", "receivers:\n", "receivers: {pager: , sms: {}}"])
+@pytest.mark.parametrize("extra", ["", "# nothing yet\n", "receivers: {}\n", "receivers: {sms: {}}"])
 def test_a_file_that_sets_nothing_changes_no_receiver(extra):
     config = both(extra)
     assert (config.receivers, config.warnings) == (loads(FIRST, "a").receivers, ())
+
+
+@pytest.mark.parametrize(
+    ("extra", "path"),
+    [
+        ("receivers:\n", "receivers"),
+        ("expect:\n", "expect"),
+        ("silences: null", "silences"),
+        ("silences:\n  max_duration: ~", "silences.max_duration"),
+        ("receivers:\n  pager:\n", "receivers.pager"),
+        ("receivers:\n  pager:\n    fallback:\n", "receivers.pager.fallback"),
+        ("receivers:\n  pager:\n    fallback: #sms\n", "receivers.pager.fallback"),
+        ("receivers:\n  pager:\n    min_age:\n", "receivers.pager.min_age"),
+        ("receivers:\n  pager:\n    storm_notices:\n", "receivers.pager.storm_notices"),
+        (
+            "expect:\n- name: a\n  matchers: [a=b]\n  within: 5m\n  labels:\n    team:\n",
+            "expect[0].labels.team",
+        ),
+        ("access:\n  proxy:\n  rules: [{anybody: true, may: [send]}]", "access.proxy"),
+    ],
+)
+def test_a_key_without_a_value_is_an_error(extra, path):
+    (line,) = errors(extra)
+    assert f" {path}: has no value: write one, or leave the key out" in line
+
+
+def test_a_key_without_a_value_gets_only_the_error_that_says_most():
+    assert errors("access:\n") == [
+        "amfast.yml:1:8: access: needs rules; leave the key out to allow everything"
+    ]
 
 
 def test_a_name_that_the_first_file_lacks_is_a_warning_with_the_name_that_is_meant():
