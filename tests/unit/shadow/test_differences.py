@@ -3,15 +3,20 @@
 from __future__ import annotations
 
 import re
+from base64 import b64encode
 
 import pytest
 
 from amfast._ext.alerts.fingerprint import alert_hash
+from amfast._ext.codec.pb import encode_entry
+from amfast.config.load import loads
 from amfast.model.timestamp import NS
+from amfast.shadow.node_facts import config_in
 from amfast.shadow.report import DIFFERENCES, in_words
 from amfast.shadow.rules import CLOSED_UNDER_MUTE
 from amfast.virtual.loop import START_NS
 from tests.support.manual import ROOT
+from tests.support.nodes import Nodes
 from tests.unit.shadow.watching import CONFIG, DISK, OUTAGE, SLOW, Story, advises_the_move, reasons
 
 _MARKUP = re.compile(r"^[-|] |\*\*|\[|\]\(.*?\)")
@@ -267,3 +272,59 @@ def test_an_escalation_is_listed_and_is_no_difference_beside_alertmanager() -> N
         ("lead/webhook[0]", 16)
     ]
     assert verdict.findings == []
+
+
+def test_the_resolution_of_a_group_whose_route_has_gone_is_different_on_purpose() -> None:
+    with Nodes(CONFIG.replace("severity=critical", "alertname=Slow"), receivers="page chat") as earlier:
+        earlier.post(SLOW)
+        earlier.pass_s(60)
+        entries = [entry for entry in earlier.nodes[0].app.nflog.entries() if entry.receiver == "page"]
+    story = Story()
+    # Alertmanager's entries say nothing of who has written them, or for whom.
+    records = [
+        encode_entry(entry._replace(unknown=b"", timestamp_ns=START_NS - NS), entry.expires_at_ns)
+        for entry in entries
+    ]
+    story.observed.take(["first log", b64encode(b"".join(records)).decode()])
+    story.fires(SLOW, -100)
+    story.observed.take(["told", "page/webhook[0]", "firing", START_NS - NS, [alert_hash(SLOW)]])
+    story.tells(SLOW, 30)
+    story.ends(SLOW, 1000)
+    story.tells(SLOW, 1230, "resolved")
+    assert_is_on_purpose(story.verdict())
+
+
+@pytest.mark.parametrize("is_tried_the_edited", [False, True])
+@pytest.mark.parametrize(
+    ("edited", "told_again"),
+    [
+        (
+            CONFIG.replace('[{url: "http://chat/"}]', '[{url: "http://new/"}, {url: "http://chat/"}]'),
+            "chat/webhook[1]",
+        ),
+        (CONFIG.replace(": chat", ": room"), "room/webhook[0]"),
+        (
+            CONFIG.replace("[alertname]", "[alertname, job]").replace(
+                "critical], receiver: page", "critical], receiver: page}, {matchers: [a!=b]"
+            ),
+            "chat/webhook[0]",
+        ),
+    ],
+)
+def test_what_alertmanager_skips_or_repeats_after_an_edit_is_no_difference(
+    edited: str, told_again: str, is_tried_the_edited: bool
+) -> None:
+    story = Story()
+    story.fires(SLOW, 100)
+    story.tells(SLOW, 130)
+    story.look(1000)
+    printed = loads(edited, "").original
+    story.observed.take(["config", "edited", *config_in(printed)])
+    story.observed.take(["printed", "edited", printed])
+    story.observed.take(["node", START_NS + 1015 * NS, "0.33.1", 0, ["am-0"], 1, "edited", 1])
+    story.observed.take(["told", told_again, "firing", START_NS + 1020 * NS, [alert_hash(SLOW)]])
+    story.ends(SLOW, 2000)
+    story.observed.take(["told", told_again, "resolved", START_NS + 2220 * NS, [alert_hash(SLOW)]])
+    verdict = story.verdict(edited if is_tried_the_edited else CONFIG)
+    assert "different" not in {outcome for outcome, _ in reasons(verdict)}
+    assert verdict.outcome != "changes"

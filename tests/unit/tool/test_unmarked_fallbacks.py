@@ -49,7 +49,7 @@ def notes(tmp_path, capsys):
     def check(kind: str, keys: dict[str, Any], *files: Path, is_routed: bool = True) -> list[str]:
         pager_route = {"receiver": "pager", "matchers": ["team=db"]}
         config = {
-            "route": {"receiver": "spare" if is_routed else "pager", "routes": [pager_route]},
+            "route": {"receiver": "spare" if is_routed else "pager", "group_by": [], "routes": [pager_route]},
             "receivers": [
                 {"name": "pager", "pagerduty_configs": [{"url": URL, "routing_key": "k"}]},
                 {"name": "spare", f"{kind}_configs": [keys]},
