@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import field, replace
 from operator import attrgetter
 from typing import Final, Literal
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.config.types import Config, named
+from amfast.daemon.log_audiences import audiences_of
 from amfast.dispatch.route import Route, build_routes
 from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
@@ -18,7 +19,10 @@ from amfast.model.named_tuple import NamedTuple
 from amfast.model.own_alerts import EXPECT_LABEL
 from amfast.model.timestamp import NS
 from amfast.notify.decision.due import FIRST, REPEAT
+from amfast.notify.log.audiences import Audiences
+from amfast.notify.log.log_keys import IntegrationName, log_key
 from amfast.replay.node import DryNode, RecordedNotification, ReplayRecord, longest_wait_ns
+from amfast.replay.pairing import Pairing, destinations, paired
 from amfast.replay.past import Past, with_repeats
 
 Kind = Literal["less", "more", "later", "earlier"]
@@ -41,7 +45,7 @@ class ComparedFiring(NamedTuple):
 
 
 class Caused(NamedTuple):
-    """A notification that the reload would send. ``before_ns`` of an alert is when the receiver has had it already."""
+    """A notification that the reload would send. ``before_ns`` of an alert is when the destination first had it."""
 
     at_ns: int
     firing: Sequence[ComparedFiring]
@@ -53,6 +57,7 @@ class Difference:
     """What changes for one integration of a receiver."""
 
     whom: str
+    """Its name in the new file, if it has one there."""
     notifications: tuple[int, int] = 0, 0
     """The number of notifications, before and after."""
     alerts: tuple[int, int] = 0, 0
@@ -68,33 +73,43 @@ class Difference:
     """How many notifications would have come at another time, or with other alerts."""
     regrouped: Sequence[ComparedFiring] = ()
     """The notified alerts that are muted, and that the reload would take out of the group that has notified them."""
+    stranded: Sequence[ComparedFiring] = ()
+    """The alerts that are open at a destination which leaves the file, so that nothing can resolve them there."""
+    handed_over: dict[Kind, Counter[str]] = field(default_factory=dict)
+    """By integration with the same destination, how many cases of ``less`` go to it, and of ``more`` come from it."""
+    has_other_destination: bool = False
 
     @property
     def has_changes(self) -> bool:
         """Whether anything changes."""
         return (
             bool(self.cases or self.caused or self.unresolved or self.moved or self.shifted)
-            or bool(self.regrouped)
+            or bool(self.regrouped or self.stranded)
             or len(set(self.notifications)) > 1
         )
 
 
 def compare(
-    old: Config, new: Config, past: Past, on_progress: Callable[[float], object] | None = None
+    old: Config,
+    new: Config,
+    past: Past,
+    on_progress: Callable[[float], object] | None = None,
+    pairing: Pairing | None = None,
 ) -> list[Difference]:
     """The differences for each integration that is notified, by name. Raises AmfastError.
 
     The past is replayed three times: with each configuration, and with a reload at its end. Alerts that fire then
     are taken to go on firing, and heartbeats to go on coming. ``on_progress`` is called now and then with the part
-    that is done.
+    that is done. ``pairing`` is needed if a node has printed ``old``.
     """
+    old, names = pairing or paired(old, new)
     wait_ns = max(
         longest_wait_ns(replace(config, extra=replace(config.extra, expect=()))) for config in (old, new)
     )
     near_ns = past.end_ns + min(wait_ns, AHEAD_NS) + TOLERANCE_NS
     past = _with_early_heartbeats(past, old)
     played = replace(past, changes=with_repeats(past.changes))
-    runs = []
+    records = []
     for number, (config, reloaded) in enumerate(((old, None), (new, None), (old, new))):
 
         def show(now_ns: int, number: int = number) -> None:
@@ -105,37 +120,36 @@ def compare(
             node.play(played)
             node.run_until(past.end_ns, show)
             if reloaded is not None:
+                # The first replay has the past, and what is sent at its very end still has the present names.
+                sent = node.record.notifications
+                sent[:] = [each._replace(whom=names[each.whom]) for each in sent if each.at_ns > past.end_ns]
                 node.reload(reloaded)
             node.assume_heartbeats()
             node.run_until(near_ns)
             if reloaded is None:
                 node.leave_out_repeats()
                 node.run_until(near_ns + AHEAD_NS)
-        runs.append(_by_whom(node.record))
-    nobody = _Notified(ReplayRecord(), [])
-    differences = [
-        _difference(whom, *(run.get(whom, nobody) for run in runs), end_ns=past.end_ns, near_ns=near_ns)
-        for whom in sorted({whom for run in runs for whom in run})
-    ]
-    resolving = {
-        whom
-        for receiver in old.receivers
-        for whom, _, integration in named(receiver)
-        if integration.send_resolved
-    }
+        records.append(node.record)
+    stranded = _stranded(records[0], old, new, past.end_ns)
+    present = {names[whom]: destination for whom, destination in destinations(old).items()}
+    future = destinations(new)
+    runs = (
+        _Replayed(records[0], names, present, past.end_ns, near_ns),
+        *(_Replayed(record, {}, present | future, past.end_ns, near_ns) for record in records[1:]),
+    )
+    differences = {whom: _difference(whom, *runs) for whom in sorted({w for run in runs for w in run.whoms})}
     root = build_routes(new.route)
     last_changes = {alert_hash(dict(change.labels)): change for change in past.changes}
     firing = {hashed for hashed, change in last_changes.items() if change.ends_ns is None}
-    for difference in differences:
-        before, after_reload = (runs[number].get(difference.whom, nobody) for number in (0, 2))
-        open_alerts = firing
-        if difference.whom in resolving:
-            open_alerts = firing | _unresolved(before.between(0, near_ns))
+    for whom, difference in differences.items():
         # An alert that is not muted is notified again under its new key, which is reported as such.
-        paged = after_reload.between(past.end_ns, near_ns)
-        quiet = open_alerts.difference(*(notification.firing for notification in paged))
-        difference.regrouped = _with_other_group_key(difference.whom, before, quiet, root, past.end_ns)
-    return differences
+        quiet = firing.difference(*(notification.firing for notification in runs[2].of(whom).notifications))
+        difference.regrouped = _with_other_group_key(whom, runs[0].of(whom), quiet, root, past.end_ns)
+        difference.has_other_destination = present.get(whom) != future.get(whom)
+    for whom, hashes in stranded.items():
+        differences[names[whom]].stranded = runs[0].of(names[whom]).told(hashes, past.end_ns)
+    _note_handovers(list(differences.values()), {"less": present, "more": future})
+    return list(differences.values())
 
 
 def _with_early_heartbeats(past: Past, config: Config) -> Past:
@@ -149,13 +163,45 @@ def _with_early_heartbeats(past: Past, config: Config) -> Past:
     return replace(past, changes=sorted((*past.changes, *early), key=attrgetter("at_ns")))
 
 
-def _unresolved(notifications: Iterable[RecordedNotification]) -> set[int]:
-    """The alerts that were notified as firing, and not as resolved since."""
-    alerts: set[int] = set()
-    for notification in notifications:
-        alerts.difference_update(notification.resolved)
-        alerts.update(notification.firing)
-    return alerts
+def _stranded(record: ReplayRecord, old: Config, new: Config, end_ns: int) -> Mapping[str, set[int]]:
+    """By present integration, the alerts that await a resolution for which the new configuration has no sender."""
+    open_alerts: dict[tuple[str, str], set[int]] = defaultdict(set)
+    for notification in record.notifications:
+        if notification.at_ns <= end_ns:
+            alerts = open_alerts[notification.whom, notification.group]
+            alerts.difference_update(notification.resolved)
+            alerts.update(notification.firing)
+    resolving = {
+        whom: (receiver.name, integration.kind, index)
+        for receiver in old.receivers
+        for whom, index, integration in named(receiver)
+        if integration.send_resolved
+    }
+    audiences = audiences_of(old), audiences_of(new)
+    stranded: dict[str, set[int]] = defaultdict(set)
+    for (whom, group), alerts in open_alerts.items():
+        if alerts and whom in resolving and not _keeps_sender(group, resolving[whom], *audiences):
+            stranded[whom] |= alerts
+    return stranded
+
+
+def _keeps_sender(group: str, name: IntegrationName, old: Audiences, new: Audiences) -> bool:
+    filed = new.key_for(log_key(group, *name), old.stamp_of(name))
+    return new.sender_for(filed[1:]) is not None
+
+
+def _note_handovers(differences: Sequence[Difference], places: Mapping[Kind, Mapping[str, bytes]]) -> None:
+    """Find the alerts that pass between integrations with one destination, as by a route's new receiver."""
+    changed = [
+        (difference, kind, (places[kind][difference.whom], _order(case)))
+        for difference in differences
+        for kind in places
+        for case in (difference.cases or {}).get(kind, ())
+    ]
+    whoms = {(kind, alert): difference.whom for difference, kind, alert in changed}
+    for difference, kind, alert in changed:
+        if other := whoms.get(("more" if kind == "less" else "less", alert)):
+            difference.handed_over.setdefault(kind, Counter())[other] += 1
 
 
 def _with_other_group_key(
@@ -211,6 +257,11 @@ class _Notified:
             self._record.labels[hashed], self._record.fired_ns[hashed][count], before_ns, after_ns
         )
 
+    def told(self, hashes: Iterable[int], end_ns: int) -> list[ComparedFiring]:
+        """The last firings of some alerts, each with its first notification."""
+        firings = (self.firing(hashed, end_ns) for hashed in hashes)
+        return sorted((self.case(firing, self.first_ns(firing), None) for firing in firings), key=_order)
+
     def count(self, end_ns: int) -> int:
         """The notifications up to a time, and the later ones that are the first of an alert."""
         firsts = set(map(id, self.first.values()))
@@ -224,16 +275,43 @@ class _Notified:
         ]
 
 
-def _by_whom(record: ReplayRecord) -> Mapping[str, _Notified]:
-    by_whom: dict[str, list[RecordedNotification]] = defaultdict(list)
-    for notification in record.notifications:
-        by_whom[notification.whom].append(notification)
-    return {whom: _Notified(record, notifications) for whom, notifications in by_whom.items()}
+class _Replayed:
+    """One replay, by the names in the report. ``places`` has the destinations of the integrations with these."""
+
+    def __init__(
+        self,
+        record: ReplayRecord,
+        names: Mapping[str, str],
+        places: Mapping[str, bytes],
+        end_ns: int,
+        near_ns: int,
+    ) -> None:
+        self.places, self.labels, self.end_ns, self.near_ns = places, record.labels, end_ns, near_ns
+        by_whom: dict[str, list[RecordedNotification]] = defaultdict(list)
+        self.soon: dict[bytes | None, list[RecordedNotification]] = defaultdict(list)
+        """By destination, the notifications between the end of the past and ``near_ns``."""
+        for notification in record.notifications:
+            whom = names.get(notification.whom, notification.whom)
+            by_whom[whom].append(notification)
+            if end_ns < notification.at_ns <= near_ns:
+                self.soon[places[whom]].append(notification)
+        self.whoms = {whom: _Notified(record, notifications) for whom, notifications in by_whom.items()}
+        self._nobody = _Notified(record, [])
+        self.told_ns: dict[tuple[bytes | None, Firing], int] = {}
+        """When a destination was first told of a firing, if that was in the past."""
+        for whom, notified in self.whoms.items():
+            for firing, first in notified.first.items():
+                if first.at_ns <= self.told_ns.get((places[whom], firing), end_ns):
+                    self.told_ns[places[whom], firing] = first.at_ns
+
+    def of(self, whom: str) -> _Notified:
+        return self.whoms.get(whom, self._nobody)
 
 
-def _difference(
-    whom: str, before: _Notified, after: _Notified, reloaded: _Notified, *, end_ns: int, near_ns: int
-) -> Difference:
+def _difference(whom: str, old: _Replayed, new: _Replayed, reload: _Replayed) -> Difference:
+    """What the reload does is judged by destination, whichever integration sends there."""
+    before, after, reloaded = old.of(whom), new.of(whom), reload.of(whom)
+    end_ns, near_ns = old.end_ns, old.near_ns
     cases: dict[Kind, list[ComparedFiring]] = {kind: [] for kind in KINDS}
     for firing in {*before.first, *after.first}:
         before_ns, after_ns = before.first_ns(firing), after.first_ns(firing)
@@ -241,28 +319,27 @@ def _difference(
             side = after if before_ns is None else before
             cases[kind].append(side.case(firing, before_ns, after_ns))
     usual, coming = before.between(end_ns, near_ns), reloaded.between(end_ns, near_ns)
-    lost = _resolved(usual) - _resolved(coming)
-    unresolved = [before.firing(hashed, end_ns) for hashed in lost]
-    coming = _without_old_resolutions(coming, usual)
-    unusual = list(_unusual(coming, usual, end_ns))
+    usual_there, coming_there = old.soon[new.places.get(whom)], reload.soon[old.places.get(whom)]
+    lost = _resolved(usual) - _resolved(coming_there)
+    coming = _without_old_resolutions(coming, usual_there)
+    coming_there = _without_old_resolutions(coming_there, usual)
+    unusual = list(_unusual(coming, usual_there, end_ns))
     named = {hashed for notification in unusual for hashed in notification.firing}
     moved = {
-        side.firing(hashed, end_ns): side
-        for side, of_side, of_other_side in ((reloaded, coming, usual), (before, usual, coming))
+        hashed
+        for of_side, of_other_side in ((coming, usual_there), (usual, coming_there))
         for notification in _without(of_side, of_other_side)
         for hashed in notification.firing
-        if notification.reason == REPEAT and hashed not in named
+        if notification.reason == REPEAT and hashed not in named and hashed in old.labels
     }
     return Difference(
         whom,
         (before.count(end_ns), after.count(end_ns)),
         (len(before.first), len(after.first)),
         {kind: sorted(of_kind, key=_order) for kind, of_kind in cases.items() if of_kind},
-        [_caused(notification, reloaded, end_ns) for notification in unusual],
-        sorted((before.case(firing, before.first_ns(firing), None) for firing in unresolved), key=_order),
-        sorted(
-            (side.case(firing, side.first_ns(firing), None) for firing, side in moved.items()), key=_order
-        ),
+        [_caused(notification, reloaded, old, new.places[whom]) for notification in unusual],
+        before.told(lost, end_ns),
+        before.told(moved, end_ns),
         max(_shifted(before, after, end_ns, near_ns), _shifted(after, before, end_ns, near_ns)),
     )
 
@@ -338,13 +415,13 @@ def _unusual(
             yield notification
 
 
-def _caused(notification: RecordedNotification, reloaded: _Notified, end_ns: int) -> Caused:
+def _caused(
+    notification: RecordedNotification, reloaded: _Notified, old: _Replayed, destination: bytes
+) -> Caused:
     def cases(hashes: Iterable[int]) -> list[ComparedFiring]:
         unsorted = []
         for firing in (reloaded.firing(hashed, notification.at_ns) for hashed in hashes):
-            first_ns = reloaded.first_ns(firing)
-            has_had_it = first_ns is not None and first_ns <= end_ns
-            had_ns = first_ns if has_had_it else None
+            had_ns = old.told_ns.get((destination, firing))
             unsorted.append(reloaded.case(firing, had_ns, notification.at_ns))
         return sorted(unsorted, key=_order)
 

@@ -30,6 +30,8 @@ REACHED: Final = "reached"
 """This stands for a key if a receiver gets its first route or loses its last. Being a fallback counts as a route."""
 PRESENT: Final = "present"
 """This stands for a key if a route or an inhibition rule is added or removed."""
+RECEIVER: Final = "receiver"
+"""This stands for a key if a destination goes to a receiver with another name, which its messages may show."""
 TEMPLATE_FILES: Final = "templateFiles"
 """This stands for a key if the content of the template files differs. It has no values."""
 _OAUTH2: Final = "smtp_oauth2."
@@ -91,12 +93,16 @@ class _Value(NamedTuple):
 _Keys = dict[str, _Value]
 
 
-def compare_settings(old: Config, new: Config, *, is_masked: bool) -> dict[str, IntegrationSettings]:
+def compare_settings(
+    old: Config, new: Config, *, is_masked: bool, names: Mapping[str, str] | None = None
+) -> dict[str, IntegrationSettings]:
     """Compare each integration of either configuration. Their file names must not have a folder put in front.
 
     With ``is_masked``, the old one is what a node has printed: without secrets, and with its own folder in file names.
+    ``names`` are those of a :class:`amfast.replay.pairing.Pairing`. Without them, positions are compared.
     """
-    before, after = dict(_integrations(old)), dict(_integrations(new))
+    before = {(names or {}).get(whom, whom): keys for whom, keys in _integrations(old)}
+    after = dict(_integrations(new))
     settings = {}
     for whom in {**before, **after}:
         if whom in before and whom in after:
@@ -128,7 +134,7 @@ def prints_as(config: Config, printed: str) -> bool:
         trees = [yaml.load(text, yaml.CBaseLoader) for text in (printed, config.original)]  # noqa: S506 - only texts
     except yaml.YAMLError:
         return False
-    return _is_printed_as("", *trees)
+    return is_printed_as("", *trees)
 
 
 def file_of(whom: str, key: str) -> str:
@@ -142,7 +148,7 @@ def _compared(before: _Keys, after: _Keys, *, is_masked: bool) -> IntegrationSet
     settings = IntegrationSettings([], [])
     for key in {**before, **after}:
         old, new = before.get(key, _Value()), after.get(key, _Value())
-        looks_same = _is_printed_as(key, old.shown, new.shown) if is_masked else old.text == new.text
+        looks_same = is_printed_as(key, old.shown, new.shown) if is_masked else old.text == new.text
         if looks_same and old.secrets == new.secrets:
             continue
         if looks_same and (is_masked or _depends_on_variables(old.secrets, new.secrets)):
@@ -174,15 +180,15 @@ def _depends_on_variables(before: Mapping[str, Secret], after: Mapping[str, Secr
     )
 
 
-def _is_printed_as(key: str, printed: Tree, written: Tree) -> bool:
+def is_printed_as(key: str, printed: Tree, written: Tree) -> bool:
     """Whether a node would print a value so. It puts its own folder, which is not known, before names of files."""
     if isinstance(printed, dict) and isinstance(written, dict):
         return list(printed) == list(written) and all(
-            map(_is_printed_as, map(str, printed), printed.values(), written.values())
+            map(is_printed_as, map(str, printed), printed.values(), written.values())
         )
     if isinstance(printed, list) and isinstance(written, list):
         return len(printed) == len(written) and all(
-            _is_printed_as(key, *items) for items in zip(printed, written, strict=True)
+            is_printed_as(key, *items) for items in zip(printed, written, strict=True)
         )
     if isinstance(printed, str) and isinstance(written, str) and key.endswith(_FILE_KEYS):
         is_relative = bool(written) and not written.startswith("/")
@@ -219,7 +225,8 @@ def _integrations(config: Config) -> Iterator[tuple[str, _Keys]]:
     for receiver in config.receivers:
         own_routes = routes.get(receiver.name, ())
         is_reached = bool(own_routes) or receiver.name in config.notified_without_route
-        shared = {REACHED: _Value(is_reached)} | _route_labels(own_routes) | _extras(receiver)
+        shared = {RECEIVER: _Value(receiver.name), REACHED: _Value(is_reached)}
+        shared |= _route_labels(own_routes) | _extras(receiver)
         for whom, _, integration in named(receiver):
             keys = {INTEGRATION: _Value(integration.kind)} | dict(_values(integration.used())) | shared
             if integration.kind == "email" and receiver.extra.smtp_oauth2 is not None:

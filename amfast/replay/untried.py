@@ -117,10 +117,7 @@ class _RouteComparison:
         for end in after:
             by_key[end.key].append(end)
         if any(regions.without(end.alerts, self._union(by_key[end.key])) != NONE for end in before):
-            yield (
-                "its alerts get other group keys: one that is open at the reload would be notified again, "
-                "and its old key never resolved"
-            )
+            yield "its alerts get other group keys: one that fires at the reload would be notified again"
 
     def _union(self, ends: Sequence[_End]) -> Region:
         alerts = NONE

@@ -8,17 +8,18 @@ other alert can be found that would fare otherwise. And no secret may be left un
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from dataclasses import field
 from enum import StrEnum
 
 from amfast.config.kinds import SECRET_TEXT, Secret
-from amfast.config.secret_digests import VARIABLES_OF, digest, secrets_by_file, variables_digest
+from amfast.config.secret_digests import FIRST_FILE, VARIABLES_OF, digest, secrets_by_file, variables_digest
 from amfast.config.types import Config
 from amfast.model.dataclass import dataclass
 from amfast.replay.compare import Difference
+from amfast.replay.pairing import Pairing, paired
 from amfast.replay.past import Past
 from amfast.replay.routing import routes_alike
 from amfast.replay.settings import (
-    TEMPLATE_FILES,
     IntegrationSettings,
     Setting,
     compare_general,
@@ -69,6 +70,8 @@ class ReplayVerdict:
     """What the verdict leaves out, as this machine cannot compare it. That would hold for every change alike."""
     failing: Collection[str] = ()
     """The integrations that are failing at the node, if it was asked."""
+    present_names: Mapping[str, str] = field(default_factory=dict)
+    """For the integrations that the present configuration has, their names there."""
 
     @property
     def outcome(self) -> ReplayOutcome:
@@ -90,7 +93,7 @@ def judge(
     is_chosen: Callable[[str], bool],
     digests: Callable[[], Mapping[str, str]] | None,
     flaws: Sequence[str] = (),
-    are_templates_changed: bool = False,
+    pairing: Pairing | None = None,
 ) -> ReplayVerdict:
     """Weigh the differences of a replay with what it cannot show.
 
@@ -100,9 +103,12 @@ def judge(
     """
     is_masked = digests is not None
     is_alike = routes_alike(old, new)
-    settings = compare_settings(old, new, is_masked=is_masked)
+    pairing = pairing or paired(old, new, digests)
+    present_names = {whom: present for present, whom in pairing.names.items()}
+    is_chosen = _by_either_name(is_chosen, present_names)
+    settings = compare_settings(old, new, is_masked=is_masked, names=pairing.names)
     general = compare_general(old, new, is_masked=is_masked)
-    hidden, changes_secret = _secrets(old, new, settings, is_chosen, digests or dict)
+    hidden, changes_secret = _secrets(old, new, pairing, settings, is_chosen, digests or dict)
     notified = {difference.whom: difference for difference in differences if is_chosen(difference.whom)}
     changed = {whom: keys.changed for whom, keys in settings.items() if keys.changed and is_chosen(whom)}
     doubts = list(_doubts(old, new, past, is_alike=is_alike))
@@ -113,7 +119,8 @@ def judge(
         is_doubted = doubts or whom in hidden or _receiver(whom) in reasons
         outcome = ReplayOutcome.UNKNOWN if is_doubted else ReplayOutcome.UNCHANGED
         # If nothing differs that decides about notifications, the reload sends only what every reload would.
-        if whom in changed or (difference.has_changes and (general or not is_alike)):
+        has_cause = general or not is_alike or difference.has_other_destination
+        if whom in changed or (difference.has_changes and has_cause):
             outcome = ReplayOutcome.CHANGES
         findings.append(IntegrationVerdict(outcome, difference, changed.get(whom, ())))
     changing = {finding.difference.whom for finding in findings if finding.outcome is ReplayOutcome.CHANGES}
@@ -123,9 +130,23 @@ def judge(
     doubts += [f"whether the new configuration does its job: {flaw}" for flaw in flaws]
     if hidden and not changes_secret:
         doubts.append(f"whether {keys_of(hidden)} changes for {', '.join(hidden)}")
-    if are_templates_changed:
-        general.append(Setting(TEMPLATE_FILES, "", ""))
-    return ReplayVerdict(past, is_alike, findings, general, hidden, changes_secret, doubts, is_masked)
+    return ReplayVerdict(
+        past,
+        is_alike,
+        findings,
+        general,
+        hidden,
+        changes_secret,
+        doubts,
+        is_masked,
+        present_names=present_names,
+    )
+
+
+def _by_either_name(
+    is_chosen: Callable[[str], bool], present_names: Mapping[str, str]
+) -> Callable[[str], bool]:
+    return lambda whom: is_chosen(whom) or is_chosen(present_names.get(whom, whom))
 
 
 def without_present(past: Past, reason: str) -> ReplayVerdict:
@@ -182,6 +203,7 @@ def _printed_alike(before: Mapping[str, Secret], after: Mapping[str, Secret]) ->
 def _secrets(
     old: Config,
     new: Config,
+    pairing: Pairing,
     settings: Mapping[str, IntegrationSettings],
     is_chosen: Callable[[str], bool],
     ask: Callable[[], Mapping[str, str]],
@@ -191,11 +213,17 @@ def _secrets(
     files = {file for whom, _, file in masked if is_chosen(whom)}
     digests = ask() if files else {}
     before, after = secrets_by_file(old), secrets_by_file(new)
+    # A digest has the places of the secrets in it, so those that have moved are put back first.
+    moved_back = secrets_by_file(pairing.old)[FIRST_FILE]
+    has_moves = any(present != whom for present, whom in pairing.names.items())
     changes_secret = False
     for file in files & digests.keys():
-        for path in _printed_alike(before[file], after[file]):
-            del before[file][path], after[file][path]
-        if digest(after[file], digests["salt"]) == digests[file]:
+        guesses = [after[file]]
+        if file == FIRST_FILE and (has_moves or moved_back != after[file]):
+            guesses = [moved_back] if has_moves else [moved_back, after[file]]
+        shown = _printed_alike(before[file], after[file])
+        guesses = [{path: secret for path, secret in guess.items() if path not in shown} for guess in guesses]
+        if any(digest(guess, digests["salt"]) == digests[file] for guess in guesses):
             files.remove(file)
         elif before[file].keys() == after[file].keys():
             # Another variable may have the same value at the node.

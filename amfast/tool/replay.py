@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import replace
 from difflib import get_close_matches
-from functools import partial
+from functools import cache, partial
 from os.path import realpath
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
@@ -105,7 +105,9 @@ def run(options: ReplayOptions, call: Call) -> int:
 def _verdict(options: ReplayOptions, call: Call) -> ReplayVerdict:
     from amfast.config.extra import Extra  # noqa: PLC0415 - slow to load
     from amfast.replay.compare import compare  # noqa: PLC0415
+    from amfast.replay.pairing import paired  # noqa: PLC0415
     from amfast.replay.printed import UnreadableError  # noqa: PLC0415
+    from amfast.replay.settings import TEMPLATE_FILES, Setting  # noqa: PLC0415
     from amfast.replay.verdict import ReplayOutcome, judge, without_present  # noqa: PLC0415
 
     try:
@@ -116,9 +118,10 @@ def _verdict(options: ReplayOptions, call: Call) -> ReplayVerdict:
     is_chosen = _chosen(options.receivers, [*old.receivers, *new.receivers])
     past = _past(options, call)
     flaws, are_templates_changed, caveat = _templates(options, call, old, past.templates_digest)
+    digests = None if options.present else cache(partial(_digests, call))
+    pairing = paired(old, new, digests)
     with progress() as show_progress:
-        differences = compare(old, new, past, show_progress)
-    digests = None if options.present else partial(_digests, call)
+        differences = compare(old, new, past, show_progress, pairing)
     verdict = judge(
         old,
         new,
@@ -127,8 +130,10 @@ def _verdict(options: ReplayOptions, call: Call) -> ReplayVerdict:
         is_chosen=is_chosen,
         digests=digests,
         flaws=[*flaws, *_new_holes(old, new)],
-        are_templates_changed=are_templates_changed,
+        pairing=pairing,
     )
+    if are_templates_changed:
+        verdict = replace(verdict, general=[*verdict.general, Setting(TEMPLATE_FILES, "", "")])
     if not options.present and verdict.outcome is not ReplayOutcome.CHANGES:
         verdict = replace(verdict, unknown=[*verdict.unknown, *_doubts_about_node(new, call)])
     has_changes = verdict.changes_secret or any(finding.settings for finding in verdict.findings)

@@ -10,6 +10,7 @@ from typing import Final
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.replay.compare import ComparedFiring, Difference
+from amfast.replay.pairing import PRESENT_ONLY
 from amfast.replay.settings import Setting
 from amfast.replay.verdict import IntegrationVerdict, ReplayOutcome, ReplayVerdict, keys_of
 from amfast.tool.formats import printable
@@ -20,6 +21,14 @@ _WORDS: Final = {
     "later": "would be notified later",
     "earlier": "would be notified earlier",
 }
+_HANDED_OVER: Final = {
+    "less": "the same destination would get {count} of these through {whom}",
+    "more": "the same destination has got {count} of these through {whom}",
+}
+_HIDDEN_ADDRESS: Final = (
+    "If an address changes, the new one gets all that fires, and nothing is resolved at the old one."
+)
+_HIDDEN_TWIN: Final = "A destination has not left if another integration has the same hidden address."
 _AS_IF: Final = (
     "The reload may send less than this, if an earlier one has notified these alerts in the same groups."
 )
@@ -44,7 +53,7 @@ def as_json(verdict: ReplayVerdict) -> object:
         "to": _moment(verdict.past.end_ns),
         "missing": [*verdict.past.gaps, *verdict.past.short_gaps],
         "notKnown": list(verdict.unknown),
-        "receivers": [_as_json(finding) for finding in verdict.findings],
+        "receivers": [_as_json(finding, verdict) for finding in verdict.findings],
         "settings": [setting._asdict() for setting in verdict.general],
         "notCompared": verdict.hidden,
         "caveat": verdict.caveat or None,
@@ -63,12 +72,17 @@ def _report(verdict: ReplayVerdict) -> Iterator[str]:
     names = defaultdict(list)
     for finding in verdict.findings:
         difference = finding.difference
-        names[finding.outcome].append(difference.whom)
+        present = verdict.present_names.get(difference.whom, difference.whom)
+        title = (
+            difference.whom if difference.whom.startswith(present) else f"{difference.whom} (was {present})"
+        )
+        names[finding.outcome].append(title)
         if finding.outcome is ReplayOutcome.CHANGES:
             before, after = difference.notifications
-            yield from ("", f"{difference.whom}: {_many(before, 'notification')}, {after} with this file")
+            yield from ("", f"{title}: {_many(before, 'notification')}, {after} with this file")
             yield from map(_setting, finding.settings)
-            yield from _lines(difference, past.end_ns)
+            yield from _of_reload(difference, past.end_ns)
+            yield from _of_past(difference, past.end_ns)
     changes = [finding.difference for finding in verdict.findings if finding.outcome is ReplayOutcome.CHANGES]
     if verdict.outcome is not ReplayOutcome.UNCHANGED and (estimates := list(_estimates(verdict, changes))):
         yield from ("", *estimates)
@@ -96,7 +110,11 @@ def _estimates(verdict: ReplayVerdict, changes: Sequence[Difference]) -> Iterato
         yield f"The configuration last changed at {_time(past.reconfigured_ns)}. {_AS_IF}"
     if (older := len(past.firing_throughout())) and not verdict.routes_alike:
         yield f"{_many(older, 'alert')} fired all this time and before. {_OLDER}"
-    touched = {*(difference.whom for difference in changes), *verdict.hidden}
+    if verdict.is_masked and any(difference.stranded for difference in changes):
+        yield _HIDDEN_TWIN
+    touched = {
+        verdict.present_names.get(whom) for whom in (*(each.whom for each in changes), *verdict.hidden)
+    }
     if failing := [integration for integration in verdict.failing if integration in touched]:
         yield f"Failing now: {', '.join(failing)}. {_OVERDUE}"
 
@@ -108,6 +126,7 @@ def _open_questions(verdict: ReplayVerdict) -> Iterator[str]:
     if verdict.changes_secret:
         yield f"A secret changes. It may be {keys_of(verdict.hidden)} of {', '.join(verdict.hidden)}."
     if verdict.hidden and verdict.is_masked:
+        yield _HIDDEN_ADDRESS
         yield "The node hides its secrets. --present=FILE compares them one by one."
     elif verdict.hidden:
         yield "The files name other variables. --config.expand-env compares the values of those that are set."
@@ -115,7 +134,7 @@ def _open_questions(verdict: ReplayVerdict) -> Iterator[str]:
         yield f"{verdict.caveat}."
 
 
-def _lines(difference: Difference, end_ns: int) -> Iterator[str]:
+def _of_reload(difference: Difference, end_ns: int) -> Iterator[str]:
     if difference.caused:
         firing = [case for caused in difference.caused for case in caused.firing]
         first_s, last_s = (round((difference.caused[index].at_ns - end_ns) / NS) for index in (0, -1))
@@ -131,21 +150,30 @@ def _lines(difference: Difference, end_ns: int) -> Iterator[str]:
             if cases:
                 yield f"    {_many(len(cases), 'alert')} {words}"
                 yield from (f"  {line}" for line in _by_name(cases))
-    if difference.unresolved:
-        yield f"  the reload would drop the resolution of {_many(len(difference.unresolved), 'alert')}"
-        yield from _by_name(difference.unresolved)
+    if difference.stranded:
+        count = _many(len(difference.stranded), "alert")
+        yield f"  the present destination leaves the file, so {count} would never be resolved there"
+        yield from _by_name(difference.stranded)
+    if dropped := [case for case in difference.unresolved if case not in difference.stranded]:
+        yield f"  the reload would drop the resolution of {_many(len(dropped), 'alert')}"
+        yield from _by_name(dropped)
     if difference.regrouped:
         count = _many(len(difference.regrouped), "muted alert")
-        yield f"  the reload would give {count} another group key, so that what was sent is not continued or resolved"
+        yield f"  the reload would give {count} another group key, to be notified again when the mute ends"
         yield from _by_name(difference.regrouped)
     if difference.moved:
         yield f"  the reload would move the next repeat of {_many(len(difference.moved), 'alert')}"
         yield from _by_name(difference.moved)
+
+
+def _of_past(difference: Difference, end_ns: int) -> Iterator[str]:
     for kind, changed in (difference.cases or {}).items():
         ahead = sum(max(case.before_ns or 0, case.after_ns or 0) > end_ns for case in changed)
         assumed = f" (taking {ahead} to go on firing)" if ahead else ""
         yield f"  {_many(len(changed), 'alert')} {_WORDS[kind]}{_by(changed)}{assumed}"
         yield from _by_name(changed)
+        for whom, handed in sorted(difference.handed_over.get(kind, {}).items()):
+            yield f"    {_HANDED_OVER[kind].format(count=handed, whom=whom)}"
     if difference.shifted and not difference.cases and len(set(difference.notifications)) == 1:
         yield f"  {_many(difference.shifted, 'notification')} would have come at another time, or with other alerts"
 
@@ -195,12 +223,13 @@ def _moment(ns: int | None) -> str | None:
     return None if ns is None else format_ms(Time(ns))
 
 
-def _as_json(finding: IntegrationVerdict) -> object:
+def _as_json(finding: IntegrationVerdict, verdict: ReplayVerdict) -> object:
     difference = finding.difference
-    name, _, integration = difference.whom.rpartition("/")
+    name, _, integration = difference.whom.removesuffix(PRESENT_ONLY).rpartition("/")
     return {
         "name": name,
         "integration": integration,
+        "was": verdict.present_names.get(difference.whom),
         "outcome": finding.outcome.value,
         "notifications": {"before": difference.notifications[0], "after": difference.notifications[1]},
         "alerts": {"before": difference.alerts[0], "after": difference.alerts[1]},
@@ -217,6 +246,7 @@ def _as_json(finding: IntegrationVerdict) -> object:
                 for caused in difference.caused
             ],
             "dropsResolutions": _cases(difference.unresolved),
+            "leavesOpen": _cases(difference.stranded),
             "changesGroupKeys": _cases(difference.regrouped),
             "movesRepeats": _cases(difference.moved),
         },

@@ -19,7 +19,7 @@ import pytest
 
 from amfast._ext.alerts.fingerprint import label_fingerprint
 from amfast.config.load import loads
-from amfast.config.types import Config
+from amfast.config.types import Config, named
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS
 from amfast.replay.compare import compare
@@ -31,6 +31,7 @@ from tests.support.nodes import Nodes
 
 SEEDS = [int(seed) for seed in os.environ.get("AMFAST_SEEDS", "1 2 3 4 5 6").split()]
 RECEIVERS = ("page", "chat", "lead")
+NEW_HOST = "other"
 MATCHERS = ("team=db", "team=web", "severity=critical", "severity=warning", "alertname=Disk")
 RELOAD_S = 13 * 60 + 56
 PEER_TIMEOUT_S = 0.8
@@ -119,6 +120,26 @@ def changed(old: Files, draw: Random) -> Files:
     return new
 
 
+def with_other_integrations(old: Files, draw: Random) -> Files:
+    """The receiver of the root gets a webhook above its own, another address, or another name."""
+    new, name = copy.deepcopy(old), old["first"]["route"]["receiver"]
+    webhooks = new["first"]["receivers"][RECEIVERS.index(name)]["webhook_configs"]
+    other = {"url": f"http://{NEW_HOST}/"}
+    renamed = json.loads(json.dumps(old).replace(f'"{name}"', '"renamed"'))
+    draw.choice(
+        [lambda: webhooks.insert(0, other), lambda: webhooks[0].update(other), lambda: new.update(renamed)]
+    )()
+    return new
+
+
+def hosts_of(config: Config) -> dict[str, str]:
+    return {
+        whom: webhook.url.reveal().split("/")[2]
+        for each in config.receivers
+        for whom, _, webhook in named(each)
+    }
+
+
 def config_of(its: Files) -> Config:
     return loads(json.dumps(its["first"]), "alertmanager.yml", extra=json.dumps(its["extra"]))
 
@@ -163,7 +184,9 @@ def lived(
     draw = Random(f"story {seed}")
     folder.mkdir()
     first, extra = json.dumps(old["first"]), json.dumps(old["extra"])
-    cluster = Nodes(first, draw.choice((1, 2, 3)), " ".join(RECEIVERS), extra, peer_timeout_s=PEER_TIMEOUT_S)
+    cluster = Nodes(
+        first, draw.choice((1, 2, 3)), " ".join((*RECEIVERS, NEW_HOST)), extra, peer_timeout_s=PEER_TIMEOUT_S
+    )
     with cluster.with_histories(folder) as nodes:
         steps = sorted(story(draw, nodes), key=lambda one: one[0])
 
@@ -199,17 +222,18 @@ def replayed(old: Config, new: Config, past: Past, end_s: float) -> list[Notifie
     with DryNode(old, past.begin_ns) as node:
         node.play(replace(past, changes=with_repeats(past.changes)))
         node.run_until(past.end_ns)
+        earlier = len(node.record.notifications)
         node.reload(new)
         node.run_until(START_NS + round(end_s * NS))
     return [
         Notified(
-            one.whom.partition("/")[0],
+            hosts_of(old if number < earlier else new)[one.whom],
             one.group,
             fingerprints([node.record.labels[it] for it in one.firing]),
             fingerprints([node.record.labels[it] for it in one.resolved]),
             (one.at_ns - START_NS) / NS,
         )
-        for one in node.record.notifications
+        for number, one in enumerate(node.record.notifications)
     ]
 
 
@@ -222,10 +246,13 @@ def only_in(some: list[Notified], others: list[Notified]) -> list[Notified]:
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_a_replay_says_what_a_cluster_sends_when_it_reloads(seed: int, tmp_path: Path) -> None:
+@pytest.mark.parametrize("edit", [changed, with_other_integrations])
+def test_a_replay_says_what_a_cluster_sends_when_it_reloads(
+    seed: int, edit: Callable[[Files, Random], Files], tmp_path: Path
+) -> None:
     draw = Random(seed)
     old = files(draw)
-    new = changed(old, draw)
+    new = edit(old, draw)
     configs = config_of(old), config_of(new)
     end_s = RELOAD_S + max(map(longest_wait_ns, configs)) / NS + 1
     past, real = lived(seed, old, new, end_s, tmp_path / "reloaded")
@@ -240,8 +267,15 @@ def test_a_replay_says_what_a_cluster_sends_when_it_reloads(seed: int, tmp_path:
                 fingerprints([case.labels for case in cases]) for cases in (caused.firing, caused.resolved)
             ]
             at_s = (caused.at_ns - START_NS) / NS
-            near = [it for it in real if one.whom.startswith(it.receiver) and abs(it.at_s - at_s) < APART_S]
+            near = [
+                it
+                for it in real
+                if it.receiver == hosts_of(configs[1])[one.whom] and abs(it.at_s - at_s) < APART_S
+            ]
             assert said in [[it.firing, it.resolved] for it in near]
+        if one.stranded:
+            left = hosts_of(configs[0])[one.whom]
+            assert [it for it in real if it.receiver == left and it.at_s > RELOAD_S] == []
     if not any(one.has_changes for one in differences):
         _, usual = lived(seed, old, None, RELOAD_S + 59, tmp_path / "left alone")
         soon = [one for one in real if one.at_s < RELOAD_S + 59]

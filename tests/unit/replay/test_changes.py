@@ -102,7 +102,7 @@ def test_a_notification_that_is_due_anyway_is_no_change_because_it_lists_an_old_
 
 
 def test_a_resolution_that_the_reload_drops_is_named(tool: Replay) -> None:
-    new = CONFIG.replace("routes: []", "routes: [{matchers: [alertname=Disk]}]")
+    new = CONFIG.replace("hunter2'", "hunter2', send_resolved: false")
     status, out = tool(new, change(0, "Disk"), change(400, "Disk", "ended"), until(410))
     assert status == 2, out
     assert "the reload would drop the resolution of 1 alert\n    1 Disk" in out
@@ -353,7 +353,7 @@ def test_no_variable_and_no_file_of_a_secret_has_to_exist(
     tool: Replay, url: str, flags: tuple[str, ...], expected: int
 ) -> None:
     old = CONFIG.replace("'http://team/hunter2'}", "'${HOOK}/a'}, {url_file: /nowhere/url}")
-    status, out = tool(old.replace("${HOOK}/a", url), *STORY, old=old, flags=flags)
+    status, out = tool(old.replace("${HOOK}/a", url), until(0), until(600), old=old, flags=flags)
     assert status == expected, out
     assert "The node hides" not in out
 
@@ -364,8 +364,10 @@ def test_a_variable_that_is_set_is_compared_by_its_value_only_with_the_flag(
 ) -> None:
     monkeypatch.setenv("HOOK", value)
     new = CONFIG.replace("http://team/hunter2", "${HOOK}")
-    assert tool(new, *STORY, flags=("--config.expand-env",))[0] == expected
-    assert tool(new, *STORY)[0] == 3
+    assert tool(new, until(0), until(600), flags=("--config.expand-env",))[0] == expected
+    assert tool(new, until(0), until(600))[0] == 3
+    # A node knows a destination as the file has it, and so tells this one again.
+    assert "the reload itself would send 1 notification" in tool(new, *STORY)[1]
 
 
 def test_a_replay_claims_no_time_before_the_history_begins(tool: Replay) -> None:
@@ -673,9 +675,9 @@ def test_a_flag_that_is_switched_off_changes_to_false() -> None:
 
 @pytest.mark.parametrize(
     ("send_resolved", "has_ended", "is_change"),
-    [("true", False, True), ("true", True, True), ("false", False, True), ("false", True, False)],
+    [("true", False, True), ("true", True, False), ("false", False, True), ("false", True, False)],
 )
-def test_a_new_group_key_for_a_paged_alert_that_is_silenced_is_a_change_while_anything_may_follow(
+def test_a_new_group_key_for_a_paged_alert_that_is_silenced_is_a_change_while_it_fires(
     tool: Replay, send_resolved: str, has_ended: bool, is_change: bool
 ) -> None:
     config = CONFIG.replace("hunter2'", f"hunter2', send_resolved: {send_resolved}")
