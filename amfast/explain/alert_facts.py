@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from amfast._ext.alerts.table import StoredAlert
 from amfast.explain import explanation as ex
 from amfast.explain.evidence import Evidence
+from amfast.explain.roles import is_fallback
 from amfast.explain.wording import ON_TIME_NS
 from amfast.model.alert import NEVER_NS
 from amfast.model.labels import Labels
@@ -37,10 +38,13 @@ class AlertFacts(NamedTuple):
     """Why the history may lack a notification of it; empty if it cannot."""
 
 
-def may_have_moved(name: tuple[str, str], past: ex.LastFiring, changed_ns: int) -> bool:
-    """Whether an integration may have been notified under the index of another one of its receiver and kind."""
+def may_have_moved(
+    name: tuple[str, str], past: ex.LastFiring, changed_ns: int, is_routed: Callable[[str], bool]
+) -> bool:
+    """Whether the history may have a page of an integration under another index, or a former name of its receiver."""
     return any(
-        (receiver, integration.partition("[")[0]) == (name[0], name[1].partition("[")[0])
+        (receiver == name[0] or not (is_routed(receiver) or is_fallback((receiver, integration))))
+        and integration.partition("[")[0] == name[1].partition("[")[0]
         and (page.at_ns or 0) < changed_ns
         for (receiver, integration), page in past.notified.items()
     )

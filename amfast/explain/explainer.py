@@ -584,8 +584,6 @@ class _Explainer:
         progress = integration.progress(group_key)
         name = integration.receiver, integration.name
         last = self._last(about, integration, group_key, name)
-        if last is not None and last.at_ns is not None and last.at_ns < integration.changed_ns:
-            last = replace(last, is_of_other_settings=True)
         past = about.past or ex.LastFiring()
         is_unrecorded = (about.is_there or about.past is not None) and name not in past.notified
         doubt = ""
@@ -612,8 +610,8 @@ class _Explainer:
                 doubt = about.doubt or doubt
             if about.is_over and name in past.unanswered:
                 doubt = doubt or UNANSWERED
-            if about.is_over and may_have_moved(name, past, integration.changed_ns):
-                doubt = doubt or "this integration was added or moved since"
+            if about.is_over and may_have_moved(name, past, integration.changed_ns, self._is_routed):
+                doubt = doubt or "this integration was added, moved or renamed since"
         return ex.ExplainedIntegration(
             has_missed=about.is_over and is_unrecorded and not (doubt or named_ns),
             named_ns=named_ns,
@@ -635,6 +633,9 @@ class _Explainer:
             paused_until_ns=progress.paused_until_ns,
         )
 
+    def _is_routed(self, receiver: str) -> bool:
+        return self._dispatcher is not None and receiver in self._dispatcher.pipelines()
+
     def _notification(self, receipt: Receipt) -> ex.LastNotification | None:
         if (message := receipt.message) is None:
             return ex.LastNotification(fires=True, at_ns=None) if receipt.fires and receipt.is_sure else None
@@ -652,7 +653,12 @@ class _Explainer:
             return None  # That was the resolution of an earlier firing.
         if about.past is None:
             return last
-        return self._by_history(about, about.past, name, last)
+        # The log follows a destination through edits, while the history has the positions of its time.
+        if last is not None and last.at_ns is not None and last.at_ns < integration.changed_ns:
+            return last
+        corrected = self._by_history(about, about.past, name, last)
+        is_of_former = corrected is not None and (corrected.at_ns or NEVER_NS) < integration.changed_ns
+        return last if is_of_former else corrected
 
     def _by_history(
         self, about: AlertFacts, past: ex.LastFiring, name: tuple[str, str], last: ex.LastNotification | None

@@ -94,7 +94,7 @@ class LastNotification:
     has_only_changes: bool = False
     """Whether the message has listed only what had changed, and it is not known whether this alert had."""
     is_of_other_settings: bool = False
-    """Whether the integration was changed since. The log goes by its index, as in Alertmanager."""
+    """Whether the integration was changed since. Only the history, which has the index of that time, leaves a doubt."""
     waited_ns: int = 0
     """How long it has stood in line, if the history says so."""
 

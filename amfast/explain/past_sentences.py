@@ -169,14 +169,16 @@ def late_pages(about: Explanation) -> Iterator[str]:
         if _was_late(past, name[0], first) and (facts := _delays(about, past, name, first)):
             yield f"Before {as_object(name)} was notified at {moment(first.at_ns or 0)}, {listed(facts[-LISTED_MAX:])}."
     yield from _delays_so_far(about, past)
-    present = {
-        (group.receiver, integration.name) for group in about.groups for integration in group.integrations
-    }
     fallbacks = {
         as_fallback(group.fallback.receiver, group.receiver) for group in about.groups if group.fallback
     }
     for name, page in past.notified.items():
-        if name not in present and name[0] not in fallbacks:
+        # The log has nothing for a destination that has taken the place of the one that was notified.
+        is_former = all(
+            integration.last is None and (page.at_ns or 0) < integration.changed_ns
+            for integration in _integrations_named(about, name)
+        )
+        if is_former and name[0] not in fallbacks:
             yield f"Under another configuration, {as_object(name)} was notified{notified_at(page)}."
 
 
@@ -284,11 +286,14 @@ def _expired(about: Explanation) -> str:
 def _page(about: Explanation, past: LastFiring, name: tuple[str, str]) -> Iterator[str]:
     """The notification of an integration, and what else it has got or missed since the alert's start."""
     page = past.notified[name]
-    changes_ns = (integration.changed_ns for integration in _integrations_named(about, name))
-    page = replace(page, is_of_other_settings=(page.at_ns or 0) < max(changes_ns, default=0))
+    changed_ns = max((integration.changed_ns for integration in _integrations_named(about, name)), default=0)
+    page = replace(page, is_of_other_settings=(page.at_ns or 0) < changed_ns)
     is_late = (page.at_ns or 0) > (past.ends_at_ns or NEVER_NS) + NS
     late = " It had ended by then." if is_late else ""
     yield f"{as_subject(name)} was notified{notified_at(page, ' that it fired')}.{late}"
+    latest = past.notified_last.get(name, page)
+    if page.is_of_other_settings and (latest.at_ns or 0) >= changed_ns:
+        yield f"As it is now, {as_object(name)} was notified{notified_at(latest, ' that it fired')}."
     yield from _first_page(about, past, name, past.notified[name])
     named_error = _error_of_delay(past, name)
     if (error := past.errors_earlier.get(name, named_error)) != named_error:
@@ -312,12 +317,24 @@ def _missing_resolution(about: Explanation, past: LastFiring, name: tuple[str, s
     whom = as_object(name)
     integrations = _integrations_named(about, name)
     is_forgotten = not any(integration.last or integration.next for integration in integrations)
-    is_gone = not integrations and not is_fallback(name)
+    is_gone = not (integrations or is_fallback(name) or _has_heir(about, past, name))
     if (about.state == "absent" or (is_forgotten and not is_fallback(name))) and name not in past.resolved:
         if name in past.resolution_errors:
             yield f"No resolution to {whom} is recorded: it failed ({past.resolution_errors[name]})."
         elif past.ends_at_ns and not about.doubt and (is_gone or any(map(_awaits_resolution, integrations))):
             yield f"No resolution to {whom} is recorded."
+
+
+def _has_heir(about: Explanation, past: LastFiring, name: tuple[str, str]) -> bool:
+    """Whether the log has the alert for a newer integration that was never paged: the same under another name."""
+    return any(
+        integration.last is not None
+        and integration.kind == name[1].partition("[")[0]
+        and (past.notified[name].at_ns or 0) < integration.changed_ns
+        and (group.receiver, integration.name) not in past.notified
+        for group in about.groups
+        for integration in group.integrations
+    )
 
 
 def _awaits_resolution(integration: ExplainedIntegration) -> bool:

@@ -223,11 +223,10 @@ def sentence(about: Explanation, group: ExplainedGroup, integration: ExplainedIn
         return _firing(about, group, integration, name)
     if about.state == "resolved":
         # The log drops a resolution with the group's next message.
-        if not (integration.last or integration.next):
-            integration = replace(
-                integration,
-                last=(about.past or LastFiring()).resolved.get((group.receiver, integration.name)),
-            )
+        recorded = (about.past or LastFiring()).resolved.get((group.receiver, integration.name))
+        if recorded and not (integration.last or integration.next):
+            is_older = (recorded.at_ns or 0) < integration.changed_ns
+            integration = replace(integration, last=replace(recorded, is_of_other_settings=is_older))
         if integration.named_ns:
             return f"{_end(about)}; a notice to {name} named it as over at {moment(integration.named_ns)}."
         has_no_message = integration.has_missed and not (integration.next or integration.last)
