@@ -31,7 +31,9 @@ def test_an_end_whose_cause_the_history_doubts_is_not_called_an_expiry(nodes: No
 
 @pytest.mark.parametrize("flaps", [False, True])
 @pytest.mark.parametrize("later_s", [100, 5000])
-def test_a_resolution_that_a_new_group_key_has_lost_is_named(nodes: Nodes, flaps: bool, later_s: int) -> None:
+def test_a_resolution_that_a_new_destination_has_lost_is_named(
+    nodes: Nodes, flaps: bool, later_s: int
+) -> None:
     nodes.post(PAGE)
     nodes.pass_s(60)
     silence_id = nodes.silence("instance=a", for_s=3600)
@@ -40,6 +42,7 @@ def test_a_resolution_that_a_new_group_key_has_lost_is_named(nodes: Nodes, flaps
         nodes.pass_s(30)
     assert "No resolution" not in text(nodes)
     nodes.config = CONFIG.replace("[alertname]", "[alertname, instance]")
+    nodes.config = nodes.config.replace("http://pager/", "http://lead/")
     nodes.reload()
     nodes.expire(silence_id)
     nodes.pass_s(later_s)

@@ -179,11 +179,12 @@ def test_a_resolution_is_still_named_after_a_later_message_of_its_group(nodes: N
     assert "Resolved by its sender at 08:02:10Z; pager/webhook[0] was notified at 08:06:00Z." in text(nodes)
 
 
-def test_a_receiver_that_was_renamed_before_its_resolution_is_said_to_lack_it(nodes: Nodes) -> None:
+def test_a_receiver_that_was_replaced_before_its_resolution_is_said_to_lack_it(nodes: Nodes) -> None:
     nodes.post(PAGE)
     nodes.pass_s(100)
     nodes.post(PAGE, ends_in_s=0, began_s=100)
     nodes.config = CONFIG.replace("receiver: pager", "receiver: duty").replace("name: pager", "name: duty")
+    nodes.config = nodes.config.replace("http://pager/", "http://lead/")
     nodes.reload()
     nodes.pass_s(4000)
     assert "No resolution to pager/webhook[0] is recorded." in text(nodes)
