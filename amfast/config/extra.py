@@ -25,7 +25,7 @@ from amfast.config.containers import (
 )
 from amfast.config.emit import Tree
 from amfast.config.http import OAuth2
-from amfast.config.kinds import BOOL, BOOL_OR_UNSET, DURATION, TEXT, Text
+from amfast.config.kinds import BOOL, BOOL_ON, BOOL_OR_UNSET, DURATION, TEXT, Text
 from amfast.config.matching import warn_of_names, warn_of_values
 from amfast.config.pace import PACE
 from amfast.config.receivers.inspection import inspect_integrations
@@ -137,7 +137,7 @@ class ReceiverExtra(Block):
         lost="every message lists all alerts of its group",
     )
     storm_notices: bool = key(
-        BOOL,
+        BOOL_ON,
         True,
         "A notice names the alerts that wait for the rate limit of a channel. Turn it off if a bot reads the channel.",
         lost="the alerts of a storm are sent one by one, and no notice names them",

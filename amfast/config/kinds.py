@@ -333,6 +333,8 @@ SECRET: Final = _Secret()
 SECRET_OR_EMPTY: Final = _Secret(empty_is_unset=False)
 SECRET_TEMPLATE: Final = _Secret(may_be_template=True)
 BOOL: Final = _Bool[bool](zero=False)
+BOOL_ON: Final = _Bool[bool](zero=True)
+"""A switch that is on by default, and so is printed when it is off."""
 BOOL_OR_UNSET: Final = _Bool["bool | None"](None)
 UINT: Final = _Whole("a number from 0 up", 0, _UINT_END)
 INT: Final = _Whole("a whole number", -_INT_END, _INT_END)

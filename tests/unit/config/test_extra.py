@@ -57,6 +57,11 @@ def test_a_key_without_a_value_is_an_error(extra, path):
     assert f" {path}: has no value: write one, or leave the key out" in line
 
 
+def test_a_key_that_is_turned_off_is_printed_so_that_a_replay_from_the_node_knows_it():
+    config = both("receivers: {pager: {storm_notices: false, resolve_while_muted: false}}")
+    assert both(config.printed_extra.text).extra == config.extra
+
+
 def test_a_key_without_a_value_gets_only_the_error_that_says_most():
     assert errors("access:\n") == [
         "amfast.yml:1:8: access: needs rules; leave the key out to allow everything"
