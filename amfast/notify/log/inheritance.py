@@ -1,8 +1,8 @@
 """Lets a group's first flush take over the notes that were made for its alerts under another key.
 
 A reload that changes a route's matchers or ``group_by`` gives groups new keys. The integration is the same, though, and
-so is what it has heard of each alert. And a rollout may replace all nodes with their disks, so a node that stops leaves
-its debts to the peers, in one entry for all groups.
+so are its debts and the resolutions that it has got. And a rollout may replace all nodes with their disks, so a node
+that stops leaves its debts to the peers, in one entry for all groups.
 """
 
 from __future__ import annotations
@@ -31,7 +31,6 @@ class _Heard:
 
     firing_ns: dict[int, int] = field(default_factory=dict)
     resolved_ns: dict[int, int] = field(default_factory=dict)
-    pending: set[int] = field(default_factory=set)
 
 
 class Inheritance:
@@ -81,9 +80,10 @@ class Inheritance:
         self.take_heard(key, flush, _begun_before(alerts, self._reloaded_ns))
 
     def take_heard(self, key: Key, flush: Flush, hashes: Hashes) -> None:
-        """Owe the resolutions of those alerts that were last sent as firing, and the relapses of the others.
+        """Note which alerts were last sent as resolved, so that their relapses are news.
 
-        That is needed where the new group is not notified anyway: for acknowledged alerts, and for a fallback.
+        That is needed where the new group is not notified anyway: for acknowledged alerts, and for a fallback. The
+        resolutions of the others come from their old groups (``daemon/former_groups.py``).
         """
         record = self._nflog.record_of(key)
         if not hashes or record.entry is not None or (heard := self._all_heard().get(key[1:])) is None:
@@ -93,10 +93,8 @@ class Inheritance:
             for alert_hash, at_ns in among(heard.resolved_ns, hashes).items()
             if at_ns > heard.firing_ns.get(alert_hash, 0)
         }
-        told = among(heard.firing_ns, hashes).keys() - ended_ns.keys() | (hashes & heard.pending)
         if ended_ns and not record.ended_ns:
-            record = record._replace(ended_ns=ended_ns)
-        self._nflog.keep(key, record.with_pending(told), flush)
+            self._nflog.keep(key, record._replace(ended_ns=ended_ns), flush)
 
     def _all_heard(self) -> dict[IntegrationName, _Heard]:
         if self._heard is not None:
@@ -109,7 +107,6 @@ class Inheritance:
             heard.resolved_ns.update(dict.fromkeys(entry.resolved, entry.timestamp_ns))
         for key, record in self._nflog.records_with_notes():
             heard = self._heard[key[1:]]
-            heard.pending.update(record.pending)
             heard.resolved_ns.update(latest(record.ended_ns, among(heard.resolved_ns, record.ended_ns)))
         return self._heard
 

@@ -314,11 +314,9 @@ def test_a_reload_that_fails_at_any_step_leaves_the_old_configuration_in_force(
         ]
         await node.reload(new)
         assert node.value("config_last_reload_successful") == 1
-        post(node.store, replace(notified, ends_at=at(30)))
         await clock.sleep(20)
         assert sorted(node.http.taken()) == [
-            ("http://h/new", '"firing muted"'),
-            ("http://h/new", '"resolved told"'),
+            ("http://h/new", f'"firing {a}"') for a in ("later", "muted", "told", "waiting")
         ]
         await node.running.stop()
 

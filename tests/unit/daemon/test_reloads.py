@@ -15,6 +15,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
+from urllib.parse import urlsplit
 
 import pytest
 
@@ -67,7 +68,7 @@ class Configuration:
         return {key: value for key, value in found.items() if rng.random() < 0.7}
 
     def change(self) -> None:
-        """Change nothing but the addresses, or one thing besides."""
+        """Change nothing but the passwords, or one thing besides."""
         rng, routes = self._rng, self._routes
         self.version += 1
         match rng.randrange(6):
@@ -90,7 +91,7 @@ class Configuration:
 
     def text(self) -> str:
         receivers = [
-            {"name": name, "webhook_configs": [{"url": f"http://{name}/{self.version}"}]}
+            {"name": name, "webhook_configs": [{"url": f"http://version:{self.version}@{name}/"}]}
             for name in ("r0", "r1", "r2")
         ]
         return json.dumps({"route": {**self._root, "routes": self._routes}, "receivers": receivers})
@@ -112,7 +113,7 @@ class Receivers(People):
 
     async def request(self, _method: str, url: str, *, body: bytes, **_options: object) -> Answer:
         message = json.loads(body)
-        receiver, version = message["receiver"], int(url.rpartition("/")[2])
+        receiver, version = message["receiver"], int(urlsplit(url).password)
         group = receiver, message["groupKey"]
         firing, resolved = (
             [one["labels"]["i"] for one in message["alerts"] if one["status"] == status]
@@ -228,7 +229,7 @@ class World:
         if config is not self.in_force:
             self.in_force = config
             url = config.receivers[0].integrations[0].url.reveal()  # type: ignore[attr-defined]
-            self.receivers.versions = {int(url.rpartition("/")[2]), self.config.version}
+            self.receivers.versions = {int(urlsplit(url).password), self.config.version}
             self.receivers.accounts.forget_others(self.routed())
 
     def routed(self) -> dict[str, list[Group]]:

@@ -237,10 +237,10 @@ def test_the_tool_of_c85b1dd_gets_only_the_kinds_that_it_can_print(nodes: Nodes)
 
 
 def test_the_history_of_a_receiver_has_an_alert_that_a_reload_has_moved_to_it(tmp_path: Path) -> None:
-    with Nodes(CONFIG).with_histories(tmp_path) as nodes:
+    with Nodes(CONFIG, receivers="page duty").with_histories(tmp_path) as nodes:
         nodes.post(DOWN)
         nodes.pass_s(100)
-        nodes.config = CONFIG.replace("receiver: page", "receiver: duty").replace("name: page", "name: duty")
+        nodes.config = CONFIG.replace("page", "duty")
         nodes.reload()
         nodes.pass_s(4000)
         nodes.silence("instance=a", for_s=600)

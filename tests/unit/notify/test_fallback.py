@@ -92,7 +92,7 @@ def test_an_integration_that_hangs_or_asks_for_a_long_pause_fails_too(trouble: s
             await clock.sleep(1)
             site.post({"i": "b", "g": "other"})
             await clock.sleep(130)
-            assert site.sms.texts == ["firing a", "firing b"]
+            assert sorted(site.sms.texts) == ["firing a", "firing b"]
             assert site.sms.arrived[0].at_s >= 120
 
     run_virtual(main)

@@ -144,10 +144,11 @@ def test_a_reload_sends_no_copy_and_one_that_drops_the_recipient_ends_the_attemp
         fire(nodes, ONE)
         nodes.reload()
         nodes.pass_s(FLUSHES_S)
+        assert boxes.subjects == {BOB: ["1 firing"]}
         nodes.config = CONFIG.replace(f"{ANN}, ", "")
         nodes.reload()
         nodes.pass_s(FLUSHES_S)
-        assert boxes.subjects == {BOB: ["1 firing"]}
+        assert boxes.subjects == {BOB: ["1 firing"] * 2}, "other recipients are another destination"
         assert nodes.nodes[0].app.nflog.peek(KEY) is not None
 
 

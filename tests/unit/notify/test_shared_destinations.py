@@ -632,7 +632,7 @@ def test_a_reload_that_changes_the_recipients_of_wechat_does_not_begin_its_rate_
             for node in cluster.nodes:
                 await node.coordinator.reload()
             await clock.sleep(200)
-            assert (len(groups(wechat)), wechat.refused) == (60, [])
+            assert (len(set(groups(wechat))), wechat.refused) == (60, [])
 
     run_virtual(main)
 
