@@ -18,6 +18,9 @@ message to arrive whenever there is room, and ``order`` wants none that matters 
 resolve at 200 s without having arrived, ``true`` forbids to announce it as firing, and the chat is owed the news that
 it is over.
 
+``edits.py`` draws plans in which the configuration changes. For these ``readers.py`` works out what each node's files
+meant for a destination at each time, and the rules are those of ``edit_rules.py``.
+
 ``health_truth.py`` asks the nodes while a plan runs, and holds what they say to the record.
 ``kept_plans.py`` reads and writes the plans that once showed a fault.
 

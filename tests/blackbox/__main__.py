@@ -7,6 +7,7 @@ import sys
 from collections import Counter
 from pathlib import Path
 
+from tests.blackbox.edit_rules import EDIT_RULES
 from tests.blackbox.report import SCENARIOS, report, run
 from tests.blackbox.rules import RULES, violations
 from tests.support.attempts.recorder import recorded
@@ -15,7 +16,7 @@ from tests.support.attempts.recorder import recorded
 def main() -> int:
     epilog = [
         line
-        for title, functions in (("scenarios", SCENARIOS), ("rules", RULES))
+        for title, functions in (("scenarios", SCENARIOS), ("rules", RULES), ("rules for edits", EDIT_RULES))
         for line in (
             f"{title}:",
             *(f"  {name:12} {function.__doc__}" for name, function in functions.items()),

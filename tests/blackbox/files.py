@@ -48,6 +48,9 @@ _MORE_KEYS: Final[Mapping[str, Mapping[str, Any]]] = {
 def alertmanager_yml(setup: Setup, reloads: int = 0) -> str:
     """Return the main file. Each reload changes a route that no alert takes."""
     routes = [
+        {"receiver": route.receiver, "matchers": route.matchers, "group_by": route.group_by}
+        for route in setup.routes
+    ] or [
         {"receiver": receiver.name, "matchers": [f"team={receiver.team}"], "continue": True, **hours}
         for receiver in setup.routed
         for hours in _shifts(setup)
@@ -109,8 +112,20 @@ def _integrations(receiver: Receiver, *, robots_only: bool) -> dict[str, list[di
     integrations: dict[str, list[dict[str, Any]]] = {}
     for outlet in receiver.outlets:
         if (outlet.server.kind in robots.SERVICES) == robots_only:
-            integrations.setdefault(f"{outlet.server.kind}_configs", []).append(_integration(outlet))
+            integrations.setdefault(f"{outlet.server.kind}_configs", []).append(
+                _tuned(_integration(outlet), outlet.server.kind, receiver)
+            )
     return integrations
+
+
+def _tuned(keys: dict[str, Any], kind: str, receiver: Receiver) -> dict[str, Any]:
+    if receiver.timeout_s and kind in ("incidentio", "pagerduty", "slack", "webhook"):
+        keys["timeout"] = f"{receiver.timeout_s}s"
+    if kind in _TEXT_KEYS:
+        keys[_TEXT_KEYS[kind]] += receiver.wording
+    if receiver.password and kind == "webhook":
+        keys["http_config"] = {"basic_auth": {"username": "alerts", "password": receiver.password}}
+    return keys
 
 
 def _integration(outlet: Outlet) -> dict[str, Any]:
@@ -126,5 +141,5 @@ def _integration(outlet: Outlet) -> dict[str, Any]:
     if outlet.withheld:
         keys |= _PLAIN_HEADINGS.get(kind, {})
     if outlet.channel:
-        keys["channel"] = outlet.channel
+        keys["routing_key" if kind == "pagerduty" else "channel"] = outlet.channel
     return {**keys, **_MORE_KEYS.get(kind, {}), "send_resolved": outlet.send_resolved}

@@ -41,6 +41,7 @@ class Outlet:
     server: Server
     send_resolved: bool = True
     channel: str = ""
+    """At PagerDuty this is the routing key."""
     withheld: tuple[Detail, ...] = ()
     """The templates of the integration show all details but these."""
 
@@ -60,6 +61,34 @@ class Receiver:
     min_age_s: int = 0
     pace: tuple[int, int] | Literal["off"] | None = None
     """A pair is a number of messages and the seconds in which they may be sent."""
+    timeout_s: int = 0
+    wording: str = ""
+    password: str = ""
+    """This and the two before it are set for each integration that has such a key. They change no destination."""
+
+
+@dataclass(frozen=True)
+class Route:
+    """A route for the alerts of a team. An alert takes the first route that it matches."""
+
+    receiver: str
+    team: str
+    group_by: tuple[str, ...] = ("alertname",)
+    severity: str = ""
+    excluded: str = ""
+    """The route leaves out the alerts with this ``instance``."""
+
+    @property
+    def matchers(self) -> tuple[str, ...]:
+        values = {"team=": self.team, "severity=": self.severity, "instance!=": self.excluded}
+        return tuple(start + value for start, value in values.items() if value)
+
+    def matches(self, alert: Alert) -> bool:
+        return (
+            self.team == alert.team
+            and self.severity in ("", alert.severity)
+            and self.excluded != alert.instance
+        )
 
 
 @dataclass(frozen=True)
@@ -80,6 +109,8 @@ class Setup:
     """Each receiver then has two routes: one for this span of whole minutes, and one for all other times."""
     quiet_time: Span | None = None
     """A time interval mutes all routes for these whole minutes."""
+    routes: tuple[Route, ...] = ()
+    """A setup that gets edited has these in the place of a route for each receiver."""
 
     @property
     def turn_s(self) -> float:
@@ -213,6 +244,17 @@ class Outage:
     retry_after_s: int = 0
 
 
+@dataclass(frozen=True)
+class Edit:
+    """A node gets the files of another setup. Unless it ``is_reloaded``, it reads them at its next start."""
+
+    at_s: float
+    node: int
+    setup: Setup
+    is_reloaded: bool = True
+    what: str = ""
+
+
 @dataclass
 class Plan:
     setup: Setup
@@ -225,3 +267,4 @@ class Plan:
     answers: list[Acknowledgement | Undo] = field(default_factory=list)
     maintenances: list[Maintenance] = field(default_factory=list)
     partitions: list[Partition] = field(default_factory=list)
+    edits: list[Edit] = field(default_factory=list)

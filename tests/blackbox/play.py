@@ -7,6 +7,7 @@ import json
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 from math import inf
 from typing import Final, NamedTuple
 
@@ -32,6 +33,7 @@ from tests.blackbox.plan import (
     Acknowledgement,
     Alert,
     Downtime,
+    Edit,
     Maintenance,
     Partition,
     Plan,
@@ -122,19 +124,28 @@ class _Stage:
                 timing=GossipTiming(probe_interval_us=setup.probe_interval_s * 1_000_000),
             ),
             receivers={},
-            config=lambda: files.alertmanager_yml(setup, len(self.record.reloads_s)),
+            config=str,
             seed=seed,
             on_serving=self._note_serving,
             on_failure=lambda node, text: self.record.defects.append(
                 f"node {node.index} did not start: {text}"
             ),
-            extra=lambda: files.amfast_yml(setup),
         )
         self._network = network = SimNetwork(loop, seed, LinkQuality())
         digest = Digest()
         outside = Outside(plan, self.record, loop, stream(seed, "services"))
+        self._setups = [setup] * setup.nodes
+        self._unread: dict[int, Edit] = {}
         self._nodes = [
-            _Node(index, context, Port(index, ip_of(index), network, digest), setup, outside)
+            _Node(
+                index,
+                replace(
+                    context, config=partial(self._read_file, index), extra=partial(self._read_extra, index)
+                ),
+                Port(index, ip_of(index), network, digest),
+                setup,
+                outside,
+            )
             for index in range(setup.nodes)
         ]
 
@@ -166,6 +177,8 @@ class _Stage:
         self.record.defects += self._loop.failures()
 
     def _schedule_people(self) -> None:
+        for edit in self._plan.edits:
+            self._at(edit.at_s, self._edit, edit)
         for silence in self._plan.silences:
             self._at(silence.span.begin_s, self._silence, silence)
         for answer in self._plan.answers:
@@ -278,6 +291,20 @@ class _Stage:
             self.record.reloads_s.append(self._loop.time())
             for node in nodes:
                 node.reload()
+
+    def _edit(self, edit: Edit) -> None:
+        self._unread[edit.node] = edit
+        if edit.is_reloaded:
+            self._nodes[edit.node].reload()
+
+    def _read_file(self, node: int) -> str:
+        if edit := self._unread.pop(node, None):
+            self._setups[node] = edit.setup
+            self.record.edits.append(replace(edit, at_s=self._loop.time()))
+        return files.alertmanager_yml(self._setups[node], len(self.record.reloads_s))
+
+    def _read_extra(self, node: int) -> str:
+        return files.amfast_yml(self._setups[node])
 
     def _end(self, downtime: Downtime) -> None:
         node = self._nodes[downtime.node]

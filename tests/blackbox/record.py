@@ -10,6 +10,7 @@ from tests.blackbox.plan import (
     Acknowledgement,
     Alert,
     Downtime,
+    Edit,
     Outage,
     Outlet,
     Partition,
@@ -51,6 +52,10 @@ class Request:
     is_escalation: bool | None = None
     """This is known only of a webhook."""
     got_bad_gateway: bool = False
+    incident: str = ""
+    """The service merges the messages that have this key. A chat has none."""
+    receiver: str = ""
+    """This is known only of a webhook."""
 
     @property
     def is_in_doubt(self) -> bool:
@@ -104,6 +109,8 @@ class Record:
     """These are the answers of people to pages."""
     partitions: list[Partition] = field(default_factory=list)
     reloads_s: list[float] = field(default_factory=list)
+    edits: list[Edit] = field(default_factory=list)
+    """Each has the time at which its node read the files."""
     downtimes: list[Downtime] = field(default_factory=list)
     requests: list[Request] = field(default_factory=list)
     notices: list[Notice] = field(default_factory=list)

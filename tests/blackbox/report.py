@@ -8,14 +8,15 @@ from math import inf
 from random import Random
 from typing import Final
 
-from tests.blackbox import on_call, scenarios, situations, storms
+from tests.blackbox import edits, on_call, scenarios, situations, storms
 from tests.blackbox.plan import Acknowledgement, Alert, Downtime, Plan
 from tests.blackbox.play import play
 from tests.blackbox.record import Notice, Record, Request
 from tests.blackbox.rules import Violation
 
 SCENARIOS: Final = {
-    scenario.__name__: scenario for scenario in (*scenarios.ALL, *situations.ALL, *storms.ALL, *on_call.ALL)
+    scenario.__name__: scenario
+    for scenario in (*scenarios.ALL, *situations.ALL, *storms.ALL, *on_call.ALL, *edits.ALL)
 }
 _LINES_MAX: Final = 24
 
@@ -96,8 +97,16 @@ def _time_line(record: Record, violation: Violation) -> Iterator[Line]:
             )
             yield answer.at_s, f"{answer.attribute}={answer.value} is {deed} at node {answer.node}"
     yield from ((at_s, "the configuration is reloaded") for at_s in record.reloads_s)
+    yield from ((edit.at_s, f"node {edit.node} reads an edit: {edit.what}") for edit in record.edits)
     yield from (_notice_line(notice, alert) for notice in record.notices if notice.outlet == outlet)
     requests = [request for request in record.requests if request.group == alert.group]
+    if record.edits:
+        # Any alerts may share a group.
+        requests = [
+            request
+            for request in record.requests
+            if request.outlet == outlet and (request.firing or request.resolved)[0].team == alert.team
+        ]
     for outcome, (request, *retries) in groupby(
         (request for request in requests if request.outlet == outlet), lambda request: request.outcome
     ):
@@ -130,4 +139,6 @@ def _request_line(request: Request) -> Line:
         *(f"-{alert.name}" for alert in request.resolved),
     ]
     said = " ".join(names[:6]) + (" …" if names[6:] else "")
-    return request.at_s, f"node {request.node} sends {said} to {request.outlet}: {request.outcome}"
+    key = " ".join(filter(None, (request.receiver, request.incident[:80])))
+    text = f"node {request.node} sends {said} to {request.outlet}: {request.outcome}"
+    return request.at_s, f"{text} ({key})" if key else text

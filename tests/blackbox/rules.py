@@ -10,11 +10,13 @@ from typing import Final, NamedTuple
 from tests.blackbox.complaint import Complaint
 from tests.blackbox.debts import ORDER, Debt, News, debts_of
 from tests.blackbox.destination import PATIENCE_S, Destination
+from tests.blackbox.edit_rules import EDIT_RULES
 from tests.blackbox.facts import ALWAYS, NEWS_S, Facts
 from tests.blackbox.kinds import AT_ONCE, COSTLY, PAUSING, REFUSING, WITH_INCIDENTS, Window
 from tests.blackbox.notice_rules import counted, discreet, named, noticed, promised, replaced
 from tests.blackbox.on_call_rules import acknowledged, early, handed, heard, marked, spaced
 from tests.blackbox.plan import Alert, Outlet
+from tests.blackbox.readers import readers
 from tests.blackbox.record import Notice, Record, Request
 from tests.blackbox.spans import Span, covers, touches, without
 
@@ -44,16 +46,25 @@ def violations(record: Record) -> list[Violation]:
     """Return what is wrong with a run, in the order of time."""
     facts = Facts(record)
     result = [Violation("sound", 0.0, None, None, defect) for defect in record.defects]
-    for receiver in record.setup.receivers:
+    result += _with_edits(facts) if record.setup.routes else _without_edits(facts)
+    return sorted(result, key=lambda violation: violation.at_s)
+
+
+def _without_edits(facts: Facts) -> Iterator[Violation]:
+    for receiver in facts.setup.receivers:
         for outlet in receiver.outlets:
             destination = Destination(facts, receiver, outlet)
             debts = debts_of(destination)
-            result += [
-                Violation(name, at_s, alert, outlet, text)
-                for name, rule in RULES.items()
-                for at_s, alert, text in rule(destination, debts)
-            ]
-    return sorted(result, key=lambda violation: violation.at_s)
+            for name, rule in RULES.items():
+                for at_s, alert, text in rule(destination, debts):
+                    yield Violation(name, at_s, alert, outlet, text)
+
+
+def _with_edits(facts: Facts) -> Iterator[Violation]:
+    for reader in readers(facts):
+        for name, rule in EDIT_RULES.items():
+            for at_s, alert, text in rule(reader):
+                yield Violation(name, at_s, alert, reader.outlet, text)
 
 
 def true(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:

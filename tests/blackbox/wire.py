@@ -39,6 +39,14 @@ _MOCKS: Final[Mapping[str, Callable[..., Service]]] = {
     "webhook": WebhookService,
 }
 _NAMED: Final = re.compile(r"(firing|resolved)\.([a-z]+\d+n\d+)")
+_CHANNEL: Final = re.compile(r'"(?:channel|routing_key)":"([^"]*)"')
+_INCIDENT_KEYS: Final = {
+    "incidentio": "groupKey",
+    "opsgenie": "alias",
+    "pagerduty": "dedup_key",
+    "victorops": "entity_id",
+    "webhook": "groupKey",
+}
 _DIAL_S: Final = 0.002
 
 Said = list[tuple[str, str]]
@@ -53,8 +61,12 @@ class Outside:
         self._loop = loop
         self._random = random
         self._alerts = {source.alert.name: source.alert for source in plan.sources}
+        setups = (plan.setup, *(edit.setup for edit in plan.edits))
         self._outlets = [
-            (receiver, outlet) for receiver in plan.setup.receivers for outlet in receiver.outlets
+            (receiver, outlet)
+            for setup in setups
+            for receiver in setup.receivers
+            for outlet in receiver.outlets
         ]
         servers = {outlet.server for _, outlet in self._outlets}
         self.servers = {
@@ -70,8 +82,12 @@ class Outside:
     async def call(self, node: int, server: Server, call: Call) -> Reply:
         """Take an HTTP request. Raises HttpError."""
         outage = self._outage(server)
-        with self._recorded(node, server, _said(server, call), call.body.decode()) as request:
+        incident = _incident(server, call)
+        said = _said(server, call) or self._closed(server, incident)
+        with self._recorded(node, server, said, call.body.decode()) as request:
+            request.incident = incident
             if server.kind == "webhook":
+                request.receiver = call.json()["receiver"]
                 request.is_escalation = "amfast_escalated_after" in (call.json().get("routeLabels") or {})
             if outage is not None:
                 await self._fail(outage, request)
@@ -109,6 +125,13 @@ class Outside:
                 await asyncio.sleep(server.answer_s)
             finally:
                 self._connections[server] -= 1
+
+    def _closed(self, server: Server, incident: str) -> Said:
+        """Return what it means to close an incident without naming alerts, as a request to Opsgenie does."""
+        for request in reversed(self._record.requests if incident else ()):
+            if (request.outlet.server, request.incident) == (server, incident):
+                return [("resolved", alert.name) for alert in request.firing or request.resolved]
+        return []
 
     def _outage(self, server: Server) -> Outage | None:
         for outage in self._record.outages:
@@ -152,9 +175,10 @@ class Outside:
     def _outlet(self, server: Server, teams: set[str], body: str) -> Outlet:
         """Return the outlet whose channel a request names, or else the one for the team of its alerts."""
         candidates = [(receiver, outlet) for receiver, outlet in self._outlets if outlet.server == server]
+        channels = _CHANNEL.findall(body)
         _, outlet = max(
             candidates,
-            key=lambda candidate: (f'"channel":"{candidate[1].channel}"' in body, candidate[0].team in teams),
+            key=lambda candidate: (candidate[1].channel in channels, candidate[0].team in teams),
         )
         return outlet
 
@@ -164,6 +188,12 @@ def said_by_webhook(body: Mapping[str, Any]) -> Said:
         (alert["status"], alert["labels"]["instance"] + alert["labels"].get("disk", ""))
         for alert in body["alerts"]
     ]
+
+
+def _incident(server: Server, call: Call) -> str:
+    if server.kind == "opsgenie" and call.path.endswith("/close"):
+        return call.path.split("/")[-2]
+    return call.json().get(_INCIDENT_KEYS.get(server.kind), "")
 
 
 def _said(server: Server, call: Call) -> Said:

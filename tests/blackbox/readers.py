@@ -1,0 +1,130 @@
+"""What a destination got while the configuration was edited, and what each node's files meant for it."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from typing import NamedTuple
+
+from tests.blackbox.facts import Facts
+from tests.blackbox.plan import Alert, Outlet, Setup
+from tests.blackbox.record import Request
+from tests.blackbox.spans import Span, joined
+
+RENAMED = "-"
+"""A receiver that is renamed keeps the part of its name before this."""
+
+
+class Group(NamedTuple):
+    """What the key of a group is made of."""
+
+    matchers: tuple[str, ...]
+    labels: frozenset[tuple[str, str]]
+
+
+class Period(NamedTuple):
+    """A time in which a node had the files of one setup."""
+
+    node: int
+    span: Span
+    setup: Setup
+
+
+class Reader:
+    """A destination, in whichever receivers it stands.
+
+    A gateway chooses by the receiver's name whom it tells, so a webhook is another reader in each receiver.
+    """
+
+    def __init__(self, facts: Facts, periods: list[Period], outlet: Outlet, lineage: str) -> None:
+        self.facts = facts
+        self.outlet = outlet
+        self._lineage = lineage
+        self._periods = periods
+        self.messages = [
+            request
+            for request in facts.record.requests
+            if request.outcome == "accepted" and self._is(request.outlet, request.receiver)
+        ]
+        self.listed: dict[int, list[Span]] = defaultdict(list)
+        """In these times the file of each node has the destination."""
+        self.routed: dict[tuple[Group, Alert], dict[int, list[Span]]] = defaultdict(lambda: defaultdict(list))
+        """In these times each node routes an alert to the destination, in a group."""
+        for node, span, setup in periods:
+            names = {
+                one.name for one in setup.receivers if any(self._is(own, one.name) for own in one.outlets)
+            }
+            if names:
+                self.listed[node].append(span)
+            for alert in facts.firing:
+                receiver, group = _routing(setup, alert)
+                if receiver in names:
+                    self.routed[group, alert][node].append(span)
+        self.threads: dict[Group, list[Request]] = defaultdict(list)
+        """These are the messages of each group."""
+        groups: dict[str, Group] = {}
+        for message in self.messages:
+            group = groups.get(message.incident) or self._group_at_sender(message)
+            if message.incident:
+                groups[message.incident] = group
+            self.threads[group].append(message)
+
+    def routed_times(self, group: Group) -> dict[Alert, list[Span]]:
+        """Return the times in which any node has each alert in a group of the destination."""
+        return {
+            alert: joined(span for spans in by_node.values() for span in spans)
+            for (other, alert), by_node in self.routed.items()
+            if other == group
+        }
+
+    def as_if_renamed(self, node: int) -> list[Request]:
+        """Return a webhook's messages from receivers that a node's file lacked, which it takes for a new name."""
+        return [
+            request
+            for request in self.facts.record.requests
+            if self._lineage
+            and request.outlet == self.outlet
+            and request.outcome == "accepted"
+            and not self._is(request.outlet, request.receiver)
+            and all(one.name != request.receiver for one in self._setup(node, request.at_s).receivers)
+        ]
+
+    def _is(self, outlet: Outlet, receiver: str) -> bool:
+        return (outlet, _lineage(outlet, receiver)) == (self.outlet, self._lineage)
+
+    def _group_at_sender(self, message: Request) -> Group:
+        return _routing(self._setup(message.node, message.at_s), (message.firing or message.resolved)[0])[1]
+
+    def _setup(self, node: int, at_s: float) -> Setup:
+        return [one.setup for one in self._periods if one.node == node and one.span.begin_s <= at_s][-1]
+
+
+def readers(facts: Facts) -> list[Reader]:
+    """Return each destination that any file of a run has had."""
+    periods = []
+    for node in range(facts.setup.nodes):
+        begin_s, setup = 0.0, facts.setup
+        for edit in facts.record.edits:
+            if edit.node == node:
+                periods.append(Period(node, Span(begin_s, edit.at_s), setup))
+                begin_s, setup = edit.at_s, edit.setup
+        periods.append(Period(node, Span(begin_s, facts.record.end_s), setup))
+    found = {
+        (outlet, _lineage(outlet, receiver.name)): None
+        for period in periods
+        for receiver in period.setup.receivers
+        for outlet in receiver.outlets
+    }
+    return [Reader(facts, periods, outlet, lineage) for outlet, lineage in found]
+
+
+def _lineage(outlet: Outlet, receiver: str) -> str:
+    return receiver.partition(RENAMED)[0] if outlet.server.kind == "webhook" else ""
+
+
+def _routing(setup: Setup, alert: Alert) -> tuple[str, Group]:
+    """Return the receiver of an alert, which is empty if it takes no route, and its group."""
+    for route in setup.routes:
+        if route.matches(alert):
+            labels = frozenset(pair for pair in alert.labels.items() if pair[0] in route.group_by)
+            return route.receiver, Group(route.matchers, labels)
+    return "", Group((), frozenset())
