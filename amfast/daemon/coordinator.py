@@ -358,10 +358,7 @@ class Coordinator:
         await self._secret_files.read_new(config)
         templates = await self._parts.run(partial(self._parts.load_templates, config))
         templates.spare_bytes = self._parts.spare_for_text
-        audiences = await self._parts.run(partial(audiences_of, config))
-        new = self._prepare(
-            config, templates, audiences, *await self._parts.run(partial(self._index_matchers, config))
-        )
+        new = self._prepare(config, templates, *await self._parts.run(partial(self._build_indexes, config)))
         findings = await self._parts.run(partial(examine, config, new.root))
         enforce_access = self._parts.prepare_access(config)
         await self._parts.trace(config.tracing)
@@ -386,15 +383,15 @@ class Coordinator:
         self._succeeded_at_s = self._parts.clock.now_ns() / NS
         self.applied.send()
 
-    def _index_matchers(self, config: Config) -> tuple[Route, RouteCache, Inhibitor]:
-        """Build the routes and the indexes of matchers.
+    def _build_indexes(self, config: Config) -> tuple[Audiences, Route, RouteCache, Inhibitor]:
+        """Build the audiences, the routes and the indexes of matchers.
 
         This runs in a thread, as there may be mebibytes of matchers.
         """
-        root = build_routes(config.route)
+        audiences, root = audiences_of(config), build_routes(config.route)
         if self._in_force is not None and self._in_force.config.inhibit_rules == config.inhibit_rules:
             # It remembers the inhibitions that have ended, which do not count towards an escalation.
-            return root, RouteCache(root), self._in_force.inhibitor
+            return audiences, root, RouteCache(root), self._in_force.inhibitor
         inhibitor = Inhibitor(
             config.inhibit_rules,
             self._parts.clock,
@@ -403,7 +400,7 @@ class Coordinator:
             self._parts.store.unconfirmed,
         )
         inhibitor.is_memory_short = self._parts.store.admission.is_short
-        return root, RouteCache(root), inhibitor
+        return audiences, root, RouteCache(root), inhibitor
 
     def _prepare(
         self,

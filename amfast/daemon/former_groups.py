@@ -247,7 +247,7 @@ class FormerGroups:
         group, now_ns = self._groups[key], self._clock.now_ns()
         if group.is_flushing:
             return
-        if not (told := _open_in(self._nflog.record_of(key))):
+        if not (told := _open_in(self._nflog.record_of(key))) or self._is_superseded(key):
             self._drop(key)
             return
         if not told <= group.told:
@@ -272,6 +272,14 @@ class FormerGroups:
             await group.flush(pipeline, receiver)
         finally:
             self._flushing -= 1
+
+    def _is_superseded(self, key: Key) -> bool:
+        """Whether a parked record is also filed under its receiver's new name, as when nodes saw two edits as one."""
+        if not unparked(key[1])[1]:
+            return False
+        at_ns = self._nflog.record_of(key).at_ns
+        others = ((key[0], *name) for name in self._audiences.with_audience_of(key[1:]))
+        return any(0 < at_ns <= self._nflog.record_of(other).at_ns for other in others)
 
     def _shares_open_incident(self, key: Key) -> bool:
         """Whether a present group with the same key has firing alerts at the same audience, under another receiver."""

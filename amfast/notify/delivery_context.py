@@ -86,7 +86,12 @@ class DeliveryContext:
         object.__setattr__(self, "storms", Storms(self.clock, self.nflog, self.outbox, self.external_url))
         is_shared_copy = None if self.run_out is None else self.run_out.copies.is_shared_copy
         facts = NodeFacts(
-            self.restored, self.started_ns, self.is_on_call, is_shared_copy, self.nflog.is_of_go_member
+            self.restored,
+            self.started_ns,
+            self.is_on_call,
+            is_shared_copy,
+            self.nflog.is_of_go_member,
+            self.nflog.is_of_other_routes,
         )
         object.__setattr__(self, "facts", facts)
         self.nflog.peer_watchers.append(partial(end_outage_by_entry, self.nflog))

@@ -513,10 +513,12 @@ def _is_over(draft: _DraftMessage) -> bool:
 
     Alertmanager accepts any resolved alert here. A node that lacks the alerts which its peers have notified would then
     clear the entry, and their resolution would never be sent. Without ``send_resolved`` only the entry is written.
+    That is done for any resolved alert, unless a member with other routes may still have the others in its group.
     """
     if draft.shown.firing or not draft.resolved:
         return False
-    if not draft.case.role.send_resolved:
+    entry = draft.case.record.entry
+    if not draft.case.role.send_resolved and not (entry and draft.case.node.is_of_other_routes(entry)):
         return bool(draft.known)
     return not united(draft.known, draft.case.record.omitted).isdisjoint(draft.resolved)
 

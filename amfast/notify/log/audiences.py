@@ -30,6 +30,7 @@ from amfast.notify.log.writer import STAMP_HEAD
 
 RECEIVER_BYTES: Final = 4
 ROUTING_BYTES: Final = 2
+_UNKNOWN_ROUTING: Final = bytes(ROUTING_BYTES)
 _STAMP_BYTES: Final = 13
 _SUFFIXES: Final = (*SIDE_SUFFIXES, FAILING)
 """The entries with these ends of their receivers go wherever their record goes."""
@@ -103,7 +104,7 @@ def unparked(receiver: str) -> tuple[str, bytes]:
 class Audiences:
     """The integrations of one configuration. ``routing`` is a digest of its routes."""
 
-    def __init__(self, integrations: Iterable[Listed] = (), routing: bytes = bytes(ROUTING_BYTES)) -> None:
+    def __init__(self, integrations: Iterable[Listed] = (), routing: bytes = _UNKNOWN_ROUTING) -> None:
         self.routing = routing
         self.listed = {listed.name: listed for listed in integrations}
         self._stamps = {name: listed.stamp.encoded() for name, listed in self.listed.items()}
@@ -137,13 +138,21 @@ class Audiences:
         routing = entry.unknown.partition(STAMP_HEAD)[2][_STAMP_BYTES:]
         return routing == self.routing and entry[1:4] in self.listed
 
+    def is_of_other_routes(self, entry: EntryFields) -> bool:
+        """Whether an entry was surely written under other routes, which may have given its group other alerts."""
+        return entry.unknown.partition(STAMP_HEAD)[2][_STAMP_BYTES:] not in (
+            b"",
+            _UNKNOWN_ROUTING,
+            self.routing,
+        )
+
     def filed(self, entry: EntryFields) -> EntryFields:
         """The entry under the key that it has in this configuration. If that is its own, it is the same object."""
         key, unknown = entry[:4], entry.unknown
         stamp = unknown.partition(STAMP_HEAD)[2][:_STAMP_BYTES]
         if len(stamp) < _STAMP_BYTES:
             stamp = self._stamp_at(key[1:], entry.timestamp_ns)
-            unknown += STAMP_HEAD + stamp + bytes(ROUTING_BYTES)
+            unknown += STAMP_HEAD + stamp + _UNKNOWN_ROUTING
         if (filed := self.key_for(key, stamp)) is key:
             return entry
         return entry._replace(receiver=filed[1], idx=filed[3], unknown=unknown)
@@ -161,15 +170,21 @@ class Audiences:
             return key
         receiver = _without_suffix(key[1])
         suffix = key[1][len(receiver) :]
-        if (stamp, route) not in self._homes:
-            if len(self._homes) >= _HOMES_MAX:
-                self._homes.clear()
-            self._homes[stamp, route] = self._find(decoded(stamp), route)
-        home = self._homes[stamp, route]
+        home = self._home(stamp, route)
+        if home is None and (last := self.listed.get((unparked(receiver)[0], key[2], 0))) is not None:
+            # The entry may have followed a new name, after which the password or the route has changed.
+            home = self._home(decoded(stamp)._replace(receiver=last.stamp.receiver).encoded(), route)
         if home is None or home[1] != key[2]:
             home = f"(to {stamp.hex()}) {unparked(receiver)[0]}", key[2], key[3]
         filed = key[0], home[0] + suffix, key[2], home[2]
         return key if filed == key else filed
+
+    def _home(self, stamp: bytes, route: bytes) -> IntegrationName | None:
+        if (stamp, route) not in self._homes:
+            if len(self._homes) >= _HOMES_MAX:
+                self._homes.clear()
+            self._homes[stamp, route] = self._find(decoded(stamp), route)
+        return self._homes[stamp, route]
 
     def _find(self, stamp: Stamp, route: bytes) -> IntegrationName | None:
         """An entry stays with its receiver, unless its route now leads to the same audience through one other.

@@ -99,6 +99,10 @@ class NotificationLog:
         """Whether an entry lacks the name of its writer, which amfast adds in a cluster and Alertmanager does not."""
         return bool(self._writer) and not writer_of(entry).name
 
+    def is_of_other_routes(self, entry: EntryFields) -> bool:
+        """See :meth:`Audiences.is_of_other_routes`."""
+        return self.audiences is not None and self.audiences.is_of_other_routes(entry)
+
     def notes_of(self, entry: EntryFields) -> dict[str, str]:
         """The texts about an entry's own message. Alertmanager only copies those of the entry before."""
         if not entry.receiver_data or self.is_of_go_member(entry):

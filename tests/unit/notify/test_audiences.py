@@ -119,6 +119,26 @@ def test_a_trial_member_swallows_no_page_and_nobody_takes_turns(trial):
         assert heard(nodes, "pager") == heard(nodes, "trial") == ["firing", "firing", "resolved"]
 
 
+def test_members_whose_routes_share_a_group_out_differently_do_not_take_turns():
+    receivers = {"team": [hook("pager", send_resolved=False)]}
+    with Nodes(config(receivers), 2, HOSTS) as nodes:
+        fire_for(nodes, 3, DB1, DB2)
+        edit(nodes, config(receivers, above=[{"matchers": ["instance=db2"]}]), only=0)
+        for _ in range(10):
+            end(nodes, DB1, then_s=0)
+            fire_for(nodes, 1, DB2)
+        assert heard(nodes, "pager") == ["firing", "firing"]
+
+
+@WAYS
+def test_an_entry_follows_a_new_name_and_then_a_new_password(how):
+    with Nodes(config({"team": [with_token("old")]}), receivers=HOSTS) as nodes:
+        fire_for(nodes, 3, DB1)
+        edit(nodes, config({"ops": [with_token("old")]}, to="ops"))
+        outage_with_edit(nodes, config({"ops": [with_token("new")]}, to="ops"), how)
+        assert heard(nodes, "gateway") == ONCE
+
+
 def as_alertmanager_writes_it(nodes: Nodes) -> bytes:
     (entry,) = decode_entries(nodes.nodes[0].app.nflog.marshal())
     return encode_entry(entry._replace(unknown=b"", timestamp_ns=entry.timestamp_ns + 1), entry.expires_at_ns)
