@@ -114,6 +114,8 @@ def closed(reader: Reader) -> Iterator[Complaint]:
             continue
         for span, alerts in _incidents(thread):
             for alert in alerts:
+                if _has_left_a_living_group(reader, group, alert, span.end_s):
+                    continue
                 if covers(_holding(reader, group, alert), span.end_s - NEWS_S, span.end_s):
                     yield Complaint(
                         span.end_s, alert, f"the incident of {alert.name} was closed while that fires"
@@ -136,6 +138,27 @@ def _incidents(thread: Sequence[Request]) -> Iterator[tuple[Span, list[Alert]]]:
             opened_s, alerts = inf, {}
     if alerts:
         yield Span(opened_s), list(alerts)
+
+
+def _has_left_a_living_group(reader: Reader, group: Group, alert: Alert, closed_s: float) -> bool:
+    """Whether the group went on with other alerts, at the node that closed its incident, after a route took this one.
+
+    Alertmanager closes that too. If it stayed open, the group's next alert would wake nobody.
+    """
+    for message in reader.threads[group]:
+        if message.at_s == closed_s and not message.firing:
+            left_s = {
+                one: max(
+                    (span.end_s for span in by_node.get(message.node, ()) if span.begin_s <= closed_s),
+                    default=0.0,
+                )
+                for (other, one), by_node in reader.routed.items()
+                if other == group
+            }
+            return left_s.get(alert, 0.0) < min(
+                closed_s, max(left_s.get(one, 0.0) for one in message.resolved)
+            )
+    return False
 
 
 def _holding(reader: Reader, group: Group, alert: Alert) -> list[Span]:
