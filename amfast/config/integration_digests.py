@@ -143,9 +143,8 @@ def _plain(value: object) -> object:
         keys = [key for key in fields(value) if key.compare and getattr(value, key.name) != key.default]
         return [(key.name, _plain(getattr(value, key.name))) for key in keys]
     if isinstance(value, Mapping):
-        return _plain(
-            sorted(value.items(), key=lambda item: str(item[0]))
-        )  # A payload may have numbers as keys.
+        # A payload may have numbers among its keys.
+        return _plain(sorted(value.items(), key=lambda item: str(item[0])))
     if isinstance(value, tuple | list):
         return [_plain(item) for item in value]
     return value

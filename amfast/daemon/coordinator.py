@@ -496,9 +496,11 @@ class Coordinator:
         await dispatcher.record_all()
         if timers:
             dispatcher.resume(timers)
+        await self._former.follow(
+            new.audiences, dispatcher, new.builder.for_former_groups, parts.not_before_us
+        )
         parts.context.outbox.on_flushing_again()
         await dispatcher.run()
-        self._former.follow(new.audiences, dispatcher, new.builder.for_former_groups, parts.not_before_us)
         await parts.queries.let_go()
 
     def _follow_receivers(self, previous: PreparedConfig | None, new: PreparedConfig) -> None:

@@ -75,14 +75,26 @@ class FormerGroups:
         """The records that may be those of former groups, and until when their alerts are sought."""
         self._search_us = 0
         self._flushing = 0
-        self._stranded: list[Key] = []
+        self._stranded: dict[Key, None] = {}
         self._nflog.peer_watchers.append(self._on_peer_entry)
 
-    def follow(
+    async def follow(
         self, audiences: Audiences, dispatcher: Dispatcher, pipeline_for: PipelineFor, not_before_us: int
     ) -> None:
-        """Begin, after :meth:`halt`, with another configuration whose groups have their alerts."""
+        """Begin, after :meth:`halt`, with another configuration whose groups have their alerts and do not flush yet."""
         self._audiences, self._dispatcher, self._pipeline_for = audiences, dispatcher, pipeline_for
+        await self._find_suspects()
+        for keys in batches(list(self._suspects)):
+            for key in keys:
+                self._leave_to_heir(key)
+            await self._clock.pause()
+        self._stranded = dict.fromkeys(filter(self._is_stranded, self._suspects))
+        for stranded in self.stranded():
+            attrs = {"receiver": stranded.receiver, "integration": stranded.kind, "count": stranded.count}
+            self._log.warning(
+                "Incidents may stay open, as their destination has left the configuration. Check them at the service",
+                extra={"attrs": {**attrs, "aggrGroups": " ".join(stranded.group_keys)}},
+            )
         self._tasks.keep(partial(self._run, not_before_us))
 
     async def halt(self) -> None:
@@ -108,7 +120,12 @@ class FormerGroups:
         ]
 
     async def _run(self, not_before_us: int) -> None:
-        await self._begin()
+        earlier, self._groups = self._groups, {}
+        try:
+            await self._examine()
+        finally:
+            for group in earlier.values():
+                group.let_go()
         while True:
             if self._suspects and self._clock.monotonic_us() >= self._search_us:
                 await self._examine()
@@ -120,9 +137,9 @@ class FormerGroups:
 
     # Finding them
 
-    async def _begin(self) -> None:
+    async def _find_suspects(self) -> None:
         """Go through the log. Without an edit, only the entries of Alertmanager and muted alerts are suspect."""
-        self._suspects, self._stranded, self._search_us = {}, [], 0
+        self._suspects, self._search_us = {}, 0
         for entries in batches(self._nflog.entries()):
             for entry in entries:
                 self._on_peer_entry(entry)
@@ -132,19 +149,6 @@ class FormerGroups:
                 if record.pending or record.maybe_fired:
                     self._suspect(key)
             await self._clock.pause()
-        self._stranded = [key for key in self._suspects if self._is_stranded(key)]
-        for stranded in self.stranded():
-            attrs = {"receiver": stranded.receiver, "integration": stranded.kind, "count": stranded.count}
-            self._log.warning(
-                "Incidents stay open, as their destination has left the configuration. Close them at the service",
-                extra={"attrs": {**attrs, "aggrGroups": " ".join(stranded.group_keys)}},
-            )
-        earlier, self._groups = self._groups, {}
-        try:
-            await self._examine()
-        finally:
-            for group in earlier.values():
-                group.let_go()
 
     def _on_peer_entry(self, entry: EntryFields) -> None:
         """While an edit rolls through the cluster, the members that lack it go on opening incidents."""
@@ -156,6 +160,20 @@ class FormerGroups:
             self._suspects.setdefault(key, self._clock.monotonic_us() + _SOUGHT_US)
             self._rounds.wake()
 
+    def _leave_to_heir(self, key: Key) -> None:
+        """If an audience has left the file, whoever has its position gets the resolutions, as from Alertmanager.
+
+        It may be the same service under a new key or address. The node cannot know that, so the record stays open.
+        """
+        audiences, nflog = self._audiences, self._nflog
+        heir = audiences.listed.get(audiences.heir(key[1:]))
+        if heir is None or not heir.stamp.send_resolved or audiences.sender_for(key[1:]) is not None:
+            return
+        record, told = nflog.record_of(heirs_key := (key[0], *heir.name)), _open_in(nflog.record_of(key))
+        if record.entry is None:
+            nflog.keep(heirs_key, record.with_pending(told)._replace(maybe_fired=record.maybe_fired | told))
+            self._suspect(heirs_key)
+
     def _is_stranded(self, key: Key) -> bool:
         was_to_close = _keeps_incidents(key) and decoded(self._audiences.stamp_of(key[1:])).send_resolved
         return was_to_close and self._audiences.sender_for(key[1:]) is None
@@ -166,7 +184,9 @@ class FormerGroups:
         for keys in batches(list(self._suspects)):
             for key in keys:
                 sender = self._audiences.sender_for(key[1:])
-                if sender and sender.stamp.send_resolved and (told := _open_in(self._nflog.record_of(key))):
+                # Those that are stranded hold their alerts, in case their audience is put back.
+                may_close = sender.stamp.send_resolved if sender else key in self._stranded
+                if may_close and (told := _open_in(self._nflog.record_of(key))):
                     sought[key] = told
                 else:
                     self._acquit(key)
@@ -253,19 +273,20 @@ class FormerGroups:
         if not told <= group.told:
             self._suspect(key)
             return
+        if (sender := self._audiences.sender_for(key[1:])) is None:
+            return
         if group.kept_until_ns < now_ns + _KEPT_NS // 2 and not group.was_refused:
             group.kept_until_ns = now_ns + _KEPT_NS
             self._nflog.prolong(key, group.kept_until_ns)
-        if not group.is_due() or self._flushing >= _FLUSHING_MAX or self._shares_open_incident(key):
+        if not group.is_due() or self._flushing >= _FLUSHING_MAX:
             return
-        sender = self._audiences.sender_for(key[1:])
-        pipeline = sender and self._pipeline_for(sender.name, _receiver_of(key))
-        if sender and pipeline and (_keeps_incidents(key) or not self._hears_elsewhere(group)):
+        pipeline = self._pipeline_for(sender.name, _receiver_of(key))
+        if pipeline is None or (not _keeps_incidents(key) and self._hears_elsewhere(group)):
+            self._drop(key)
+        elif not self._shares_open_incident(key, pipeline):
             self._flushing += 1
             group.is_flushing = True
             self._tasks.begin(self._flush(group, pipeline, notified_and_owner(sender.name[0])[0]))
-        else:
-            self._drop(key)
 
     async def _flush(self, group: FormerGroup, pipeline: Pipeline, receiver: str) -> None:
         try:
@@ -281,10 +302,15 @@ class FormerGroups:
         others = ((key[0], *name) for name in self._audiences.with_audience_of(key[1:]))
         return any(0 < at_ns <= self._nflog.record_of(other).at_ns for other in others)
 
-    def _shares_open_incident(self, key: Key) -> bool:
-        """Whether a present group with the same key has firing alerts at the same audience, under another receiver."""
-        others = ((key[0], *name) for name in self._audiences.with_audience_of(key[1:]))
-        return any(other not in self._groups and self._nflog.record_of(other).firing for other in others)
+    def _shares_open_incident(self, key: Key, pipeline: Pipeline) -> bool:
+        """Whether a present group with the same key has alerts firing in the same account, as for other responders."""
+        account = pipeline.deliveries[0].destination
+        for other in self._audiences.beside(key):
+            if other not in self._groups and self._nflog.record_of(other).firing:
+                beside = self._pipeline_for(other[1:], _receiver_of(other))
+                if beside and (callable(account) or beside.deliveries[0].destination == account):
+                    return True
+        return False
 
     def _hears_elsewhere(self, group: FormerGroup) -> bool:
         """Whether a chat hears of the alerts in their present groups. It has no incident, and wants one resolution."""

@@ -12,6 +12,7 @@ from amfast.dispatch.route import route_outlines
 from amfast.notify.log.audiences import (
     RECEIVER_BYTES,
     ROUTING_BYTES,
+    SHARERS_END,
     Audiences,
     Duty,
     Listed,
@@ -35,6 +36,10 @@ def audiences_of(config: Config) -> Audiences:
         if (fallback := receivers.get(receiver.extra.fallback)) is not None:
             logged_as = logged_as_fallback(fallback.name, name)
             listed += _listed(fallback, logged_as, Duty.FALLBACK, frozenset(routes[name]))
+    sharers = Counter((each.stamp.audience, each.stamp.variant, each.stamp.duty) for each in listed)
+    for position, each in enumerate(listed):
+        count = sharers[each.stamp.audience, each.stamp.variant, each.stamp.duty]
+        listed[position] = each._replace(stamp=each.stamp._replace(sharers=count % SHARERS_END))
     return Audiences(listed, _digest(ascii([tuple(outline) for outline in outlines]), ROUTING_BYTES))
 
 
@@ -47,7 +52,9 @@ def _listed(receiver: Receiver, logged_as: str, duty: Duty, routes: frozenset[by
     for config, audience in zip(receiver.integrations, audiences, strict=True):
         credentials = credentials_digest(config)
         variant = _digest(f"{credentials.hex()} {alike[audience + credentials]}", len(credentials))
-        stamp = Stamp(audience, variant, name_digest, of_audience[audience] == 1, config.send_resolved, duty)
+        stamp = Stamp(
+            audience, variant, name_digest, of_audience[audience] == 1, config.send_resolved, duty, 1
+        )
         yield Listed((logged_as, config.kind, of_kind[config.kind]), stamp, routes)
         of_kind[config.kind] += 1
         alike[audience + credentials] += 1

@@ -30,6 +30,8 @@ from amfast.notify.log.writer import STAMP_HEAD
 
 RECEIVER_BYTES: Final = 4
 ROUTING_BYTES: Final = 2
+SHARERS_END: Final = 16
+"""A stamp has only the remainder of its ``sharers`` by this."""
 _UNKNOWN_ROUTING: Final = bytes(ROUTING_BYTES)
 _STAMP_BYTES: Final = 13
 _SUFFIXES: Final = (*SIDE_SUFFIXES, FAILING)
@@ -60,9 +62,11 @@ class Stamp(NamedTuple):
     """Whether the receiver has no other integration with this audience. A new password is then no new variant."""
     send_resolved: bool
     duty: int
+    sharers: int
+    """How many receivers have this audience and variant. A rename keeps that number, and a merger does not."""
 
     def encoded(self) -> bytes:
-        flags = self.is_sole | self.send_resolved << 1 | self.duty << 2
+        flags = self.is_sole | self.send_resolved << 1 | self.duty << 2 | self.sharers << 4
         return self.audience + self.variant + self.receiver + bytes([flags])
 
     def counts_for(self, other: Stamp) -> bool:
@@ -77,7 +81,9 @@ class Stamp(NamedTuple):
 
 def decoded(stamp: bytes) -> Stamp:
     flags = stamp[12]
-    return Stamp(stamp[:6], stamp[6:8], stamp[8:12], bool(flags & 1), bool(flags & 2), flags >> 2)
+    return Stamp(
+        stamp[:6], stamp[6:8], stamp[8:12], bool(flags & 1), bool(flags & 2), flags >> 2 & 3, flags >> 4
+    )
 
 
 class Listed(NamedTuple):
@@ -146,16 +152,19 @@ class Audiences:
             self.routing,
         )
 
+    def stamped(self, entry: EntryFields) -> EntryFields:
+        """An entry with the stamp of whoever has its position, unless it has one."""
+        if STAMP_HEAD in entry.unknown or not (stamp := self._stamp_at(entry[1:4], entry.timestamp_ns)):
+            return entry
+        return entry._replace(unknown=entry.unknown + STAMP_HEAD + stamp + _UNKNOWN_ROUTING)
+
     def filed(self, entry: EntryFields) -> EntryFields:
         """The entry under the key that it has in this configuration. If that is its own, it is the same object."""
-        key, unknown = entry[:4], entry.unknown
-        stamp = unknown.partition(STAMP_HEAD)[2][:_STAMP_BYTES]
-        if len(stamp) < _STAMP_BYTES:
-            stamp = self._stamp_at(key[1:], entry.timestamp_ns)
-            unknown += STAMP_HEAD + stamp + _UNKNOWN_ROUTING
-        if (filed := self.key_for(key, stamp)) is key:
+        key = entry[:4]
+        stamp = entry.unknown.partition(STAMP_HEAD)[2][:_STAMP_BYTES]
+        if (filed := self.key_for(key, stamp or self._stamp_at(key[1:], entry.timestamp_ns))) is key:
             return entry
-        return entry._replace(receiver=filed[1], idx=filed[3], unknown=unknown)
+        return self.stamped(entry)._replace(receiver=filed[1], idx=filed[3])
 
     def _stamp_at(self, name: IntegrationName, at_ns: int) -> bytes:
         earlier = self._earlier.get((_without_suffix(name[0]), name[1], name[2]), ()) if self._earlier else ()
@@ -193,8 +202,10 @@ class Audiences:
         """
         candidates = self._like(stamp)
         own = next((each for each in candidates if each.stamp.receiver == stamp.receiver), None)
-        if own is not None and (route in own.routes or block_of(own.name[1]).may_keep_incidents):
+        if own is not None and route in own.routes:
             return own.name
+        if candidates and block_of(candidates[0].name[1]).may_keep_incidents:
+            candidates = [] if own else [each for each in candidates if each.stamp.sharers == stamp.sharers]
         routed = [each for each in candidates if route in each.routes or (route == ALL_GROUPS and not own)]
         home = routed[0] if len(routed) == 1 else own
         return None if home is None else home.name
@@ -206,6 +217,12 @@ class Audiences:
     def with_audience_of(self, name: IntegrationName) -> list[IntegrationName]:
         """All integrations that have the audience of what is filed under a name."""
         return [each.name for each in self._by_audience.get(decoded(self.stamp_of(name)).audience, ())]
+
+    def beside(self, key: Key) -> list[Key]:
+        """The keys that a group has at the other integrations of a key's kind to which its route leads."""
+        route = route_in(key[0])
+        names = (name for name, listed in self.listed.items() if name[1] == key[2] and route in listed.routes)
+        return [(key[0], *name) for name in names if name != key[1:]]
 
     def sender_for(self, name: IntegrationName) -> Listed | None:
         """The integration that reaches the audience of what is filed under a name, with the same credentials."""

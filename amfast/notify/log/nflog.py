@@ -491,7 +491,11 @@ class NotificationLog:
     def load(self, data: bytes) -> None:
         """Take over a file's records as they stand, the last one of a key winning. Raises ValueError."""
         for portion in record_batches(data, STEP_BYTES, of_entries=True):
-            for shared in self._affordable(decode_entries(portion), Counter()):
+            entries = decode_entries(portion)
+            if self.audiences is not None:
+                # The next start may have another configuration, and would no longer know whose positions these were.
+                entries = list(map(self.audiences.stamped, entries))
+            for shared in self._affordable(entries, Counter()):
                 key = shared[:4]
                 self._store(key, revealed(shared), self._logged.get(key), shared)
 

@@ -315,7 +315,7 @@ def test_a_reload_that_fails_at_any_step_leaves_the_old_configuration_in_force(
         await node.reload(new)
         assert node.value("config_last_reload_successful") == 1
         await clock.sleep(20)
-        assert sorted(node.http.taken()) == [
+        assert sorted(sent for sent in node.http.taken() if "firing" in sent[1]) == [
             ("http://h/new", f'"firing {a}"') for a in ("later", "muted", "told", "waiting")
         ]
         await node.running.stop()

@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
+import json
+
 import pytest
 
 from tests.support.edits import DB1, DB2, config, edit, end, fire_for, heard, hook
 from tests.support.nodes import Nodes
+from tests.support.services.on_call import OpsgenieService
+from tests.support.small_cluster import Cluster
+from tests.support.virtual import run_virtual
 
 PAGER = {"team": ["pager"]}
 BEFORE, WIDER = config(PAGER), config(PAGER, matcher="team=~db|cache")
@@ -151,7 +156,7 @@ def test_an_incident_whose_destination_has_left_is_named_until_that_is_back(how,
         fire_for(nodes, 3, DB1)
         edit(nodes, config({"team": ["chat"]}), how)
         fire_for(nodes, 2, DB1)
-        assert "Incidents stay open" in caplog.text
+        assert "Incidents may stay open" in caplog.text
         (warning,) = nodes.get("cluster")["warnings"]
         assert OLD_KEY in warning["text"]
         edit(nodes, config({"team": ["chat"], "unused": ["pager"]}), how)
@@ -159,3 +164,55 @@ def test_an_incident_whose_destination_has_left_is_named_until_that_is_back(how,
         assert nodes.get("cluster")["warnings"] == []
         end(nodes, DB1)
         assert heard(nodes, "pager") == ONCE
+
+
+@pytest.mark.parametrize("how", ["reload", "restart"])
+@pytest.mark.parametrize("matcher", ["team=db", "team=~db|cache"])
+def test_a_new_address_gets_the_resolution_that_was_due_as_it_may_be_the_same_service(matcher, how):
+    with Nodes(BEFORE, receivers="pager chat") as nodes:
+        fire_for(nodes, 3, DB1)
+        end(nodes, DB1, then_s=1)
+        for _ in range(2):
+            edit(nodes, config({"team": ["chat"]}, matcher=matcher), how)
+            nodes.pass_s(200)
+        assert heard(nodes, "chat") == heard(nodes, "chat", OLD_KEY) == ["resolved"]
+
+
+def test_a_destination_that_is_put_back_long_after_the_end_gets_its_resolution():
+    with Nodes(BEFORE, receivers="pager chat") as nodes:
+        fire_for(nodes, 3, DB1)
+        edit(nodes, config({"team": ["chat"]}))
+        end(nodes, DB1, then_s=7200)
+        edit(nodes, BEFORE)
+        nodes.pass_s(200)
+        assert heard(nodes, "pager") == ONCE
+
+
+def test_an_incident_is_not_closed_while_another_receiver_has_it_open_in_the_same_account():
+    def handed_to(receiver: str) -> str:
+        opsgenie = {"api_url": "http://genie/", "api_key": "key"}
+        receivers = [
+            {"name": name, "opsgenie_configs": [opsgenie | {"responders": [{"name": name, "type": "team"}]}]}
+            for name in ("team", "ops")
+        ]
+        return json.dumps(
+            {"route": {"receiver": receiver, "group_by": ["alertname"]}, "receivers": receivers}
+        )
+
+    async def main(clock):
+        genie = OpsgenieService(lambda: clock.elapsed_s)
+        async with Cluster(clock, handed_to("team"), {"genie": genie}) as cluster:
+            cluster.post(DB1)
+            await clock.sleep(60)
+            cluster.config = handed_to("ops")
+            await cluster.nodes[0].coordinator.reload()
+            cluster.post(DB2)
+            await clock.sleep(400)
+            cluster.post(DB1, is_resolved=True)
+            await clock.sleep(900)
+            assert not any(call.path.endswith("/close") for call in genie.calls)
+            cluster.post(DB2, is_resolved=True)
+            await clock.sleep(400)
+            assert genie.calls[-1].path.endswith("/close")
+
+    run_virtual(main)

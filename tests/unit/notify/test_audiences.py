@@ -87,6 +87,18 @@ def test_a_gateway_is_told_again_if_the_route_names_another_of_its_receivers():
         assert heard(nodes, "gateway") == ["firing", "firing", "resolved", "resolved"]
 
 
+@WAYS
+def test_a_gateway_is_told_again_if_two_of_its_receivers_become_one_but_not_if_both_are_renamed(how):
+    with Nodes(config({"team": ["gateway"], "ops": ["gateway"]}), receivers=HOSTS) as nodes:
+        fire_for(nodes, 3, DB1)
+        edit(nodes, config({"a/team": ["gateway"], "a/ops": ["gateway"]}, to="a/team"), how)
+        fire_for(nodes, 3, DB1)
+        assert heard(nodes, "gateway") == ["firing"]
+        edit(nodes, config({"a/ops": ["gateway"]}, to="a/ops"), how)
+        fire_for(nodes, 3, DB1)
+        assert heard(nodes, "gateway") == ["firing", "firing"]
+
+
 def test_a_destination_that_is_put_back_is_not_told_again():
     both = config({"team": ["chat", "pager"]})
     with Nodes(both, receivers=HOSTS) as nodes:
@@ -163,6 +175,15 @@ def test_an_entry_of_alertmanager_counts_for_who_had_its_position_when_it_was_wr
         nodes.expire(silence)
         fire_for(nodes, 3, DB1)
         end(nodes, DB1)
+        assert heard(nodes, "chat") == heard(nodes, "pager") == ONCE
+
+
+def test_an_entry_that_a_start_has_found_without_a_stamp_keeps_its_audience_through_the_next():
+    with Nodes(config({"team": ["chat"]}), receivers=HOSTS) as nodes:
+        fire_for(nodes, 3, DB1)
+        merged(nodes, as_alertmanager_writes_it(nodes))
+        nodes.restart(0)
+        outage_with_edit(nodes, config({"team": ["pager", "chat"]}), "restart")
         assert heard(nodes, "chat") == heard(nodes, "pager") == ONCE
 
 

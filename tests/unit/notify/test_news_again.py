@@ -169,11 +169,11 @@ def begin_renamed_group(team: Team, passed: str = "", *, acknowledged: str) -> N
     team.run(finished(partial(team.pipeline, *flush)))
 
 
-def test_a_renamed_group_resolves_an_acknowledged_alert_that_the_old_one_has_notified():
+def test_a_renamed_group_leaves_the_resolution_of_an_acknowledged_alert_to_the_key_that_was_notified():
     with team_with() as team:
         team.deliver("a")
         begin_renamed_group(team, acknowledged="-a")
-        assert team.pager.messages == ["a", "-a"]
+        assert team.pager.messages == ["a"]
 
 
 def test_a_renamed_group_pages_for_the_relapse_of_an_alert_that_the_last_entry_no_longer_has():
@@ -188,9 +188,10 @@ def test_a_renamed_group_pages_for_the_relapse_of_an_alert_that_the_last_entry_n
 def test_a_group_that_has_its_own_entry_inherits_nothing():
     with team_with() as team:
         team.deliver("a")
+        team.deliver(acknowledged="-a")
         team.deliver("b", group_key=RENAMED)
-        begin_renamed_group(team, "b", acknowledged="-a")
-        assert team.pager.messages == ["a", "b"]
+        begin_renamed_group(team, "b", acknowledged="a")
+        assert team.pager.messages == ["a", "-a", "b"]
 
 
 def test_a_renamed_group_that_has_inherited_relapses_keeps_them_when_it_begins_anew():
