@@ -41,6 +41,7 @@ _IN_NAME = lazy_regex(
 )
 _IN_BARE_VALUE = lazy_regex(
     rf"\A([{_QUOTES}])(?:[^{_QUOTES}]*|.*[{_QUOTES}])\Z"
+    rf"|\A[^{_QUOTES}]++([{_QUOTES}])(?<!['`\u2032\u2033])\Z"
     rf"|\A([{_OPERATORS}])|([{_SEPARATORS}\uff5d])\Z"
     rf"|([{_SEPARATORS}])[\w ]++[=!{_OPERATORS}]"
     rf"|{_among_ascii(_LIKE_ASCII)}"
@@ -48,9 +49,14 @@ _IN_BARE_VALUE = lazy_regex(
 _IN_EXPRESSION = lazy_regex(
     r"\A[^|.\[\\\uff5c]*+(\uff5c)[^|.]*+\Z|[a-zA-Z0-9*+](\uff5c)[a-zA-Z0-9]"
     r"|\A(\uff08)[^\uff09|]*+\|[^\uff09]*+\uff09\Z"
+    r"|[^|\uff5c]\.[*+](\uff5c)[^|\uff5c]+\.[*+]\Z|\A\.[*+][^|\uff5c]+(\uff5c)\.[*+][^|\uff5c]"
+    r"|[a-zA-Z0-9]\.[*+](\uff5c)\.[*+][a-zA-Z0-9]|\([^|()\[\uff5c]++(\uff5c)[^|()]++\)"
     r"|(\u3002)[*+]|\.(\uff0a)"
 )
-"""The full-width forms of ``a|b``, ``(a|b)`` and ``.*``."""
+"""The full-width forms of ``a|b``, ``a.*|b.*``, ``.*a|.*b``, ``(a|b)`` and ``.*``.
+
+Labels may have the bar between their parts, so one with a wildcard on only one side is taken as meant.
+"""
 _IN_SYNTAX = lazy_regex(rf"([{_QUOTES}{_INVISIBLE}{_SEPARATORS}{_OPERATORS}{_BRACKETS}])")
 
 

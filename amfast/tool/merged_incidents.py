@@ -7,7 +7,7 @@ labels, but not the receiver. An event with the key of an open incident wakes no
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import combinations
 from typing import Final
 
@@ -40,6 +40,12 @@ _MERGING: Final = {
     "jira": _Merging("issue label", ("api_url", "project"), ("issue_type", "labels", "fields")),
 }
 """PagerDuty is missing, because it merges only within one service, which is what chooses the team."""
+_OPPOSITES: Final = {
+    MatchType.EQUAL: MatchType.NOT_EQUAL,
+    MatchType.NOT_EQUAL: MatchType.EQUAL,
+    MatchType.REGEXP: MatchType.NOT_REGEXP,
+    MatchType.NOT_REGEXP: MatchType.REGEXP,
+}
 
 
 class _Reached(NamedTuple):
@@ -55,7 +61,9 @@ def merging_notes(config: Config, root: Route) -> list[str]:
     """Return a line for each receiver that gets all alerts as one incident, and for each two teams that share one."""
     receivers = {receiver.name: receiver for receiver in config.receivers}
     notes: dict[tuple[str, ...], str] = {}
-    for route, matchers, has_group_by in _walk(root, config.route, (), has_group_by=False):
+    walked = list(_walk(root, config.route, (), has_group_by=False))
+    on_the_way = {route: matchers for route, matchers, _ in walked}
+    for route, matchers, has_group_by in walked:
         receiver = receivers[route.options.receiver]
         kept = next((each.kept_for_a_group for each in receiver.integrations if each.kept_for_a_group), "")
         if not kept:
@@ -67,7 +75,7 @@ def merging_notes(config: Config, root: Route) -> list[str]:
                 f"{receiver.name!r} gets all its alerts as one {kept}, and while that is open another outage wakes "
                 "nobody: write group_by: [alertname], or group_by: [] if that is meant",
             )
-        for first, second in _under_one_key(root, matchers, receivers):
+        for first, second in _under_one_key(_taking_with(route, root, on_the_way), receivers):
             if note := _merged(first, second):
                 notes.setdefault((first.name, second.name), note)
     return list(notes.values())
@@ -88,13 +96,31 @@ def _names_one_alert(matcher: Matcher) -> bool:
     return matcher.name == "alertname" and matcher.type is MatchType.EQUAL
 
 
+def _taking_with(route: Route, root: Route, on_the_way: Mapping[Route, Sequence[Matcher]]) -> list[Route]:
+    """All routes of an alert that reaches a route; empty if no such alert is found.
+
+    While other routes catch the alert, it is changed so that it fails one of their matchers.
+    """
+    required = list(on_the_way[route])
+    labels = next(samples(required, []), None)
+    while labels:
+        if route in (taking := root.match(labels)):
+            return taking
+        labels = None
+        for matcher in (matcher for other in reversed(taking) for matcher in on_the_way[other]):
+            opposite = Matcher(_OPPOSITES[matcher.type], matcher.name, matcher.value)
+            if labels := next(samples([*required, opposite], []), None):
+                required.append(opposite)
+                break
+    return []
+
+
 def _under_one_key(
-    root: Route, matchers: Sequence[Matcher], receivers: dict[str, Receiver]
+    routes: Sequence[Route], receivers: dict[str, Receiver]
 ) -> Iterator[tuple[_Reached, _Reached]]:
-    """The pairs of integrations of one kind that get an alert with these matchers under the same group key."""
-    labels = next(samples(matchers, []), None)
+    """The pairs of integrations of one kind that get an alert of these routes under the same group key."""
     by_key = defaultdict(list)
-    for route in root.match(labels) if labels else ():
+    for route in routes:
         receiver = receivers[route.options.receiver]
         for name, _, integration in named(receiver):
             key = route.key, route.shift.group_by, integration.kind

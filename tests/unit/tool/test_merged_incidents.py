@@ -72,6 +72,25 @@ def test_two_teams_with_one_key_get_a_note_whose_advice_ends_it(notes, kind: str
     assert notes(grouped(advised), teams(kind, keys)) == []
 
 
+@pytest.mark.parametrize(
+    "earlier",
+    [
+        ["env!=prod"],
+        ["env!=prod", "team!~db|web", "site!~eu"],
+        ["x=y"],
+    ],
+)
+def test_an_earlier_route_that_takes_some_of_the_alerts_does_not_hide_the_note(notes, earlier) -> None:
+    routes = "".join(f"{{receiver: c, matchers: [{matcher}]}}, " for matcher in earlier)
+    both = BOTH.replace("x=y", "x=~y|z")
+    (note,) = notes(grouped(routes + both), teams("opsgenie", BY_TEAM["opsgenie"]) + ", {name: c}")
+    assert "the same alias" in note
+
+
+def test_routes_that_no_alert_reaches_get_no_note(notes) -> None:
+    assert notes(grouped("{matchers: [x=y]}, " + BOTH), teams("opsgenie", BY_TEAM["opsgenie"])) == []
+
+
 def test_two_teams_in_one_receiver_get_a_note(notes) -> None:
     configs = ", ".join(f"{{{BY_TEAM['opsgenie'].replace('TEAM', team)}}}" for team in "ab")
     (note,) = notes(grouped(""), f"{{name: a, opsgenie_configs: [{configs}]}}")
