@@ -21,6 +21,7 @@ from amfast.model.own_alerts import is_own_alert
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
 from amfast.replay.routing import routes_by_receiver
+from amfast.shadow.edits import across_edits
 from amfast.shadow.files import TriedFile
 from amfast.shadow.inhibitions import RememberedSources
 from amfast.shadow.observed import NEVER_NS, Observed, Told, WatchedFiring
@@ -86,6 +87,7 @@ def compare(
     verdict.escalations = list(pairing.escalations(paced))
     for case in pairing.cases(unpaced):
         _judge_into(verdict, case, pairing, paced)
+    verdict.findings += pairing.across_edits.values()
     verdict.longest_interval_ns = pairing.longest_interval_ns
     between_looks = Judgement(NewsOutcome.NOT_KNOWN, "the alert came and went between two polls")
     for (whom, hashed, at_ns), group_labels in observed.unseen.items():
@@ -145,6 +147,8 @@ def _judge_into(verdict: ShadowVerdict, case: NewsCase, pairing: _Pairing, paced
         # A new group is held to its group_wait only if nothing is in doubt.
         if judgement.outcome is NewsOutcome.NOT_KNOWN and _agrees(case, case.longest_wait_ns):
             judgement = Judgement(NewsOutcome.SAME)
+    if pairing.yields_to_edit(case, judgement):
+        return
     if case.what is Told.FIRING:
         verdict.pages.update(_page_in(case, judgement.outcome, pairing, paced))
     if judgement.outcome is NewsOutcome.SAME:
@@ -211,6 +215,8 @@ class _Pairing:
         }
         self.closed_under_mute: set[tuple[WatchedFiring, str]] = set()
         """The firings whose incident only amfast has closed, each with its integration, as far as they are judged."""
+        self.across_edits = across_edits(observed)
+        """What the edits show of news. A case whose own judgement says more takes its finding out."""
         self._leads = {receiver.name for receiver in config.receivers if receiver.extra.min_age_ns}
         self._is_amfast = "+amfast" in states[-1].version
         self._root = build_routes(config.route)
@@ -294,6 +300,19 @@ class _Pairing:
         is_first_flush = case.is_amfast_behind and case.cluster_ns < arrived.until_ns + first_wait_ns
         if case.what is Told.FIRING and is_new_group and is_first_flush:
             case.flush_within_ns = first_wait_ns
+
+    def yields_to_edit(self, case: NewsCase, judgement: Judgement) -> bool:
+        """Whether the finding of an edit counts in place of the case. No edit excuses a difference."""
+        news = case.firing, case.whom, case.what
+        if (finding := self.across_edits.get(news)) is None:
+            return False
+        if judgement.outcome is NewsOutcome.SAME:
+            # Both sides resolve the new group, and the finding is of the old one.
+            return case.what is Told.FIRING
+        if (judgement.outcome, finding.judgement.outcome) == (NewsOutcome.NOT_KNOWN, NewsOutcome.ON_PURPOSE):
+            return True
+        del self.across_edits[news]
+        return False
 
     def unused(self, rehearsed: Rehearsed) -> list[str]:
         """The integrations of the file to which neither side has sent anything in the watch."""

@@ -46,14 +46,14 @@ class TriedFile:
 
     def __init__(self, observed: Observed, config: Config) -> None:
         states = [state for _, state in observed.states]
-        self._tried = _read(config.original)
+        self._tried = config_of(config.original)
         self._routes = build_routes((self._tried or config).route)
         loaded = [state.config_digest for state in states if state.config_hash == config.hash]
         first, present = states[0].config_digest, states[-1].config_digest
 
         @cache
         def of_cluster(digest: str) -> Config | None:
-            return self._tried and _read(observed.printed_config(digest))
+            return self._tried and config_of(observed.printed_config(digest))
 
         @cache
         def changes(digest: str) -> Sequence[ChangedSetting] | None:
@@ -102,7 +102,8 @@ class TriedFile:
         return ", ".join(key for key in before if before[key] != after[key])
 
 
-def _read(printed: str) -> Config | None:
+def config_of(printed: str) -> Config | None:
+    """None for a printed configuration that is missing or unreadable."""
     try:
         return read_printed(printed, None, MatcherMode.FALLBACK) if printed else None
     except UnreadableError:

@@ -108,6 +108,14 @@ class NodeState(NamedTuple):
     """Stands for the bytes of its file."""
 
 
+class WatchedEdit(NamedTuple):
+    """The node has loaded another file between two looks, if only with another secret."""
+
+    span: Span
+    before: NodeState
+    after: NodeState
+
+
 class Observed:
     """The alerts, silences and notifications of a watch, and what has disturbed it."""
 
@@ -128,6 +136,7 @@ class Observed:
         self.repeats: dict[tuple[WatchedFiring, str], array[int]] = defaultdict(lambda: array("q"))
         """When an integration has got a message without news. The oldest firing in it stands for its group."""
         self.states: list[tuple[int, NodeState]] = []
+        self.edits: list[WatchedEdit] = []
         self.configs: dict[str, WatchedConfig] = {}
         """The node's configurations, by their digests."""
         self.packed_configs: dict[str, bytes] = {}
@@ -228,6 +237,9 @@ class Observed:
     def _take_state(self, at_ns: int, state: NodeState) -> None:
         if self.states:
             before, span = self.states[-1][1], Span(self.end_ns, at_ns)
+            hashes = {before.config_hash, state.config_hash} - {None}
+            if state.config_digest != before.config_digest or len(hashes) > 1:
+                self.edits.append(WatchedEdit(span, before, state))
             if state.started_ns != before.started_ns:
                 self.restart = span
                 self._disturb(span, "a restart of the node")

@@ -65,6 +65,22 @@ CLOSED_UNDER_MUTE: Final = Judgement(
     "its group ended while it was muted, and amfast closes the incident at once",
     "An incident is closed as soon as all its alerts have ended, even while they are muted.",
 )
+OLD_GROUP_RESOLVED: Final = Judgement(
+    NewsOutcome.ON_PURPOSE,
+    "an earlier route had notified it, and amfast closes that incident",
+    "A group still gets its resolution after its route has changed.",
+)
+_AFTER_AN_EDIT: Final = "After an edit, a new destination gets what fires"
+NEW_DESTINATION: Final = Judgement(
+    NewsOutcome.ON_PURPOSE,
+    "an edit has put a new destination in the place of one that was notified, so the cluster skips it",
+    _AFTER_AN_EDIT,
+)
+TOLD_AGAIN: Final = Judgement(
+    NewsOutcome.ON_PURPOSE,
+    "an edit has moved the destination or renamed its receiver, so the cluster has told it again",
+    _AFTER_AN_EDIT,
+)
 
 
 @dataclass(slots=True)
@@ -201,11 +217,7 @@ def _old_group_resolved(case: NewsCase) -> Judgement | None:
     """Only amfast sent a resolution, to a receiver to which it does not route the alert. An earlier route did."""
     if case.what is not Told.RESOLVED or case.cluster_ns != NEVER_NS or case.receiver in case.receivers:
         return None
-    return Judgement(
-        NewsOutcome.ON_PURPOSE,
-        "an earlier route had notified it, and amfast closes that incident",
-        "A group still gets its resolution after its route has changed.",
-    )
+    return OLD_GROUP_RESOLVED
 
 
 def _routed_elsewhere(case: NewsCase) -> Judgement | None:

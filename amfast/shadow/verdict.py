@@ -15,7 +15,7 @@ from amfast.shadow.files import TriedFile
 from amfast.shadow.observed import NEVER_NS, Observed, Told
 from amfast.shadow.rehearsal import MessageFlaw
 from amfast.shadow.repeats import Repeats
-from amfast.shadow.rules import ALWAYS_MUTED, Judgement, NewsOutcome
+from amfast.shadow.rules import ALWAYS_MUTED, TOLD_AGAIN, Judgement, NewsOutcome
 
 NAMED_AS_OVER: Final = Judgement(
     NewsOutcome.ON_PURPOSE,
@@ -42,7 +42,7 @@ class NewsFinding(NamedTuple):
     @property
     def is_withheld_page(self) -> bool:
         """Whether the cluster has paged somebody whom amfast would page later, or not at all."""
-        is_no_loss = self.judgement in (NAMED_AS_OVER, ALWAYS_MUTED)
+        is_no_loss = self.judgement in (NAMED_AS_OVER, ALWAYS_MUTED, TOLD_AGAIN)
         return self._is_first_from_cluster and not (self.is_doubtful_page or is_no_loss)
 
     @property

@@ -34,6 +34,7 @@ from tests.unit.shadow.watching import (
 WATCHES = Path(__file__).parents[2] / "vectors" / "watches"
 WATCH_OF_0_5_0 = WATCHES / "bcd3c153"
 WATCH_OF_0_6_0 = WATCHES / "b88c0602"
+WATCH_OF_0_7_0 = WATCHES / "c960063b"
 SWITCH = CONFIG.replace("receiver: page}", "receiver: page, group_interval: 1m, repeat_interval: 4m}")
 
 
@@ -120,7 +121,7 @@ def test_a_file_gets_no_advice_once_the_cluster_has_changed_a_secret() -> None:
     for at_s, config_hash in (2000, loads(CONFIG, "").hash), (2500, 1):
         story.observed.take(["node", START_NS + at_s * NS, "0.33.1", 0, ["am-0"], 0, "digest", config_hash])
     verdict = story.verdict()
-    assert (verdict.outcome, advises_the_move(verdict)) == ("unchanged", False)
+    assert (verdict.outcome, advises_the_move(verdict)) == ("unknown", False)
     assert list(in_words(verdict))[3].endswith("it has since loaded another file.")
 
 
@@ -287,9 +288,10 @@ def test_a_watch_of_0_5_0_is_reported_as_then_and_goes_on(tmp_path: Path) -> Non
         assert advises_the_move(verdict_of(gone_on, f"# A comment.\n{config}"))
 
 
-def test_a_watch_of_0_6_0_is_reported_as_then_and_goes_on(tmp_path: Path) -> None:
-    path = Path(shutil.copy(WATCH_OF_0_6_0 / "amfast-shadow.gz", tmp_path))
-    config = (WATCH_OF_0_6_0 / "alertmanager.yml").read_text()
+@pytest.mark.parametrize("watch", [WATCH_OF_0_6_0, WATCH_OF_0_7_0], ids=["0.6.0", "0.7.0"])
+def test_a_watch_of_a_later_release_is_reported_as_then_and_goes_on(watch: Path, tmp_path: Path) -> None:
+    path = Path(shutil.copy(watch / "amfast-shadow.gz", tmp_path))
+    config = (watch / "alertmanager.yml").read_text()
     observed, gone_on = Observed(), Observed()
     with continued(path, observed.take) as journal:
         journal.add(["printed", observed.states[-1][1].config_digest, loads(config, "").original])

@@ -12,27 +12,24 @@ from amfast._ext.codec.pb import encode_entry
 from amfast.config.load import loads
 from amfast.model.timestamp import NS
 from amfast.shadow.node_facts import config_in
-from amfast.shadow.report import DIFFERENCES, in_words
+from amfast.shadow.report import in_words
 from amfast.shadow.rules import CLOSED_UNDER_MUTE
 from amfast.virtual.loop import START_NS
-from tests.support.manual import ROOT
 from tests.support.nodes import Nodes
-from tests.unit.shadow.watching import CONFIG, DISK, OUTAGE, SLOW, Story, advises_the_move, reasons
+from tests.unit.shadow.watching import (
+    CONFIG,
+    DISK,
+    OUTAGE,
+    SLOW,
+    Story,
+    advises_the_move,
+    assert_is_on_purpose,
+    reasons,
+)
 
-_MARKUP = re.compile(r"^[-|] |\*\*|\[|\]\(.*?\)")
 TEAMS = CONFIG.replace(
     'webhook_configs: [{url: "http://chat/"}]', 'msteamsv2_configs: [{webhook_url: "http://chat/"}]'
 )
-
-
-def assert_is_on_purpose(verdict, count: int = 1) -> None:
-    on_purpose = [
-        finding.judgement for finding in verdict.findings if finding.judgement.outcome == "onPurpose"
-    ]
-    assert len(on_purpose) == len(verdict.findings) == count
-    lines = [_MARKUP.sub("", line) for line in (ROOT / DIFFERENCES).read_text().splitlines()]
-    for judgement in on_purpose:
-        assert sum(line.startswith(judgement.manual) for line in lines) == 1, judgement.manual
 
 
 def test_a_resolution_under_a_mute_and_the_return_of_its_alert_are_different_on_purpose() -> None:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.config.load import loads
 from amfast.model.errors import AmfastError
@@ -11,10 +13,11 @@ from amfast.shadow.files import TriedFile
 from amfast.shadow.gossip import PulledState
 from amfast.shadow.node_facts import config_in
 from amfast.shadow.observed import Observed
-from amfast.shadow.report import in_words
+from amfast.shadow.report import DIFFERENCES, in_words
 from amfast.shadow.verdict import ShadowVerdict
 from amfast.shadow.watch import Watch
 from amfast.virtual.loop import START_NS
+from tests.support.manual import ROOT
 from tests.support.nodes import Nodes
 
 RULE = "{source_matchers: [alertname=Outage], target_matchers: [alertname=Slow]}"
@@ -35,6 +38,7 @@ OUTAGE = {"alertname": "Outage", "severity": "critical"}
 SLOW = {"alertname": "Slow"}
 DISK = {"alertname": "Disk"}
 LOOK_S = 15
+_MARKUP = re.compile(r"^[-|] |\*\*|\[|\]\(.*?\)")
 
 
 def verdict_of(observed: Observed, config: str = CONFIG, extra: str | None = None) -> ShadowVerdict:
@@ -48,6 +52,16 @@ def advises_the_move(verdict: ShadowVerdict) -> bool:
 
 def reasons(verdict: ShadowVerdict) -> set[tuple[str, str]]:
     return {(finding.judgement.outcome, finding.judgement.reason) for finding in verdict.findings}
+
+
+def assert_is_on_purpose(verdict, count: int = 1) -> None:
+    on_purpose = [
+        finding.judgement for finding in verdict.findings if finding.judgement.outcome == "onPurpose"
+    ]
+    assert len(on_purpose) == len(verdict.findings) == count
+    lines = [_MARKUP.sub("", line) for line in (ROOT / DIFFERENCES).read_text().splitlines()]
+    for judgement in on_purpose:
+        assert sum(line.startswith(judgement.manual) for line in lines) == 1, judgement.manual
 
 
 class Shadow:
