@@ -129,13 +129,13 @@ class Client:
         """Send the body to the simulated receiver that the URL's host names. Raises HttpError."""
         if not self._process.alive:
             raise HttpError("the process is gone", retry=False)
+        receiver = self._receivers[str(urlsplit(url).hostname)]
+        is_sent = self._node not in receiver.cut_off
         try:
             async with asyncio.timeout(timeout_s):
-                status = await self._receivers[str(urlsplit(url).hostname)].take(
-                    self._node, bytes(body or b"")
-                )
+                status = await receiver.take(self._node, bytes(body or b""))
         except TimeoutError:
-            raise HttpError(f"no answer within {timeout_s} s", suspect="timeout") from None
+            raise HttpError(f"no answer within {timeout_s} s", lost=is_sent, suspect="timeout") from None
         return Answer(status, b"", {})
 
     async def close(self) -> None:
