@@ -17,7 +17,7 @@ from amfast.model.cluster_health import (
     MemberHealth,
     Report,
 )
-from amfast.model.duplication import Duplication
+from amfast.model.duplication import DuplicateCause, Duplication
 from amfast.model.stranded import Stranded
 from amfast.model.timestamp import Time, format_ms
 
@@ -184,15 +184,15 @@ def _stranded(reports: Mapping[str, Report]) -> Iterator[Finding]:
             by_service[stranded.receiver, stranded.kind][member] = stranded
     for by_member in by_service.values():
         receiver, kind, group_keys, count = max(by_member.values(), key=attrgetter("count"))
-        incidents, stay, their, them = f"{count} incidents", "stay", "their", "them"
+        incidents, their, them = f"{count} incidents", "their", "them"
         if count == 1:
-            incidents, stay, their, them = "1 incident", "stays", "its", "it"
+            incidents, their, them = "1 incident", "its", "it"
         groups = ", ".join(group_keys)
         if count > len(group_keys):
             groups += f" and {count - len(group_keys)} more"
         text = (
-            f"{incidents} at {receiver}/{kind} {stay} open, since the configuration no longer has {their} "
-            f"destination: {groups}; close {them} at the service, "
+            f"{incidents} at {receiver}/{kind} may stay open, since the configuration no longer has {their} "
+            f"destination: {groups}; check at the service, and close {them} there "
             "or put the integration back until the alerts have ended"
         )
         yield Finding("stranded", tuple(by_member), text)
@@ -204,10 +204,13 @@ def _duplicates(reports: Mapping[str, Report]) -> Iterator[Finding]:
     for member, report in reports.items():
         for duplication in report.duplications:
             by_cause[duplication.cause][member] = duplication
-    for by_member in by_cause.values():
+    for cause, by_member in by_cause.items():
         integrations = _listed(sorted({each.integration for each in by_member.values()}))
         advice = max(by_member.values(), key=attrgetter("took_ms")).advice
-        text = f"several members send the same notifications, lately to {integrations}. The likely cause: {advice}"
+        if cause == DuplicateCause.UNANSWERED:
+            text = f"{integrations} may get the same notifications several times: {advice}"
+        else:
+            text = f"several members send the same notifications, lately to {integrations}. The likely cause: {advice}"
         yield Finding("duplicates", tuple(by_member), text)
 
 

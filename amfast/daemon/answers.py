@@ -49,15 +49,12 @@ class AnsweringParts:
         self.logged: PeerNotifications | None = None
         """This knows what other nodes have notified. It is None if clustering is off."""
 
-    def watch_duplicates(
-        self, peer_timeout_s: float, last_peer_wait_s: Callable[[], float]
-    ) -> Duplicates | None:
-        """Begin to compare the peers' notifications with those of this node. Returns None if clustering is off."""
-        if self.members is not None:
-            cause = self.members.cause_of_duplicates
-            self._duplicates = Duplicates(
-                self._nflog, peer_timeout_s, last_peer_wait_s, cause, self._clock, logger("cluster")
-            )
+    def watch_duplicates(self, peer_timeout_s: float, last_peer_wait_s: Callable[[], float]) -> Duplicates:
+        """Begin to count the notifications that are sent again."""
+        cause = None if self.members is None else self.members.cause_of_duplicates
+        self._duplicates = Duplicates(
+            self._nflog, peer_timeout_s, last_peer_wait_s, cause, self._clock, logger("dispatcher")
+        )
         return self._duplicates
 
     def duplications(self) -> tuple[Duplication, ...]:

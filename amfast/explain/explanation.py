@@ -245,6 +245,18 @@ class PastMessage(NamedTuple):
     """This is equal for notifications with the same alerts."""
     node: str
     at_ns: int
+    destination: str
+    """This is equal for a destination at all nodes. If the record lacks it, the integration's name stands in."""
+
+
+class UnansweredAttempt(NamedTuple):
+    """An attempt in the history that has had the alert, and may have arrived."""
+
+    integration: tuple[str, str]
+    fires: bool
+    node: str
+    """This is empty without clustering."""
+    is_retried: bool
 
 
 @dataclass(slots=True)
@@ -295,6 +307,8 @@ class LastFiring:
     """By receiver, the cause that its group has recorded. Earlier versions have recorded none."""
     messages: list[PastMessage] = field(default_factory=list)
     """The notifications of its incident whose nodes are known, the earliest first."""
+    unanswered_attempts: list[UnansweredAttempt] = field(default_factory=list)
+    """Those of its incident. Of a node's attempts that fail alike, the history has only the first."""
     named_ns: dict[tuple[str, str], int] = field(default_factory=dict)
     """When a notice has named it as over to an integration."""
     no_news: set[str] = field(default_factory=set)

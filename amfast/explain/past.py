@@ -7,7 +7,14 @@ from dataclasses import replace
 from itertools import chain
 from typing import Any, Final
 
-from amfast.explain.explanation import LastFiring, LastNotification, PastMessage, PastMute, PastRoute
+from amfast.explain.explanation import (
+    LastFiring,
+    LastNotification,
+    PastMessage,
+    PastMute,
+    PastRoute,
+    UnansweredAttempt,
+)
 from amfast.explain.roles import is_fallback, recorded_owner
 from amfast.model.alert import NEVER_NS
 from amfast.model.duration import parse_duration
@@ -171,6 +178,12 @@ def _last_incident(mentions: Sequence[Mention]) -> tuple[LastFiring, Sequence[Me
         for mention in chain.from_iterable(firings)
         if "checksum" in mention.entry and "node" in mention.entry
     ][::-1]
+    past.unanswered_attempts = [
+        _unanswered_attempt(mention)
+        for mention in chain.from_iterable(firings)
+        if mention.entry.get("mayHaveArrived")
+        and not mention.entry["error"].startswith((NEVER_ARRIVED, NEVER_CONFIRMED))
+    ]
     past.lacks_start = not any(mention.kind == "fired" for mention in firings[-1])
     past.incident_began_ns = _incident_began_ns(events[: sum(map(len, firings))])
     _note_mutes(past, [mention for mention in reversed(mentions) if mention.kind in MUTES])
@@ -429,9 +442,17 @@ def _notification(mention: Mention) -> LastNotification:
 def _message(mention: Mention) -> PastMessage:
     entry = mention.entry
     fires = mention.alert["state"] == "firing"
+    name = _integration(mention)
+    destination = entry.get("destination", name[1])
     return PastMessage(
-        _integration(mention), entry["group"]["id"], fires, entry["checksum"], entry["node"], mention.at_ns
+        name, entry["group"]["id"], fires, entry["checksum"], entry["node"], mention.at_ns, destination
     )
+
+
+def _unanswered_attempt(mention: Mention) -> UnansweredAttempt:
+    entry = mention.entry
+    fires = mention.alert["state"] == "firing"
+    return UnansweredAttempt(_integration(mention), fires, entry.get("node") or "", entry["triesAgain"])
 
 
 def _error(mention: Mention) -> str:

@@ -23,6 +23,8 @@ class DuplicateCause(StrEnum):
     CONFIGURATIONS = "configurations"
     COLLISION = "collision"
     GOSSIP = "gossip"
+    UNANSWERED = "unanswered"
+    """An attempt has left the node and got no answer. Only the service knows whether its repeat is a duplicate."""
 
 
 _ADVICE: Final[dict[str, str]] = {
@@ -47,11 +49,15 @@ _ADVICE: Final[dict[str, str]] = {
         "gossip comes late or is lost; check the network between the members and their CPU, "
         "or raise --cluster.peer-timeout"
     ),
+    DuplicateCause.UNANSWERED: (
+        "attempts get no answer within {took} and are repeated, although they may have arrived; check at the service, "
+        "and if it is only slow, raise the integration's timeout, which group_interval limits"
+    ),
 }
 
 
 class Duplication(NamedTuple):
-    """That other members keep sending what a node has sent."""
+    """That what a node has sent keeps being sent again."""
 
     cause: str
     """A member of a later version may know more than those of :class:`DuplicateCause`."""

@@ -1194,6 +1194,9 @@ components:
         checksum:
           type: string
           description: In a cluster, this is equal for notifications with the same firing and resolved alerts, whatever the filter.
+        destination:
+          type: string
+          description: In a cluster, this tells a receiver's destinations apart, whatever position each node gives them.
         fromLog: &fromLog {type: boolean, description: Only the notification log shows this notification.}
         error: {type: string, description: One that begins with `never arrived` means that the alerts will not be sent there.}
         warning: {type: string, description: What did not work of a notification that was delivered.}

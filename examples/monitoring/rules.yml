@@ -79,7 +79,7 @@ groups:
     for: 40m
     labels: {severity: warning}
     annotations:
-      summary: Several nodes keep sending the same notifications
+      summary: The same notifications keep being sent again
       description: The label cause of amfast_notifications_duplicated_total has the likely cause, and amfast-tool cluster the remedy.
   - alert: AmfastAlertsNotShared
     expr: >-

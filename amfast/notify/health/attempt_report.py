@@ -127,6 +127,16 @@ class AttemptReport:
         attempt.may_have_arrived |= self.is_unanswered or (error is not None and error.may_have_arrived)
         if attempt.may_have_arrived:
             self._attempts.unanswered_ns = self._context.clock.now_ns()
+        if self._has_hung() if error is None else error.may_have_arrived:
+            self._count_unanswered(attempt.took_us)
+
+    def _count_unanswered(self, took_us: int) -> None:
+        """This node or a peer will repeat the attempt. A service that keeps one thing for a group merges that."""
+        self.attempt.unanswered_count += 1
+        duplicates = self._context.counts.duplicates
+        if duplicates is not None and not block_of(self._integration.kind).kept_for_a_group:
+            name = f"{self._flush.receiver}/{self._name}"
+            duplicates.note_unanswered(name, took_us, self.attempt.unanswered_count)
 
     def delivered(self, notification: Notification, waited_us: int) -> None:
         """Report a success, and how long the notification has waited for its destination."""

@@ -56,6 +56,8 @@ class Attempt:
     """Whether the service has given no answer at all."""
     may_have_arrived: bool = False
     """Whether one of the attempts that have failed in a row has left the node and got no answer."""
+    unanswered_count: int = 0
+    """How many of them have waited for their answer in vain."""
 
     @property
     def is_outdated(self) -> bool:
@@ -122,6 +124,7 @@ class Attempts:
             attempt.outage = failed.outage
             attempt.first_began_us = failed.first_began_us
             attempt.may_have_arrived = failed.may_have_arrived
+            attempt.unanswered_count = failed.unanswered_count
             self._failing[group_key] = attempt
 
     def fail(

@@ -2,6 +2,8 @@
 
 Of two entries of the log only the later one is sure to reach all members. So a duplicate is counted by the node whose
 entry it replaces, and the counts of the members add up: of three that send, the first and the second each count one.
+
+An attempt that gets no answer leaves no entry, although it may have arrived. Its node counts it, even a single one.
 """
 
 from __future__ import annotations
@@ -31,6 +33,8 @@ _OCCASIONS_WITHIN_US: Final = 3_600_000_000
 """Duplicates go on if there are ``_OCCASIONS`` within this time."""
 _OVER_US: Final = 1_800_000_000
 """They have ended if there was none for this long."""
+_UNANSWERED_IN_A_ROW: Final = 3
+"""So many attempts at one message without an answer are no accident, however short the time."""
 _JUDGED_MAX: Final = 50
 _LATE_SHARE: Final = 0.75
 """A notification that takes this share of the peer timeout leaves its entry too little time to reach the peers."""
@@ -55,21 +59,22 @@ class _Duplicate(NamedTuple):
 
 
 class Duplicates:
-    """``fault_of_cluster`` gives the cause that the list of members shows, if it shows one."""
+    """``fault_of_cluster`` gives the cause that the list of members shows, if any. A single node has None."""
 
     def __init__(
         self,
         nflog: NotificationLog,
         peer_timeout_s: float,
         last_peer_wait_s: Callable[[], float],
-        fault_of_cluster: Callable[[], DuplicateCause | None],
+        fault_of_cluster: Callable[[], DuplicateCause | None] | None,
         clock: Clock,
         log: logging.Logger,
     ) -> None:
+        self.is_clustered = fault_of_cluster is not None
         self._nflog = nflog
         self._late_us = max(peer_timeout_s * _LATE_SHARE, 0.5) * 1e6
         self._last_peer_wait_s = last_peer_wait_s
-        self._fault_of_cluster = fault_of_cluster
+        self._fault_of_cluster = fault_of_cluster or (lambda: None)
         self._clock = clock
         self._log = log
         self._sent: OrderedDict[Key, tuple[int, int, int, int, int, int]] = OrderedDict()
@@ -92,6 +97,11 @@ class Duplicates:
         if repeat_interval_ns and (entry := self._nflog.peek(key)) is not None:
             digest = hash((entry.firing, entry.resolved))
             sent[key] = digest, entry.timestamp_ns, due_us, sent_us, now_us, repeat_interval_ns
+
+    def note_unanswered(self, integration: str, took_us: int, in_a_row: int) -> None:
+        """Count an attempt that may have arrived. ``in_a_row`` is how many such its message has had."""
+        duplicate = _Duplicate(self._clock.monotonic_us(), DuplicateCause.UNANSWERED, integration, took_us)
+        self._count(duplicate, is_lasting=in_a_row >= _UNANSWERED_IN_A_ROW)
 
     def forget_sent(self) -> None:
         """After a reload, a key may stand for another destination."""
@@ -121,7 +131,9 @@ class Duplicates:
         if elapsed_ns < sent.repeat_interval_ns and min(elapsed_ns, abs(apart_ns)) < soon_ns:
             name = f"{entry.receiver}/{entry.integration}[{entry.idx}]"
             cause = self._cause(sent, elapsed_ns, apart_ns)
-            self._count(_Duplicate(now_us, cause, name, sent.answered_us - sent.sent_us))
+            duplicate = _Duplicate(now_us, cause, name, sent.answered_us - sent.sent_us)
+            # A slow answer is no accident of timing: each one that is as slow has a duplicate.
+            self._count(duplicate, is_lasting=cause is DuplicateCause.SLOW_RECEIVER)
 
     def _cause(self, sent: _Sent, elapsed_ns: int, apart_ns: int) -> DuplicateCause:
         if sent.answered_us - sent.sent_us >= self._late_us:
@@ -134,7 +146,7 @@ class Duplicates:
             DuplicateCause.COLLISION if abs(apart_ns) < COLLISION_NS else DuplicateCause.GOSSIP
         )
 
-    def _count(self, duplicate: _Duplicate) -> None:
+    def _count(self, duplicate: _Duplicate, *, is_lasting: bool) -> None:
         now_us, occasions_us = duplicate.seen_us, self._occasions_us
         self._counts[duplicate.cause] += 1
         self._latest.append(duplicate)
@@ -142,19 +154,22 @@ class Duplicates:
             occasions_us.append(now_us)
         is_warned = now_us < self._warned_until_us
         is_frequent = len(occasions_us) == _OCCASIONS and now_us - occasions_us[0] <= _OCCASIONS_WITHIN_US
-        # A slow answer is no accident of timing: each one that is as slow has a duplicate.
-        if is_warned or is_frequent or duplicate.cause is DuplicateCause.SLOW_RECEIVER:
+        if is_warned or is_frequent or is_lasting:
             self._warned_until_us = now_us + _OVER_US
         if not is_warned:
             for duplication in self.going_on():
                 attrs = {"integration": duplication.integration, "likely_cause": duplication.advice}
-                self._log.warning("Several members send the same notifications", extra={"attrs": attrs})
+                text = "Several members send the same notifications"
+                if duplication.cause == DuplicateCause.UNANSWERED:
+                    text = "Notifications may arrive several times"
+                self._log.warning(text, extra={"attrs": attrs})
 
     def metrics(self) -> Iterator[Family]:
         yield Family(
             "amfast_notifications_duplicated_total",
             "counter",
-            "Notifications of this node that another member has sent again, by the likely cause.",
+            "Notifications of this node that another member has sent again, by the likely cause. "
+            "The cause `unanswered` counts attempts without an answer, which may have arrived.",
             [((cause.value,), count) for cause, count in self._counts.items()],
             ("cause",),
         )

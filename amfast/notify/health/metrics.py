@@ -50,7 +50,7 @@ class NotifyCounts:
         self.short_flushes = self.long_flushes = 0
         self.decisions = self.decisions_of_rules = 0
         self.duplicates: Duplicates | None = None
-        """This is None if clustering is off."""
+        """This is None until the node has started."""
 
     def of(self, integration: str, receiver: str) -> IntegrationCounts:
         """The counters for the notifications of a receiver through a kind of integration."""

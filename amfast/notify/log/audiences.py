@@ -33,10 +33,10 @@ ROUTING_BYTES: Final = 2
 SHARERS_END: Final = 16
 """A stamp has only the remainder of its ``sharers`` by this."""
 _UNKNOWN_ROUTING: Final = bytes(ROUTING_BYTES)
-_STAMP_BYTES: Final = 13
+STAMP_BYTES: Final = 13
 _SUFFIXES: Final = (*SIDE_SUFFIXES, FAILING)
 """The entries with these ends of their receivers go wherever their record goes."""
-_PARKED: Final = lazy_regex(rf"\(to ([0-9a-f]{{{2 * _STAMP_BYTES}}})\) ")
+_PARKED: Final = lazy_regex(rf"\(to ([0-9a-f]{{{2 * STAMP_BYTES}}})\) ")
 _HOMES_MAX: Final = 10_000
 _EARLIER_MAX: Final = 8
 
@@ -141,12 +141,12 @@ class Audiences:
 
     def is_at_home(self, entry: EntryFields) -> bool:
         """Whether a filed entry is that of an integration here, and was surely written under the same routes."""
-        routing = entry.unknown.partition(STAMP_HEAD)[2][_STAMP_BYTES:]
+        routing = entry.unknown.partition(STAMP_HEAD)[2][STAMP_BYTES:]
         return routing == self.routing and entry[1:4] in self.listed
 
     def is_of_other_routes(self, entry: EntryFields) -> bool:
         """Whether an entry was surely written under other routes, which may have given its group other alerts."""
-        return entry.unknown.partition(STAMP_HEAD)[2][_STAMP_BYTES:] not in (
+        return entry.unknown.partition(STAMP_HEAD)[2][STAMP_BYTES:] not in (
             b"",
             _UNKNOWN_ROUTING,
             self.routing,
@@ -161,7 +161,7 @@ class Audiences:
     def filed(self, entry: EntryFields) -> EntryFields:
         """The entry under the key that it has in this configuration. If that is its own, it is the same object."""
         key = entry[:4]
-        stamp = entry.unknown.partition(STAMP_HEAD)[2][:_STAMP_BYTES]
+        stamp = entry.unknown.partition(STAMP_HEAD)[2][:STAMP_BYTES]
         if (filed := self.key_for(key, stamp or self._stamp_at(key[1:], entry.timestamp_ns))) is key:
             return entry
         return self.stamped(entry)._replace(receiver=filed[1], idx=filed[3])
@@ -173,7 +173,7 @@ class Audiences:
     def key_for(self, key: Key, stamp: bytes) -> Key:
         """Where something belongs that has this key and stamp. If it stays, the key is the same object."""
         name, route = key[1:], route_in(key[0])
-        if len(stamp) != _STAMP_BYTES or (
+        if len(stamp) != STAMP_BYTES or (
             self._stamps.get(name) == stamp and route in self.listed[name].routes
         ):
             return key

@@ -19,6 +19,7 @@ from amfast.events import (
 )
 from amfast.matching.matcher import MatcherError, MatcherMode, parse_matcher
 from amfast.model.lazy_regex import lazy_regex
+from amfast.notify.log.destination_details import destination_details
 from amfast.notify.log.log_keys import IntegrationName
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.receiver_data import (
@@ -94,9 +95,10 @@ class PeerNotifications:
             if notes:
                 sent = _with_notes(sent, notes)
             receiver, owner = notified_and_owner(entry.receiver)
+            details = sent.details + destination_details(entry)
             if owner != receiver:
-                sent = sent._replace(details=sent.details + fallback_details(owner))
-            to_history(sent)
+                details += fallback_details(owner)
+            to_history(sent._replace(details=details))
 
     def _note(self, entry: EntryFields) -> tuple[Writer, tuple[int, ...], dict[str, str]] | None:
         """Note the latest notification, and return its writer, resolutions and notes; None if there was none."""

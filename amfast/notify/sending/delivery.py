@@ -34,6 +34,7 @@ from amfast.notify.health.failed_addresses import FailedAddresses
 from amfast.notify.health.failing import note_abandoned
 from amfast.notify.health.failure_log import has_failed
 from amfast.notify.health.losses import report_loss
+from amfast.notify.log.destination_details import destination_details
 from amfast.notify.log.log_keys import Key, log_key
 from amfast.notify.log.nflog import COLLISION_NS
 from amfast.notify.log.receiver_data import (
@@ -496,7 +497,7 @@ class Delivery(DeliveryRecords):
         at_ns = nflog.record(
             key, due.firing, due.resolved, interval_ns, data, is_on_time=is_on_time, hides_firing=hides_firing
         )
-        if (duplicates := self.context.counts.duplicates) is not None:
+        if (duplicates := self.context.counts.duplicates) is not None and duplicates.is_clustered:
             duplicates.note_entry(
                 key, due_us, sent_us, case.flush.repeat_interval_ns if due.sent_alerts else 0
             )
@@ -535,6 +536,8 @@ class Delivery(DeliveryRecords):
             attempt = self.attempts.of(flush.group_key)
             attempts = 1 if attempt is None else attempt.number
             details = recording.annotations_sent(notification.alerts)
+            if (duplicates := self.context.counts.duplicates) is not None and duplicates.is_clustered:
+                details += destination_details(self.context.nflog.peek(due.key))
             if waited_us := outgoing.waited_us:
                 details += wait_details(waited_us)
             if notification.trouble:

@@ -4,10 +4,12 @@ import pytest
 
 from amfast.model.timestamp import NS
 from amfast.notify.health import duplicates
+from tests.support.edits import DB1, config, hook
 from tests.support.health import BY_ALERT, CONFIG, health, reload
 from tests.support.nodes import Nodes
 
 LINE = "Several members send the same notifications"
+IMPATIENT = config({"team": [hook("page", timeout="10s")]}, group_interval="5m")
 
 
 def counted(nodes):
@@ -109,7 +111,7 @@ def test_repeats_that_two_nodes_send_in_turn_are_no_duplicates(repeat_interval):
             nodes.receivers["page"].cut_off = {turn % 2}
             nodes.pass_s(330)
         assert {notification.node for notification in nodes.notified} == {0, 1}
-        assert counted(nodes) == {}
+        assert counted(nodes).keys() == {"unanswered"}  # The attempts of the node that is cut off hang.
 
 
 @pytest.mark.parametrize("send_resolved", ["true", "false"])
@@ -120,7 +122,7 @@ def test_changes_that_two_nodes_send_in_turn_are_no_duplicates(send_resolved):
             nodes.post({"i": "a"}, ends_in_s=0 if turn % 2 else 1000)
             nodes.pass_s(50)
         assert {notification.node for notification in nodes.notified} == {0, 1}
-        assert counted(nodes) == {}
+        assert counted(nodes).keys() == {"unanswered"}  # The attempts of the node that is cut off hang.
 
 
 def test_of_a_storm_only_the_first_notifications_are_remembered_and_later_ones_take_their_place(monkeypatch):
@@ -147,4 +149,53 @@ def test_retries_that_use_up_the_peer_timeout_are_the_cause():
         nodes.pass_s(40)
         heal()
         nodes.pass_s(100)
-        assert (len(nodes.notified), counted(nodes)) == (2, {"delayed": 1})
+        assert (len(nodes.notified), counted(nodes)) == (2, {"delayed": 1, "unanswered": 1})
+
+
+@pytest.mark.parametrize("count", [1, 3])
+def test_attempts_that_time_out_and_are_repeated_are_counted_and_the_warning_names_the_timeout(count, caplog):
+    with Nodes(IMPATIENT, count) as nodes:
+        slow_down(nodes, 12)
+        nodes.post(DB1)
+        nodes.pass_s(130)
+        nodes.receivers["page"].mode = "well"
+        nodes.pass_s(400)
+        assert len(nodes.notified) > 5
+        assert counted(nodes) == {"unanswered": len(nodes.notified) - 1}
+        (warning,) = warnings(nodes)
+        assert warning.startswith("team/webhook[0] may get the same notifications several times")
+        assert "no answer within 10s" in warning
+        assert "raise the integration's timeout" in warning
+        assert caplog.messages.count("Notifications may arrive several times") == count
+        nodes.pass_s(1800)
+        assert warnings(nodes) == []
+
+
+def test_one_attempt_without_an_answer_is_only_counted():
+    with Nodes(IMPATIENT, 1) as nodes:
+        slow_down(nodes, 12)
+        nodes.post(DB1)
+        nodes.pass_s(35)
+        nodes.receivers["page"].mode = "well"
+        nodes.pass_s(100)
+        assert (len(nodes.notified), counted(nodes), warnings(nodes)) == (2, {"unanswered": 1}, [])
+
+
+def test_an_attempt_that_the_next_flush_cuts_off_and_repeats_is_counted():
+    with Nodes(config({"team": ["page"]}), 1) as nodes:
+        nodes.receivers["page"].mode = "swallows"
+        nodes.post(DB1)
+        nodes.pass_s(400)
+        assert len(nodes.notified) > 1
+        assert counted(nodes) == {"unanswered": len(nodes.notified) - 1}
+
+
+@pytest.mark.parametrize("mode", ["fails", "refuses"])
+def test_retries_after_an_error_are_no_duplicates(mode):
+    with Nodes(IMPATIENT, 1) as nodes:
+        nodes.receivers["page"].mode = mode
+        nodes.post(DB1)
+        nodes.pass_s(130)
+        nodes.receivers["page"].mode = "well"
+        nodes.pass_s(400)
+        assert (len(nodes.notified), counted(nodes)) == (1, {})

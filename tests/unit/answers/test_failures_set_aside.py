@@ -81,9 +81,10 @@ def test_a_node_that_was_off_the_network_leaves_a_warning_if_nothing_was_deliver
         heal()
         nodes.pass_s(900)
         assert failing(nodes) == []
-        assert warnings(nodes) == [
-            "page/webhook[0] has delivered nothing since a node could reach neither it nor its peers"
-        ]
+        unanswered, doubt = warnings(nodes)
+        assert unanswered.endswith("although they may have arrived")
+        assert doubt.startswith("page/webhook[0] has delivered nothing since")
+        assert doubt.endswith("since a node could reach neither it nor its peers")
 
 
 @pytest.mark.parametrize(("mode", "is_peer_killed"), [("fails", False), ("hangs", True), ("refuses", True)])

@@ -186,10 +186,10 @@ def test_incidents_that_stay_open_are_one_warning_however_many_members_know_of_t
         answer = health(nodes)
     many, one = (warning for warning in answer.warnings if warning.kind == "stranded")
     assert (answer.verdict, len(many.members)) == ("ok", 2)
-    assert many.text.startswith("7 incidents at db/pagerduty stay open")
-    assert '{}:{host="c"} and 4 more; close them at the service' in many.text
-    assert one.text.startswith("1 incident at web/jira stays open")
-    assert 'destination: {}:{host="a"}; close it' in one.text
+    assert many.text.startswith("7 incidents at db/pagerduty may stay open")
+    assert '{}:{host="c"} and 4 more; check at the service, and close them there' in many.text
+    assert one.text.startswith("1 incident at web/jira may stay open")
+    assert 'destination: {}:{host="a"}; check at the service, and close it there' in one.text
 
 
 def test_a_member_of_a_later_version_with_another_view_is_understood():

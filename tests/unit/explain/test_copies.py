@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.edits import DB1, config, edit, heard, hook
 from tests.support.health import CONFIG
 from tests.support.nodes import Nodes
 
@@ -41,3 +42,47 @@ def test_repeats_and_changes_that_nodes_send_in_turn_are_no_copies(tmp_path: Pat
                 nodes.post({"i": str(turn)})
         assert {notification.node for notification in nodes.notified} == {0, 1}
         assert on_copies(nodes) == []
+
+
+def on_db1(nodes: Nodes, words: str) -> list[str]:
+    (alert,) = nodes.explain("instance=db1", step_s=0.05)[1]
+    return [sentence for sentence in alert["sentences"] if words in sentence]
+
+
+@pytest.mark.parametrize(("odd_node", "hooks"), [(0, ["page"]), (2, ["page", "chat"])])
+def test_two_destinations_at_one_position_get_no_copies(
+    tmp_path: Path, odd_node: int, hooks: list[str]
+) -> None:
+    with Nodes(config({"team": ["chat"]}), 3, "page chat").with_histories(tmp_path) as nodes:
+        edit(nodes, config({"team": hooks}), only=odd_node)
+        nodes.post(DB1)
+        nodes.pass_s(200)
+        assert heard(nodes, "page") == heard(nodes, "chat") == ["firing"]
+        assert on_db1(nodes, "got the same") == []
+
+
+def test_one_destination_at_two_positions_gets_copies(tmp_path: Path) -> None:
+    with Nodes(config({"team": ["chat"]}), 3, "page chat").with_histories(tmp_path) as nodes:
+        edit(nodes, config({"team": ["page", "chat"]}), only=2)
+        nodes.receivers["chat"].mode, nodes.receivers["chat"].late_s = "late", 40
+        nodes.post(DB1)
+        nodes.pass_s(200)
+        assert heard(nodes, "chat") == ["firing"] * 3
+        (sentence,) = on_db1(nodes, "got the same")
+        assert "got the same notification 3 times" in sentence
+
+
+@pytest.mark.parametrize("count", [1, 3])
+def test_attempts_without_an_answer_may_have_been_copies(tmp_path: Path, count: int) -> None:
+    with Nodes(config({"team": [hook("page", timeout="10s")]}), count).with_histories(tmp_path) as nodes:
+        nodes.receivers["page"].mode, nodes.receivers["page"].late_s = "late", 12
+        nodes.post(DB1)
+        nodes.pass_s(130)
+        (while_failing,) = on_db1(nodes, "more than once")
+        nodes.receivers["page"].mode = "well"
+        nodes.pass_s(200)
+        (sentence,) = on_db1(nodes, "more than once")
+        assert sentence == while_failing
+        assert sentence.startswith("team/webhook[0] may have got a notification more than once")
+        assert sentence.endswith("without an answer may have arrived.")
+        assert count == 1 or all(node.app.answers.members.name in sentence for node in nodes.nodes)
