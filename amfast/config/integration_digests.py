@@ -10,7 +10,7 @@ from typing import Final
 
 from amfast.config.files import read_secret
 from amfast.config.kinds import JoinedName, Secret
-from amfast.config.receivers.common import block_of, value_of
+from amfast.config.receivers.common import block_of, header_values, value_of
 from amfast.config.schema import rows_of
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import IntegrationConfig
@@ -44,8 +44,9 @@ def audience_digest(config: IntegrationConfig, receiver_name: str) -> bytes:
 
 
 def credentials_digest(config: IntegrationConfig) -> bytes:
-    """Tells apart integrations with one audience, by their secrets and files as written, and a webhook's payload."""
+    """Tells apart integrations with one audience, by secrets, files and headers as written, and by a payload."""
     credentials = [_written_text(value) for value in _credentials(config)]
+    credentials += map(ascii, header_values(config).items())
     return _hashed([credentials, _plain(getattr(config, "payload", None))])[:_CREDENTIALS_BYTES]
 
 

@@ -29,11 +29,16 @@ _TEXT_KEYS: Final = ("text", "message", "message_text", "content")
 _JSON: Final = lazy_regex(r"""\s*(?:\{\s*"|\{\{[^{}]*\btoJson\b[^{}]*\}\}\s*$)""")
 """A template that begins as an object does, or that is one call of ``toJson``."""
 _CHAT_TIMEOUT_S: Final = 60
-_USER_KEYS: Final = (
+USER_KEYS: Final = (
     "http_config.basic_auth.username",
     "http_config.basic_auth.username_file",
     "http_config.oauth2.client_id",
 )
+_READER_HEADER: Final = lazy_regex(
+    r"(?i)(?!.*(?:token|secret|passw|auth|key|sign))(?:.*[-_])?"
+    r"(?:tenant|org|organi[sz]ation|team|channel|room|topic|recipient|to)s?(?:[-_]?(?:id|name))?$"
+)
+"""The names of headers that plainly choose who reads a message, such as ``X-Scope-OrgID``."""
 _NO_AUDIENCE: Final = lazy_regex(r"password|^(?:http|tls)_config$|_ns$")
 _AUDIENCE_WORD: Final = lazy_regex(
     r"(?:^|_)(?:to|cc|bcc|channel|room|chat|thread|topic|stream|user|recipient|responder|team|project|phone|number"
@@ -149,6 +154,13 @@ def value_of(block: object, path: str) -> object:
     return block
 
 
+def header_values(config: object) -> dict[str, tuple[str, ...]]:
+    """The ``values`` of an integration's HTTP headers, in the order of their names."""
+    http_config: HttpConfig | None = getattr(config, "http_config", None)
+    headers = (http_config and http_config.http_headers) or ()
+    return dict(sorted((canonical(name), header.values) for name, header in headers if header.values))
+
+
 def listed(text: str, separator: str) -> tuple[str, ...]:
     """The names in a list of recipients. A template counts as a whole."""
     names = [text] if TEMPLATE_MARK in text else text.split(separator)
@@ -182,12 +194,16 @@ class HttpIntegration(IntegrationBlock):
     """The HTTP settings, which are None until the global ones are filled in."""
 
     def audience(self) -> dict[str, object]:
-        """A gateway may also choose the tenant by the name of the user, or by a header."""
-        headers = (self.http_config and self.http_config.http_headers) or ()
+        """A gateway, which may stand before any kind, may also choose the tenant by the user's name or a header.
+
+        Most headers hold a token or name the sender, and their edit must send nothing again, so they count as
+        credentials. But a new value in one that is named for a reader is a new reader, who would miss what fires.
+        """
+        readers = {name: values for name, values in header_values(self).items() if _READER_HEADER.match(name)}
         return {
             **IntegrationBlock.audience(self),
-            **{name: value_of(self, name) for name in _USER_KEYS},
-            **{f"header {canonical(name)}": header.values for name, header in headers},
+            **{name: value_of(self, name) for name in USER_KEYS},
+            **{f"header {name}": values for name, values in readers.items()},
         }
 
     def checked(self, cursor: YamlCursor) -> Self:

@@ -41,6 +41,7 @@ def audience(kind: str, keys: str, receiver: str = "r") -> bytes:
         ("webhook", "url: 'http://X:pw@gateway/'"),
         ("webhook", HOOK + ", http_config: {basic_auth: {username: X, password: p}}"),
         ("webhook", HOOK + ", http_config: {http_headers: {Tenant: {values: [X]}}}"),
+        ("webhook", HOOK + ", http_config: {http_headers: {x-scope-orgid: {values: [X]}}}"),
         ("email", "to: X@x"),
         ("email", "to: a@x, headers: {bcc: X@x}"),
         ("email", "to: a@x, smarthost: 'X:25'"),
@@ -67,6 +68,10 @@ def test_another_address_or_recipient_is_another_audience(kind: str, keys: str) 
         ("webhook", HOOK + ", http_config: {basic_auth: {username: u, password: X}}"),
         ("webhook", HOOK + ", http_config: {authorization: {credentials_file: X}}"),
         ("webhook", HOOK + ", http_config: {http_headers: {Key: {secrets: [X]}}}"),
+        ("webhook", HOOK + ", http_config: {http_headers: {Api-Key: {values: [X]}}}"),
+        ("webhook", HOOK + ", http_config: {http_headers: {Tenant-Token: {values: [X]}}}"),
+        ("webhook", HOOK + ", http_config: {http_headers: {Reply-Mode: {values: [X]}}}"),
+        ("pagerduty", "routing_key: k, http_config: {http_headers: {Source: {values: [X]}}}"),
         ("webhook", HOOK + ", payload: {text: X}"),
         ("email", "to: a@x, auth_username: u, auth_password: X"),
         ("slack", "app_token: X, channel: c"),
@@ -107,6 +112,11 @@ def test_a_rename_and_edits_of_form_keep_both_digests(kind: str, before: str, af
 def test_the_name_of_the_receiver_counts_where_a_template_may_read_it(channel: str, counts: bool) -> None:
     keys = f"app_token: t, channel: '{channel}'"
     assert (audience("slack", keys, "a") != audience("slack", keys, "b")) is counts
+
+
+def test_a_new_header_keeps_the_audience() -> None:
+    with_header = HOOK + ", http_config: {http_headers: {X-Source: {values: [am]}}}"
+    assert audience("webhook", with_header) == audience("webhook", HOOK)
 
 
 def test_nodes_with_one_file_agree_whatever_their_folders_secret_files_and_variables(
