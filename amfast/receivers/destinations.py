@@ -25,7 +25,7 @@ from amfast.model.news import MessageListing
 from amfast.model.notification import Notification, NotifyError
 from amfast.model.pace import ChatOf, Destination, DestinationOf, Pace, Rate, TemplatedAddress
 from amfast.receivers.notifier import secrets_of, text_in_file
-from amfast.receivers.services import service_behind
+from amfast.receivers.services import login_at_gateway, service_behind
 from amfast.receivers.slack import is_edit
 from amfast.template.data import data_of
 from amfast.template.errors import TemplateError
@@ -59,7 +59,7 @@ def destination_of(
     texts = [text for key in config.destination_keys() for text in _texts(key, value_of(config, key))]
     if isinstance(config, TelegramConfig) and config.chat_id_file and _PRIVATE_CHAT.fullmatch(texts[-1]):
         config = replace(config, chat_id=int(texts[-1]))
-    make = partial(_of_service, config, receiver)
+    make = partial(_of_service, config, receiver, login_at_gateway(config))
     if isinstance(config, SlackConfig) and config.update_message:
         make = partial(_with_edits, make)
     if isinstance(config, WechatConfig):
@@ -116,8 +116,10 @@ def address_of(config: IntegrationConfig, templates: Renderer) -> TemplatedAddre
     )
 
 
-def _of_service(config: IntegrationConfig, receiver: Receiver | None, texts: Sequence[str]) -> Destination:
-    service, address = service_behind(config, texts)
+def _of_service(
+    config: IntegrationConfig, receiver: Receiver | None, login: Sequence[str], texts: Sequence[str]
+) -> Destination:
+    service, address = service_behind(config, texts, login)
     return _destination(service.kind, service.pace(), receiver, address)
 
 

@@ -25,6 +25,7 @@ class DiscordConfig(HttpIntegration):
         r"/api/webhooks/\1",
         usual_host="discord.com",
         telltale=r"/api/(?:v\d+/)?webhooks/\d+/[^/?]+/slack(?:\?|$)",
+        uncounted=("wait", "thread_id", "with_components"),
     )
     notice_bytes: ClassVar = 2000
     is_chat: ClassVar = True

@@ -65,7 +65,10 @@ class DingtalkConfig(ProtectedRobotConfig):
 
     kind: ClassVar[str] = "dingtalk"
     service_url: ClassVar = ServiceUrl(
-        r"oapi\.dingtalk\.com", r"/robot/send\?(?:.*&)?(access_token=[^&]*)", r"/robot/send?\1"
+        r"oapi\.dingtalk\.com",
+        r"/robot/send\?(?:.*&)?(access_token=[^&]*)",
+        r"/robot/send?\1",
+        uncounted=("timestamp", "sign"),
     )
 
     mention_mobiles: tuple[str, ...] = key(_TEMPLATES, (), _MOBILES)
@@ -97,7 +100,10 @@ class WecomConfig(RobotConfig):
 
     kind: ClassVar[str] = "wecom"
     service_url: ClassVar = ServiceUrl(
-        r"qyapi\.weixin\.qq\.com", r"/cgi-bin/webhook/send\?(?:.*&)?(key=[^&]*)", r"/cgi-bin/webhook/send?\1"
+        r"qyapi\.weixin\.qq\.com",
+        r"/cgi-bin/webhook/send\?(?:.*&)?(key=[^&]*)",
+        r"/cgi-bin/webhook/send?\1",
+        uncounted=("debug",),
     )
 
     mention_mobiles: tuple[str, ...] = key(_TEMPLATES, (), f"{_MOBILES} Needs `message_type: text`.")

@@ -8,20 +8,22 @@ from typing import Final
 from amfast.model.lazy_regex import lazy_regex
 from amfast.model.named_tuple import NamedTuple
 
-_URL: Final = lazy_regex(r"(?is)(https?)://(?:[^/?#]*@)?([^/?#]*)([^?#]*)(\?[^#]+)?")
+_URL: Final = lazy_regex(r"(?is)(https?)://([^/?#]*@)?([^/?#]*)([^?#]*)(\?[^#]+)?")
 _USUAL_PORTS: Final = {"http": ":80", "https": ":443"}
 
 
 class PlainUrl(NamedTuple):
-    """A URL without what a server does not tell apart: the case of its host, a usual port, a last slash, a login."""
+    """A URL without what a server does not tell apart: the case of its host, a usual port, a last slash."""
 
     scheme: str
+    login: str
+    """The user and the password with their ``@``, or empty."""
     host: str
     target: str
     """The path and the query."""
 
     def __str__(self) -> str:
-        return f"{self.scheme}://{self.host}{self.target}"
+        return f"{self.scheme}://{self.login}{self.host}{self.target}"
 
 
 def plain_url(text: str) -> PlainUrl | None:
@@ -29,8 +31,8 @@ def plain_url(text: str) -> PlainUrl | None:
     if (url := _URL.match(text)) is None:
         return None
     scheme = url[1].lower()
-    host = url[2].lower().removesuffix(_USUAL_PORTS[scheme]).removesuffix(".")
-    return PlainUrl(scheme, host, url[3].rstrip("/") + (url[4] or ""))
+    host = url[3].lower().removesuffix(_USUAL_PORTS[scheme]).removesuffix(".")
+    return PlainUrl(scheme, url[2] or "", host, url[4].rstrip("/") + (url[5] or ""))
 
 
 class ServiceUrl(NamedTuple):
@@ -45,6 +47,8 @@ class ServiceUrl(NamedTuple):
     """Stands for all ``hosts``, if they are names of one server."""
     telltale: str = ""
     """A path that shows the service on any host, such as a proxy's."""
+    uncounted: tuple[str, ...] = ()
+    """The service's own parameters of the query, by which it is known not to count."""
 
     def fits(self, url: PlainUrl) -> bool:
         """Whether a URL leads to this service."""
@@ -53,9 +57,17 @@ class ServiceUrl(NamedTuple):
         return bool(self.hosts and re.fullmatch(self.hosts, url.host) and re.match(self.target, url.target))
 
     def counted_in(self, url: PlainUrl) -> PlainUrl:
-        """The same URL for all that count against one rate. A proxy stays apart, because it may fail by itself."""
-        if self.target and (webhook := re.search(self.target, url.target)):
-            url = url._replace(target=url.target[: webhook.start()] + webhook.expand(self.counted))
-        if self.usual_host and re.fullmatch(self.hosts, url.host):
-            return PlainUrl("https", self.usual_host, url.target)
-        return url
+        """The same URL for all that count against one rate. A proxy stays apart, because it may fail by itself.
+
+        An address that only resembles the service's may be a gateway, which tells teams apart by anything in the URL.
+        """
+        if not (self.target and (webhook := re.search(self.target, url.target))):
+            return url
+        if not self.fits(url):
+            path, _, query = url.target.partition("?")
+            kept = "&".join(part for part in query.split("&") if part.partition("=")[0] not in self.uncounted)
+            return url._replace(target=re.sub(self.target, self.counted, path) + (kept and f"?{kept}"))
+        target = url.target[: webhook.start()] + webhook.expand(self.counted)
+        if not re.fullmatch(self.hosts, url.host):
+            return url._replace(target=target)
+        return PlainUrl("https", "", self.usual_host or url.host, target)

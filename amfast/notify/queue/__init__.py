@@ -47,6 +47,10 @@ and 4 for less. Add 5 for a resolution, 10 for a repeat, and 15 for alerts that 
 5. **At a failing destination, a first message that has failed alternates with the one that has failed least.** The
    service may fail only for large messages, whose retries would take every permit.
    ``test_the_first_in_line_gives_way_to_one_with_fewer_failures_only_while_the_destination_fails``
+6. **Readers behind one rate or pause take turns**, such as the threads of a webhook, or one team's storm would hold
+   back another team. The rules above choose the rank. Its permit goes to the reader that has waited longest, since its
+   first message came or since its last permit. Notices take no turns.
+   ``test_readers_take_turns_only_within_a_rank_and_each_keeps_its_order``
 
 Rates
 =====

@@ -309,7 +309,7 @@ class DestinationQueue:
                 substitute = line.in_place_of(ticket)
                 if self._ready_us(substitute, now_us, substitute.reserves) <= now_us:
                     ticket = substitute
-            line.on_permit(ticket)
+            line.on_permit(ticket, now_us)
             self._begin(ticket, now_us)
             self._take_out(ticket, has_permit=True)
         return 0

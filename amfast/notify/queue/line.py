@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Container
+from dataclasses import field
 from heapq import heapify, heappop, heappush
 from itertools import count
 from typing import Final
@@ -54,6 +55,8 @@ class LineClaim(NamedTuple):
     """Whether the queue may cut the message's back-off short, to learn whether the destination works again."""
     has_notices: bool = False
     """Whether the message's chat gets a notice when its line is long. The queue then keeps a permit for the notice."""
+    reader: bytes = b""
+    """Who reads the message, such as one thread of a webhook. It is empty if the ticket takes no turns."""
     is_reply: bool = False
     """Whether the ticket is for a reply, which tells a chat who has acknowledged an alert.
 
@@ -103,6 +106,82 @@ _Heap = list[tuple[int, int, int, Ticket]]
 """A heap of tickets. They are sorted by a key of the heap's own, then by ``order_us``, then by when they were added."""
 
 
+def _head(heap: _Heap, waiting: Container[Ticket]) -> Ticket | None:
+    while heap and heap[0][-1] not in waiting:
+        heappop(heap)
+    return heap[0][-1] if heap else None
+
+
+def _push(
+    heap: _Heap, key: int, number: int, ticket: Ticket, waiting: Container[Ticket], length: int
+) -> None:
+    if len(heap) > 2 * length:
+        heap[:] = [element for element in heap if element[-1] in waiting]
+        heapify(heap)
+    heappush(heap, (key, ticket.claim.order_us, number, ticket))
+
+
+_Place = tuple[int, int, int, bytes]
+"""Since when a reader waits, the ``order_us`` and the number of its first ticket, and the reader."""
+
+
+@dataclass(slots=True)
+class _WaitingReader:
+    tickets: _Heap = field(default_factory=list)
+    served_us: int = 0
+    place: _Place | None = None
+    """Its valid element in the heap of places."""
+
+
+class _TurnsOfReaders:
+    """Has the readers of one rank take turns, so that the storm of one does not hold back the others.
+
+    The reader goes first that has waited longest, since its first message came or since its last permit. That does not
+    depend on when tickets line up, which they do anew at every flush.
+    """
+
+    def __init__(self, waiting: Container[Ticket]) -> None:
+        self._waiting = waiting
+        self._readers: dict[bytes, _WaitingReader] = {}
+        self._places: list[_Place] = []
+        """A heap. A place that has become later is corrected only when it is on top."""
+        self._served_us = 0
+
+    def add(self, ticket: Ticket, number: int, length: int) -> None:
+        name = ticket.claim.reader
+        _push(
+            self._readers.setdefault(name, _WaitingReader()).tickets, 0, number, ticket, self._waiting, length
+        )
+        self._update_place(name)
+
+    def first(self) -> Ticket:
+        """The ticket whose turn it is. One has to wait."""
+        while True:
+            place = self._places[0]
+            reader = self._readers.get(place[-1])
+            if reader is None or reader.place is not place:
+                heappop(self._places)
+            elif not self._update_place(place[-1]):
+                return reader.tickets[0][-1]
+
+    def on_permit(self, ticket: Ticket, now_us: int) -> None:
+        self._served_us = max(now_us, self._served_us + 1)  # The permits of one moment have an order too.
+        self._readers[ticket.claim.reader].served_us = self._served_us
+
+    def _update_place(self, name: bytes) -> bool:
+        """Return whether the reader's place has changed."""
+        reader = self._readers[name]
+        if (head := _head(reader.tickets, self._waiting)) is None:
+            del self._readers[name]
+            return True
+        place = max(head.claim.queued_us, reader.served_us), head.claim.order_us, reader.tickets[0][2], name
+        if place == reader.place:
+            return False
+        reader.place = place
+        heappush(self._places, place)
+        return True
+
+
 class Line:
     """Sorts the tickets that wait for a permit. The package's docstring gives the order in words.
 
@@ -123,6 +202,8 @@ class Line:
         """
         self._by_spent: _Heap = []
         """The retries that can reuse the permit of an attempt that got no answer, the latest such attempt first."""
+        self._turns: dict[tuple[int, float], _TurnsOfReaders] = {}
+        """The tickets that have a reader, by their rank and reserves."""
         self._substitute: Ticket | None = None
         """The ticket that :meth:`in_place_of` last let pass the first in line; None if its last call let none pass."""
         self._is_rank_next = True
@@ -160,11 +241,14 @@ class Line:
             heaps.append((self._by_spent, -ticket.spent_us))
         number = next(self._numbers)
         for heap, rank in (*heaps, (self._by_failures, 2 * ticket.setbacks + (not is_urgent))):
-            if len(heap) > 2 * length:
-                heap[:] = [element for element in heap if element[-1] in self._waiting]
-                heapify(heap)
-            heappush(heap, (rank, claim.order_us, number, ticket))
-        return ticket in [self._head(heap) for heap, _ in heaps]
+            _push(heap, rank, number, ticket, self._waiting, length)
+        if length == 1:
+            self._turns.clear()
+        if claim.reader:
+            turns = self._turns.setdefault((claim.rank, ticket.reserves), _TurnsOfReaders(self._waiting))
+            turns.add(ticket, number, length)
+        heads = [self._head(heap) for heap, _ in heaps]
+        return ticket in heads or ticket in map(self._in_turn, heads)
 
     def first(self, now_us: int) -> tuple[Ticket | None, float]:
         """Return the ticket that gets the next permit, and how many reserves of a rate it has to leave free.
@@ -176,6 +260,16 @@ class Line:
         A ticket that goes before a better one may use as much of the rate as the better one could. Otherwise it would
         block the line while the rate has capacity for the ticket behind it.
         """
+        ticket, reserves = self._first_of_all_readers(now_us)
+        return self._in_turn(ticket), reserves
+
+    def _in_turn(self, ticket: Ticket | None) -> Ticket | None:
+        """The ticket of the same rank whose reader has its turn."""
+        if ticket is None or not ticket.claim.reader:
+            return ticket
+        return self._turns[ticket.claim.rank, ticket.reserves].first()
+
+    def _first_of_all_readers(self, now_us: int) -> tuple[Ticket | None, float]:
         urgent, best = self._head(self._urgent), self._head(self._by_rank)
         ordinary = best if self._is_rank_next else self._head(self._by_order)
         if ordinary is None or best is None:
@@ -204,14 +298,17 @@ class Line:
             self._substitute = None
         return self._substitute or first
 
-    def on_permit(self, ticket: Ticket) -> None:
+    def on_permit(self, ticket: Ticket, now_us: int) -> None:
         """Note a ticket's permit, so that permits alternate between the best rank and the earliest order time.
 
         Call this before the ticket leaves the queue, because it has to be found at the head of its heap.
         """
         if not ticket.is_urgent:
-            self._is_rank_next = ticket is not self._head(self._by_rank)
-            self._passing_run = 0 if ticket is self._head(self._by_order) else self._passing_run + 1
+            self._is_rank_next = ticket is not self._in_turn(self._head(self._by_rank))
+            is_earliest = ticket is self._in_turn(self._head(self._by_order))
+            self._passing_run = 0 if is_earliest else self._passing_run + 1
+        if ticket.claim.reader:
+            self._turns[ticket.claim.rank, ticket.reserves].on_permit(ticket, now_us)
 
     def on_attempt(self, ticket: Ticket) -> None:
         """Note that an attempt begins, whether or not its ticket stood in line."""
@@ -225,6 +322,4 @@ class Line:
         self._urgent_run = max(self._urgent_run - ticket.is_urgent, 0)
 
     def _head(self, heap: _Heap) -> Ticket | None:
-        while heap and heap[0][-1] not in self._waiting:
-            heappop(heap)
-        return heap[0][-1] if heap else None
+        return _head(heap, self._waiting)

@@ -16,6 +16,7 @@ from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US
 from amfast.model.errors import drop_frames
 from amfast.model.notice import Notice
 from amfast.model.notification import ANSWER_S, MAIL_MIN_S, NotifyError
+from amfast.model.pace import UNPACED
 from amfast.notify.decision.due import Due
 from amfast.notify.decision.rules import Fate
 from amfast.notify.queue.destination_queue import DestinationQueue
@@ -298,18 +299,27 @@ class Outgoing(OutgoingState):
             self._began_us, attempt, wait.error, wait.not_before_us = waiting.retrying
             self._report.go_on(attempt)
             waiting.retrying = None
+        reader = self._reader()
         ticket = self.ticket = waiting.next_ticket(
-            self.due, rank, self._destination.pace, wait, self._began_us
+            self.due, rank, self._destination.pace, wait, self._began_us, reader
         )
         waiting.down_error = self._down_error(is_down=queue.is_down_for(ticket))
         wait.keeps_place = False
-        not_before_us = max(wait.not_before_us, self._enter_watcher())
+        not_before_us = max(wait.not_before_us, self._enter_watcher(reader))
         if waiting.hold is not None:
             not_before_us = max(not_before_us, self._watch_hold(wait, waiting))
         if len(queue.tickets) >= _LONG_LINE:
             self._drop_notification(wait)
         self.state = MessageState.QUEUED
         queue.enter(ticket, not_before_us, self)
+
+    def _reader(self) -> bytes:
+        """Who takes turns with others behind a rate or a pause: the channel of a chat, or else the receiver."""
+        # A template may choose another channel than at the last wait, if the message's alerts have changed.
+        channel = self._channel if isinstance(self._channel, bytes) else self._channel(self.notification)
+        if channel or self._destination.pace == UNPACED:
+            return channel
+        return self.due.key[1].encode(errors="replace")
 
     def _drop_notification(self, wait: FlushWait) -> None:
         """Free the rendered body for a long wait, and the notification too unless an attempt has left notes in it."""
@@ -449,7 +459,7 @@ class Outgoing(OutgoingState):
 
     # What the storm watcher (``storm.py``) needs of the message
 
-    def _enter_watcher(self) -> int:
+    def _enter_watcher(self, channel: bytes) -> int:
         """Register the message with the watcher that sends its chat a notice if many messages wait.
 
         Returns 0, or, if a notice is going to replace the message, the time until which it has to stay out of the line.
@@ -458,8 +468,6 @@ class Outgoing(OutgoingState):
         if not self.due.case.role.has_storm_notices or self._destination is not self._message_destination:
             self._leave_watcher()
             return 0
-        # A template may choose another channel than at the last wait, if the message's alerts have changed.
-        channel = self._channel if isinstance(self._channel, bytes) else self._channel(self.notification)
         watcher = self._context.storms.at(self._destination, channel)
         if watcher is not self._watcher:
             self._leave_watcher()

@@ -210,7 +210,9 @@ class Waiting:
     paced_us: int = 0
     """When ``storm.py`` first saw the message wait for a chat's rate; 0 if never. A long wait causes a notice."""
 
-    def next_ticket(self, due: Due, rank: int, pace: Pace, wait: FlushWait, began_us: int) -> Ticket:
+    def next_ticket(
+        self, due: Due, rank: int, pace: Pace, wait: FlushWait, began_us: int, reader: bytes
+    ) -> Ticket:
         """Make the ticket for the message's next wait. ``began_us`` is when its flush began trying to deliver it."""
         order_us, reserves = order_in_line(rank, self.since_us, is_reminder=due.is_only_reminder)
         if self.was_owed_before:
@@ -227,6 +229,7 @@ class Waiting:
             wait.is_throttled_retry,
             wait.may_probe,
             due.case.role.has_storm_notices,
+            reader,
         )
         wait.may_probe = False
         return Ticket(pace, reserves, self.claim, self.spent_us)

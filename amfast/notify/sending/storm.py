@@ -71,6 +71,8 @@ _UNKNOWN_RATE: Final = Rate(1, 1)
 """A service that throttles, and has no known rate, is taken to have this one."""
 _THROTTLED_MAX: Final = 3
 """A notice that was throttled this often counts as failed, so that it leaves the permits to the messages."""
+_AFTER_PAUSE_US: Final = 1_000_000
+"""A notice that has failed leaves this much time after a pause to the messages, if other channels wait too."""
 _RETRY_S: Final = 10.0
 """A failed notice that has surely not arrived is retried after 10 s, then 20 s, 30 s, up to one period of the rate."""
 _SAME_WAIT_US: Final = 300_000_000
@@ -264,6 +266,9 @@ class StormWatcher:
                 return 0
             self._note_need(0)
             return wait_s
+        if self._failures and len(self._queue.tickets) > len(self._messages):
+            # The service may throttle only this channel, whose notice would then begin pause after pause for all.
+            self._retry_us = max(self._retry_us, self._queue.paused_until_us + _AFTER_PAUSE_US)
         next_us = self._noticed_us and self._noticed_us + self._spacing_us(rate)
         self._note_need(self._needed_us or now_us, max(next_us, self._retry_us))
         # All nodes find that the notice is needed. Each waits for the peers before it, so that only one sends it.

@@ -45,7 +45,7 @@ def test_teams_with_different_tokens_at_one_gateway_get_no_names_of_each_other()
             for team in ("red", "blue")
         )
         async with Cluster(clock, config(red, other=blue), {"chat": gateway}) as cluster:
-            cluster.post(*alerts(40, alertname="RedDown"), *alerts(40, 40, alertname="BlueDown", to="two"))
+            cluster.post(*alerts(80, alertname="RedDown"), *alerts(80, 80, alertname="BlueDown", to="two"))
             await clock.sleep(100)
         told = {("red-token" in who, "RedDown" in text, "BlueDown" in text) for who, text in gateway.notices}
         assert told == {(True, True, False), (False, False, True)}
