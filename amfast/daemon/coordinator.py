@@ -589,7 +589,7 @@ class Coordinator:
         return await backlogs(self._parts.context.outbox, is_muted, self._parts.clock)
 
     def stranded(self) -> Sequence[Stranded]:
-        """The incidents that stay open because their destination has left the configuration."""
+        """The incidents that may stay open because their destination has left the configuration."""
         return self._former.stranded()
 
     def metrics(self) -> Iterator[Family]:

@@ -109,7 +109,7 @@ class FormerGroups:
             self._drop(key)
 
     def stranded(self) -> Sequence[Stranded]:
-        """The incidents that stay open, because no integration of the configuration has their audience."""
+        """The incidents that may stay open, because no integration of the configuration has their audience."""
         group_keys = defaultdict(list)
         for key in self._stranded:
             if _open_in(self._nflog.record_of(key)):
