@@ -29,6 +29,8 @@ _SHORT_PAUSE_S: Final = 10.0
 """The node finds a service's limit by being refused. So one refusal with a pause up to this long is no failure."""
 _ONLY_PEERS: Final = "has failed repeatedly at this node, and only peers have delivered"
 _ONLY_RESOLUTIONS: Final = "has taken only resolutions since it refused a message"
+_CLOSED_AT_ONCE_US: Final = 500_000
+"""A connection that ends sooner without an answer, as at a proxy without a backend, has hardly delivered anything."""
 _NO_ATTEMPT: Final = Attempt()
 """The messages that have made no attempt yet share this one, which is never changed."""
 
@@ -127,7 +129,11 @@ class AttemptReport:
         attempt.may_have_arrived |= self.is_unanswered or (error is not None and error.may_have_arrived)
         if attempt.may_have_arrived:
             self._attempts.unanswered_ns = self._context.clock.now_ns()
-        if self._has_hung() if error is None else error.may_have_arrived:
+        if (
+            self._has_hung()
+            if error is None
+            else error.may_have_arrived and attempt.took_us >= _CLOSED_AT_ONCE_US
+        ):
             self._count_unanswered(attempt.took_us)
 
     def _count_unanswered(self, took_us: int) -> None:

@@ -2,6 +2,7 @@
 
 import pytest
 
+from amfast.client.errors import HttpError
 from amfast.model.timestamp import NS
 from amfast.notify.health import duplicates
 from tests.support.edits import DB1, config, hook
@@ -179,6 +180,17 @@ def test_one_attempt_without_an_answer_is_only_counted():
         nodes.receivers["page"].mode = "well"
         nodes.pass_s(100)
         assert (len(nodes.notified), counted(nodes), warnings(nodes)) == (2, {"unanswered": 1}, [])
+
+
+def test_a_connection_that_is_closed_at_once_is_no_duplicate():
+    async def close(_node, _body):
+        raise HttpError("the server closed the connection", lost=True)
+
+    with Nodes(IMPATIENT, 1) as nodes:
+        nodes.receivers["page"].take = close
+        nodes.post(DB1)
+        nodes.pass_s(100)
+        assert counted(nodes) == {}
 
 
 def test_an_attempt_that_the_next_flush_cuts_off_and_repeats_is_counted():

@@ -43,7 +43,6 @@ def test_a_resolution_that_a_new_destination_has_lost_is_named(
     assert "No resolution" not in text(nodes)
     nodes.config = CONFIG.replace("[alertname]", "[alertname, instance]")
     nodes.config = nodes.config.replace("http://pager/", "http://lead/")
-    nodes.receivers["lead"].mode = "refuses"
     nodes.reload()
     nodes.expire(silence_id)
     nodes.pass_s(later_s)

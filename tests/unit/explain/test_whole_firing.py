@@ -104,7 +104,7 @@ def test_a_resolution_that_a_reload_has_dropped_is_missed_afterwards(nodes: Node
     nodes.pass_s(400)
     nodes.post(PAGE, began_s=400, ends_in_s=0)
     nodes.config = CONFIG.replace("[severity=page]", "['severity=~page|critical']")
-    nodes.config = nodes.config.replace("http://pager/", "http://lead/").replace(": pager", ": duty")
+    nodes.config = nodes.config.replace("http://pager/", "http://lead/")
     nodes.reload()
     nodes.pass_s(3600)
     assert len(nodes.notified) == 1
