@@ -84,10 +84,7 @@ class FormerGroups:
         """Begin, after :meth:`halt`, with another configuration whose groups have their alerts and do not flush yet."""
         self._audiences, self._dispatcher, self._pipeline_for = audiences, dispatcher, pipeline_for
         await self._find_suspects()
-        for keys in batches(list(self._suspects)):
-            for key in keys:
-                self._leave_to_heir(key)
-            await self._clock.pause()
+        await self._leave_to_heirs()
         self._stranded = dict.fromkeys(filter(self._is_stranded, self._suspects))
         for stranded in self.stranded():
             attrs = {"receiver": stranded.receiver, "integration": stranded.kind, "count": stranded.count}
@@ -160,19 +157,30 @@ class FormerGroups:
             self._suspects.setdefault(key, self._clock.monotonic_us() + _SOUGHT_US)
             self._rounds.wake()
 
-    def _leave_to_heir(self, key: Key) -> None:
-        """If an audience has left the file, whoever has its position gets the resolutions, as from Alertmanager.
+    async def _leave_to_heirs(self) -> None:
+        """If an audience has just left the file, whoever has its position gets the resolutions, as from Alertmanager.
 
         It may be the same service under a new key or address. The node cannot know that, so the record stays open.
         """
         audiences, nflog = self._audiences, self._nflog
-        heir = audiences.listed.get(audiences.heir(key[1:]))
-        if heir is None or not heir.stamp.send_resolved or audiences.sender_for(key[1:]) is not None:
-            return
-        record, told = nflog.record_of(heirs_key := (key[0], *heir.name)), _open_in(nflog.record_of(key))
-        if record.entry is None:
-            nflog.keep(heirs_key, record.with_pending(told)._replace(maybe_fired=record.maybe_fired | told))
-            self._suspect(heirs_key)
+        parked, nflog.newly_parked = nflog.newly_parked, {}
+        by_group = defaultdict(list)
+        for keys in batches(key for key in parked if key in self._suspects):
+            for key in keys:
+                heir = audiences.listed.get(audiences.heir(key[1:]))
+                if heir is not None and heir.stamp.send_resolved and audiences.sender_for(key[1:]) is None:
+                    by_group[_group_of((key[0], *heir.name))].append((key, (key[0], *heir.name)))
+            await self._clock.pause()
+        for groups in batches(self._dispatcher.groups() if by_group else ()):
+            for group in groups:
+                for key, heirs_key in by_group.get((group.key, group.rows.receiver), ()):
+                    record, told = nflog.record_of(heirs_key), _open_in(nflog.record_of(key))
+                    if record.entry is None:
+                        nflog.keep(
+                            heirs_key,
+                            record.with_pending(told)._replace(maybe_fired=record.maybe_fired | told),
+                        )
+            await self._clock.pause()
 
     def _is_stranded(self, key: Key) -> bool:
         was_to_close = _keeps_incidents(key) and decoded(self._audiences.stamp_of(key[1:])).send_resolved
@@ -300,7 +308,8 @@ class FormerGroups:
             return False
         at_ns = self._nflog.record_of(key).at_ns
         others = ((key[0], *name) for name in self._audiences.with_audience_of(key[1:]))
-        return any(0 < at_ns <= self._nflog.record_of(other).at_ns for other in others)
+        former = set(others).difference(self._audiences.beside(key))
+        return any(0 < at_ns <= self._nflog.record_of(other).at_ns for other in former)
 
     def _shares_open_incident(self, key: Key, pipeline: Pipeline) -> bool:
         """Whether a present group with the same key has alerts firing in the same account, as for other responders."""

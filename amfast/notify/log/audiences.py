@@ -119,12 +119,15 @@ class Audiences:
             self._by_audience[listed.stamp.audience].append(listed)
         self._earlier: dict[IntegrationName, list[tuple[int, bytes]]] = {}
         """For the positions that reloads have changed, until when each had which stamp, the oldest first."""
+        self._readers_before: set[tuple[bytes, bytes]] = set()
+        """The audiences and receivers of the configuration before a reload."""
         self._homes: dict[tuple[bytes, bytes], IntegrationName | None] = {}
         """What :meth:`_find` has given for each stamp and route."""
 
     def succeed(self, old: Audiences, now_ns: int) -> None:
         """Remember which audiences had the positions before a reload."""
         self._earlier = dict(old._earlier)
+        self._readers_before = {(each.stamp.audience, each.stamp.receiver) for each in old.listed.values()}
         for name, stamp in old._stamps.items():
             if self._stamps.get(name) != stamp:
                 self._earlier[name] = [*self._earlier.get(name, ())[-_EARLIER_MAX:], (now_ns, stamp)]
@@ -152,19 +155,20 @@ class Audiences:
             self.routing,
         )
 
-    def stamped(self, entry: EntryFields) -> EntryFields:
-        """An entry with the stamp of whoever has its position, unless it has one."""
-        if STAMP_HEAD in entry.unknown or not (stamp := self._stamp_at(entry[1:4], entry.timestamp_ns)):
-            return entry
-        return entry._replace(unknown=entry.unknown + STAMP_HEAD + stamp + _UNKNOWN_ROUTING)
-
     def filed(self, entry: EntryFields) -> EntryFields:
         """The entry under the key that it has in this configuration. If that is its own, it is the same object."""
         key = entry[:4]
-        stamp = entry.unknown.partition(STAMP_HEAD)[2][:STAMP_BYTES]
-        if (filed := self.key_for(key, stamp or self._stamp_at(key[1:], entry.timestamp_ns))) is key:
+        stamp = entry.unknown.partition(STAMP_HEAD)[2][:STAMP_BYTES] or self._stamp_at(
+            key[1:], entry.timestamp_ns
+        )
+        if (filed := self.key_for(key, stamp)) is key:
             return entry
-        return self.stamped(entry)._replace(receiver=filed[1], idx=filed[3])
+        return _with_stamp(entry, stamp)._replace(receiver=filed[1], idx=filed[3])
+
+    def adopted(self, entry: EntryFields) -> EntryFields:
+        """File an entry at a start or a reload, and renew its stamp, by which the next edit has to go."""
+        entry = self.filed(entry)
+        return _with_stamp(entry, self.stamp_of(entry[1:4]))
 
     def _stamp_at(self, name: IntegrationName, at_ns: int) -> bytes:
         earlier = self._earlier.get((_without_suffix(name[0]), name[1], name[2]), ()) if self._earlier else ()
@@ -205,10 +209,14 @@ class Audiences:
         if own is not None and route in own.routes:
             return own.name
         if candidates and block_of(candidates[0].name[1]).may_keep_incidents:
-            candidates = [] if own else [each for each in candidates if each.stamp.sharers == stamp.sharers]
+            candidates = [] if own else [each for each in candidates if self._is_new_name(each.stamp, stamp)]
         routed = [each for each in candidates if route in each.routes or (route == ALL_GROUPS and not own)]
         home = routed[0] if len(routed) == 1 else own
         return None if home is None else home.name
+
+    def _is_new_name(self, new: Stamp, old: Stamp) -> bool:
+        were_both = {(new.audience, new.receiver), (old.audience, old.receiver)} <= self._readers_before
+        return new.sharers == old.sharers and not were_both
 
     def _like(self, stamp: Stamp) -> list[Listed]:
         """The integrations for which an entry with a stamp may count, whatever its route."""
@@ -242,6 +250,13 @@ class Audiences:
             return name
         like = [each.name for each in self._like(decoded(stamp)) if each.routes]
         return like[0] if len(like) == 1 else (receiver, name[1], name[2])
+
+
+def _with_stamp(entry: EntryFields, stamp: bytes) -> EntryFields:
+    signature, _, field = entry.unknown.partition(STAMP_HEAD)
+    if not stamp or field.startswith(stamp):
+        return entry
+    return entry._replace(unknown=signature + STAMP_HEAD + stamp + (field[STAMP_BYTES:] or _UNKNOWN_ROUTING))
 
 
 def is_of_record(key: Key) -> bool:

@@ -19,7 +19,7 @@ from amfast._ext.http.request_timer import TimedFunction
 from amfast.dispatch.flush import Flush
 from amfast.model.metric import Family, Histogram, single
 from amfast.notify.log import formats
-from amfast.notify.log.audiences import Audiences
+from amfast.notify.log.audiences import Audiences, unparked
 from amfast.notify.log.formats import hidden, revealed
 from amfast.notify.log.log_keys import RATE, IntegrationName, Key
 from amfast.notify.log.log_room import LogRoom, is_finished
@@ -61,6 +61,8 @@ class NotificationLog:
         """Set this before any entry comes, and then change it with :meth:`follow`. With None, no entry moves."""
         self._own_fields: dict[IntegrationName, bytes] = {}
         """The signature and the stamp of this node's entries, which all groups of an integration share."""
+        self.newly_parked: dict[Key, None] = {}
+        """The keys that a start or a reload has parked, until somebody has dealt with them."""
         self._saved_stamps: dict[IntegrationName, bytes] = {}
         """The stamps in the rows that were read so far, which come in several calls."""
         self.persistence: Persistence = NoPersistence()
@@ -248,11 +250,17 @@ class NotificationLog:
 
         if audiences.listed == before.listed:
             return moved
-        leaving = [entry[:4] for entry in self.entries() if audiences.filed(entry) is not entry]
-        entries = [audiences.filed(_shared_form(self._logged[key])) for key in leaving]
+        leaving = dict.fromkeys(
+            entry[:4] for entry in self.entries() if audiences.adopted(entry) is not entry
+        )
+        entries = [audiences.adopted(_shared_form(self._logged[key])) for key in leaving]
         notes = {
-            key: (self._noted[key], self._next_flush_us.get(key)) for key in self._noted if moved(key) != key
+            key: (self._noted[key], self._next_flush_us.get(key))
+            for key in self._noted
+            if key in leaving or moved(key) != key
         }
+        for key in (*leaving, *notes):
+            self._note_if_parked(key, moved(key))
         for key in leaving:
             self._forget_entry(key)
         for key in notes:
@@ -267,6 +275,10 @@ class NotificationLog:
             if next_flush_us is not None:
                 self._next_flush_us[new_key] = next_flush_us
         return moved
+
+    def _note_if_parked(self, old: Key, new: Key) -> None:
+        if new[1] != old[1] and unparked(new[1])[1] and not unparked(old[1])[1]:
+            self.newly_parked[new] = None
 
     # Records
 
@@ -347,7 +359,9 @@ class NotificationLog:
         stamps = self._saved_stamps
 
         def filed(key: Key) -> Key:
-            return key if self.audiences is None else self.audiences.key_for(key, stamps.get(key[1:], b""))
+            new = key if self.audiences is None else self.audiences.key_for(key, stamps.get(key[1:], b""))
+            self._note_if_parked(key, new)
+            return new
 
         for row in rows:
             if stamped := formats.read_stamp_row(row):
@@ -493,8 +507,9 @@ class NotificationLog:
         for portion in record_batches(data, STEP_BYTES, of_entries=True):
             entries = decode_entries(portion)
             if self.audiences is not None:
-                # The next start may have another configuration, and would no longer know whose positions these were.
-                entries = list(map(self.audiences.stamped, entries))
+                saved, entries = entries, list(map(self.audiences.adopted, entries))
+                for old, new in zip(saved, entries, strict=True):
+                    self._note_if_parked(old[:4], new[:4])
             for shared in self._affordable(entries, Counter()):
                 key = shared[:4]
                 self._store(key, revealed(shared), self._logged.get(key), shared)

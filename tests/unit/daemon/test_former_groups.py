@@ -167,15 +167,25 @@ def test_an_incident_whose_destination_has_left_is_named_until_that_is_back(how,
 
 
 @pytest.mark.parametrize("how", ["reload", "restart"])
-@pytest.mark.parametrize("matcher", ["team=db", "team=~db|cache"])
-def test_a_new_address_gets_the_resolution_that_was_due_as_it_may_be_the_same_service(matcher, how):
+def test_a_new_address_gets_the_resolution_that_was_due_as_it_may_be_the_same_service(how):
     with Nodes(BEFORE, receivers="pager chat") as nodes:
         fire_for(nodes, 3, DB1)
         end(nodes, DB1, then_s=1)
         for _ in range(2):
-            edit(nodes, config({"team": ["chat"]}, matcher=matcher), how)
+            edit(nodes, config({"team": ["chat"]}), how)
             nodes.pass_s(200)
         assert heard(nodes, "chat") == heard(nodes, "chat", OLD_KEY) == ["resolved"]
+
+
+@pytest.mark.parametrize("how", ["reload", "restart"])
+def test_an_address_that_comes_with_a_later_edit_or_another_route_inherits_nothing(how):
+    with Nodes(BEFORE, receivers="pager chat vendor") as nodes:
+        fire_for(nodes, 3, DB1)
+        edit(nodes, config({"team": ["chat"]}, matcher="team=web"), how)
+        end(nodes, DB1)
+        edit(nodes, config({"team": ["vendor"]}), how)
+        nodes.pass_s(600)
+        assert heard(nodes, "chat") == heard(nodes, "vendor") == []
 
 
 def test_a_destination_that_is_put_back_long_after_the_end_gets_its_resolution():

@@ -99,6 +99,24 @@ def test_a_gateway_is_told_again_if_two_of_its_receivers_become_one_but_not_if_b
         assert heard(nodes, "gateway") == ["firing", "firing"]
 
 
+@pytest.mark.parametrize(
+    ("names", "how"),
+    [(["team ops", "ops"], "reload"), (["team ops", "ops"], "restart"), (["ops web"], "reload")],
+)
+def test_a_merger_at_a_gateway_pages_the_other_receiver_and_closes_both_incidents(names, how):
+    first = "team" if len(names) > 1 else "team ops"
+    texts = [
+        config({name: ["gateway"] for name in each.split()}, to=each.split()[0]) for each in (first, *names)
+    ]
+    with Nodes(texts[0], receivers=HOSTS) as nodes:
+        for text in texts[1:]:
+            fire_for(nodes, 3, DB1)
+            edit(nodes, text, how)
+        fire_for(nodes, 3, DB1)
+        end(nodes, DB1)
+        assert heard(nodes, "gateway") == ["firing", "firing", "resolved", "resolved"]
+
+
 def test_a_destination_that_is_put_back_is_not_told_again():
     both = config({"team": ["chat", "pager"]})
     with Nodes(both, receivers=HOSTS) as nodes:
