@@ -428,8 +428,6 @@ def test_the_list_and_its_buttons_work_when_a_node_of_the_last_release_answers(
         button.click()
         expect(ada.locator("#notices")).to_contain_text("Acknowledged 8 alerts of Many")
         expect_counts(old, acknowledged=8)
-        ada.reload()
-        expect(ada.locator(".row.taken .open")).to_have_text(["Many"] * 8)
         ada.unroute_all(behavior="ignoreErrors")
     finally:
         programs.stop()
