@@ -97,6 +97,9 @@ def differences(played: list[Scenario], folder: Path, *, is_old: bool) -> list[D
         ours = play_on_amfast(folder / "amfast", played, our_model, is_old=is_old)
         go = playing.result()
     assert sum(len(attempts) for rounds in go.values() for attempts in rounds) > SCENARIOS * ROUNDS / 4
+    our_model = {
+        one.name: predicted(one, is_amfast=True, collects=is_old, sent=ours[one.name]) for one in played
+    }
     version, _ = versions_of(go_program())
     ours, go_model, our_model = (as_of(version, record) for record in (ours, go_model, our_model))
     return [found for one in played if (found := first_difference(one, go, ours, go_model, our_model))]

@@ -2,12 +2,14 @@
 
 Both share all of this model but the places that ask for ``is_amfast``. They concern resolved alerts that are muted,
 posted again or were never notified, and the alerts that ``max_alerts`` keeps (docs/reference/differences.md).
+amfast also resolves the groups that a reload has left behind ("After an edit" in docs/reference/delivery.md).
 """
 
 from __future__ import annotations
 
 import json
 from collections import defaultdict
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final, NamedTuple
 
@@ -60,15 +62,23 @@ class _Entry:
     """Those of them that have ended meanwhile. amfast leaves their resolutions out of later messages."""
 
 
-def predicted(scenario: Scenario, *, is_amfast: bool, collects: bool) -> list[list[Attempt]]:
+def predicted(
+    scenario: Scenario, *, is_amfast: bool, collects: bool, sent: Sequence[list[Attempt]] = ()
+) -> list[list[Attempt]]:
     """The attempts that each step causes, without those that an outage refuses.
 
     ``collects`` says that resolved alerts are collected before a reload, which otherwise puts them into groups again.
+    A group that was left behind resolves by a timer, some steps later or after the last. So the model takes the step
+    from what amfast has ``sent``, if that is the very message which the group owes then.
     """
     node, rounds = _Node(is_amfast, collects), []
-    for change, first_status, _ in scenario.steps:
-        statuses = {first_status, 200}
-        rounds.append([Attempt(*one, status) for one in node.settle(change) for status in statuses])
+    for number, (change, first_status, _) in enumerate(scenario.steps):
+        attempts, statuses = sent[number] if sent else [], {first_status, 200}
+        # The timer may run out just before the change.
+        before = node.close_former_groups(attempts)
+        due = [Attempt(*one, status) for one in node.settle(change) for status in statuses]
+        after = node.close_former_groups([one for one in attempts if one not in before + due])
+        rounds.append(before + due + after)
     return rounds
 
 
@@ -78,6 +88,8 @@ class _Node:
         self._state = State()
         self._groups: dict[tuple[Route, tuple], set[frozenset]] = defaultdict(set)
         self._log: dict[tuple[str, str], _Entry] = defaultdict(_Entry)
+        self._flushed: dict[tuple[str, str], tuple[Route, tuple, Webhook]] = {}
+        """The route, the group and the webhook of each entry."""
 
     def settle(self, change: Change) -> list[tuple[str, str]]:
         """Make the change and flush all groups; returns the path and the body of each notification."""
@@ -97,6 +109,40 @@ class _Node:
             for one in self._flush(route, group, alerts)
         ]
 
+    def close_former_groups(self, attempts: list[Attempt]) -> list[Attempt]:
+        """Those of the attempts that resolve a group which was left behind. One that arrives settles the debt."""
+        closing = []
+        for attempt in attempts:
+            key = attempt.path, json.loads(attempt.body)["groupKey"]
+            resolved = self._owed_by_former_group(key)
+            if not resolved:
+                continue
+            entry, (route, group, webhook) = self._log[key], self._flushed[key]
+            listed = self._listed(entry, webhook, [self._state.alerts[one] for one in resolved])
+            if attempt.body == _body(route, group, listed, "all alerts resolved"):
+                closing.append(attempt)
+                if attempt.status == 200:
+                    entry.pending = (entry.pending | entry.firing) - resolved
+                    entry.firing, entry.resolved = frozenset(), resolved
+                    entry.recovered |= resolved
+        return closing
+
+    def _owed_by_former_group(self, key: tuple[str, str]) -> frozenset:
+        """The unmuted alerts that an entry has as firing, if all have ended and no route leads one to it any more."""
+        if key not in self._flushed or not self._flushed[key][2].send_resolved:
+            return frozenset()
+        state, told = self._state, self._log[key].firing | self._log[key].pending
+        present_keys = {
+            (path, _group_key(route, group))
+            for route in state.routes
+            for alert in told
+            if (group := route.group_of(dict(alert))) is not None
+            for path in route.paths()
+        }
+        if key in present_keys or not all(state.alerts[one].is_resolved for one in told):
+            return frozenset()
+        return frozenset(one for one in told if not state.is_muted(dict(one)))
+
     def _flush(self, route: Route, group: tuple, alerts: set[frozenset]) -> list[tuple[str, str]]:
         state, notifications, has_failed = self._state, [], False
         muted = frozenset(one for one in alerts if route.is_muted or state.is_muted(dict(one)))
@@ -104,7 +150,8 @@ class _Node:
         firing = frozenset(alerts - over - muted)
         pending: set[frozenset] = set()
         for path, webhook in zip(route.paths(), route.webhooks, strict=True):
-            entry = self._log[path, _group_key(route, group)]
+            key = path, _group_key(route, group)
+            entry, self._flushed[key] = self._log[key], (route, group, webhook)
             if self._is_amfast and webhook.send_resolved:
                 # An alert that was notified and ends while it is muted stays until its resolution is notified.
                 entry.pending = (entry.pending & alerts) | (entry.firing & muted)
