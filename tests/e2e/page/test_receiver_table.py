@@ -9,7 +9,7 @@ from contextlib import closing
 import pytest
 from playwright.sync_api import Locator, Page, Route, expect
 
-from tests.e2e.api import alert
+from tests.e2e.api import alert, ended
 from tests.e2e.node import Node
 from tests.support.programs import Programs
 from tests.support.sink import Answer, Sink
@@ -32,6 +32,7 @@ route:
   - {matchers: [case=waiting], receiver: pager, group_wait: 1h}
   - {matchers: [case=duty], receiver: duty}
   - {matchers: [case=moved], receiver: moved}
+  - {matchers: [case=over], receiver: over}
   - {receiver: chat}
 receivers:
 - {name: chat, webhook_configs: [{url: SINK/chat}]}
@@ -39,6 +40,7 @@ receivers:
 - {name: lead, webhook_configs: [{url: SINK/lead}]}
 - {name: sms, webhook_configs: [{url: SINK/sms}]}
 - {name: moved, webhook_configs: [{url: SINK/before}]}
+- {name: over, webhook_configs: [{url: SINK/earlier}]}
 - {name: duty, pagerduty_configs: [{url: SINK/duty, routing_key: secret}]}
 """
 EXTRA = "receivers: {lead: {min_age: 15m}, pager: {fallback: sms, fallback_after: 30m}}"
@@ -145,10 +147,28 @@ def test_acknowledging_what_went_to_pagerduty_says_that_it_goes_on_ringing(node:
     expect(page.locator("#notices")).to_contain_text("PagerDuty goes on ringing until you acknowledge there")
 
 
-def test_a_message_to_an_address_of_an_earlier_configuration_is_marked(node: Node, page: Page) -> None:
+def test_a_new_address_is_not_credited_with_the_message_to_the_one_before(node: Node, page: Page) -> None:
     open_group(page, node, "moved", "moved")
     expect(cells_of(page, "moved").first).to_have_text(re.compile(TIME))
     node.config_file.write_text(node.config_file.read_text().replace("/before", "/after"))
     assert node.api.reload()[0] == 200
     page.reload()
-    expect(cells_of(page, "moved").first).to_contain_text("may have gone to another address")
+    expect_row(page, "moved", "None yet", TIME, "Not tried yet")
+
+
+def test_the_message_of_an_ended_alert_to_an_earlier_address_is_marked(node: Node, page: Page) -> None:
+    over = alert("over")
+    node.api.post_alerts(over)
+
+    def is_notified() -> bool:
+        page.reload()
+        return bool(re.search(TIME, cells_of(page, "over").first.inner_text()))
+
+    open_group(page, node, "over", "over")
+    eventually(is_notified, "the alert is notified")
+    node.api.post_alerts(ended(over))
+    node.config_file.write_text(node.config_file.read_text().replace("/earlier", "/later"))
+    assert node.api.reload()[0] == 200
+    page.reload()
+    page.locator(".why summary").first.click()
+    expect(page.locator(".why").first).to_contain_text("may have gone to another address")

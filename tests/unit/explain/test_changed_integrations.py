@@ -160,3 +160,15 @@ def test_no_wait_of_the_route_is_blamed_for_an_integration_that_was_added_later(
     nodes.config = CONFIG.replace('{url: "http://pager/"}', '{url: "http://pager/"}, {url: "http://lead/"}')
     nodes.reload()
     assert "webhook[1] was not notified that it fired: this integration was added, changed" in text(nodes)
+
+
+def test_no_member_credits_a_new_destination_with_a_page_even_after_a_restart(tmp_path: Path) -> None:
+    with Nodes(CONFIG, 3, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.receivers["lead"].mode = "fails"
+        edit_while_it_fires(nodes, REPLACED)
+        for restarted in range(3):
+            for node in range(3):
+                (group,) = nodes.get("explain?filter=instance=a", node)["alerts"][0]["groups"]
+                assert [one.get("lastTold") for one in group["integrations"]] == [None]
+            nodes.restart(restarted)
+            nodes.pass_s(20)
