@@ -12,7 +12,7 @@ from amfast.dispatch.route import route_outlines
 from amfast.notify.log.audiences import (
     RECEIVER_BYTES,
     ROUTING_BYTES,
-    SHARERS_END,
+    SHARERS_BYTES,
     Audiences,
     Duty,
     Listed,
@@ -36,11 +36,9 @@ def audiences_of(config: Config) -> Audiences:
         if (fallback := receivers.get(receiver.extra.fallback)) is not None:
             logged_as = logged_as_fallback(fallback.name, name)
             listed += _listed(fallback, logged_as, Duty.FALLBACK, frozenset(routes[name]))
-    sharers = Counter((each.stamp.audience, each.stamp.variant, each.stamp.duty) for each in listed)
-    for position, each in enumerate(listed):
-        count = sharers[each.stamp.audience, each.stamp.variant, each.stamp.duty]
-        listed[position] = each._replace(stamp=each.stamp._replace(sharers=count % SHARERS_END))
-    return Audiences(listed, _digest(ascii([tuple(outline) for outline in outlines]), ROUTING_BYTES))
+    return Audiences(
+        _with_sharers(listed), _digest(ascii([tuple(outline) for outline in outlines]), ROUTING_BYTES)
+    )
 
 
 def _listed(receiver: Receiver, logged_as: str, duty: Duty, routes: frozenset[bytes]) -> Iterator[Listed]:
@@ -53,11 +51,21 @@ def _listed(receiver: Receiver, logged_as: str, duty: Duty, routes: frozenset[by
         credentials = credentials_digest(config)
         variant = _digest(f"{credentials.hex()} {alike[audience + credentials]}", len(credentials))
         stamp = Stamp(
-            audience, variant, name_digest, of_audience[audience] == 1, config.send_resolved, duty, 1
+            audience, variant, name_digest, of_audience[audience] == 1, config.send_resolved, duty, b""
         )
         yield Listed((logged_as, config.kind, of_kind[config.kind]), stamp, routes)
         of_kind[config.kind] += 1
         alike[audience + credentials] += 1
+
+
+def _with_sharers(listed: list[Listed]) -> Iterator[Listed]:
+    """The digests of names are combined by exclusive or, so that each can take its own out again."""
+    names: dict[tuple[bytes, bytes, int], int] = defaultdict(int)
+    for _, stamp, _ in listed:
+        names[stamp.audience, stamp.variant, stamp.duty] ^= int.from_bytes(stamp.receiver)
+    for name, stamp, routes in listed:
+        others = names[stamp.audience, stamp.variant, stamp.duty] ^ int.from_bytes(stamp.receiver)
+        yield Listed(name, stamp._replace(sharers=others.to_bytes(RECEIVER_BYTES)[:SHARERS_BYTES]), routes)
 
 
 def _digest(text: str, size: int) -> bytes:

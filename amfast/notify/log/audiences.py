@@ -30,10 +30,9 @@ from amfast.notify.log.writer import STAMP_HEAD
 
 RECEIVER_BYTES: Final = 4
 ROUTING_BYTES: Final = 2
-SHARERS_END: Final = 16
-"""A stamp has only the remainder of its ``sharers`` by this."""
+SHARERS_BYTES: Final = 2
 _UNKNOWN_ROUTING: Final = bytes(ROUTING_BYTES)
-STAMP_BYTES: Final = 13
+STAMP_BYTES: Final = 15
 _SUFFIXES: Final = (*SIDE_SUFFIXES, FAILING)
 """The entries with these ends of their receivers go wherever their record goes."""
 _PARKED: Final = lazy_regex(rf"\(to ([0-9a-f]{{{2 * STAMP_BYTES}}})\) ")
@@ -62,12 +61,12 @@ class Stamp(NamedTuple):
     """Whether the receiver has no other integration with this audience. A new password is then no new variant."""
     send_resolved: bool
     duty: int
-    sharers: int
-    """How many receivers have this audience and variant. A rename keeps that number, and a merger does not."""
+    sharers: bytes
+    """A digest of the other receivers that have this audience and variant. A rename keeps it, and a merger does not."""
 
     def encoded(self) -> bytes:
-        flags = self.is_sole | self.send_resolved << 1 | self.duty << 2 | self.sharers << 4
-        return self.audience + self.variant + self.receiver + bytes([flags])
+        flags = self.is_sole | self.send_resolved << 1 | self.duty << 2
+        return self.audience + self.variant + self.receiver + bytes([flags]) + self.sharers
 
     def counts_for(self, other: Stamp) -> bool:
         """Whether an entry with this stamp may count for an integration with another one of the same audience.
@@ -81,9 +80,7 @@ class Stamp(NamedTuple):
 
 def decoded(stamp: bytes) -> Stamp:
     flags = stamp[12]
-    return Stamp(
-        stamp[:6], stamp[6:8], stamp[8:12], bool(flags & 1), bool(flags & 2), flags >> 2 & 3, flags >> 4
-    )
+    return Stamp(stamp[:6], stamp[6:8], stamp[8:12], bool(flags & 1), bool(flags & 2), flags >> 2, stamp[13:])
 
 
 class Listed(NamedTuple):
@@ -215,8 +212,10 @@ class Audiences:
         return None if home is None else home.name
 
     def _is_new_name(self, new: Stamp, old: Stamp) -> bool:
-        were_both = {(new.audience, new.receiver), (old.audience, old.receiver)} <= self._readers_before
-        return new.sharers == old.sharers and not were_both
+        """A node that has seen the reload knows it. Any other can tell only if no other sharer has changed."""
+        if (old.audience, old.receiver) in self._readers_before:
+            return (new.audience, new.receiver) not in self._readers_before
+        return new.sharers == old.sharers
 
     def _like(self, stamp: Stamp) -> list[Listed]:
         """The integrations for which an entry with a stamp may count, whatever its route."""

@@ -61,6 +61,8 @@ class NotificationLog:
         """Set this before any entry comes, and then change it with :meth:`follow`. With None, no entry moves."""
         self._own_fields: dict[IntegrationName, bytes] = {}
         """The signature and the stamp of this node's entries, which all groups of an integration share."""
+        self._has_followed = False
+        """The first configuration also adopts what the members have sent while the node joined."""
         self.newly_parked: dict[Key, None] = {}
         """The keys that a start or a reload has parked, until somebody has dealt with them."""
         self._saved_stamps: dict[IntegrationName, bytes] = {}
@@ -248,8 +250,9 @@ class NotificationLog:
         def moved(key: Key) -> Key:
             return audiences.key_for(key, before.stamp_of(key[1:]))
 
-        if audiences.listed == before.listed:
+        if audiences.listed == before.listed and self._has_followed:
             return moved
+        self._has_followed = True
         leaving = dict.fromkeys(
             entry[:4] for entry in self.entries() if audiences.adopted(entry) is not entry
         )

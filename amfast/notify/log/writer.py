@@ -14,7 +14,7 @@ from amfast.model.named_tuple import NamedTuple
 
 _TAG: Final = b"\xca\x3e"
 """This is the tag of field 1001 with a length."""
-STAMP_HEAD: Final = b"\xd2\x3e\x0f"
+STAMP_HEAD: Final = b"\xd2\x3e\x11"
 """The tag and the length of field 1002, which follows it and names the audience (``audiences.py``)."""
 _DATA_TAG: Final = b"\x12"
 """A Part has this tag before its data. Its codec writes and reads the length here, too."""

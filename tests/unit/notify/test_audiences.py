@@ -87,31 +87,27 @@ def test_a_gateway_is_told_again_if_the_route_names_another_of_its_receivers():
         assert heard(nodes, "gateway") == ["firing", "firing", "resolved", "resolved"]
 
 
-@WAYS
-def test_a_gateway_is_told_again_if_two_of_its_receivers_become_one_but_not_if_both_are_renamed(how):
-    with Nodes(config({"team": ["gateway"], "ops": ["gateway"]}), receivers=HOSTS) as nodes:
-        fire_for(nodes, 3, DB1)
-        edit(nodes, config({"a/team": ["gateway"], "a/ops": ["gateway"]}, to="a/team"), how)
-        fire_for(nodes, 3, DB1)
-        assert heard(nodes, "gateway") == ["firing"]
-        edit(nodes, config({"a/ops": ["gateway"]}, to="a/ops"), how)
-        fire_for(nodes, 3, DB1)
-        assert heard(nodes, "gateway") == ["firing", "firing"]
-
-
 @pytest.mark.parametrize(
-    ("names", "how"),
-    [(["team ops", "ops"], "reload"), (["team ops", "ops"], "restart"), (["ops web"], "reload")],
+    ("other", "how"), [("a/ops", "reload"), ("ops", "reload"), ("ops", "restart"), ("ops", "kill")]
 )
-def test_a_merger_at_a_gateway_pages_the_other_receiver_and_closes_both_incidents(names, how):
+def test_a_receiver_that_shares_a_gateway_is_not_told_again_under_a_new_name(other, how):
+    with Nodes(config({"team": ["gateway"], "ops": ["gateway"]}), receivers=HOSTS) as nodes:
+        outage_with_edit(nodes, config({"a/team": ["gateway"], other: ["gateway"]}, to="a/team"), how)
+        assert heard(nodes, "gateway") == ONCE
+
+
+@pytest.mark.parametrize(("how", "count"), [("reload", 1), ("restart", 1), ("replace", 3)])
+@pytest.mark.parametrize("names", [["team ops", "ops"], ["ops web"]])
+def test_a_merger_at_a_gateway_pages_the_other_receiver_and_closes_both_incidents(names, how, count):
     first = "team" if len(names) > 1 else "team ops"
     texts = [
         config({name: ["gateway"] for name in each.split()}, to=each.split()[0]) for each in (first, *names)
     ]
-    with Nodes(texts[0], receivers=HOSTS) as nodes:
+    with Nodes(texts[0], count, HOSTS) as nodes:
         for text in texts[1:]:
-            fire_for(nodes, 3, DB1)
-            edit(nodes, text, how)
+            for index in range(count):
+                fire_for(nodes, 3, DB1)
+                edit(nodes, text, how, only=index)
         fire_for(nodes, 3, DB1)
         end(nodes, DB1)
         assert heard(nodes, "gateway") == ["firing", "firing", "resolved", "resolved"]
