@@ -104,8 +104,10 @@ class NotificationLog:
         return bool(self._writer) and not writer_of(entry).name
 
     def is_of_other_routes(self, entry: EntryFields) -> bool:
-        """See :meth:`Audiences.is_of_other_routes`."""
-        return self.audiences is not None and self.audiences.is_of_other_routes(entry)
+        """Whether another member has written an entry, and surely under other routes."""
+        return (
+            self.audiences is not None and self.audiences.is_of_other_routes(entry) and self.is_of_peer(entry)
+        )
 
     def notes_of(self, entry: EntryFields) -> dict[str, str]:
         """The texts about an entry's own message. Alertmanager only copies those of the entry before."""
