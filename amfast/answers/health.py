@@ -219,7 +219,7 @@ class Health:
                     *self._dropping(),
                     *self._memory.warnings(),
                     *self._sender_warnings(),
-                    *self._of_access(),
+                    *self._access.warnings(),
                     *of_gossip,
                     *_doubts(integrations),
                     *self._in_force.warnings,
@@ -248,14 +248,6 @@ class Health:
     def _dropping(self) -> Iterator[str]:
         if self._clock.now_ns() - self._limited_ns() < _REPEATED_NS:
             yield "--alerts.per-alertname-limit drops alerts, of which nobody is notified"
-
-    def _of_access(self) -> Iterator[str]:
-        yield from self._access.warnings()
-        if self._in_force.config.extra.access and self._peer is not None and not self._peer.is_protected:
-            yield (
-                "whoever reaches the gossip port gets around the access rules, so by default no alerts are shared; "
-                "set --cluster.tls-config with client_auth_type: RequireAndVerifyClientCert and client_ca_file"
-            )
 
 
 def _doubts(integrations: Sequence[IntegrationHealth]) -> Iterator[str]:

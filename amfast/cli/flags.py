@@ -351,7 +351,8 @@ class Options:
         "cluster.listen-address",
         "string",
         "0.0.0.0:9094",
-        "Address of the gossip between nodes, UDP and TCP. Empty: a node on its own.",
+        "Address of the gossip between nodes, UDP and TCP. Empty: a node on its own. So is one with passwords, client "
+        "certificates or access rules that has no --cluster.* flag.",
     )
     cluster_advertise_address: str = flag(
         "cluster.advertise-address", "string", None, "Address under which the other nodes reach this one."
@@ -431,6 +432,13 @@ class Options:
         "",
         "[EXPERIMENTAL] File with the TLS settings of the gossip.",
     )
+    cluster_trust_network: bool = flag(
+        "cluster.trust-network",
+        "switch",
+        None,
+        "Say that a firewall lets only members reach the gossip port. It stands in for TLS that verifies clients: the "
+        "node takes access rules, shares alerts and answers members. Alertmanager does not have this flag.",
+    )
     cluster_allow_insecure_public_advertise_address_discovery: bool = flag(
         "cluster.allow-insecure-public-advertise-address-discovery",
         "switch",
@@ -449,8 +457,8 @@ class Options:
         "switch",
         "auto",
         "Share the alerts that this node receives with the amfast members of the cluster. By default it shares with "
-        "those that have the same configuration, unless the web server has a sign-in or access rules and gossip "
-        "has no TLS that verifies clients. Nodes that all have this flag share in any case. "
+        "those that have the same configuration, unless the web server has a sign-in and anybody can join the "
+        "cluster. Nodes that all have this flag share in any case. "
         "Alertmanager does not have this flag.",
     )
     cluster_answer_peers: bool = flag(
@@ -471,6 +479,8 @@ class Options:
         "log.level", "level", "info", "Least severe level to log. One of: [debug, info, warn, error]"
     )
     log_format: str = flag("log.format", "format", "logfmt", "Form of log lines. One of: [logfmt, json]")
+    gossips_by_default: bool = False
+    """Whether the command line has no ``--cluster.*`` flag, so that nobody has asked for the gossip port."""
 
     @property
     def features(self) -> tuple[str, ...]:
@@ -519,4 +529,5 @@ def parse(argv: Sequence[str], program: Command = DAEMON) -> Options:
 
     Raises UsageError, and TextAsked for ``--help``, ``--version`` and their like.
     """
-    return Options(**grammar.read(program, argv)[1])
+    given = grammar.read(program, argv)[1]
+    return Options(**given, gossips_by_default=not any(name.startswith("cluster_") for name in given))

@@ -38,3 +38,5 @@ class ClusterOptions:
     allow_insecure_public_advertise: bool = False
     tls: cluster_tls.ClusterTls | None = None
     """Gossip is encrypted with these settings, or not at all if they are None."""
+    trusts_network: bool = False
+    """Whether a firewall lets only members reach the port."""

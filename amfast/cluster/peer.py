@@ -251,6 +251,10 @@ class Peer:
         await self._tasks.cancel()
         await self._network.close()
 
+    async def close_port(self) -> None:
+        """Close the sockets for good. The node goes on as one that is cut off from all members."""
+        await self._network.close()
+
     # Queries
 
     @property
@@ -260,8 +264,9 @@ class Peer:
 
     @property
     def is_protected(self) -> bool:
-        """Return whether gossip and requests go over TLS that verifies its clients."""
-        return self._options.tls is not None and self._options.tls.server.keeps_strangers_out
+        """Return whether strangers are kept out: by TLS that verifies its clients, or by a firewall."""
+        settings = self._options.tls
+        return self._options.trusts_network or (settings is not None and settings.server.keeps_strangers_out)
 
     def wrong_files(self) -> Iterator[str]:
         """Yield a sentence for the health if the files of TLS cannot be used any more."""

@@ -129,7 +129,6 @@ def joined(first: Config, file: ExtraFile) -> Config:
         ),
         extra=file.extra,
         printed_extra=printed_extra,
-        has_empty_extra=file.is_empty,
         extra_content_digest="" if file.is_empty else file.content_digest,
         notified_without_route=file.notified,
         unknown_receivers=file.unknown,

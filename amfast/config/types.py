@@ -150,8 +150,6 @@ class Config:
     """``amfast.yml`` as it was understood, with masked secrets; None if it sets nothing."""
     extra_content_digest: str = field(default="", repr=False, compare=False)
     """The ``content_digest`` of ``amfast.yml``. It is empty if there is no such file, or one without keys."""
-    has_empty_extra: bool = field(default=False, repr=False, compare=False)
-    """Whether ``amfast.yml`` was given, and has no keys."""
     notified_without_route: frozenset[str] = frozenset()
     """The receivers that keys of ``amfast.yml`` notify. They are built even if no route names them."""
     unknown_receivers: frozenset[str] = frozenset()

@@ -1,6 +1,6 @@
 """Connects the parts of the node, and starts and stops them in order. No other module knows all of them.
 
-The order of the start is Alertmanager's (docs/development/alertmanager/process.md, Start): gossip listens before
+The order of the start is nearly Alertmanager's (docs/development/alertmanager/process.md, Start): gossip listens once
 the configuration is read, silences and log are read before the node joins the cluster, and HTTP is served last.
 """
 
@@ -153,7 +153,10 @@ class App:
         self._mail: MailClient = environment.mail or SmtpPool(tokens_through(self._http, clock, rng))
         self._recorder_http = NetworkClient(clock, rng, os.environ, dials=self._dials)
         self._recorder = parts.event_recorder(options, clock, self._recording, self._recorder_http)
-        self._peer = parts.peer(options, clock, rng, environment, self._queue)
+        self._config_file = ConfigFile(options, environment, clock)
+        self._web = WebAccess(options, clock, environment, self._tasks)
+        build_peer = partial(parts.peer, options, clock, rng, environment, self._queue)
+        self._peer = self._web.admit_peer(build_peer, self._config_file.has_rules)
         history_store = self.history_store = parts.history_store(options)
         self._history = parts.history(
             options, clock, environment, self._recording, self._store, history_store
@@ -163,7 +166,6 @@ class App:
         self._mutes_in_force = MutesInForce()
         self._explain_thread = SearchThread(clock)
         self._forecast_room = ForecastRoom(self._memory.free_bytes)
-        self._web = WebAccess(options, clock, environment, self._tasks)
         self._answers = AnsweringParts(self._peer, self._history, self._nflog, self._recording, clock)
         on_lost_alerts, free_bytes = self._store.senders.note_over_limit, self._memory.free_bytes
         self._server = self._web.server(self._answer, self._permission_of, rng, on_lost_alerts, free_bytes)
@@ -171,7 +173,6 @@ class App:
         self._downtime_news = DowntimeNews(self._nflog)
         self._folder = self._build_folder(environment)
         self._site: Site | None = None
-        self._config_file = ConfigFile(options, environment, clock)
         self._environment = environment
         self._coordinator: Coordinator | None = None
         self.health: Health
@@ -202,11 +203,6 @@ class App:
         return Installation(
             options, self._store, peer, asks_credentials, self._clock, self._random, environment
         )
-
-    def _prepare_access(self, config: Config) -> Callable[[], None]:
-        if self._installation is not None:
-            self._installation.check_reload(config)
-        return self._web.prepare(config)
 
     def _extra(self) -> Extra:
         if self._coordinator is None:
@@ -239,15 +235,14 @@ class App:
         log.info("Starting Alertmanager", extra={"attrs": {"version": f"(version={API_VERSION})"}})
         if flags := options.without_effect:
             log.warning("These flags have no effect", extra={"attrs": {"flags": " ".join(flags)}})
+        config = self._config_file.load()
+        self._web.check_start(config)  # No port is open before this has passed.
         if self._peer is not None:
             await self._peer.start()
-        config = self._config_file.load()
-        self._web.prepare(config)()  # What the node offers its peers depends on the rules.
         if self._recorder is not None:
             await self._recorder.start(config.event_recorder)
             self._record(Started(API_VERSION, f"({_build_info().runtime})"))
         self._open_folder(config)
-        self._web.check_start(config)
         self._answers.begin_recording()
         self._counts.duplicates = self._answers.watch_duplicates(
             options.cluster_peer_timeout_s, self._last_peer_wait_s
@@ -272,7 +267,7 @@ class App:
             # for that time too, an alert that was muted all along would escalate as soon as it pages.
             self._mutes_in_force.note(config, 0)
         self._coordinator = Coordinator(
-            replace(self._coordinator_parts(url, restored), prepare_access=self._prepare_access)
+            replace(self._coordinator_parts(url, restored), prepare_access=self._web.prepare)
         )
         self.health = self._build_health(self._coordinator)
         self._site = self._build_site(self._coordinator, url)
@@ -339,6 +334,7 @@ class App:
             )
 
     async def _serve(self) -> None:
+        await self._web.save()
         await self._server.start()
         for address in self._server.addresses:
             log.info("Listening on", extra={"attrs": {"address": address}})

@@ -36,9 +36,20 @@ class ConfigFile:
         self._watch = FileWatch(*(Path(path) for path in (self._path, self._extra) if path))
         self._token_watch = FileWatch()
         """A reload fails if the file of a token comes later than its entry, and has to be tried again then."""
+        self._read_ahead: Config | None = None
+
+    def has_rules(self) -> bool:
+        """Return whether what :meth:`load` gives next has access rules. Raises AmfastError as that does."""
+        if not self._extra:
+            return False
+        self._read_ahead = self.load()
+        return self._read_ahead.extra.access is not None
 
     def load(self) -> Config:
         """Read the files. Raises AmfastError, after all errors were logged."""
+        config, self._read_ahead = self._read_ahead, None
+        if config is not None:
+            return config
         attrs = {"file": self._path}
         if self._extra:
             attrs["extra"] = self._extra

@@ -22,7 +22,6 @@ from amfast.daemon.environment import Environment
 from amfast.daemon.maintenance import WATCH_INTERVAL_S
 from amfast.daemon.member_rights import MemberRights
 from amfast.daemon.parts import logger
-from amfast.model.errors import ConfigError
 from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import Rounds
 from amfast.runtime.tasks import Tasks
@@ -85,18 +84,6 @@ class Installation:
         """Return whether a member is known to be of another installation."""
         return bool(configurations_in(member.fields)) and not self._policy.is_same_installation(member.fields)
 
-    def check_reload(self, config: Config) -> None:
-        """Raise ConfigError if new rules would end sharing. Members would notify their copies as resolved."""
-        is_automatic = self._options.cluster_share_alerts is None
-        if config.extra.access is None or self._peer.is_protected or self.sharing is None or not is_automatic:
-            return
-        has_link = any(not objection for objection in self.sharing.peers().values())
-        if has_link and self._rights.may_offer_alerts():
-            raise ConfigError(
-                "access would end the sharing of alerts, because gossip has no TLS that verifies clients: "
-                "first restart the nodes with such a --cluster.tls-config, or with --[no-]cluster.share-alerts"
-            )
-
     def begin(self, tasks: Tasks, coordinator: Coordinator, folder: DataFolder, joined_us: int) -> None:
         """Begin to share, and to follow the configuration in force."""
         is_changed = asyncio.Event()
@@ -147,9 +134,9 @@ class Installation:
         is_exposing = not self._rights.may_offer_alerts()
         if is_exposing and not self._is_exposing:
             self._log.warning(
-                "Alerts are not shared, because the web server has a sign-in or access rules and gossip has no "
+                "Alerts are not shared, because the web server has a sign-in and gossip has no "
                 "TLS that verifies clients (client_auth_type: RequireAndVerifyClientCert with client_ca_file); "
-                "to share them, set --cluster.tls-config or --cluster.share-alerts"
+                "to share them, set --cluster.tls-config, or --cluster.trust-network behind a firewall"
             )
         self._is_exposing = is_exposing
         sharing.offer("" if is_exposing else self._policy.field)

@@ -131,6 +131,7 @@ def peer(
                 options.cluster_allow_insecure_public_advertise_address_discovery
             ),
             tls=tls,
+            trusts_network=options.cluster_trust_network,
         ),
         clock=clock,
         log=logger("cluster"),

@@ -7,23 +7,34 @@ import random
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
+from typing import Final
 
 from amfast.cli.flags import Options
+from amfast.cluster.peer import Peer
+from amfast.config.server_tls import ServerTls
 from amfast.config.types import Config
+from amfast.config.web_config import WebConfig
 from amfast.daemon import parts
 from amfast.daemon.environment import Environment
 from amfast.daemon.maintenance import WATCH_INTERVAL_S
-from amfast.model.errors import ConfigError
+from amfast.model.errors import AmfastError, ConfigError
 from amfast.model.permission import Permission
 from amfast.runtime.clock import Clock
 from amfast.runtime.tasks import Tasks
 from amfast.storage.disk import MACHINE
-from amfast.storage.lines_file import LinesFile
+from amfast.storage.guard_files import GuardFiles, Protection
 from amfast.web.access.control import AccessControl
 from amfast.web.access.guard import Guard
 from amfast.web.access.origins import AllowedOrigins
 from amfast.web.message import Handler, WebRequest
 from amfast.web.server.http_server import Server
+
+_SAVE_AGAIN_S: Final = 10.0
+_WORDS: Final = {
+    Protection.RULES: "access rules (--config.extra)",
+    Protection.PASSWORDS: "passwords (--web.config.file)",
+    Protection.CERTIFICATES: "verified client certificates (--web.config.file)",
+}
 
 
 class WebAccess:
@@ -34,21 +45,17 @@ class WebAccess:
         self._run = environment.run
         self._tasks = tasks
         self._log = parts.logger("api")
-        self._has_rules = False
-        """Once a process has rules, it keeps some until it ends."""
-        self._extra_path = options.config_extra
-        self._file = LinesFile(
-            Path(options.storage_path) / "access",
-            b"rules|passwords",
-            environment.disk or MACHINE,
-            self._run,
-            self._log,
-        )
+        self._gossips_by_default = options.gossips_by_default
+        self._peer: Peer | None = None
+        """The node's membership of the cluster, for as long as its port is open."""
+        self._files = GuardFiles(Path(options.storage_path), environment.disk or MACHINE)
+        self._saved: set[Protection] = set()
         self.origins = AllowedOrigins(options.web_cors_origin)
         self.settings = parts.web_settings(options)
         self._changed = asyncio.Event()
         if self.settings is not None:
-            self.settings.on_change = self._changed.set
+            self.settings.check_change = self._check_web_change
+            self.settings.on_change = self._follow_change
         self.control = AccessControl(clock, self._log)
 
     def server(
@@ -87,41 +94,111 @@ class WebAccess:
             self.settings is not None and self.settings.asks_credentials
         )
 
-    @property
-    def _has_passwords(self) -> bool:
-        return self.settings is not None and bool(self.settings.config.users)
+    def admit_peer(self, build: Callable[[], Peer | None], has_rules: Callable[[], bool]) -> Peer | None:
+        """Build the membership of the cluster, unless its port would be a way in for which nobody has asked."""
+        if self._gossips_by_default and (self._protections() or has_rules()):
+            self._log_closed_port()
+        else:
+            self._peer = build()
+        return self._peer
 
     def check_start(self, config: Config) -> None:
-        """Warn of lost passwords and rules. Raises ConfigError if the file that had the rules has no keys at all."""
-        last_guards = self._file.read()
-        if "passwords" in last_guards and not self._has_passwords:
-            self._log.warning("This node last ran with passwords, and now asks for none")
-        if "rules" not in last_guards or config.extra.access is not None:
-            return
-        if config.has_empty_extra:
+        """Put the first rules in force. Raises AmfastError if the node would let in whom it must keep out."""
+        self.prepare(config)()
+        noted = self._files.read()
+        lost = {one: file for one, file in noted.items() if one not in self._protections()}
+        if Protection.RULES in self._protections() - noted.keys():
+            lost.pop(Protection.PASSWORDS, None)  # New rules take their place.
+        if lost:
+            words = " and ".join(_WORDS[one] for one in lost)
+            files = " and ".join(dict.fromkeys(map(str, lost.values())))
             raise ConfigError(
-                f"{self._extra_path}: has no keys, and this node last ran with access rules; "
-                "restore the file, or start without --config.extra to be without rules"
+                f"this node last ran with {words}, and now has none: restore them, or delete {files} to run without"
             )
-        self._log.warning("This node last ran with access rules, and now has none")
+
+    async def save(self) -> None:
+        """Note for the next process what protects this one. Raises AmfastError."""
+        protections = self._protections()
+        if protections != self._saved:
+            await self._run(partial(self._files.save, protections))
+            self._saved = protections
 
     async def keep_saved(self) -> None:
-        """Note for the next process whether this one has rules and passwords."""
+        """Note each change of what protects the node."""
         while True:
             self._changed.clear()
-            guards = {"rules": self._has_rules, "passwords": self._has_passwords}
-            await self._file.save([name for name, is_in_force in guards.items() if is_in_force])
-            await self._changed.wait()
+            try:
+                await self.save()
+            except AmfastError as error:
+                self._log.warning("Cannot note what protects this node", extra={"attrs": {"err": str(error)}})
+                await self._clock.sleep(_SAVE_AGAIN_S)
+            else:
+                await self._changed.wait()
 
     def prepare(self, config: Config) -> Callable[[], None]:
         """Read the tokens of a configuration. Returns a function that puts its rules in force. Raises AmfastError."""
+        if config.extra.access is not None:
+            self._check_gossip()
+        elif self.control.policy is not None:
+            # A file is incomplete for a moment while it is written, which must not open the node to everybody.
+            raise self._loss(Protection.RULES)
         policy = self.control.prepare(config.extra)
 
         def put_in_force() -> None:
+            are_first_rules = policy is not None and self.control.policy is None
             self.control.put_in_force(policy)
-            if policy is not None and not self._has_rules:
-                self._has_rules = True
-                self._changed.set()
+            if are_first_rules:
+                self._follow_change()
                 self._tasks.every(WATCH_INTERVAL_S, partial(self.control.read_tokens, self._run))
 
         return put_in_force
+
+    def _protections(self) -> set[Protection]:
+        rules = set() if self.control.policy is None else {Protection.RULES}
+        if self.settings is None:
+            return rules
+        return rules | _protections_of(self.settings.config, self.settings.tls)
+
+    def _check_gossip(self) -> None:
+        """Raise ConfigError if a stranger could get around rules by joining the cluster."""
+        peer = self._peer
+        if peer is None or peer.is_protected:
+            return
+        if self._gossips_by_default and not any(peer.roster.others()):
+            return  # The port is closed as the rules come into force.
+        raise ConfigError(
+            "whoever reaches the gossip port would get around the access rules: start with a --cluster.tls-config "
+            "that has client_auth_type: RequireAndVerifyClientCert and client_ca_file, with --cluster.trust-network "
+            "if a firewall lets only members reach that port, or with --cluster.listen-address= for a single node"
+        )
+
+    def _check_web_change(self, config: WebConfig) -> None:
+        lost = self._protections() - {Protection.RULES} - _protections_of(config, config.tls)
+        if self.control.policy is not None:
+            lost.discard(Protection.PASSWORDS)  # Under rules, a password is only one way to sign in.
+        if lost:
+            raise self._loss(min(lost))
+
+    def _loss(self, protection: Protection) -> ConfigError:
+        return ConfigError(
+            f"this node runs with {_WORDS[protection]}, and the file now has none: restore them, or delete "
+            f"{self._files.path(protection)} and restart to run without"
+        )
+
+    def _follow_change(self) -> None:
+        self._changed.set()
+        if self._gossips_by_default and self._peer is not None and self._protections():
+            self._tasks.keep(self._peer.close_port)
+            self._peer = None
+            self._log_closed_port()
+
+    def _log_closed_port(self) -> None:
+        parts.logger("cluster").warning(
+            "The gossip port stays closed, because this node has passwords, client certificates or access rules "
+            "and no --cluster.* flag; if other nodes join this one, set --cluster.listen-address=0.0.0.0:9094"
+        )
+
+
+def _protections_of(config: WebConfig, tls: ServerTls) -> set[Protection]:
+    found = {Protection.PASSWORDS: bool(config.users), Protection.CERTIFICATES: tls.keeps_strangers_out}
+    return {one for one, is_there in found.items() if is_there}

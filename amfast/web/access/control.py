@@ -43,9 +43,6 @@ class AccessControl:
 
     def prepare(self, extra: Extra) -> AccessPolicy | None:
         """Return the policy of a configuration, without putting it in force. Raises ConfigError."""
-        if self.policy is not None and extra.access is None:
-            # A file is incomplete for a moment while it is written, which must not open the node to everybody.
-            raise ConfigError("the file of --config.extra has no access; to be without rules takes a restart")
         if extra.access is None:
             return None
         previous_users = {}

@@ -54,6 +54,8 @@ class WebSettings:
         self._log = log
         self._complaint = ""
         self._certificates: RenewedContext | None = None
+        self.check_change: Callable[[WebConfig], None] = lambda _config: None
+        """This raises ConfigError if a changed file must not come into force."""
         self.on_change: Callable[[], None] = lambda: None
         self.version = 0
         """This number changes whenever other settings come into force."""
@@ -135,6 +137,7 @@ class WebSettings:
 
     def _take(self, data: bytes) -> None:
         config = self._parse(data)
+        self.check_change(config)
         self._check_whole(data, config)
         asked_certificates = bool(self.tls.client_auth)
         if self.has_tls and config.tls.pair:

@@ -33,7 +33,7 @@ cluster_advertise_address= cluster_peer_name= cluster_peer=() cluster_peer_timeo
 cluster_peers_resolve_timeout_s=15.0 cluster_gossip_interval_s=0.2 cluster_pushpull_interval_s=60.0
 cluster_tcp_timeout_s=10.0 cluster_probe_timeout_s=0.5 cluster_probe_interval_s=1.0
 cluster_settle_timeout_s=60.0
-cluster_reconnect_interval_s=10.0 cluster_reconnect_timeout_s=21600.0 cluster_tls_config=
+cluster_reconnect_interval_s=10.0 cluster_reconnect_timeout_s=21600.0 cluster_tls_config= cluster_trust_network=False
 cluster_allow_insecure_public_advertise_address_discovery=False cluster_label= cluster_share_alerts=None
 cluster_answer_peers=True enable_feature= log_level=info
 log_format=logfmt

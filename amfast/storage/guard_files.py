@@ -1,0 +1,65 @@
+"""Notes in the data folder what keeps people out of a node, so that the next process does not start without it."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+from enum import StrEnum, auto
+from pathlib import Path
+
+from amfast.model.errors import AmfastError
+from amfast.storage.atomic_files import read_all, size_of, sync_folder
+from amfast.storage.disk import Disk
+
+
+class Protection(StrEnum):
+    """What keeps people out of the web server."""
+
+    RULES = auto()
+    PASSWORDS = auto()
+    CERTIFICATES = auto()
+
+
+class GuardFiles:
+    """Each protection has an empty file: a full disk still takes that, and a kill cannot cut it short."""
+
+    def __init__(self, folder: Path, disk: Disk) -> None:
+        self._folder = folder
+        self._disk = disk
+        self._list = folder / "access"
+        """In a folder of 0.7.0 this file names the protections."""
+
+    def path(self, protection: Protection) -> Path:
+        """Return the file that stands for a protection."""
+        return self._folder / f"needs-{protection}"
+
+    def read(self) -> dict[Protection, Path]:
+        """Return the protections that are noted, each with the file that says so. Raises AmfastError."""
+        noted = {}
+        try:
+            with contextlib.suppress(FileNotFoundError):
+                words = read_all(self._list, self._disk).split()
+                noted = {one: self._list for one in Protection if one.encode() in words}
+            for one in Protection:
+                if size_of(self.path(one), self._disk) is not None:
+                    noted[one] = self.path(one)
+        except NotADirectoryError:  # Opening the folder reports this in better words.
+            return {}
+        except OSError as error:
+            raise AmfastError(f"cannot read the data directory {self._folder}: {error.strerror}") from None
+        return noted
+
+    def save(self, protections: set[Protection]) -> None:
+        """Note exactly these protections. The new ones are on disk before any other goes. Raises AmfastError."""
+        disk = self._disk
+        try:
+            for one in sorted(protections):
+                disk.close(disk.open(self.path(one), os.O_WRONLY | os.O_CREAT | os.O_CLOEXEC, 0o600))
+            sync_folder(self._folder, disk)
+            for path in (self._list, *(self.path(one) for one in Protection if one not in protections)):
+                with contextlib.suppress(FileNotFoundError):
+                    disk.unlink(path)
+        except OSError as error:
+            raise AmfastError(
+                f"cannot write into the data directory {self._folder}: {error.strerror}"
+            ) from None
