@@ -47,6 +47,7 @@ from amfast.daemon.log_audiences import audiences_of
 from amfast.daemon.loop_clock import local_offset_s
 from amfast.daemon.maintenance import Maintenance
 from amfast.daemon.memory_guard import MemoryGuard
+from amfast.daemon.muting import Muting
 from amfast.daemon.on_call import OnCall
 from amfast.daemon.own_alerts import Watchers
 from amfast.daemon.past_mutes import PastMutes
@@ -61,7 +62,6 @@ from amfast.matching.matcher import Matcher
 from amfast.matching.search_thread import SearchThread
 from amfast.model.errors import AmfastError
 from amfast.model.group_name import GroupName
-from amfast.model.labels import Labels
 from amfast.model.metric import Family, Measured, single
 from amfast.model.permission import Permission
 from amfast.model.silence import Silence
@@ -69,18 +69,13 @@ from amfast.model.span import Span
 from amfast.model.timestamp import NS, Time
 from amfast.model.version import API_VERSION
 from amfast.mute.excluding_silences import ExcludingSilences
-from amfast.mute.in_force import MutesInForce
 from amfast.mute.inhibition import Inhibitor
-from amfast.mute.intervals import IntervalsByName
-from amfast.mute.recorded import LastMutes, RecordingInhibitor, RecordingSilences
 from amfast.mute.silences import Silences
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.queue.traffic import files_for_attempts
-from amfast.notify.view.cold_start import REPEATED_S, ColdStart
 from amfast.notify.view.restored_alerts import DowntimeNews
-from amfast.notify.view.stages import Muters, Stage, build_stages
 from amfast.notify.view.unconfirmed import RunOut
 from amfast.oncall import rules
 from amfast.queries.alert_queries import AlertQueries
@@ -161,9 +156,9 @@ class App:
         self._history = parts.history(
             options, clock, environment, self._recording, self._store, history_store
         )
-        self._last_inhibited, self._last_silenced = LastMutes(), LastMutes()
-        """What inhibition and silences have muted, as far as the history knows."""
-        self._mutes_in_force = MutesInForce()
+        self._muting = Muting(
+            self._queries.mutes, self._silences, self._recording, self._flush_clock, environment
+        )
         self._explain_thread = SearchThread(clock)
         self._forecast_room = ForecastRoom(self._memory.free_bytes)
         self._answers = AnsweringParts(self._peer, self._history, self._nflog, self._recording, clock)
@@ -211,7 +206,7 @@ class App:
 
     def _set_callbacks(self) -> None:
         """Connect the parts that have to call ones that were built after them."""
-        self._store.report_freed(self._forget_alerts)
+        self._store.report_freed(self._muting.forget_alerts)
         self._silences.check = self._check_silence
         if self._history is not None:
             self._store.changed.listen(self._history.rounds.wake)
@@ -265,7 +260,7 @@ class App:
         if restored.alerts and not restored.has_incidents:
             # An earlier version has not logged for how long its alerts were muted. Unless the present mutes count
             # for that time too, an alert that was muted all along would escalate as soon as it pages.
-            self._mutes_in_force.note(config, 0)
+            self._muting.in_force.note(config, 0)
         self._coordinator = Coordinator(
             replace(self._coordinator_parts(url, restored), prepare_access=self._web.prepare)
         )
@@ -481,16 +476,6 @@ class App:
         if self._coordinator is not None:
             rules.check(self._coordinator.config.extra.silences, silence, old, self._clock.now_ns())
 
-    def _forget_alerts(self, keys: Sequence[int]) -> None:
-        """Drop what was cached about alerts that are gone, or it would pile up while alerts come and go."""
-        for cache in (
-            self._silences,
-            self._queries.mutes.inhibitor,
-            self._last_inhibited,
-            self._last_silenced,
-        ):
-            cache.forget_alerts(keys)
-
     async def _apply_recorder(self, config: EventRecorder) -> None:
         if self._recorder is not None:
             await self._recorder.apply(config)
@@ -521,7 +506,7 @@ class App:
             on_stopped=BriefMutes(self._queries, self._tasks, self._flush_clock).watch,
             external_url=external_url,
             restored=self._downtime_news.restored_alerts(restored.pauses),
-            cold_start=self._cold_start(has_saved_alerts=bool(restored.saved_at_ns)),
+            cold_start=self._muting.cold_start(self.sharing, has_saved_alerts=bool(restored.saved_at_ns)),
             run_out=RunOut(self._store.unconfirmed, lambda: self._queries.mutes.inhibitor),
             tracing=self._tracing,
             recording=self._recording,
@@ -533,7 +518,7 @@ class App:
             load_templates=self._config_file.load_templates,
             store=self._store,
             queries=self._queries,
-            stages=self._stages,
+            stages=self._muting.stages,
             context=context,
             clock=self._clock,
             http=self._http,
@@ -545,59 +530,6 @@ class App:
             run=self._environment.run,
             gate=self._memory.gate,
             spare_for_text=self._memory.spare_for_text,
-        )
-
-    def _cold_start(self, *, has_saved_alerts: bool) -> ColdStart:
-        clock = self._flush_clock
-        mutes = self._queries.mutes
-
-        def marks() -> int:
-            knows_all_sources = has_saved_alerts and not mutes.inhibitor.has_doubts
-            return 0 if knows_all_sources else mutes.inhibition_marks(mutes.inhibitor)
-
-        def can_be_inhibited(labels: Labels) -> bool:
-            if has_saved_alerts:
-                return mutes.inhibitor.may_still_inhibit(labels)
-            return mutes.can_be_inhibited(labels)
-
-        return ColdStart(
-            clock,
-            clock.now_ns(),
-            clock.monotonic_us() + int(REPEATED_S * 1e6),
-            marks,
-            can_be_inhibited,
-            lambda: self.sharing is not None and self.sharing.longest_running_s >= REPEATED_S,
-        )
-
-    def _stages(self, config: Config, inhibitor: Inhibitor) -> list[Stage]:
-        """The stages that every flush passes under a configuration."""
-        mutes = self._queries.mutes
-        clock = self._flush_clock
-        recording = self._recording
-        marks = partial(mutes.inhibition_marks, inhibitor)
-        in_force = self._mutes_in_force.note(config, clock.now_ns())
-        return build_stages(
-            Muters(
-                RecordingInhibitor(
-                    inhibitor,
-                    marks,
-                    clock,
-                    recording,
-                    self._last_inhibited,
-                    may_block=self._environment.may_block,
-                    rules_since_ns=in_force.inhibitions_ns,
-                ),
-                RecordingSilences(
-                    self._silences,
-                    mutes.silence_marks,
-                    clock,
-                    recording,
-                    self._last_silenced,
-                    may_block=self._environment.may_block,
-                ),
-                IntervalsByName(config.intervals),
-                *in_force,
-            )
         )
 
     def _build_health(self, coordinator: Coordinator) -> Health:
