@@ -84,6 +84,7 @@ class Sockets:
 
         Raises OSError (TimeoutError included) and RemoteError.
         """
+        self._check_open()
         reader, writer = await _dial(ip, port, timeout_s)
         try:
             async with asyncio.timeout(timeout_s):
@@ -96,10 +97,12 @@ class Sockets:
 
     async def ask(self, ip: bytes, port: int, request: bytes, timeout_s: float) -> StreamMessage:
         """Write on a kept or new connection, and read one message. Raises OSError and RemoteError."""
+        self._check_open()
         return await self._kept_streams.ask(ip, port, request, timeout_s)
 
     async def deliver(self, ip: bytes, port: int, request: bytes, timeout_s: float) -> None:
         """Connect, write, and close. Raises OSError (TimeoutError included)."""
+        self._check_open()
         _, writer = await _dial(ip, port, timeout_s)
         try:
             async with asyncio.timeout(timeout_s):
@@ -108,6 +111,10 @@ class Sockets:
                 await writer.wait_closed()
         finally:
             writer.transport.abort()
+
+    def _check_open(self) -> None:
+        if self.is_closed:
+            raise ConnectionAbortedError("the gossip port is closed")
 
     async def close(self) -> None:
         """Close the sockets and all streams."""

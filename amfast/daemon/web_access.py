@@ -106,6 +106,7 @@ class WebAccess:
         """Put the first rules in force. Raises AmfastError if the node would let in whom it must keep out."""
         self.prepare(config)()
         noted = self._files.read()
+        self._saved = {one for one, file in noted.items() if file == self._files.path(one)}
         lost = {one: file for one, file in noted.items() if one not in self._protections()}
         if Protection.RULES in self._protections() - noted.keys():
             lost.pop(Protection.PASSWORDS, None)  # New rules take their place.

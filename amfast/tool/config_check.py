@@ -35,10 +35,9 @@ _STDIN: Final = "/dev/stdin"
 _NEEDED_BY_PROGRAMS: Final = {"health": "probes", "metrics": "scrapes", "reload": "sidecars"}
 _AROUND_THE_RULES: Final = """\
 In a cluster, these get around the access rules. 'amfast-tool cluster' says whether yours has them:
- - gossip without TLS that verifies clients: set --cluster.tls-config with client_auth_type: \
-RequireAndVerifyClientCert and client_ca_file. One self-signed file for all nodes is enough
  - a member that is Alertmanager, also after going back to it: replace it, or guard it with --web.config.file or a proxy
  - a member with other rules or none: give all members the same amfast.yml
+A member with rules starts only with a --cluster.tls-config that verifies clients, or with --cluster.trust-network.
 """
 """This is no warning, because the files do not show whether it applies, and ``--strict`` could then never pass."""
 

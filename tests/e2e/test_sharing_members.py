@@ -130,7 +130,7 @@ def test_passwords_switch_sharing_off_with_one_line_of_the_log_whose_advice_swit
     for node in cluster:
         node.terminate()
         (line,) = [line for line in node.program.log_file.read_text().splitlines() if "=sharing" in line]
-        assert "set --cluster.tls-config or --cluster.share-alerts" in line
-        node.flags = [*node.flags, "--cluster.share-alerts"]
+        assert "set --cluster.tls-config, or --cluster.trust-network" in line
+        node.flags = [*node.flags, "--cluster.trust-network"]
     cluster.start()
     share(cluster, "with the flag")

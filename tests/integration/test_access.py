@@ -137,8 +137,8 @@ def test_a_reload_takes_a_permission_from_known_heads_and_open_streams(
 @pytest.mark.parametrize(
     ("text", "error"),
     [
-        ("", "takes a restart"),
-        ("silences: {max_duration: 1h}", "takes a restart"),
+        ("", "needs-rules and restart"),
+        ("silences: {max_duration: 1h}", "needs-rules and restart"),
         ("silences: {}\n---\naccess: {}", "amfast.yml:3: access stands in a second"),
         ("access:", "needs rules"),
         ("access: {rules: [{anybody: true, may: [read]}]}", "no rule grants send"),

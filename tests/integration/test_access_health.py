@@ -7,7 +7,6 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.certificates import Authority
 from tests.support.gossip_key import make_shared_files
 from tests.support.guarded_node import (
     PROXY,
@@ -24,27 +23,6 @@ from tests.support.ports import free_port
 @pytest.fixture
 def node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture) -> GuardedNode:
     return GuardedNode(tmp_path, monkeypatch, caplog)
-
-
-@pytest.mark.parametrize("client_auth", [None, "", "VerifyClientCertIfGiven", "RequireAndVerifyClientCert"])
-def test_only_gossip_that_verifies_its_clients_counts_as_protected(
-    node: GuardedNode, client_auth: str | None
-) -> None:
-    authority = Authority(node.folder)
-    certificate, key = map(str, authority.sign("member"))
-    server = {"cert_file": certificate, "key_file": key}
-    if client_auth:
-        server |= {"client_auth_type": client_auth, "client_ca_file": str(authority.file)}
-    (node.folder / "tls.yml").write_text(json.dumps({"tls_server_config": server}))
-    tls = {} if client_auth is None else {"cluster_tls_config": str(node.folder / "tls.yml")}
-
-    @node.with_rules(TEAMS, cluster_listen_address=f"127.0.0.1:{free_port()}", **tls)
-    async def _() -> None:
-        is_open = client_auth != "RequireAndVerifyClientCert"
-        assert (
-            "gets around the access rules" in (await node.ask("GET", "/api/v2/cluster", None, SAM)).text
-        ) == is_open
-        assert ("Alerts are not shared" in node.warnings()) == is_open
 
 
 def test_the_health_warns_of_refused_senders_and_of_a_token_that_no_rule_names(node: GuardedNode) -> None:

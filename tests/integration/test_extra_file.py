@@ -150,7 +150,7 @@ def test_check_config_says_what_gets_around_access_rules_and_passes_with_strict(
     extra.write_text("access: {rules: [{anybody: true, may: [send]}]}")
     status, out, _ = tool(capsysbinary, "check-config", "--strict", str(first), f"--config.extra={extra}")
     assert status == 0
-    for words in ("Going back to it", "set --cluster.tls-config", "a member that is Alertmanager"):
+    for words in ("Going back to it", "only with a --cluster.tls-config", "a member that is Alertmanager"):
         assert words in out
 
 

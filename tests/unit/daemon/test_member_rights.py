@@ -5,13 +5,13 @@ from dataclasses import replace
 
 import pytest
 
-from amfast.cluster.peer import Peer
 from amfast.cluster.questions import Refusal
 from amfast.cluster.requests import RefusedError
 from amfast.sim.contract.node import ContractNode
 from tests.support import heartbeats
 from tests.support.health import health, problems, reload
 from tests.support.nodes import Nodes
+from tests.support.protected_server import hashed
 
 CONFIG = """
 route: {receiver: page, group_wait: 1s}
@@ -168,37 +168,42 @@ def test_a_refusal_raises_no_alarm_where_the_log_alone_would(flags, within, gaps
             assert heartbeats.missing(nodes, 1) == []
 
 
-def test_health_reports_another_configuration_of_a_member_that_may_not_report():
-    with Nodes(CONFIG, 2, extra=RULES) as nodes:
+def test_health_reports_another_configuration_of_a_member_that_may_not_report(flags, tmp_path):
+    (tmp_path / "web.yml").write_text(f"basic_auth_users: {{ops: {hashed('secret')}}}")
+    flags.update(web_config_file=str(tmp_path / "web.yml"), cluster_share_alerts=None)
+    with Nodes(CONFIG, 2) as nodes:
         assert (health(nodes).verdict, ask_for_heartbeats(nodes)) == ("unknown", b"{}")
         estrange(nodes)
         assert problems(nodes) == ["configuration"]
 
 
-@pytest.mark.usefixtures("flags")
-def test_health_names_a_member_without_rules_or_with_other_ones():
+def test_health_names_a_member_without_rules_or_with_other_ones(flags):
+    flags["cluster_trust_network"] = True
     with Nodes(CONFIG, 2) as nodes:
         assert warnings(nodes) == ""
         for index, rules, said in (
             (0, RULES, "node1 has no access rules"),
             (1, RULES.replace("read", "silence"), "the access rules differ"),
-            (1, RULES, "whoever reaches the gossip port"),
         ):
             nodes.extra = rules
             reload(nodes, index, CONFIG)
             nodes.pass_s(5)
             assert [said in warnings(nodes, node) for node in (0, 1)] == [True, True]
-        assert len(health(nodes).warnings) == 1
+        nodes.extra = RULES
+        reload(nodes, 1, CONFIG)
+        nodes.pass_s(5)
+        assert warnings(nodes) == ""
 
 
-def test_health_says_that_alertmanager_gets_around_the_rules():
+def test_health_says_that_alertmanager_gets_around_the_rules(flags):
+    flags["cluster_trust_network"] = True
     with Nodes(CONFIG, 2, extra=RULES) as nodes:
         hide_fields(nodes, *nodes.nodes[1].app.peer.roster.fields)
         assert "node1 is Alertmanager or an older amfast, so its clients get around" in warnings(nodes)
 
 
-def test_health_names_a_token_that_was_replaced_at_only_one_member(tmp_path, monkeypatch):
-    monkeypatch.setattr(Peer, "is_protected", True)
+def test_health_names_a_token_that_was_replaced_at_only_one_member(flags, tmp_path):
+    flags["cluster_trust_network"] = True
     with Nodes(CONFIG, 2) as nodes:
         for index in (0, 1):
             (token_file := tmp_path / str(index)).write_text("a" * 16)
@@ -215,7 +220,17 @@ def test_health_names_a_token_that_was_replaced_at_only_one_member(tmp_path, mon
         assert "the token of bot differs between node0 and node1" in warnings(nodes)
 
 
-def test_a_reload_does_not_end_the_sharing_of_alerts_by_bringing_rules():
+def test_behind_a_firewall_nodes_with_rules_share_alerts_and_answer_each_other(flags, tmp_path):
+    flags.update(cluster_trust_network=True, cluster_share_alerts=None)
+    with Nodes(CONFIG, 2, extra=RULES).with_histories(tmp_path) as nodes:
+        nodes.pass_s(20)
+        assert seen_by_second(nodes) == (True, [])
+        assert (len(nodes.get("alerts", 1)), health(nodes).verdict) == (1, "ok")
+
+
+@pytest.mark.parametrize("is_seed", [False, True])
+def test_a_reload_that_brings_rules_to_open_gossip_fails_and_leaves_the_cluster_whole(flags, is_seed):
+    flags.update(gossips_by_default=is_seed, cluster_share_alerts=None)
     with Nodes(CONFIG, 2) as nodes:
         nodes.pass_s(60)
         nodes.extra = RULES
@@ -224,9 +239,6 @@ def test_a_reload_does_not_end_the_sharing_of_alerts_by_bringing_rules():
             nodes.post(PRIVATE, ends_in_s=240, only=0)
             nodes.pass_s(60)
         assert (len(nodes.get("alerts", 1)), problems(nodes)) == (1, ["reload"])
-        nodes.restart(1)
-        nodes.pass_s(30)
-        assert "gets around the access rules" in warnings(nodes, 1)
 
 
 def test_health_names_the_only_member_that_refuses_a_sender():

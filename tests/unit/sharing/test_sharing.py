@@ -85,7 +85,7 @@ def test_passwords_without_tls_for_gossip_switch_sharing_off_unless_the_flag_is_
     flags["all"] = {"web_config_file": str(tmp_path / "web.yml"), "cluster_share_alerts": flag}
     start(world)
     assert spreads(world, 0, "a") == [True, bool(flag), bool(flag)]
-    assert caplog.text.count("set --cluster.tls-config or --cluster.share-alerts") == (0 if flag else 3)
+    assert caplog.text.count("set --cluster.tls-config, or --cluster.trust-network") == (0 if flag else 3)
 
 
 def test_passwords_that_are_added_while_a_node_runs_end_its_sharing(world, flags, tmp_path):
