@@ -7,8 +7,10 @@ from __future__ import annotations
 
 import ipaddress
 from collections.abc import Callable, Iterable
+from dataclasses import replace
 
-from amfast.cluster.address import is_unspecified, parse_ip
+from amfast.cluster.address import is_unspecified, parse_ip, split_host_port
+from amfast.cluster.options import ClusterOptions
 from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 
@@ -23,6 +25,16 @@ class InterfaceAddress:
 
 
 Interfaces = Callable[[], list[InterfaceAddress]]
+
+
+class NoAddressError(AmfastError):
+    """No address to advertise was found."""
+
+    def __init__(self, reason: str) -> None:
+        super().__init__(
+            f"{reason}: set --cluster.advertise-address, "
+            "or --cluster.listen-address= (nothing behind the =) for a node without a cluster"
+        )
 
 
 _NOT_FORWARDABLE = (
@@ -54,21 +66,44 @@ def advertise_ip(
     return _discover(interfaces(), allow_public=allow_public)
 
 
+def why_alone(options: ClusterOptions, interfaces: Interfaces) -> str | None:
+    """Return why a node without peers has to run without a cluster, or None if it has an address to advertise.
+
+    Such a node must not listen. Others may name it as their peer, and would join a member that they cannot reach
+    afterwards. Its port would also be open on a public address, where anybody could send it silences.
+    """
+    if options.peers or options.advertise_address:
+        return None
+    hosts, _ = split_host_port(options.listen_address, "--cluster.listen-address")
+    host = hosts.partition(",")[0]
+    if host and ((ip := parse_ip(host)) is None or not is_unspecified(ip)):
+        return None
+    try:
+        _discover(interfaces(), allow_public=options.allow_insecure_public_advertise)
+    except NoAddressError as error:
+        return str(error)
+    return None
+
+
 def _discover(addresses: list[InterfaceAddress], *, allow_public: bool) -> bytes:
-    usable = [address for address in addresses if not _inside(address.ip, _NOT_FORWARDABLE)]
+    usable = [address for address in addresses if not _inside(address, _NOT_FORWARDABLE)]
     usable.sort(key=lambda address: (not address.on_default_route, len(address.ip), address.prefix_bits))
     for address in usable:
-        if _inside(address.ip, _PRIVATE):
+        if _inside(address, _PRIVATE):
             return address.ip
     if allow_public and usable:
         return usable[0].ip
+    # Alertmanager gives up here. But an address such as 192.168.0.7/8 is private, however wide its mask is.
+    for address in usable:
+        if _inside(replace(address, prefix_bits=8 * len(address.ip)), _PRIVATE):
+            return address.ip
     kind = "private or public" if allow_public else "private"
-    raise AmfastError(
-        f"no interface has a {kind} IP address to advertise: set --cluster.advertise-address, "
-        "or --cluster.listen-address= (nothing behind the =) for a node without a cluster"
+    raise NoAddressError(f"no interface has a {kind} IP address to advertise")
+
+
+def _inside(address: InterfaceAddress, blocks: Iterable[str]) -> bool:
+    """Return whether one of the blocks holds the whole network of the address."""
+    ip = ipaddress.ip_address(address.ip)
+    return any(
+        ip in block and address.prefix_bits >= block.prefixlen for block in map(ipaddress.ip_network, blocks)
     )
-
-
-def _inside(ip: bytes, blocks: Iterable[str]) -> bool:
-    address = ipaddress.ip_address(ip)
-    return any(address in ipaddress.ip_network(block) for block in blocks)

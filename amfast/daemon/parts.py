@@ -20,6 +20,8 @@ from amfast.client.dial_metrics import CALLER
 from amfast.client.errors import HttpError
 from amfast.client.http import NetworkClient
 from amfast.client.tls import ClientTlsContexts
+from amfast.cluster.advertise import why_alone
+from amfast.cluster.interfaces import interface_addresses
 from amfast.cluster.options import ClusterOptions
 from amfast.cluster.peer import Peer
 from amfast.config import cluster_tls
@@ -104,35 +106,40 @@ def alert_store(options: Options, clock: Clock, seed: int, budget: MemoryBudget)
 def peer(
     options: Options, clock: Clock, rng: random.Random, environment: Environment, queue: WorkQueue
 ) -> Peer | None:
-    """The node's membership of the cluster; None if ``--cluster.listen-address`` is empty."""
+    """The node's membership of the cluster; None if ``--cluster.listen-address`` is empty, or it has to run alone."""
     if not options.cluster_listen_address:
         return None
     tls = None
     if options.cluster_tls_config:
         tls = cluster_tls.load_cluster_tls(options.cluster_tls_config)
+    cluster = ClusterOptions(
+        listen_address=options.cluster_listen_address,
+        advertise_address=options.cluster_advertise_address,
+        peers=options.cluster_peer,
+        peer_name=options.cluster_peer_name,
+        peer_timeout_s=options.cluster_peer_timeout_s,
+        peers_resolve_timeout_s=options.cluster_peers_resolve_timeout_s,
+        gossip_interval_s=options.cluster_gossip_interval_s,
+        push_pull_interval_s=options.cluster_pushpull_interval_s,
+        tcp_timeout_s=options.cluster_tcp_timeout_s,
+        probe_timeout_s=options.cluster_probe_timeout_s,
+        probe_interval_s=options.cluster_probe_interval_s,
+        settle_timeout_s=options.cluster_settle_timeout_s,
+        reconnect_interval_s=options.cluster_reconnect_interval_s,
+        reconnect_timeout_s=options.cluster_reconnect_timeout_s,
+        label=options.cluster_label,
+        allow_insecure_public_advertise=options.cluster_allow_insecure_public_advertise_address_discovery,
+        tls=tls,
+        trusts_network=options.cluster_trust_network,
+    )
+    if reason := why_alone(cluster, interface_addresses):
+        logger("cluster").warning(
+            "Running without a cluster, so no other node can join this one",
+            extra={"attrs": {"reason": reason}},
+        )
+        return None
     return Peer(
-        ClusterOptions(
-            listen_address=options.cluster_listen_address,
-            advertise_address=options.cluster_advertise_address,
-            peers=options.cluster_peer,
-            peer_name=options.cluster_peer_name,
-            peer_timeout_s=options.cluster_peer_timeout_s,
-            peers_resolve_timeout_s=options.cluster_peers_resolve_timeout_s,
-            gossip_interval_s=options.cluster_gossip_interval_s,
-            push_pull_interval_s=options.cluster_pushpull_interval_s,
-            tcp_timeout_s=options.cluster_tcp_timeout_s,
-            probe_timeout_s=options.cluster_probe_timeout_s,
-            probe_interval_s=options.cluster_probe_interval_s,
-            settle_timeout_s=options.cluster_settle_timeout_s,
-            reconnect_interval_s=options.cluster_reconnect_interval_s,
-            reconnect_timeout_s=options.cluster_reconnect_timeout_s,
-            label=options.cluster_label,
-            allow_insecure_public_advertise=(
-                options.cluster_allow_insecure_public_advertise_address_discovery
-            ),
-            tls=tls,
-            trusts_network=options.cluster_trust_network,
-        ),
+        cluster,
         clock=clock,
         log=logger("cluster"),
         random=rng,

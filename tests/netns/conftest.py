@@ -35,6 +35,7 @@ class Network:
     hosts: Sequence[Host]
     switch: Switch
     sink: Sink
+    observer: Host
 
 
 @pytest.fixture
@@ -55,7 +56,7 @@ def network(request: pytest.FixtureRequest) -> Iterator[Network]:
         stack.enter_context(hosts[-1].entered())
         sink = Sink(hosts[-1].ip)
         stack.callback(sink.close)
-        yield Network(hosts[:-1], switch, sink)
+        yield Network(hosts[:-1], switch, sink, hosts[-1])
 
 
 @pytest.fixture

@@ -49,13 +49,13 @@ class Host:
         self.ip = f"198.18.77.{number}"
         self.mac = bytes([2, 0, 0, 0, 0, number])
         self.namespace = f"amfast-{os.getpid()}-{number}"
-        self._device = f"am{os.getpid() % 100_000}-{number}"
+        self.device = f"am{os.getpid() % 100_000}-{number}"
         self.tap = self._open_tap()
         _ip("netns", "add", self.namespace)
-        _ip("link", "set", self._device, "netns", self.namespace)
-        self._inside("link", "set", "lo", "up")
-        self._inside("link", "set", self._device, "address", self.mac.hex(":"))
-        self._inside("addr", "add", f"{self.ip}/24", "dev", self._device)
+        _ip("link", "set", self.device, "netns", self.namespace)
+        self.configure("link", "set", "lo", "up")
+        self.configure("link", "set", self.device, "address", self.mac.hex(":"))
+        self.configure("addr", "add", f"{self.ip}/24", "dev", self.device)
         self.plug()
 
     @property
@@ -63,12 +63,16 @@ class Host:
         """What stands before a command that is to run on this host."""
         return "ip", "netns", "exec", self.namespace
 
+    def configure(self, *words: str) -> None:
+        """Run ``ip`` with these words on the host."""
+        _ip("-netns", self.namespace, *words)
+
     def plug(self) -> None:
-        self._inside("link", "set", self._device, "up")
+        self.configure("link", "set", self.device, "up")
 
     def unplug(self) -> None:
         """Take the interface down, as when the cable is pulled."""
-        self._inside("link", "set", self._device, "down")
+        self.configure("link", "set", self.device, "down")
 
     @contextlib.contextmanager
     def entered(self) -> Iterator[None]:
@@ -90,11 +94,8 @@ class Host:
 
     def _open_tap(self) -> int:
         tap = os.open("/dev/net/tun", os.O_RDWR | os.O_NONBLOCK)
-        fcntl.ioctl(tap, _TUNSETIFF, struct.pack("16sH22x", self._device.encode(), _IFF_TAP | _IFF_NO_PI))
+        fcntl.ioctl(tap, _TUNSETIFF, struct.pack("16sH22x", self.device.encode(), _IFF_TAP | _IFF_NO_PI))
         return tap
-
-    def _inside(self, *words: str) -> None:
-        _ip("-netns", self.namespace, *words)
 
 
 def _set_namespace(fd: int) -> None:

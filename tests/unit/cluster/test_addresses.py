@@ -1,15 +1,17 @@
 """Addresses, names and the choice of what to advertise."""
 
 import asyncio
+import errno
 import logging
 import random
 import socket
 from types import SimpleNamespace
 
+import psutil
 import pytest
 
 from amfast.cluster.address import format_address, parse_ip, split_host_port
-from amfast.cluster.advertise import InterfaceAddress, advertise_ip
+from amfast.cluster.advertise import InterfaceAddress, advertise_ip, why_alone
 from amfast.cluster.errors import describe
 from amfast.cluster.interfaces import interface_addresses
 from amfast.cluster.joining import Joining
@@ -115,6 +117,42 @@ def test_a_given_or_a_concrete_listen_address_is_advertised_as_it_is():
 def test_nothing_fitting_to_advertise_is_an_error(host, found, message):
     with pytest.raises(AmfastError, match=message):
         advertise_ip(ANY, host, lambda: [interface(text) for text in found], allow_public=False)
+
+
+def test_a_private_address_with_too_wide_a_mask_is_the_last_choice():
+    wide, public = interface("192.168.0.7", 8), interface("8.8.8.8", default=True)
+    assert advertise_ip(ANY, "", lambda: [wide, public], allow_public=True) == public.ip
+    assert advertise_ip(ANY, "", lambda: [wide, public], allow_public=False) == wide.ip
+
+
+@pytest.mark.parametrize("listen", [":9094", "0.0.0.0:9094", "[::]:9094", "0.0.0.0,10.0.0.1:9094"])
+def test_a_node_without_peers_is_alone_only_if_it_finds_no_address(listen):
+    options = ClusterOptions(listen)
+    assert "set --cluster.advertise-address" in why_alone(options, lambda: [interface("8.8.8.8")])
+    assert why_alone(options, lambda: [interface("10.0.0.1")]) is None
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        ClusterOptions(":9094", peers=("10.0.0.2:9094",)),
+        ClusterOptions(":9094", advertise_address="8.8.8.8:9094"),
+        ClusterOptions(":9094", allow_insecure_public_advertise=True),
+        ClusterOptions("8.8.8.8:9094"),
+        ClusterOptions("node.example:9094"),
+    ],
+)
+def test_a_node_with_peers_or_with_a_given_address_is_never_alone(options):
+    assert why_alone(options, lambda: [interface("8.8.8.8")]) is None
+
+
+def test_interfaces_that_cannot_be_listed_are_one_clear_error(monkeypatch):
+    def refuse():
+        raise OSError(errno.EAFNOSUPPORT, "Address family not supported by protocol")
+
+    monkeypatch.setattr(psutil, "net_if_addrs", refuse)
+    with pytest.raises(AmfastError, match=r"cannot list .*not supported.*set --cluster.advertise-address"):
+        advertise_ip(ANY, "", interface_addresses, allow_public=False)
 
 
 def test_the_kernel_lists_the_loopback_interface():
