@@ -64,7 +64,6 @@ from amfast.model.errors import AmfastError
 from amfast.model.group_name import GroupName
 from amfast.model.metric import Family, Measured, single
 from amfast.model.permission import Permission
-from amfast.model.silence import Silence
 from amfast.model.span import Span
 from amfast.model.timestamp import NS, Time
 from amfast.model.version import API_VERSION
@@ -77,7 +76,6 @@ from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.queue.traffic import files_for_attempts
 from amfast.notify.view.restored_alerts import DowntimeNews
 from amfast.notify.view.unconfirmed import RunOut
-from amfast.oncall import rules
 from amfast.queries.alert_queries import AlertQueries
 from amfast.queries.mutes import Mutes
 from amfast.receivers.mail.client import MailClient
@@ -176,7 +174,9 @@ class App:
         self._maintenance = Maintenance(
             clock, self._store, self._queries.mutes, self._config_file, self._memory
         )
-        self.on_call = OnCall(self._queries, self._store.incidents, self._peer, self._extra, clock)
+        self.on_call = OnCall(
+            self._queries, self._store.incidents, self._peer, self._extra, clock, peers=options.cluster_peer
+        )
         self._set_callbacks()
 
     def _build_folder(self, environment: Environment) -> DataFolder:
@@ -207,7 +207,7 @@ class App:
     def _set_callbacks(self) -> None:
         """Connect the parts that have to call ones that were built after them."""
         self._store.report_freed(self._muting.forget_alerts)
-        self._silences.check = self._check_silence
+        self._silences.check = self.on_call.check_silence
         if self._history is not None:
             self._store.changed.listen(self._history.rounds.wake)
         if self.sharing is not None:
@@ -472,10 +472,6 @@ class App:
     def _timers_hash(self) -> int:
         return 0 if self._coordinator is None else self._coordinator.timers_hash
 
-    def _check_silence(self, silence: Silence, old: Silence | None) -> None:
-        if self._coordinator is not None:
-            rules.check(self._coordinator.config.extra.silences, silence, old, self._clock.now_ns())
-
     async def _apply_recorder(self, config: EventRecorder) -> None:
         if self._recorder is not None:
             await self._recorder.apply(config)
@@ -541,7 +537,7 @@ class App:
             memory=self._memory,
             duplications=self._answers.duplications,
             sender_warnings=self._store.senders.warnings,
-            silence_warnings=self._excluding.warnings,
+            silence_warnings=lambda: (*self.on_call.warnings(), *self._excluding.warnings()),
             log=parts.logger("cluster"),
             access=self._web.control,
             peer_wait_s=self._cluster_wait_s,

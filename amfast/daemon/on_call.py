@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Hashable, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Final
@@ -11,19 +11,22 @@ from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
 from amfast.alerts.incidents import Incidents
 from amfast.cluster.peer import Peer
 from amfast.config.extra import Extra
+from amfast.daemon.alertmanager_members import AlertmanagerMembers
 from amfast.daemon.announcer import Announcer
 from amfast.daemon.heard_alerts import HeardAlerts
 from amfast.daemon.parts import logger
 from amfast.daemon.peer_incidents import PeerIncidents
 from amfast.dispatch.flush import TIMER_RESOLUTION_US
 from amfast.matching.matcher import Matcher
+from amfast.model.cluster_health import Finding
 from amfast.model.duration import format_duration
 from amfast.model.group_name import id_of
 from amfast.model.labels import Labels, label_key
 from amfast.model.own_alerts import HEARTBEAT_MISSING, USUAL_HEARTBEATS
 from amfast.model.permission import ALL_GRANTS, Grants
-from amfast.model.silence import SilenceRefused
+from amfast.model.silence import ACKNOWLEDGED, Silence, SilenceRefused
 from amfast.model.timestamp import NS
+from amfast.oncall import rules
 from amfast.oncall.acknowledgements import (
     ALERTS_MAX,
     AT_MOST_NS,
@@ -51,7 +54,10 @@ _POD_AND_HOST_LABELS: Final = frozenset({"pod", "uid", "instance", "host", "host
 
 
 class OnCall:
-    """See :class:`amfast.web.ports.Decisions`. ``extra`` gives the ``amfast.yml`` in force."""
+    """See :class:`amfast.web.ports.Decisions`. ``extra`` gives the ``amfast.yml`` in force.
+
+    ``peers`` are those that the flags name.
+    """
 
     def __init__(
         self,
@@ -60,6 +66,8 @@ class OnCall:
         peer: Peer | None,
         extra: Callable[[], Extra],
         clock: Clock,
+        *,
+        peers: Sequence[str],
     ) -> None:
         silences = queries.mutes.silences
         self._queries = queries
@@ -68,7 +76,10 @@ class OnCall:
         self._clock = clock
         self._peers = None if peer is None else PeerIncidents(incidents, peer, clock)
         ask_peers = no_peers if self._peers is None else self._peers.view
-        self._acknowledgements = Acknowledgements(silences, self._matching, clock, self._announce)
+        self._alertmanagers = AlertmanagerMembers(peer, clock, has_peers=bool(peers))
+        self._acknowledgements = Acknowledgements(
+            silences, self._matching, clock, self._announce, self._alertmanagers.check_none
+        )
         self.on_posted = self._acknowledgements.on_posted
         alerts_of = partial(self._acknowledgements.alerts_of, self._labels_of)
         self._announcer = Announcer(queries, incidents, alerts_of, clock)
@@ -159,6 +170,30 @@ class OnCall:
             )
             for silence in silences
         ]
+
+    def check_silence(self, silence: Silence, old: Silence | None) -> None:
+        """Raises SilenceRefused for a silence that a client may not store. ``old`` is changed in place by it.
+
+        One of karma passes beside an Alertmanager, as it mutes until its end at every member.
+        """
+        if ACKNOWLEDGED in silence.annotations and (
+            old is None or ACKNOWLEDGED not in old.annotations or not rules.mutes_no_more(silence, old)
+        ):
+            self._alertmanagers.check_none()
+        rules.check(self._extra().silences, silence, old, self._clock.now_ns())
+
+    def warnings(self) -> Iterator[Finding]:
+        """Yield a warning for the health if an Alertmanager has joined while acknowledgements hold."""
+        if not (presence := self._alertmanagers.presence()):
+            return
+        silences = self._queries.mutes.silences
+        holding = filter(None, map(silences.get, silences.active(tuple(silences.kinds.acknowledgements))))
+        if any(ACKNOWLEDGED in silence.annotations for silence in holding):
+            text = (
+                f"alerts are acknowledged, and {presence}. If the amfast nodes stop, it mutes their next outage "
+                "too. Take the acknowledgements back, in the web UI or with amfast-tool unack"
+            )
+            yield Finding("acknowledgement", (), text)
 
     def _announce(self, announcement: Announcement) -> None:
         is_wanted = any(extra.announce_acknowledgements for _, extra in self._extra().receivers)

@@ -14,6 +14,7 @@ class ErrorCode(StrEnum):
     UNKNOWN_SERIES = "unknownSeries"
     NO_ALERT = "noAlert"
     ONLY_MUTED = "onlyMuted"
+    ALERTMANAGER_MEMBER = "alertmanagerMember"
     BAD_MATCHERS = "badMatchers"
     BAD_REPETITION = "badRepetition"
     BAD_TIME_ZONE = "badTimeZone"

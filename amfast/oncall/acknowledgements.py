@@ -89,7 +89,11 @@ class TakenBack(NamedTuple):
 
 
 class Acknowledgements:
-    """Acknowledgements are silences, so nothing here is replicated, and no node leads."""
+    """Acknowledgements are silences, so nothing here is replicated, and no node leads.
+
+    ``check_allowed`` raises SilenceRefused while nobody may acknowledge. What goes on of an acknowledgement after a
+    part was taken back is exempt.
+    """
 
     def __init__(
         self,
@@ -97,8 +101,10 @@ class Acknowledgements:
         matching: Matching,
         clock: Clock,
         announce: Callable[[Announcement], None] = lambda _announcement: None,
+        check_allowed: Callable[[], None] = lambda: None,
     ) -> None:
         self._announce = announce
+        self._check_allowed = check_allowed
         self._silences = silences
         self._matching = matching
         self._clock = clock
@@ -115,6 +121,7 @@ class Acknowledgements:
                 "characters: shorten the comment"
             )
         async with self._changing:
+            self._check_allowed()
             earlier = [pair for pair in await self._acknowledging(alerts) if _may_divide(pair[0], grants)]
             now_ns = self._clock.now_ns()
             annotations = {ACKNOWLEDGED: format_ms(Time(now_ns))}
@@ -227,7 +234,7 @@ class Acknowledgements:
     async def _end(self, ending: Sequence[tuple[Silence, list[Labels]]], user: str) -> list[str]:
         """End acknowledgements, of which some alerts are taken back. Returns whose acknowledgements hold again.
 
-        Those are stored first, so that no flush finds their alerts unacknowledged. If a limit refuses one, its alerts
+        Those are stored first, so that no flush finds their alerts unacknowledged. If one is refused, its alerts
         page, because nothing may keep a person from taking an acknowledgement back.
         """
         restores = []
@@ -241,6 +248,7 @@ class Acknowledgements:
                 if _act_of(replaced) in ending_acts:
                     continue  # The same request takes back what was left of it.
                 with suppress(SilenceRefused):
+                    self._check_allowed()
                     await self._store([], await self._covering(_going_on(replaced), covered, ()), user)
                     restores.append((replaced.created_by, covered))
         for silence, _ in ending:

@@ -25,7 +25,7 @@ _LOOKED_AHEAD_NS: Final = 2 * 366 * 86_400 * NS
 
 def check(rules: SilenceRules, silence: Silence, old: Silence | None, now_ns: int) -> None:
     """Raises SilenceRefused. ``old`` is the silence that is changed in place, which may always be shortened."""
-    if old is not None and _mutes_no_more(silence, old):
+    if old is not None and mutes_no_more(silence, old):
         return
     left_ns = silence.ends_at_ns - max(silence.starts_at_ns, now_ns)
     if rules.max_duration and left_ns > rules.max_duration + _GRACE_NS:
@@ -47,7 +47,7 @@ def check(rules: SilenceRules, silence: Silence, old: Silence | None, now_ns: in
         )
 
 
-def _mutes_no_more(silence: Silence, old: Silence) -> bool:
+def mutes_no_more(silence: Silence, old: Silence) -> bool:
     """Whether a change only shortens a silence or its series, or skips a window."""
     if REPEAT in silence.annotations:
         if silence.annotations[REPEAT] != old.annotations.get(REPEAT):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from typing import Any, Final
@@ -26,6 +27,7 @@ _ABOUT: Final = """\
 Acknowledge the alerts that fire now: repeats and escalation stop, and the resolution is still notified.
 
 No other alert is covered, nor a later outage of the same one. Muted alerts and heartbeats are left out.
+While an Alertmanager is a member of the cluster, this is refused: add a silence instead.
 A first word without an operator is the alertname.
 
   amfast-tool ack HostDown instance=db1 --at-most=2h --comment='On my way'"""
@@ -92,6 +94,8 @@ def explained(matchers: Sequence[str], receiver: str, call: Call) -> Iterator[No
     except ApiError as error:
         if error.status == _NOT_CONFIRMED:
             raise AmfastError(str(error).replace("confirm=true", "--confirm")) from None
+        if error.code == ErrorCode.ALERTMANAGER_MEMBER:
+            raise AmfastError(f"{error}:\n{_silence_instead(matchers, receiver, call)}") from None
         if str(error).startswith("createdBy"):  # In a pod, the user often has a number and no name.
             raise AmfastError("your user has no name here, so say who you are with --author") from None
         # A node answers 404 for muted alerts, for no alerts, and, if it is older or Alertmanager, for the path itself.
@@ -105,6 +109,15 @@ def explained(matchers: Sequence[str], receiver: str, call: Call) -> Iterator[No
 
         reasons = why_no_receiver(receiver, call) or why_no_alert(call.words.matchers(matchers), call)
         raise AmfastError("\n".join([str(error), *reasons])) from None
+
+
+def _silence_instead(matchers: Sequence[str], receiver: str, call: Call) -> str:
+    """The command for a short silence, which unlike an acknowledgement does not end with its alerts."""
+    selected = shlex.join(matchers) or "NAME=VALUE"
+    line = f"  {call.program} silence add {selected} --duration=1h --comment='I am on it'"
+    return (
+        f"{line}\nA silence mutes all receivers, so choose the alerts by their labels." if receiver else line
+    )
 
 
 def _lines(silences: Any, call: Call) -> Iterator[str]:  # noqa: ANN401 - JSON

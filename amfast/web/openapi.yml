@@ -222,7 +222,8 @@ paths:
       summary: Acknowledge the selected alerts.
       description: >-
         One of `filter`, `search`, `receiver` and `id` is required. Silenced, inhibited and muted alerts are left out,
-        unless the parameter of that name is given as true.
+        unless the parameter of that name is given as true. While an Alertmanager is a member, the status is 400 with
+        the code `alertmanagerMember`.
       tags: [amfast]
       parameters:
       - &without {name: without, in: query, description: The `without` of a row of the summary., schema: *texts}
@@ -682,8 +683,8 @@ components:
     ErrorCode:
       description: >-
         Tells apart some errors that have the same status. With 404 it is `unknownPath`, `unknownSeries`, `noAlert` or
-        `onlyMuted`. With 400 it is `badMatchers`, `badRepetition`, `badTimeZone` or `badLastDay`. Later versions may
-        add codes. Only amfast has this.
+        `onlyMuted`. With 400 it is `alertmanagerMember`, `badMatchers`, `badRepetition`, `badTimeZone` or `badLastDay`.
+        Later versions may add codes. Only amfast has this.
       schema: {type: string}
 
   responses:

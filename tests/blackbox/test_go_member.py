@@ -1,4 +1,4 @@
-"""People acknowledge in a cluster of real processes, one of which is Alertmanager. The checker judges the record.
+"""People acknowledge at a real amfast node, and then an Alertmanager joins it. The checker judges the record.
 
 Alertmanager mutes all that the matchers of an acknowledgement fit, and sends what it saw before its peer wait. So only
 the rule ``heard`` holds here.
@@ -25,6 +25,7 @@ from tests.blackbox.rules import violations
 from tests.blackbox.wire import said_by_webhook
 from tests.e2e.api import call
 from tests.e2e.cluster import Cluster
+from tests.e2e.node import Node
 from tests.e2e.settings import PEER_TIMEOUT_S
 from tests.support.programs import Programs, alertmanager_command
 from tests.support.sink import Answer, Sink
@@ -56,6 +57,23 @@ class Night(Sink):
         config = files.alertmanager_yml(SETUP).replace(f"http://{PAGER.server.host}:80", self.url(""))
         self.cluster = Cluster(programs, ("amfast", "go"), config)
         self._starts_s: dict[Alert, float] = {}
+        self._running: tuple[int, ...] = ()
+
+    def start_amfast(self, name: str) -> None:
+        """Members notify in the order of their names, and Alertmanager's is random."""
+        self.cluster[0].flags = [f"--cluster.peer-name={name}"]
+        self.cluster[0].start([])
+        self.cluster[0].wait_ready(1)
+        self._running = (0,)
+
+    def alertmanager_joins(self) -> None:
+        """Start it, and repeat the alerts as Prometheus does. Nobody can acknowledge from now on."""
+        self.cluster[1].start([self.cluster[0].gossip_address])
+        for node in self.cluster:
+            node.wait_ready(2)
+        self._running = (0, 1)
+        for post in self.record.posts:
+            self.repeats(post)
 
     def now_s(self) -> float:
         return time.time() - self._epoch_s
@@ -76,7 +94,7 @@ class Night(Sink):
         now_s = self.now_s()
         if is_firing:
             self._starts_s[alert] = now_s
-        post = Post(now_s, alert, self._starts_s[alert], now_s + VALID_S * is_firing, (0, 1))
+        post = Post(now_s, alert, self._starts_s[alert], now_s + VALID_S * is_firing, self._running)
         self.record.posts.append(post)
         self.repeats(post)
         with suppress(AssertionError):
@@ -84,7 +102,8 @@ class Night(Sink):
 
     def repeats(self, post: Post) -> None:
         times = {"startsAt": self._text(post.starts_s), "endsAt": self._text(post.ends_s)}
-        self.cluster.post_alert({"labels": post.alert.labels, **times})
+        for node in sorted((self.cluster[index] for index in self._running), key=Node.position):
+            node.api.post_alerts({"labels": post.alert.labels, **times})
 
     def answers(self, answer: Acknowledgement | Undo) -> None:
         """Send an answer to the amfast member, and leave it the time to spread."""
@@ -118,13 +137,12 @@ def night(tmp_path: Path) -> Iterator[Night]:
 
 @pytest.mark.parametrize("first", ["amfast", "go"])
 def test_an_acknowledgement_hides_no_outage_whichever_member_notifies_first(night: Night, first: str) -> None:
-    # Members notify in the order of their names, and Alertmanager's is random.
-    night.cluster[0].flags = [f"--cluster.peer-name={'0' if first == 'amfast' else 'z'}"]
-    night.cluster.start()
-    assert night.cluster.by_position()[0].kind == first
+    night.start_amfast("0" if first == "amfast" else "z")
     night.posts(FIRST, is_firing=True)
     night.posts(SECOND, is_firing=True)
     night.answers(Acknowledgement("group", "g0", night.now_s()))
+    night.alertmanager_joins()
+    assert night.cluster.by_position()[0].kind == first
     night.posts(CROSSED, is_firing=True)
     night.posts(FIRST, is_firing=False)
     night.posts(FIRST, is_firing=True)
@@ -141,10 +159,10 @@ def test_an_acknowledgement_hides_no_outage_whichever_member_notifies_first(nigh
 
 @pytest.mark.parametrize("first", ["amfast", "go"])
 def test_a_group_does_not_stay_resolved_while_an_acknowledged_alert_fires(night: Night, first: str) -> None:
-    night.cluster[0].flags = [f"--cluster.peer-name={'0' if first == 'amfast' else 'z'}"]
-    night.cluster.start()
+    night.start_amfast("0" if first == "amfast" else "z")
     night.posts(FIRST, is_firing=True)
     night.answers(Acknowledgement("group", "g0", night.now_s()))
+    night.alertmanager_joins()
     night.posts(SECOND, is_firing=True)
     night.posts(SECOND, is_firing=False)
     requests = night.record.requests
@@ -161,11 +179,11 @@ def test_a_group_does_not_stay_resolved_while_an_acknowledged_alert_fires(night:
 
 
 def test_the_members_do_not_answer_each_other_while_an_alert_fires_that_only_go_mutes(night: Night) -> None:
-    night.cluster[0].flags = ["--cluster.peer-name=z"]
-    night.cluster.start()
+    night.start_amfast("z")
     night.posts(FIRST, is_firing=True)
     night.posts(SECOND, is_firing=True)
     night.answers(Acknowledgement("group", "g0", night.now_s()))
+    night.alertmanager_joins()
     night.posts(CROSSED, is_firing=True)
     night.posts(OTHER, is_firing=True)
     requests = night.record.requests

@@ -16,8 +16,6 @@ from .api import alert, in_seconds
 from .cluster import Cluster
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
-
     from tests.support.programs import Programs
     from tests.support.sink import Sink
 
@@ -68,22 +66,27 @@ def host_states(node: Node) -> dict[str, Any]:
     return {one["labels"]["instance"]: one["status"]["state"] for one in node.api.alerts()}
 
 
-def start(programs: Programs, kinds: Sequence[str], sink: Sink) -> Cluster:
+def start(programs: Programs, sink: Sink) -> Cluster:
     alertmanager_command("go")  # This skips the test before anything runs.
-    cluster = Cluster(programs, kinds, CONFIG.format(url=sink.url()))
+    cluster = Cluster(programs, ["amfast"] * 3, CONFIG.format(url=sink.url()))
     extra = programs.folder / "amfast.yml"
     extra.write_text(f"receivers: {{lead: {{min_age: {MIN_AGE_S}s}}}}")
     for node in cluster:
-        node.flags = [f"--config.extra={extra}"] if node.kind == "amfast" else []
+        node.flags = [f"--config.extra={extra}"]
     cluster.start()
     return cluster
 
 
+def roll_back(node: Node, members: int) -> None:
+    node.kind, node.flags = "go", []
+    node.start(None if members > 1 else [])
+    node.wait_ready(members)
+
+
 @pytest.mark.parametrize("third", ["amfast", "go"])
 def test_a_night_on_call(third: str, programs: Programs, sink: Sink, amtool: Amtool) -> None:
-    cluster = start(programs, ("amfast", "amfast", third), sink)
-    first, *survivors = cluster.by_position()
-    ours = next(node for node in reversed(survivors) if node.kind == "amfast")
+    cluster = start(programs, sink)
+    ours = cluster.by_position()[-1]
     now = dt.datetime.now(dt.UTC)
     repeat = f"daily {now:%H:%M}-{now + dt.timedelta(hours=1):%H:%M} UTC"
     until = f"{now + dt.timedelta(days=9):%F}"
@@ -94,9 +97,16 @@ def test_a_night_on_call(third: str, programs: Programs, sink: Sink, amtool: Amt
     wait_notified(sink, "pager", "db1", "firing")
     wait_notified(sink, "lead", "db1", "firing")
     age = dt.datetime.now(dt.UTC) - dt.datetime.fromisoformat(db1["startsAt"])
-    assert third == "go" or age.total_seconds() >= MIN_AGE_S, "only a Go member escalates at once"
+    assert age.total_seconds() >= MIN_AGE_S
 
     assert tool(ours, "ack", "DemoDown", "--author=ada", "-c", "on it").startswith("Acknowledged 1 alert,")
+    if third == "go":  # Nobody can acknowledge beside it, so it joins only now.
+        replaced = cluster.others(ours)[0]
+        replaced.terminate()
+        roll_back(replaced, 3)
+        cluster.post_alert(db1)
+    first = next(node for node in cluster.by_position() if node is not ours)
+    survivors = cluster.others(first)
     for node in cluster:
         eventually(lambda node=node: host_states(node) == {"db1": "suppressed"}, f"{node.name} mutes db1")
         assert amtool.alert_cases(node) == set()
@@ -118,9 +128,7 @@ def test_a_night_on_call(third: str, programs: Programs, sink: Sink, amtool: Amt
 
     for node in survivors:
         node.terminate()
-    ours.kind, ours.flags = "go", []
-    ours.start([])
-    ours.wait_ready(1)
+    roll_back(ours, 1)
     assert (silence_states(ours, "on it"), silence_states(ours, "backups")) == (
         ["active"],
         ["active", "pending"],

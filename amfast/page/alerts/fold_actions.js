@@ -60,7 +60,8 @@ export async function acknowledge(fold, listed) {
     const hasGrown = alerts.active > agreedCount * TOLERATED_GROWTH;
     const trouble = worst && ![worst.stage, "undelivered"].includes(knownStage) && TROUBLES[worst.stage];
     if (!hasGrown && !trouble) {
-      return acknowledging.acknowledge({ id: "", commonLabels: { alertname: name } }, selection, author);
+      const offer = (/** @type {string} */ reason) => silence(fold, listed, reason);
+      return acknowledging.acknowledgeOr(offer, { id: "", commonLabels: { alertname: name } }, selection, author);
     }
     const growth = hasGrown && `It has grown from ${withCommas(agreedCount)} to ${alertCount(alerts.active)}.`;
     const choices = [`Acknowledge ${alertCount(alerts.active)}`];

@@ -3,6 +3,7 @@
  * the user.
  */
 
+import { groupSilenceAddress } from "./address.js";
 import * as api from "./api.js";
 import { h } from "./dom.js";
 import { alertCount } from "./labels.js";
@@ -37,11 +38,62 @@ export async function act(button, action) {
 }
 
 /**
+ * @param {api.Group} group
+ * @param {AlertSelection} selection
+ */
+export function acknowledge(group, selection) {
+  return acknowledgeOr((reason) => offerSilence(reason, groupSilenceAddress(group, selection)), group, selection);
+}
+
+/**
+ * @param {(reason: string) => Promise<boolean>} silence offers a silence, as a node refuses beside an Alertmanager
  * @param {Group} group
  * @param {AlertSelection} selection
  * @param {string} [givenAuthor] if the person has just been asked for their name
  */
-export async function acknowledge(group, selection, givenAuthor) {
+export async function acknowledgeOr(silence, group, selection, givenAuthor) {
+  try {
+    return await acknowledgeAndTell(group, selection, givenAuthor);
+  } catch (error) {
+    if (error instanceof api.Failed && error.code === "alertmanagerMember") {
+      return silence(`${error.message[0].toUpperCase()}${error.message.slice(1)}.`);
+    }
+    throw error;
+  }
+}
+
+/**
+ * @param {string} reason why nothing is acknowledged
+ * @param {string} formAddress
+ */
+export async function offerSilence(reason, formAddress) {
+  const title = "Nothing is acknowledged";
+  const answer = await showDialog(title, () =>
+    h(
+      "form",
+      { method: "dialog" },
+      h("h2", {}, title),
+      h("p", {}, reason),
+      h(
+        "p",
+        { class: "actions" },
+        h("button", { class: "main", value: "yes" }, "Silence…"),
+        h("button", { value: "" }, "Cancel"),
+      ),
+    ),
+  );
+  if (answer) {
+    location.hash = formAddress;
+  }
+  return false;
+}
+
+/**
+ * @param {Group} group
+ * @param {AlertSelection} selection
+ * @param {string} [givenAuthor]
+ */
+async function acknowledgeAndTell(group, selection, givenAuthor) {
   await user.firstAnswer;
   const knownAuthor = givenAuthor || user.author() || recall(AUTHOR);
   const author = knownAuthor || (await askName("Acknowledge"));

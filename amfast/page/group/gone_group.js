@@ -6,7 +6,7 @@ import { nowMs } from "../common/clock.js";
 import * as api from "../common/api.js";
 import { h } from "../common/dom.js";
 import { row, rowsOf } from "../alerts/group_row.js";
-import { act, acknowledge, amendByIds, takeBack } from "../common/acknowledging.js";
+import { act, acknowledgeOr, amendByIds, offerSilence, takeBack } from "../common/acknowledging.js";
 import { groupAddress, newSilenceAddress } from "../common/address.js";
 import { besides, labelList, LOCATION_LABELS, shared } from "../common/labels.js";
 import { literal } from "../common/matchers.js";
@@ -341,9 +341,10 @@ function offers(
       outlook += "Acknowledging that holds back its repeats and escalation.";
     }
   }
+  const acknowledge = () =>
+    acknowledgeOr((reason) => offerSilence(reason, silenceAddress || newSilenceAddress([])), { id }, selection);
   const buttons = [
-    canAcknowledge &&
-      button("acknowledge", `Acknowledge ${isPartly ? "the rest" : subject}`, () => acknowledge({ id }, selection)),
+    canAcknowledge && button("acknowledge", `Acknowledge ${isPartly ? "the rest" : subject}`, acknowledge),
     ids.length > 0 && button("amend", "Comment…", () => amendByIds(ids)),
     ids.length > 0 && button("back", "Take back", () => takeBack({ id }, selection)),
     silenceAddress && h("a", { class: "button silencing", href: silenceAddress }, "Silence…"),
