@@ -106,12 +106,15 @@ class WebAccess:
         """Put the first rules in force. Raises AmfastError if the node would let in whom it must keep out."""
         self.prepare(config)()
         noted = self._files.read()
-        self._saved = {one for one, file in noted.items() if file == self._files.path(one)}
-        lost = {one: file for one, file in noted.items() if one not in self._protections()}
-        if Protection.RULES in self._protections() - noted.keys():
+        self._saved = {
+            protection for protection, file in noted.items() if file == self._files.path(protection)
+        }
+        in_force = self._protections()
+        lost = {protection: file for protection, file in noted.items() if protection not in in_force}
+        if Protection.RULES in in_force - noted.keys():
             lost.pop(Protection.PASSWORDS, None)  # New rules take their place.
         if lost:
-            words = " and ".join(_WORDS[one] for one in lost)
+            words = " and ".join(_WORDS[protection] for protection in lost)
             files = " and ".join(dict.fromkeys(map(str, lost.values())))
             raise ConfigError(
                 f"this node last ran with {words}, and now has none: restore them, or delete {files} to run without"
@@ -201,5 +204,5 @@ class WebAccess:
 
 
 def _protections_of(config: WebConfig, tls: ServerTls) -> set[Protection]:
-    found = {Protection.PASSWORDS: bool(config.users), Protection.CERTIFICATES: tls.keeps_strangers_out}
-    return {one for one, is_there in found.items() if is_there}
+    passwords = {Protection.PASSWORDS} if config.users else set()
+    return passwords | ({Protection.CERTIFICATES} if tls.keeps_strangers_out else set())

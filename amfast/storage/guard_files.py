@@ -39,10 +39,10 @@ class GuardFiles:
         try:
             with contextlib.suppress(FileNotFoundError):
                 words = read_all(self._list, self._disk).split()
-                noted = {one: self._list for one in Protection if one.encode() in words}
-            for one in Protection:
-                if size_of(self.path(one), self._disk) is not None:
-                    noted[one] = self.path(one)
+                noted = {protection: self._list for protection in Protection if protection.encode() in words}
+            for protection in Protection:
+                if size_of(self.path(protection), self._disk) is not None:
+                    noted[protection] = self.path(protection)
         except NotADirectoryError:  # Opening the folder reports this in better words.
             return {}
         except OSError as error:
@@ -53,10 +53,13 @@ class GuardFiles:
         """Note exactly these protections. The new ones are on disk before any other goes. Raises AmfastError."""
         disk = self._disk
         try:
-            for one in sorted(protections):
-                disk.close(disk.open(self.path(one), os.O_WRONLY | os.O_CREAT | os.O_CLOEXEC, 0o600))
+            for protection in sorted(protections):
+                disk.close(disk.open(self.path(protection), os.O_WRONLY | os.O_CREAT | os.O_CLOEXEC, 0o600))
             sync_folder(self._folder, disk)
-            for path in (self._list, *(self.path(one) for one in Protection if one not in protections)):
+            for path in (
+                self._list,
+                *(self.path(protection) for protection in Protection if protection not in protections),
+            ):
                 with contextlib.suppress(FileNotFoundError):
                     disk.unlink(path)
         except OSError as error:
