@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Final
 
 from amfast.model.named_tuple import NamedTuple
+from amfast.runtime.private_files import touch_private
 from amfast.storage.disk import free_bytes
 
 ASIDE: Final = ".aside"
@@ -85,6 +86,7 @@ class Files:
         _remove(target)
         for part, copy in zip(self._parts, _parts(target), strict=True):
             if part.exists():
+                touch_private(copy)
                 shutil.copyfile(part, copy)
 
     def remove_aside(self) -> None:
@@ -99,7 +101,7 @@ class Files:
         self.remove_aside()
         _remove(self.path)
         with contextlib.suppress(OSError):
-            self.removal_mark.touch()
+            touch_private(self.removal_mark)
 
 
 def _parts(database: Path) -> list[Path]:

@@ -18,6 +18,7 @@ from amfast.history.files import ROOM_MIN, Files, Room, log
 from amfast.history.reading import Reader
 from amfast.history.salvage import Salvage
 from amfast.model.named_tuple import NamedTuple
+from amfast.runtime.private_files import touch_private
 
 _BUSY_S: Final = 0.25
 """A writer that needs room waits this long for the history's thread, and then retries its write."""
@@ -71,7 +72,7 @@ class HistoryStore:
         Raises OSError.
         """
         if self.path.exists():
-            self._files.off_mark.touch()
+            touch_private(self._files.off_mark)
 
     def write(self, batch: Batch, keep_from_ns: int, progress: Progress | None = None) -> WriteResult:
         """Store a batch, and remove the entries before ``keep_from_ns``."""

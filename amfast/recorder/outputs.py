@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import logging
 import os
 import queue
+import stat
 import threading
 from collections.abc import Callable, Sequence
 from functools import partial
@@ -16,6 +18,9 @@ from amfast.model.errors import AmfastError
 from amfast.recorder.event_format import V1, V2
 from amfast.recorder.protobuf_json import ProtoMessage, Tree, as_json
 from amfast.runtime.disk_threads import IN_THREAD
+from amfast.runtime.private_files import closed_bits, new_mode, take_away
+
+log = logging.getLogger("amfast.eventrecorder")
 
 CLOSE_S = 30.0
 """After a reload, an old output gets this many seconds to write its last events."""
@@ -157,7 +162,15 @@ class _Appended:
     def _open(self) -> int:
         # Opening a named pipe without a reader must fail, not wait.
         flags = os.O_WRONLY | os.O_APPEND | os.O_CREAT | os.O_CLOEXEC | os.O_NONBLOCK
-        descriptor = os.open(self._path, flags, 0o644)
+        descriptor = os.open(self._path, flags, new_mode(self._path))
+        try:
+            # A file that only a group may read was set up so, for the program that ships it.
+            if os.fstat(descriptor).st_mode & stat.S_IROTH:
+                take_away(closed_bits(self._path.parent), descriptor)
+        except OSError as error:
+            attrs = {"file": str(self._path), "err": error.strerror}
+            text = "Other users may read the file of events, and the node cannot change that"
+            log.warning(text, extra={"attrs": attrs})
         os.set_blocking(descriptor, True)
         return descriptor
 

@@ -14,6 +14,7 @@ from amfast.model.errors import AmfastError
 from amfast.model.lazy_regex import lazy_regex
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.storage.disk import MACHINE, Disk
+from amfast.storage.permissions import tighten
 
 _TEMPORARY = lazy_regex(r"\.[0-9a-f]{16}\.tmp")
 COPIES_MAX = 1000
@@ -40,7 +41,7 @@ class NewFile:
         self._disk = disk
         self._temporary = path.with_name(f"{path.name}.{os.urandom(8).hex()}.tmp")
         self._lock = threading.Lock()
-        self._file = disk.open(self._temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o666)
+        self._file = disk.open(self._temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC)
         self.size = 0
 
     def write(self, data: bytes) -> None:
@@ -129,7 +130,7 @@ def make_folder(folder: Path, disk: Disk = MACHINE) -> None:
 
 
 def take_folder(folder: Path) -> int | None:
-    """Make a folder if there is none, and lock it with :func:`lock_folder`.
+    """Make a folder if there is none, lock it with :func:`lock_folder`, and close it to other users.
 
     Raises AmfastError if it cannot be written.
     """
@@ -140,11 +141,14 @@ def take_folder(folder: Path) -> int | None:
         raise AmfastError(f"cannot create the data directory {folder}: {why}") from None
     try:
         attempt = folder / ".writable"
-        attempt.touch()
+        attempt.touch(0o600)
         attempt.unlink(missing_ok=True)  # Two nodes may try at the same time.
     except OSError as error:
         raise AmfastError(f"cannot write into the data directory {folder}: {error.strerror}") from None
-    return lock_folder(folder)
+    lock = lock_folder(folder)
+    if lock is not None:
+        tighten(folder)
+    return lock
 
 
 def lock_folder(folder: Path) -> int | None:

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import errno
 import logging
 import os
@@ -13,6 +14,8 @@ from collections.abc import Awaitable, Callable
 from pathlib import Path
 from stat import S_ISDIR
 from typing import BinaryIO, Final, Literal, Protocol, TypeVar
+
+from amfast.runtime.private_files import closed_bits, new_mode, take_away
 
 T = TypeVar("T")
 log = logging.getLogger("amfast.storage")
@@ -45,7 +48,9 @@ class Size(Protocol):
 class Disk(Protocol):
     """The functions of ``os`` that this folder uses, and two that concern the room on the disk."""
 
-    def open(self, path: Path, flags: int, mode: int = ..., /) -> int: ...
+    def open(self, path: Path, flags: int, /) -> int:
+        """Open a file. Other users cannot read one that is opened with ``O_CREAT``."""
+        ...
 
     def fdopen(self, file: int, mode: Literal["rb"], /) -> BinaryIO: ...
 
@@ -103,8 +108,15 @@ class MachineDisk:
                 if error.errno not in _FULL or not self._reclaim(0):
                     raise
 
-    def open(self, path: Path, flags: int, mode: int = 0o777, /) -> int:
-        return self._with_room(lambda: os.open(path, flags, mode))
+    def open(self, path: Path, flags: int, /) -> int:
+        if not flags & os.O_CREAT:
+            return os.open(path, flags)
+        file = self._with_room(lambda: os.open(path, flags, new_mode(path)))
+        if not flags & os.O_EXCL:
+            # It may be an older file behind a link, which the start leaves alone.
+            with contextlib.suppress(OSError):
+                take_away(closed_bits(path.parent), file)
+        return file
 
     def fdopen(self, file: int, mode: Literal["rb"], /) -> BinaryIO:
         return os.fdopen(file, mode)

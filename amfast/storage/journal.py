@@ -240,7 +240,7 @@ class Journal:
         """Open the file, and cut off what follows the last good record. Raises OSError."""
         if self._file >= 0:
             return
-        file = self._disk.open(self._path, os.O_RDWR | os.O_CREAT | os.O_APPEND | os.O_CLOEXEC, 0o666)
+        file = self._disk.open(self._path, os.O_RDWR | os.O_CREAT | os.O_APPEND | os.O_CLOEXEC)
         try:
             self._disk.ftruncate(file, self.size)
             if self.size == 0:

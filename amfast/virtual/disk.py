@@ -110,7 +110,7 @@ class VirtualDisk:
 
     # The functions of the module ``os``
 
-    def open(self, path: Path, flags: int, _mode: int = 0o777, /) -> int:
+    def open(self, path: Path, flags: int, /) -> int:
         self._step()
         names = self._machine.names
         file = None

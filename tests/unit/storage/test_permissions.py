@@ -1,0 +1,110 @@
+"""Other users of the machine cannot read what a node writes."""
+
+from __future__ import annotations
+
+import asyncio
+import errno
+import os
+import stat
+from collections.abc import Iterator
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+
+from amfast.history.database import Database
+from amfast.history.files import Files
+from amfast.recorder.outputs import file_output
+from amfast.storage.atomic_files import take_folder, write_atomically
+from amfast.storage.disk import MACHINE
+
+OLDER = (
+    *("silences", "silences.journal", "silences.5f3a9c0d12e4b678", "nflog.damaged-2026-01-02T03:04:05Z"),
+    *("alerts", "alerts.recent", "access", "history.db", "history.db-wal", "history.db.aside-journal"),
+)
+
+
+@pytest.fixture(autouse=True)
+def _without_umask() -> Iterator[None]:
+    before = os.umask(0)
+    yield
+    os.umask(before)
+
+
+def mode(path: Path) -> int:
+    return stat.S_IMODE(path.stat().st_mode)
+
+
+def modes(folder: Path) -> set[int]:
+    return set(map(mode, folder.iterdir()))
+
+
+def older(folder: Path, folder_mode: int = 0o755) -> Path:
+    folder.chmod(folder_mode)
+    for name in OLDER:
+        (folder / name).touch(0o664)
+    return folder
+
+
+def start(folder: Path) -> None:
+    os.close(take_folder(folder))
+
+
+def test_a_new_folder_and_its_files_are_private_whatever_the_umask(tmp_path):
+    start(folder := tmp_path / "data")
+    write_atomically(folder / "silences", [b"x"])
+    os.close(MACHINE.open(folder / "silences.journal", os.O_RDWR | os.O_CREAT))
+    files = Files(folder / "history.db", 1 << 20)
+    with closing(Database(files.path, files.size_max)) as database:
+        database.connection.executescript("BEGIN; CREATE TABLE more (x)")
+        assert (folder / "history.db-journal").exists()
+        assert modes(folder) == {0o600}
+    files.copy_to(folder / "copy")
+    files.remove()
+    assert (mode(folder), modes(folder)) == (0o700, {0o600})
+
+
+def test_an_older_folder_is_tightened_also_behind_a_link(tmp_path):
+    (folder := tmp_path / "data").mkdir()
+    (tmp_path / "link").symlink_to(older(folder))
+    start(tmp_path / "link")
+    assert (mode(folder), modes(folder)) == (0o700, {0o600})
+
+
+def test_the_files_of_others_and_a_folder_that_has_some_stay_as_they_are(tmp_path):
+    (other := older(tmp_path) / "alerts.yml").touch(0o644)
+    (tmp_path / "nflog").symlink_to(other)
+    start(tmp_path)
+    assert (mode(tmp_path), mode(other)) == (0o755, 0o644)
+    assert {mode(tmp_path / name) for name in OLDER} == {0o600}
+
+
+def test_a_volume_that_was_given_to_a_group_stays_open_to_it(tmp_path):
+    start(older(tmp_path, 0o2775))
+    write_atomically(tmp_path / "nflog", [b"x"])
+    assert (mode(tmp_path), modes(tmp_path)) == (0o2770, {0o660})
+
+
+def test_files_that_cannot_be_changed_are_named_and_do_not_stop_the_start(tmp_path, monkeypatch, caplog):
+    def refuse(*_: object) -> None:
+        raise OSError(errno.EPERM, "Operation not permitted")
+
+    older(tmp_path)
+    monkeypatch.setattr(os, "chmod", refuse)
+    start(tmp_path)
+    Database(tmp_path / "history.db", 1 << 20).close()
+    (record,) = caplog.records
+    assert str(tmp_path / "history.db") in record.attrs["files"].split()
+
+
+@pytest.mark.parametrize(("before", "after"), [(None, 0o600), (0o644, 0o600), (0o640, 0o640)])
+def test_the_file_of_events_is_closed_to_all_but_a_group_that_was_chosen(before, after, tmp_path):
+    path = tmp_path / "events"
+    if before:
+        path.touch(before)
+
+    async def record() -> None:
+        await (await file_output(str(path))).close()
+
+    asyncio.run(record())
+    assert mode(path) == after
