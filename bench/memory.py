@@ -24,7 +24,13 @@ from processes import Machine, Node, cpu_ns, get, memory_kib, wait_for_members
 from sink import Sink
 
 NODES = 3
-LOAD = ("--alerts=20000", "--interval=1m", "--churn=50", "--pollers=5")
+LOAD = (
+    "--alerts=20000",
+    "--interval=1m",
+    "--churn=50",
+    "--pollers=5",
+    "--may-page",
+)  # Its receivers are mocks.
 SILENCES_A_MINUTE = 6
 RELOAD_MINUTES = 5
 ROW_MINUTES = 10

@@ -15,7 +15,7 @@ from amfast.load.outage.flags import OutageSettings
 from amfast.load.plan import Plan
 from amfast.load.process import server_pid
 from amfast.load.progress import ProgressDisplay
-from amfast.load.run import LoadRun
+from amfast.load.run import LoadRun, check_targets
 from amfast.model.errors import AmfastError
 
 
@@ -38,6 +38,7 @@ def run(args: Sequence[str]) -> int:
 
 
 async def _single_run(plan: Plan, progress: ProgressDisplay) -> MeasuredRun:
+    await check_targets(plan)
     run = LoadRun(plan, progress)
     on_signals(run.stop)
     pid = server_pid(plan.targets[0]) if len(plan.targets) == 1 else None

@@ -12,6 +12,7 @@ from amfast import __version__
 from amfast.config.client_token import client_token
 from amfast.load.flag_values import BIG, Parser, Row, number, seconds, whole
 from amfast.load.outage.flags import OutageSettings, parse_outage
+from amfast.load.paging import MAY_PAGE_HELP
 from amfast.load.plan import Plan
 from amfast.load.shape import LABELS_MIN
 from amfast.load.target import parse_target
@@ -84,6 +85,7 @@ def parse(args: Sequence[str]) -> LoadOptions | OutageSettings:
         silences=flags.silences,
         seed=flags.seed,
         timeout_s=flags.timeout,
+        may_page=flags.may_page,
     )
     _check(plan)
     return LoadOptions(plan, _versus(flags), flags.report, flags.quiet)
@@ -147,6 +149,7 @@ def _parser() -> Parser:
     for name, read, default, metavar, text in _flags():
         add(f"--{name}", type=read, default=default, metavar=metavar, help=text)
     add("--report", type=Path, metavar="DIR", help="write report.md, report.json and plots there")
+    add("--may-page", action="store_true", help=MAY_PAGE_HELP)
     add("--quiet", action="store_true", help="no progress on the terminal")
     versus = parser.add_argument_group("two servers in turns")
     for name, read, default, metavar, text in _versus_flags():

@@ -18,7 +18,7 @@ from amfast.load.measure import MeasuredRun, measured
 from amfast.load.plan import Plan
 from amfast.load.process import ServerProcess, server_pid
 from amfast.load.report import as_json, machine
-from amfast.load.run import LoadRun
+from amfast.load.run import LoadRun, check_targets
 from amfast.load.target import Target, parse_target
 from amfast.model.errors import AmfastError
 from amfast.svg import Bar, bars
@@ -95,11 +95,18 @@ class PairRunner:
             pairs.append(RunPair(*runs))
         return pairs
 
+    def _plan_for(self, *targets: Target) -> Plan:
+        token = self._plan.targets[0].token
+        return replace(self._plan, targets=tuple(replace(target, token=token) for target in targets))
+
     async def _run_turn(self, command_or_address: str, label: str) -> MeasuredRun:
         async with _server(command_or_address, self._versus.cores) as (target, pid):
+            # A running server is checked in the other's turn too: the two may be peers, and a refusal comes early.
+            both = (self._versus.server, self._versus.against)
+            running = [parse_target(text) for text in both if "{port}" not in text]
+            await check_targets(self._plan_for(*dict.fromkeys([target, *running])))
             await asyncio.sleep(self._versus.pause_s)
-            signed_in = replace(target, token=self._plan.targets[0].token)
-            self._running = run = self._new_run(replace(self._plan, targets=(signed_in,)), label)
+            self._running = run = self._new_run(self._plan_for(target), label)
             if self._stopped:
                 run.stop()
             return await measured(run.go, pid, self._versus.pause_s)

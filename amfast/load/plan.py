@@ -35,6 +35,7 @@ class Plan:
     silences: int = 0
     seed: int = 1
     timeout_s: float = 10.0
+    may_page: bool = False
 
     @property
     def validity_ns(self) -> int:

@@ -12,6 +12,7 @@ from typing import Final
 
 from amfast.load.client import LoadAnswer, LoadConnection
 from amfast.load.page import AGAIN_BUSY_S, AGAIN_S, BUSY, EVENTS, SCREEN, Listener
+from amfast.load.paging import check_nobody_is_paged
 from amfast.load.plan import Plan
 from amfast.load.population import Population
 from amfast.load.sender import Job, LoadSender, SenderConnection
@@ -71,11 +72,10 @@ class LoadRun:
             listener.changed.set()
 
     async def go(self) -> LoadOutcome:
-        """Run. Raises AmfastError if a target cannot be reached at the start."""
+        """Run, after :func:`check_targets`. Raises AmfastError if a target takes no silences."""
         plan = self._plan
         began_ns = time.time_ns()
         population = Population(plan.alerts, began_ns)
-        await self._reach()
         await silence(plan, plan.targets[0])
         sender_count = plan.senders if plan.alerts else 0
         self._senders = [LoadSender(index, plan, population) for index in range(sender_count)]
@@ -106,18 +106,6 @@ class LoadRun:
             listener.close()
         self._tick(self.tally.tick(seconds), self.tally)
         return LoadOutcome(plan, began_ns, seconds, self.tally, self._stopped_early)
-
-    async def _reach(self) -> None:
-        """Connect to every target once, before anything is sent."""
-        for target in self._plan.targets:
-            connection = LoadConnection(target, min(self._plan.timeout_s, _DIAL_TRIES_S))
-            try:
-                await connection.open()
-            except (OSError, UnicodeError) as error:
-                raise AmfastError(
-                    f"cannot reach {target} ({_reason(error)}): start the server, or name another address"
-                ) from None
-            connection.close()
 
     def _connect(self, target: Target) -> LoadConnection:
         connection = LoadConnection(target, self._plan.timeout_s)
@@ -228,6 +216,21 @@ class LoadRun:
         while True:
             await asyncio.sleep(TICK_S)
             self._tick(self.tally.tick(time.monotonic() - began_s), self.tally)
+
+
+async def check_targets(plan: Plan) -> None:
+    """Raise AmfastError if a target cannot be reached, or if the plan could page people without leave."""
+    for target in plan.targets:
+        connection = LoadConnection(target, min(plan.timeout_s, _DIAL_TRIES_S))
+        try:
+            await connection.open()
+        except (OSError, UnicodeError) as error:
+            raise AmfastError(
+                f"cannot reach {target} ({_reason(error)}): start the server, or name another address"
+            ) from None
+        connection.close()
+    if (plan.alerts or plan.silences) and not plan.may_page:
+        await check_nobody_is_paged(plan.targets, plan.timeout_s)
 
 
 async def _all(tasks: Sequence[asyncio.Task[None]]) -> None:

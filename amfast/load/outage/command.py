@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import secrets
 import sys
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -18,8 +19,10 @@ from amfast.load.outage.preparation import Preparation
 from amfast.load.outage.receiver import receiver
 from amfast.load.outage.scenario import OutageScenario
 from amfast.load.outage.search import bounds, next_size
+from amfast.load.paging import check_nobody_is_paged
 from amfast.load.progress import ProgressDisplay
 from amfast.load.report import save
+from amfast.load.target import Target
 
 _INTERRUPTED: Final = 130
 
@@ -79,6 +82,11 @@ class _OutageRuns:
                 return
             await self._run(name, replace(settings.scenario, alerts=size))
 
+    async def _check_nobody_is_paged(self, targets: Sequence[Target]) -> None:
+        settings = self._settings
+        if not settings.may_page:
+            await check_nobody_is_paged(targets, settings.scenario.timeout_s, settings.receiver_url)
+
     async def _run(self, name: str, scenario: OutageScenario) -> None:
         settings = self._settings
         progress = self._progress
@@ -87,11 +95,17 @@ class _OutageRuns:
         progress.begin(f"{name}, {scenario.alerts:,} alerts")
         progress.step("preparing the nodes")
         preparation = Preparation(scenario, alerts)
+
+        async def fill(target: Target) -> None:
+            await self._check_nobody_is_paged([target])  # A program may bring a file or peers of its own.
+            await preparation.set_silences(target)
+
         async with (
             receiver(settings.receiver) as inbox,
-            cluster_of(program, settings, preparation.set_silences) as cluster,
+            cluster_of(program, settings, fill) as cluster,
         ):
             await preparation.check_nodes(cluster.targets, settings.config)
+            await self._check_nobody_is_paged(cluster.targets)
             await preparation.check_receiver(cluster.targets, inbox, settings.receiver_url)
             if program is None:
                 progress.step("setting the silences, which can take a minute to reach all nodes")

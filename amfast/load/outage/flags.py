@@ -14,6 +14,7 @@ from typing import Final
 from amfast.config.client_token import client_token
 from amfast.load.flag_values import BIG, Parser, Row, seconds, whole
 from amfast.load.outage.scenario import REPEAT_INTERVAL_S, OutageScenario
+from amfast.load.paging import MAY_PAGE_HELP
 from amfast.load.process import free_port
 from amfast.load.target import Target, parse_target
 from amfast.model.errors import AmfastError
@@ -49,6 +50,7 @@ class OutageSettings:
     trials: int
     max_alerts: int
     print_config: bool
+    may_page: bool
     report: Path | None
     quiet: bool
 
@@ -93,6 +95,7 @@ def parse_outage(args: Sequence[str]) -> OutageSettings:
         trials=flags.trials or 7,
         max_alerts=flags.max_alerts or 1_000_000,
         print_config=flags.print_config,
+        may_page=flags.may_page,
         report=flags.report,
         quiet=flags.quiet,
     )
@@ -162,6 +165,7 @@ def _parser() -> Parser:
     add("--name", action="append", help="of each program in the report (default: that of its file)")
     add("--target", action="append", metavar="ADDRESS", help="each running node (default 127.0.0.1:9093)")
     add("--print-config", action="store_true", help="print the configuration that the targets need, and end")
+    add("--may-page", action="store_true", help=MAY_PAGE_HELP)
     add("--search", action="store_true", help="find the largest outage that passes, beginning with --alerts")
     add("--allow-copies", action="store_true", help="count copies, but pass in spite of them")
     add(

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import http.client
-import json
 import re
 import time
 from collections.abc import Sequence
-from contextlib import closing
 from email.utils import mktime_tz, parsedate_tz
+from functools import partial
 from typing import Any, Final
 
 import yaml
 
+from amfast.load.api import ask, request
 from amfast.load.batch import stamp
 from amfast.load.outage.alerts import OutageAlerts, silenced
 from amfast.load.outage.receiver import Inbox
@@ -57,7 +57,7 @@ class Preparation:
         self._alerts = alerts
 
     async def check_nodes(self, targets: Sequence[Target], config: str) -> None:
-        """Wait until the nodes are one cluster. This only reads, so a node with real receivers gets no alert."""
+        """Wait until the nodes are one cluster. This only reads."""
         began_s = time.monotonic()
         for target in targets:
             while True:
@@ -124,7 +124,7 @@ class Preparation:
         timeout_s = self._scenario.timeout_s
         try:
             for target in targets:
-                while _QUEUED.search(await asyncio.to_thread(_request, target, "/metrics", None, timeout_s)):
+                while _QUEUED.search(await asyncio.to_thread(request, target, "/metrics", None, timeout_s)):
                     if time.monotonic() > until_s:
                         return False
                     await asyncio.sleep(_POLL_S)
@@ -137,9 +137,7 @@ class Preparation:
         short = total = 0.0
         try:
             for target in targets:
-                metrics = await asyncio.to_thread(
-                    _request, target, "/metrics", None, self._scenario.timeout_s
-                )
+                metrics = await asyncio.to_thread(request, target, "/metrics", None, self._scenario.timeout_s)
                 for way, count in _FLUSHES.findall(metrics):
                     short += float(count) if way == b"short" else 0
                     total += float(count)
@@ -153,41 +151,16 @@ class Preparation:
         )
 
     async def _ask(self, target: Target, name: str, posted: object = None) -> Any:  # noqa: ANN401 - JSON
-        try:
-            body = await asyncio.to_thread(
-                _request, target, f"/api/v2/{name}", posted, self._scenario.timeout_s
-            )
-            return json.loads(body or b"[]")
-        except OSError as error:
-            raise AmfastError(f"cannot reach {target}: {error.strerror or error}") from None
-        except (http.client.HTTPException, json.JSONDecodeError, UnicodeError):
-            raise AmfastError(f"{target} does not answer as an Alertmanager over plain HTTP") from None
+        check_clock = partial(_check_clock, target, time.time())
+        return await ask(target, name, self._scenario.timeout_s, posted, check_clock)
 
 
-def _request(target: Target, path: str, posted: object, timeout_s: float) -> bytes:
-    headers = {"Content-Type": "application/json"}
-    if target.token:
-        headers["Authorization"] = f"Bearer {target.token}"
-    if posted is None:
-        method = "GET"
-        content = None
-    else:
-        method = "POST"
-        content = json.dumps(posted).encode()
-    asked_s = time.time()
-    with closing(http.client.HTTPConnection(target.host, target.port, timeout=timeout_s)) as connection:
-        connection.request(method, target.prefix + path, content, headers)
-        answer = connection.getresponse()
-        body = answer.read()
-    if answer.status != http.HTTPStatus.OK:
-        text = body[:200].decode(errors="replace").strip()
-        raise AmfastError(f"{target} answers {method} {path} with status {answer.status}: {text}")
-    date = parsedate_tz(answer.getheader("Date", ""))
+def _check_clock(target: Target, asked_s: float, date_header: str) -> None:
+    date = parsedate_tz(date_header)
     if date and not asked_s - _BEHIND_MAX_S <= mktime_tz(date) <= time.time() + _SKEW_S:
         raise AmfastError(
             f"the clock of {target} is {mktime_tz(date) - asked_s:+.0f} s from ours: synchronise them"
         )
-    return body
 
 
 def _difference(config: dict[str, Any], scenario: OutageScenario) -> str:
@@ -207,6 +180,6 @@ def _difference(config: dict[str, Any], scenario: OutageScenario) -> str:
             return f"has {name}: {route.get(name, 'the default')}, not {duration(seconds)}"
     if set(route.get("group_by", ())) != set(GROUP_BY):
         return "has another group_by"
-    if route["receiver"] != "load" or len(route.get("routes", ())) != 1:
+    if len(route.get("routes", ())) != 1:
         return "has other routes"
     return "" if config.get("inhibit_rules") else "has no inhibition rule"

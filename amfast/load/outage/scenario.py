@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-import json
 from dataclasses import dataclass
 from typing import Final
+
+from amfast.load.paging import receiver_name, receiver_yaml
 
 PHASES: Final = ("begin", "last", "resolve")
 GROUP_BY: Final = ("alertname", "namespace")
@@ -54,7 +55,7 @@ class OutageScenario:
         """The text of ``alertmanager.yml``."""
         return f"""\
 route:
-  receiver: load
+  receiver: {receiver_name(receiver_url)}
   group_by: [{", ".join(GROUP_BY)}]
   group_wait: {duration(self.group_wait_s)}
   group_interval: {duration(self.group_interval_s)}
@@ -66,10 +67,7 @@ inhibit_rules:
   target_matchers: ['severity="info"']
   equal: [{", ".join(GROUP_BY)}]
 receivers:
-- name: load
-  webhook_configs:
-  - url: {json.dumps(receiver_url)}
-"""
+{receiver_yaml(receiver_url)}"""
 
 
 def duration(seconds: float) -> str:
