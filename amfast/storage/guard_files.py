@@ -54,7 +54,7 @@ class GuardFiles:
         disk = self._disk
         try:
             for protection in sorted(protections):
-                disk.close(disk.open(self.path(protection), os.O_WRONLY | os.O_CREAT | os.O_CLOEXEC, 0o600))
+                disk.close(disk.open(self.path(protection), os.O_WRONLY | os.O_CREAT | os.O_CLOEXEC))
             sync_folder(self._folder, disk)
             for path in (
                 self._list,
