@@ -1,13 +1,14 @@
 """Joins the configured peers at the start, and later those that are missing.
 
-Attempts follow one another, as each may take the whole TCP timeout.
 See docs/development/alertmanager/gossip.md, Missing peers.
 """
 
 from __future__ import annotations
 
+import asyncio
 import logging
 import socket
+from collections.abc import Iterable
 from typing import Final
 
 from amfast._ext.gossip.swim import RemoteError
@@ -19,6 +20,7 @@ from amfast.cluster.node import GossipNode
 from amfast.cluster.options import ClusterOptions
 from amfast.cluster.resolve import Lookup, addresses_of, resolve, resolve_each
 from amfast.cluster.strangers import LABEL_HINT, judge
+from amfast.cluster.turns import Turns
 from amfast.runtime.clock import Clock
 
 _STRANGER_CHECKS: Final = 2
@@ -60,19 +62,22 @@ class Joining:
         self._clock = clock
         self._log = log
 
-    async def initial(self, addresses: list[str]) -> int:
-        """Join the resolved peers.
+    async def initial(self, own_address: str) -> int:
+        """Look up and join the configured peers, none of which waits long for another.
 
         Returns how many exchanges worked. If none did, this may be the first node of the cluster.
         """
-        joined = 0
-        errors: list[JoinError] = []
-        for address in addresses:
-            try:
-                joined += await self._join(address)
-            except JoinError as error:
-                errors.append(error)
-                self.unreachable[address] = self._clock.monotonic_us()
+        turns = Turns(self._clock)
+
+        async def join_peer(peer: str) -> list[int | JoinError]:
+            addresses = await self._resolve((peer,))
+            self._node.peers.expect(addresses, own_address, self._clock.monotonic_us())
+            return await asyncio.gather(*(self._try(address, turns) for address in addresses))
+
+        by_peer = await asyncio.gather(*map(join_peer, dict.fromkeys(self._options.peers)))
+        outcomes = [outcome for of_peer in by_peer for outcome in of_peer]
+        errors = [outcome for outcome in outcomes if isinstance(outcome, JoinError)]
+        joined = sum(outcome for outcome in outcomes if isinstance(outcome, int))
         if errors and not joined:
             retry = f"every {self._options.reconnect_interval_s:g}s"
             extra = {"attrs": {"retry": retry, "err": "; ".join(map(str, errors))}}
@@ -113,19 +118,30 @@ class Joining:
         self.unreachable = {
             address: since_us for address, since_us in self.unreachable.items() if address in absent
         }
-        for address in addresses:
-            if address in members:
-                continue
+        turns = Turns(self._clock)
+        await asyncio.gather(
+            *(self._refresh(address, turns) for address in dict.fromkeys(addresses) if address in absent)
+        )
+
+    async def _refresh(self, address: str, turns: Turns) -> None:
+        outcome = await self._try(address, turns)
+        if isinstance(outcome, JoinError):
+            self.counters.refresh_failed += 1
+            attrs = {"addr": address, "err": str(outcome)}
+            self._log.warning("refresh failure", extra={"attrs": attrs})
+        else:
+            self.counters.refreshed += 1
+            self._log.debug("refresh success", extra={"attrs": {"addr": address}})
+
+    async def _try(self, address: str, turns: Turns) -> int | JoinError:
+        """Join a configured address, and remember if that fails."""
+        async with turns.take():
             try:
-                await self._join(address)
+                return await self._join(address)
             except JoinError as error:
-                self.counters.refresh_failed += 1
                 self.unreachable.setdefault(address, self._clock.monotonic_us())
-                attrs = {"addr": address, "err": str(error)}
-                self._log.warning("refresh failure", extra={"attrs": attrs})
-            else:
-                self.counters.refreshed += 1
-                self._log.debug("refresh success", extra={"attrs": {"addr": address}})
+                # With its traceback, the error would form a cycle with the frames that hold it.
+                return JoinError(str(error), is_absent=error.is_absent)
 
     async def expire(self) -> None:
         """Remove the peers that have been missing for the reconnect timeout."""
@@ -157,9 +173,10 @@ class Joining:
         return len(endpoints) - len(errors)
 
     async def _resolve_peers(self) -> list[str]:
-        resolved = await resolve_each(
-            self._options.peers, self._lookup, self._options.peers_resolve_timeout_s
-        )
+        return await self._resolve(self._options.peers)
+
+    async def _resolve(self, peers: Iterable[str]) -> list[str]:
+        resolved = await resolve_each(peers, self._lookup, self._options.peers_resolve_timeout_s)
         self._node.peers.configure(resolved)
         return addresses_of(resolved)
 

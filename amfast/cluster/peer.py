@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import random as randoms
-from collections.abc import Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator
 from functools import partial
 from typing import Literal
 
@@ -35,7 +35,7 @@ from amfast.cluster.options import ClusterOptions
 from amfast.cluster.peers import Absent, PeerTable
 from amfast.cluster.questions import Questions
 from amfast.cluster.requests import Requests
-from amfast.cluster.resolve import Lookup, addresses_of, has_nonlocal, resolve_each, system_lookup
+from amfast.cluster.resolve import Lookup, addresses_of, has_nonlocal, system_lookup
 from amfast.cluster.roster import STARTED, LiveMember, Roster
 from amfast.cluster.settle import settle
 from amfast.cluster.streams import Acceptor, Streams
@@ -48,11 +48,13 @@ from amfast.model.metric import Family
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.gate import Gate
 from amfast.runtime.slices import RunInThread
-from amfast.runtime.tasks import Tasks
+from amfast.runtime.tasks import Tasks, report_failure
 from amfast.runtime.work_queue import WorkQueue
 
 _US = 1_000_000
 _NAME_BYTES_MAX = 255
+PATIENCE_S = 3.0
+"""A start waits this long for its peers. A liveness probe gives up after some tens of seconds."""
 _REFRESH_INTERVAL_S = 15.0
 _EXPIRE_INTERVAL_S = 300.0
 _PRUNE_INTERVAL_S = 900.0
@@ -107,12 +109,13 @@ class Peer:
         self._interfaces = interfaces
         self._queue = queue
         self._run = run
-        self._resolved: list[str] = []
         self._tasks = Tasks(clock)
         self._sending_oversize: dict[str, asyncio.Task[None]] = {}
         self._batches: list[Batches] = []
         self._timer: Timer | None = None
         self._armed_us: int | None = None
+        self.first_round = Gate()
+        """This is set when each configured peer has given its state, or has failed once."""
         self._settled = Gate()
         self._has_left = asyncio.Event()
         self._leaving = False
@@ -133,7 +136,7 @@ class Peer:
     # Life cycle
 
     async def start(self) -> None:
-        """Resolve the peers, bind the addresses and begin to listen. Raises AmfastError."""
+        """Bind the addresses and begin to listen. Raises AmfastError."""
         options = self._options
         label = _checked(options.label, "--cluster.label")
         _checked(self.name, "--cluster.peer-name")
@@ -143,8 +146,8 @@ class Peer:
             advertise_host, advertise_port = split_host_port(
                 options.advertise_address, "--cluster.advertise-address"
             )
-        resolved = await resolve_each(options.peers, self._lookup, options.peers_resolve_timeout_s)
-        self._resolved = addresses_of(resolved)
+        for peer in options.peers:
+            split_host_port(peer, "--cluster.peer")
         ip = advertise_ip(
             listen_ip,
             advertise_host,
@@ -152,11 +155,9 @@ class Peer:
             allow_public=options.allow_insecure_public_advertise,
         )
         self._build(ip, advertise_port or port, port, label)
-        self._node.peers.configure(resolved)
         if not advertise_host and is_unspecified(listen_ip):
             attrs = {"addr": format_ip(ip), "port": port}
             self._log.info("setting advertise address explicitly", extra={"attrs": attrs})
-        self._warn_unroutable(ip)
         self._core.start(self._clock.monotonic_us())
         await self._network.listen(self)
         self.pump()
@@ -198,13 +199,45 @@ class Peer:
 
         Returns how many exchanges worked. If none did, that is only logged.
         """
-        joined = await self._joining.initial(self._resolved)
+        joined = await self._joining.initial(self.address)
+        self._end_first_round()
+        return joined
+
+    async def join_briefly(self, catch_up: Callable[[], Awaitable[None]]) -> None:
+        """Like :meth:`join`, but leave peers that take longer than :data:`PATIENCE_S` to the background.
+
+        In that case ``catch_up`` runs when they have answered or failed, before the first round counts as ended.
+        """
+        is_over = asyncio.Event()
+
+        async def join() -> None:
+            try:
+                await self._joining.initial(self.address)
+                if is_over.is_set():
+                    await catch_up()
+            except Exception as error:  # noqa: BLE001 - it is logged, and the node must still notify
+                report_failure(error)
+            self._end_first_round()
+            is_over.set()
+
+        self._tasks.begin(join())
+        timer = self._clock.call_later(PATIENCE_S, is_over.set)
+        try:
+            await is_over.wait()
+        finally:
+            timer.cancel()
+        if not self.first_round.is_set():
+            self._log.info("Not all peers have answered yet; taking alerts meanwhile")
+            await self._node.channels.wait_merged()
+
+    def _end_first_round(self) -> None:
+        self.first_round.set()
+        self._warn_unroutable()
         self._tasks.every(self._options.reconnect_interval_s, self._joining.reconnect)
         self._tasks.every(_REFRESH_INTERVAL_S, self._joining.refresh)
         self._tasks.every(_EXPIRE_INTERVAL_S, self._joining.expire)
         self._tasks.every(_PRUNE_INTERVAL_S, self._prune)
         self._tasks.keep(self._settle)
-        return joined
 
     @property
     def is_settled(self) -> bool:
@@ -398,7 +431,6 @@ class Peer:
             run=self._run,
             label=label,
         )
-        self._node.peers.expect(self._resolved, self.address, self._clock.monotonic_us())
         self._streams = Streams(
             label,
             self._node,
@@ -442,8 +474,12 @@ class Peer:
             log=self._log,
         ).take
 
-    def _warn_unroutable(self, ip: bytes) -> None:
-        if has_nonlocal(self._resolved) and (is_loopback(ip) or is_unspecified(ip)):
+    def _warn_unroutable(self) -> None:
+        ip = parse_ip(split_host_port(self.address, "--cluster.advertise-address")[0]) or b""
+        resolved = addresses_of(
+            {peer: sorted(self._node.peers.addresses(peer)) for peer in self._options.peers}
+        )
+        if has_nonlocal(resolved) and (is_loopback(ip) or is_unspecified(ip)):
             attrs = {"addr": format_ip(ip)}
             self._log.warning("this node advertises itself on an unroutable address", extra={"attrs": attrs})
             self._log.warning("this node will be unreachable in the cluster")

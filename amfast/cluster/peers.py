@@ -55,10 +55,11 @@ class PeerTable:
         """This has the addresses that the peers no longer resolve to, each with the number of addresses before."""
 
     def expect(self, addresses: Iterable[str], own_address: str, now_us: int) -> None:
-        """Count the initial peers as missing until they join, except host names and this node's own address."""
+        """Count the initial peers as missing until they join, except host names, this node and members."""
         for address in addresses:
             host, _ = split_host_port(address, "--cluster.peer")
-            if address != own_address and parse_ip(host) is not None:
+            is_known = address == own_address or address in self._alive or address in self.failed
+            if not is_known and parse_ip(host) is not None:
                 self._fail(address, FailedPeer("", now_us))
 
     def configure(self, resolved: Mapping[str, Iterable[str]]) -> None:
@@ -72,6 +73,10 @@ class PeerTable:
             for address, count in candidates.items()
             if address not in self._configured and (address in self._alive or address in self.failed)
         }
+
+    def addresses(self, peer: str) -> frozenset[str]:
+        """Return the addresses to which a ``--cluster.peer`` resolved last."""
+        return self._resolved.get(peer, frozenset())
 
     def is_configured(self, address: str) -> bool:
         """Return whether a ``--cluster.peer`` resolves to the address."""

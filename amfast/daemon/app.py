@@ -2,6 +2,7 @@
 
 The order of the start is nearly Alertmanager's (docs/development/alertmanager/process.md, Start): gossip listens once
 the configuration is read, silences and log are read before the node joins the cluster, and HTTP is served last.
+Only peers that are slow to answer are not waited for: the node then serves, but is not ready and does not notify.
 """
 
 from __future__ import annotations
@@ -50,7 +51,7 @@ from amfast.daemon.memory_guard import MemoryGuard
 from amfast.daemon.muting import Muting
 from amfast.daemon.on_call import OnCall
 from amfast.daemon.own_alerts import Watchers
-from amfast.daemon.past_mutes import PastMutes
+from amfast.daemon.restoring import Restoring
 from amfast.daemon.retest import Retests
 from amfast.daemon.web_access import WebAccess
 from amfast.dispatch.flush import STAGGER
@@ -68,13 +69,11 @@ from amfast.model.span import Span
 from amfast.model.timestamp import NS, Time
 from amfast.model.version import API_VERSION
 from amfast.mute.excluding_silences import ExcludingSilences
-from amfast.mute.inhibition import Inhibitor
 from amfast.mute.silences import Silences
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.queue.traffic import files_for_attempts
-from amfast.notify.view.restored_alerts import DowntimeNews
 from amfast.notify.view.unconfirmed import RunOut
 from amfast.queries.alert_queries import AlertQueries
 from amfast.queries.mutes import Mutes
@@ -163,7 +162,7 @@ class App:
         on_lost_alerts, free_bytes = self._store.senders.note_over_limit, self._memory.free_bytes
         self._server = self._web.server(self._answer, self._permission_of, rng, on_lost_alerts, free_bytes)
         self._installation = self._build_installation(environment)
-        self._downtime_news = DowntimeNews(self._nflog)
+        self._restoring = Restoring(self._store, self._silences, self._nflog, clock)
         self._folder = self._build_folder(environment)
         self._site: Site | None = None
         self._environment = environment
@@ -182,7 +181,7 @@ class App:
     def _build_folder(self, environment: Environment) -> DataFolder:
         clock, nflog = self._clock, self._nflog
         saved = parts.saved_alerts(
-            self._store, nflog, self.timers, self._timers_hash, self.sharing, self._downtime_news, clock
+            self._store, nflog, self.timers, self._timers_hash, self.sharing, self._restoring.news, clock
         )
         saved = replace(saved, has_free=self._memory.has_free)
         return parts.data_folder(
@@ -242,12 +241,12 @@ class App:
         self._counts.duplicates = self._answers.watch_duplicates(
             options.cluster_peer_timeout_s, self._last_peer_wait_s
         )
-        self._downtime_news.begin()
+        self._restoring.news.begin()
         if self._peer is not None:
             self._replicate(self._peer)
             if self._installation is not None:
                 self._installation.prepare(config)
-            await self._peer.join()
+            await self._peer.join_briefly(self._restoring.catch_up)
             if self._recorder is not None:
                 self._recorder.position = self._peer.position
         joined_us = self._clock.monotonic_us()
@@ -256,7 +255,7 @@ class App:
             options.web_external_url, socket.gethostname(), port, is_https=self._server.has_tls
         )
         self._maintenance.trust_clock()  # The times of restored alerts and groups are judged by it.
-        restored = await self._restore_alerts(config)
+        restored = await self._restoring.restore(self._folder, config, self._tasks)
         if restored.alerts and not restored.has_incidents:
             # An earlier version has not logged for how long its alerts were muted. Unless the present mutes count
             # for that time too, an alert that was muted all along would escalate as soon as it pages.
@@ -268,6 +267,7 @@ class App:
         self._site = self._build_site(self._coordinator, url)
         self._environment.protect_loop()
         await self._coordinator.start(config, restored.timers, restored.config_hash)
+        self._restoring.is_routed.set()
         await self._answers.note_restored()
         await self._follow_failures(self._coordinator)
         self._watch_health(self.health, self._coordinator)
@@ -290,6 +290,11 @@ class App:
         )
         await watchers.begin(self._tasks, self._is_settled)
         self._folder.begin(self._tasks, options.data_maintenance_interval_s)
+
+    async def wait_ready(self) -> None:
+        """Return when each peer has answered or failed once. Call this after :meth:`start`."""
+        if self._peer is not None:
+            await self._peer.first_round.wait()
 
     def _watch_health(self, health: Health, coordinator: Coordinator) -> None:
         self._excluding.begin(self._tasks)
@@ -343,27 +348,6 @@ class App:
         nflog.on_hurry = peer.hurry
         silences.on_change = peer.add_state("sil", silences, silences.merging, is_urgent=True)
 
-    async def _restore_alerts(self, config: Config) -> Restored:
-        """Read the saved alerts, and compare them with what was notified since."""
-        restored = await self._folder.restore_alerts()
-        self._store.unconfirmed.note_start(restored.pauses)
-        news = self._downtime_news
-        table = self._store.table
-        clock = self._clock
-        if restored.saved_at_ns and not restored.has_incidents:
-            self._store.incidents.assume_starts()
-        if restored.alerts:
-            self._tasks.begin(news.watch(table, clock))
-            await news.recall(restored.notified, restored.doubted_ns, clock)
-            await news.end_resolved(table, restored.saved_at_ns, clock)
-            inhibitor = Inhibitor(config.inhibit_rules, clock)
-            mutes = PastMutes(self._silences, inhibitor, restored.saved_at_ns, clock.now_ns())
-            await news.doubt_left_out(table, mutes.may_have_muted, clock)
-            news.was_silenced = mutes.was_silenced
-        else:
-            news.close()
-        return restored
-
     async def start_dry(
         self, config: Config, adapt: Callable[[LastingParts], LastingParts], *, has_files: bool = False
     ) -> tuple[Coordinator, Watchers]:
@@ -377,8 +361,8 @@ class App:
         if has_files:
             self._nflog.audiences = audiences_of(config)
             self._folder.open()
-            self._downtime_news.begin()
-            from_files = await self._restore_alerts(config)
+            self._restoring.news.begin()
+            from_files = await self._restoring.restore(self._folder, config, self._tasks)
             if from_files.saved_at_ns:
                 restored = from_files
             self._is_up = True
@@ -501,7 +485,7 @@ class App:
             release_ended=self.on_call.release_ended,
             on_stopped=BriefMutes(self._queries, self._tasks, self._flush_clock).watch,
             external_url=external_url,
-            restored=self._downtime_news.restored_alerts(restored.pauses),
+            restored=self._restoring.news.restored_alerts(restored.pauses),
             cold_start=self._muting.cold_start(self.sharing, has_saved_alerts=bool(restored.saved_at_ns)),
             run_out=RunOut(self._store.unconfirmed, lambda: self._queries.mutes.inhibitor),
             tracing=self._tracing,
@@ -570,6 +554,7 @@ class App:
             silences=self._silences,
             status=status,
             reload=coordinator.reload,
+            is_ready=lambda: self._peer is None or self._peer.first_round.is_set(),
             health=self.health.of_cluster,
             explain=self.explain,
             decisions=self.on_call,

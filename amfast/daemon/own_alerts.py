@@ -103,7 +103,10 @@ class Watchers:
 
     def _cannot_be_a_copy(self, alert: OwnAlert) -> bool:
         """Whether a restored alert links to this node, and the node knows of no peer that could have raised it."""
-        has_peers = self._peer is not None and bool(self._peer.roster.others() or self._peer.absent())
+        peer = self._peer
+        has_peers = peer is not None and bool(
+            peer.roster.others() or peer.absent() or not peer.first_round.is_set()
+        )
         return not has_peers and alert.url.partition("/#/")[0] == self._url
 
     async def _check_heartbeats(self, is_settled: Callable[[], bool]) -> float:

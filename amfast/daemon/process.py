@@ -68,6 +68,11 @@ def _raise_file_limit() -> None:
         resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
 
 
+async def _tell_when_ready(app: App, systemd: Systemd) -> None:
+    await app.wait_ready()
+    systemd.notify("READY=1")
+
+
 async def _run(options: Options) -> int:
     clock = LoopClock()
     tasks = Tasks(clock)
@@ -88,13 +93,13 @@ async def _run(options: Options) -> int:
     starting = loop.create_task(app.start())
     signalled = loop.create_task(stopping.wait())
     try:
-        # A start may take long if peers do not answer. A signal ends it at any moment.
+        # A start may take long if there is much to read. A signal ends it at any moment.
         await asyncio.wait((starting, signalled), return_when=asyncio.FIRST_COMPLETED)
         if starting.done():
             starting.result()
             garbage.freeze_after_start()
             tasks.every(garbage.GUARD_INTERVAL_S, garbage.LeakGuard().look)
-            systemd.notify("READY=1")
+            tasks.begin(_tell_when_ready(app, systemd))
             await signalled
         log.info("Received shutdown signal, exiting gracefully...")
     finally:

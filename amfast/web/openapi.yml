@@ -609,7 +609,7 @@ paths:
         '401': {description: Nobody is signed in.}
         '403': {description: The user lacks the permission.}
   /-/ready:
-    description: A node is ready as soon as it answers, also before the cluster has settled.
+    description: A node is ready when each peer has answered or failed once. Until then this path, and those of silences, acknowledgements and series, answer 503.
     get: {<<: *check, operationId: getReady}
     head: {<<: *headCheck, operationId: headReady}
   /-/reload:

@@ -445,6 +445,8 @@ class Ports:
     """This is None if clustering is off."""
     retest: Retest | None = None
     fate: GroupFates | None = None
+    is_ready: Callable[[], bool] = lambda: True
+    """It is false while the node first asks its peers, whose silences it may lack until then."""
 
 
 @dataclass(frozen=True, slots=True)

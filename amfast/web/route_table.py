@@ -56,7 +56,9 @@ class RouteTable:
 
     def routes(self) -> Iterator[WebRoute]:
         own_changes = OwnChanges(self.ports.silences, self.ports.status, self.clock)
-        for route in (*self._of_alerts(), *self._of_silences(), *self._of_cluster()):
+        # Until a node is ready, it would deny that the silences of its peers exist.
+        of_silences = map(self._when_ready, self._of_silences())
+        for route in (*self._of_alerts(), *of_silences, *self._of_cluster()):
             if route.permission is SEND:
                 yield route
             else:
@@ -64,6 +66,9 @@ class RouteTable:
         yield from self._of_status()
         yield from self._outside_the_api()
         yield from self._of_version_1()
+
+    def _when_ready(self, route: WebRoute) -> WebRoute:
+        return replace(route, handler=management.when_ready(self.ports.is_ready, route.handler))
 
     def _of_alerts(self) -> Iterator[WebRoute]:
         alerts = self.alerts
@@ -141,7 +146,9 @@ class RouteTable:
         yield WebRoute("POST", "/-/reload", reload, Permission.RELOAD)
         for method in ("GET", "HEAD"):
             yield WebRoute(method, "/-/healthy", management.health, Permission.HEALTH, slots=Slots.PROBE)
-            yield WebRoute(method, "/-/ready", management.health, Permission.HEALTH, slots=Slots.PROBE)
+            yield self._when_ready(
+                WebRoute(method, "/-/ready", management.health, Permission.HEALTH, slots=Slots.PROBE)
+            )
         yield WebRoute("GET", "/debug/*subpath", not_found, READ)
         yield WebRoute("POST", "/debug/*subpath", not_found, READ)
 

@@ -241,6 +241,12 @@ class NotificationLog:
 
     # Another configuration
 
+    def adopt(self) -> None:
+        """Adopt the entries of members that were joined only after the first configuration."""
+        if self.audiences is not None:
+            self._has_followed = False
+            self.follow(self.audiences)
+
     def follow(self, audiences: Audiences) -> Callable[[Key], Key]:
         """File all entries and notes for another configuration. Returns what gives the new key for an old one.
 

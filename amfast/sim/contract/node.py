@@ -111,6 +111,7 @@ class ContractNode:
     async def _start(self, process: VirtualProcess) -> None:
         try:
             await self.app.start()
+            await self.app.wait_ready()
         except AmfastError as error:
             self._context.on_failure(self, str(error))
             return

@@ -5,6 +5,7 @@ import errno
 import logging
 import random
 import socket
+from itertools import count
 from types import SimpleNamespace
 
 import psutil
@@ -16,6 +17,7 @@ from amfast.cluster.errors import describe
 from amfast.cluster.interfaces import interface_addresses
 from amfast.cluster.joining import Joining
 from amfast.cluster.options import ClusterOptions
+from amfast.cluster.peers import PeerTable
 from amfast.cluster.resolve import addresses_of, has_nonlocal, resolve_each, system_lookup
 from amfast.cluster.ulid import new_ulid
 from amfast.model.errors import AmfastError
@@ -180,14 +182,14 @@ def test_a_first_node_warns_of_no_names_that_the_others_get_when_they_start(capl
 
     for lookup in (lookup_example, broken):
         joining = Joining(
-            options=ClusterOptions(listen_address=":0"),
-            node=None,
+            options=ClusterOptions(listen_address=":0", peers=("pod-1.example:9094", "pod-2.example:9094")),
+            node=SimpleNamespace(peers=PeerTable()),
             exchanges=None,
             lookup=lookup,
-            clock=SimpleNamespace(monotonic_us=int),
+            clock=SimpleNamespace(monotonic_us=count(step=1_000_000).__next__),
             log=logging.getLogger("test"),
         )
-        assert asyncio.run(joining.initial(["pod-1.example:9094", "pod-2.example:9094"])) == 0
+        assert asyncio.run(joining.initial("10.0.0.1:9094")) == 0
     assert [(record.levelname, record.getMessage()) for record in caplog.records] == [
         ("INFO", "no other node of the cluster is up yet"),
         ("WARNING", "failed to join cluster"),

@@ -27,6 +27,8 @@ class Wire:
         self.udp_cut = set()
         """No datagram goes from the first address of such a pair to the second."""
         self.tcp_blocked = set()
+        self.silent = set()
+        """A connection to these addresses ends with the timeout."""
         self.delivered = 0
 
 
@@ -87,6 +89,9 @@ class WireEnd:
 
     async def exchange(self, ip, port, request, timeout_s):
         assert timeout_s > 0
+        if (ip, port) in self.wire.silent:
+            await self.wire.clock.sleep(timeout_s)
+            raise TimeoutError
         answer = await self._dial((ip, port), request)
         await self.wire.clock.sleep(LATENCY_S)
         message = StreamReader(None).feed(answer) if answer else None
