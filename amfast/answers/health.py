@@ -237,6 +237,8 @@ class Health:
             floods=self._memory.floods(),
             stranded=tuple(_stranded(*each) for each in self._in_force.stranded()[:LISTED_MAX]),
             duplications=self._duplications(),
+            wrong_addresses=() if peer is None else _shortened(peer.wrong_addresses()),
+            reached=() if peer is None else _shortened(peer.reached()),
         )
 
     def _not_sharing_with(self) -> Iterator[tuple[str, str]]:
@@ -340,10 +342,16 @@ def _stranded(receiver: str, kind: str, group_keys: Sequence[str], incidents: in
     return Stranded(receiver, kind, _appended_texts(list(group_keys[:_NAMED_GROUPS_MAX])), incidents)
 
 
+def _text(value: object) -> str:
+    return _shortened(_row([value], str))[0]
+
+
 _ROW_READERS: Final[Sequence[Callable[[object], object]]] = (
     lambda row: Flood(*_row(row, str, str, str, int)),
     lambda row: _stranded(*_row(row, str, str, list, int)),
     lambda row: Duplication(*_row(row, str, str, int)),
+    _text,
+    _text,
 )
 """These read a row of each list at the end of a report."""
 

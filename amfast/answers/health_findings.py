@@ -31,6 +31,7 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
     reports = {member.name: member.report for member in members if member.report is not None}
     absent = _absent(members, reports)
     problems = [
+        *_shared("address", {member: report.wrong_addresses for member, report in reports.items()}),
         *(_lost(peer, now_ns) for peer in absent if peer.is_missing),
         *(
             Finding(
@@ -106,9 +107,15 @@ def _absent(members: Sequence[MemberHealth], reports: Mapping[str, Report]) -> l
     """Join what all members know of absent peers, because a node that started later has never seen them."""
     names = {member.name for member in members}
     addresses = {member.address for member in members}
+    # A node may not reach itself by the address of its host, or not know a name that the others know.
+    reached = {peer for report in reports.values() for peer in report.reached}
     by_address: dict[str, AbsentPeer] = {}
     for peer in (peer for report in reports.values() for peer in report.absent):
-        if peer.name not in names and peer.address not in addresses:
+        if (
+            peer.name not in names
+            and peer.address not in addresses
+            and (peer.name or peer.address not in reached)
+        ):
             earlier = by_address.get(peer.address, peer)
             best = max(peer, earlier, key=lambda record: (bool(record.name), record.for_ms))
             by_address[peer.address] = best._replace(is_missing=peer.is_missing or earlier.is_missing)

@@ -41,9 +41,9 @@ class Exchanges:
         self.on_tcp_ack: Callable[[str], object] = id
         """This gets the name of a member that has answered a probe by TCP, after it did not by UDP."""
 
-    async def join(self, ip: bytes, port: int) -> None:
-        """Run one push/pull with join intent. Raises OSError and RemoteError."""
-        await self._push_pull(ip, port, join=True)
+    async def join(self, ip: bytes, port: int) -> tuple[Member, ...]:
+        """Run one push/pull with join intent, and return the peer's members. Raises OSError and RemoteError."""
+        return await self._push_pull(ip, port, join=True)
 
     async def members_at(self, ip: bytes, port: int) -> tuple[Member, ...]:
         """Return the members that the node at an address lists, without joining it. Raises OSError and RemoteError."""
@@ -108,12 +108,13 @@ class Exchanges:
             return False
         return True
 
-    async def _push_pull(self, ip: bytes, port: int, *, join: bool) -> None:
+    async def _push_pull(self, ip: bytes, port: int, *, join: bool) -> tuple[Member, ...]:
         request = await self._node.push_pull_request(join=join)
         reply = await self._network.exchange(ip, port, request, self._tcp_timeout_s)
         self._node.take_push_pull(reply)
         self._pump()
         await self._node.channels.wait_merged()  # The next peer then gets the state that was just received.
+        return reply.nodes
 
     async def _ping(self, dial: Dial) -> None:
         timeout_s = (dial.deadline_us - self._clock.monotonic_us()) / _US
@@ -121,5 +122,6 @@ class Exchanges:
         reply = await self._network.exchange(dial.ip, dial.port, request, timeout_s)
         if reply.kind == "ack" and reply.seq_no == dial.seq_no:
             self._node.core.tcp_pong(self._clock.monotonic_us(), dial.seq_no)
+            self._node.peers.heard(dial.name)
             self.on_tcp_ack(dial.name)
             self._pump()

@@ -8,10 +8,10 @@ from __future__ import annotations
 import asyncio
 import logging
 import socket
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
-from amfast._ext.gossip.swim import RemoteError
+from amfast._ext.gossip.swim import Member, RemoteError
 from amfast.cluster.address import format_address
 from amfast.cluster.errors import describe
 from amfast.cluster.exchanges import Exchanges
@@ -55,6 +55,8 @@ class Joining:
         self.counters = JoinCounters()
         self.unreachable: dict[str, int] = {}
         """This has the configured addresses that cannot be joined, with the monotonic time of the first failure."""
+        self.on_other_address: Callable[[bytes, int, Sequence[Member]], object] = lambda *_: None
+        """This gets the members that a peer lists, if none of them advertises the address that was dialled."""
         self._options = options
         self._node = node
         self._exchanges = exchanges
@@ -128,7 +130,8 @@ class Joining:
         if isinstance(outcome, JoinError):
             self.counters.refresh_failed += 1
             attrs = {"addr": address, "err": str(outcome)}
-            self._log.warning("refresh failure", extra={"attrs": attrs})
+            level = logging.DEBUG if self._node.peers.is_spare(address) else logging.WARNING
+            self._log.log(level, "refresh failure", extra={"attrs": attrs})
         else:
             self.counters.refreshed += 1
             self._log.debug("refresh success", extra={"attrs": {"addr": address}})
@@ -162,15 +165,22 @@ class Joining:
         for ip, port in endpoints:
             try:
                 await self._check_successor(ip, port)
-                await self._exchanges.join(ip, port)
-                self._node.peers.reached(format_address(ip, port))
+                self._note_answer(ip, port, await self._exchanges.join(ip, port))
             except (OSError, RemoteError) as error:
+                self._node.peers.missed(format_address(ip, port))
                 errors.append(f"{format_address(ip, port)}: {describe(error)}")
                 refused += isinstance(error, ConnectionRefusedError)
         if len(errors) == len(endpoints):
             raise JoinError("; ".join(errors), is_absent=refused == len(endpoints))
         self.unreachable.pop(address, None)
         return len(endpoints) - len(errors)
+
+    def _note_answer(self, ip: bytes, port: int, listed: Sequence[Member]) -> None:
+        address = format_address(ip, port)
+        is_advertised = any(format_address(member.ip, member.port) == address for member in listed)
+        self._node.peers.reached(address, is_advertised=is_advertised)
+        if not is_advertised:
+            self.on_other_address(ip, port, listed)
 
     async def _resolve_peers(self) -> list[str]:
         return await self._resolve(self._options.peers)

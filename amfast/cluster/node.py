@@ -16,7 +16,7 @@ from amfast._ext.gossip.swim import ALIVE, SUSPECT, Core, Event, Member, RemoteE
 from amfast.cluster.address import format_address
 from amfast.cluster.channels import Channels
 from amfast.cluster.log_rate_limit import LogRateLimit
-from amfast.cluster.peers import PeerTable
+from amfast.cluster.peers import FAILED_MAX, PeerTable
 from amfast.cluster.roster import Roster
 from amfast.cluster.strangers import LABEL_HINT, is_looking_for_another
 from amfast.model.metric import Histogram
@@ -68,6 +68,9 @@ class GossipNode:
         self.pings: dict[str, Histogram] = {}
         self.conflicts = 0
         self.on_conflict: Callable[[Event], object] = id
+        self.on_rejoin: Callable[[str, bytes, int], object] = lambda _name, _ip, _port: None
+        """This gets name, address and port of a member that had been given up there, and is alive again."""
+        self._gone: dict[tuple[str, str], None] = {}
         self.on_udp_ack: Callable[[str], object] = id
         """This gets the name of a member that has answered a probe by UDP, without the help of others."""
         self.pruned = 0
@@ -177,6 +180,7 @@ class GossipNode:
                     self.alive_messages[event.name] = self.alive_messages.get(event.name, 0) + 1
             case "ping":
                 self._observe_ping(event)
+                self.peers.heard(event.name)
                 self.on_udp_ack(event.name)
             case "join" | "leave" | "update":
                 self._take_membership(event)
@@ -207,9 +211,15 @@ class GossipNode:
         if event.kind == "join":
             was_gone = self.peers.joined(event.name, address)
             message = "peer rejoined" if was_gone else "peer joined"
+            if (event.name, address) in self._gone:
+                del self._gone[event.name, address]
+                self.on_rejoin(event.name, event.ip, event.port)
         elif event.kind == "leave":
             self.peers.left(event.name, address, self._clock.monotonic_us(), in_order=bool(event.value))
             message = "peer left"
+            self._gone[event.name, address] = None
+            if len(self._gone) > FAILED_MAX:
+                del self._gone[next(iter(self._gone))]
         else:
             self.peers.updated(address)
             message = "peer updated"

@@ -43,6 +43,7 @@ from amfast.cluster.tls import network as tls
 from amfast.cluster.tls.names import host_names
 from amfast.cluster.transport import Sockets
 from amfast.cluster.ulid import new_ulid
+from amfast.cluster.wrong_addresses import WrongAddresses
 from amfast.model.errors import AmfastError
 from amfast.model.metric import Family
 from amfast.runtime.clock import Clock, Timer
@@ -132,6 +133,7 @@ class Peer:
         self._exchanges: Exchanges
         self._detours: Detours
         self._joining: Joining
+        self._wrong_addresses: WrongAddresses
 
     # Life cycle
 
@@ -311,6 +313,14 @@ class Peer:
         if names := self._detours.blocked():
             yield f"UDP is blocked, so updates go by TCP; open the gossip port for UDP to and from {', '.join(names)}"
 
+    def wrong_addresses(self) -> list[str]:
+        """Return a sentence for the health about each member that runs, but not at the address that it advertises."""
+        return self._wrong_addresses.sentences()
+
+    def reached(self) -> list[str]:
+        """Return the names and addresses of the configured peers that lead to a member."""
+        return self._node.peers.in_reach()
+
     def members(self) -> list[tuple[str, str]]:
         """Return name and ``ip:port`` of every member, including this node, sorted by name."""
         return [(member.name, format_address(member.ip, member.port)) for member in self._node.members()]
@@ -464,6 +474,15 @@ class Peer:
             clock=self._clock,
             log=self._log,
         )
+        self._wrong_addresses = WrongAddresses(
+            self._node,
+            self.address,
+            answers=partial(self._exchanges.answers, timeout_s=options.tcp_timeout_s),
+            begin=self._tasks.begin,
+            clock=self._clock,
+            log=self._log,
+        )
+        self._joining.on_other_address = self._wrong_addresses.look_behind
         self._node.on_conflict = Conflicts(
             self.name,
             self._core,

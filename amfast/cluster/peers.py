@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
-from amfast.cluster.address import parse_ip, split_host_port
+from amfast.cluster.address import is_loopback, parse_ip, split_host_port
 from amfast.model.dataclass import dataclass
 from amfast.model.named_tuple import NamedTuple
 
@@ -48,6 +48,15 @@ class PeerTable:
         self.failed: dict[str, FailedPeer] = {}
         self.joined_total = self.left_total = self.updated_total = 0
         self._alive: dict[str, str] = {}
+        self._members: dict[str, str] = {}
+        """This has the address of each live member. After a restart under a new name, two have the same for a time."""
+        self._own_address = ""
+        self._answering: set[str] = set()
+        """These addresses have answered when they were last dialled, and are not what their nodes advertise."""
+        self._heard: dict[tuple[str, str], int] = {}
+        """By name and address of a member, :attr:`joined_total` at its last answer to a probe."""
+        self._newcomers: dict[str, int] = {}
+        """By the name of a live member that has taken nobody's place, :attr:`joined_total` when it joined."""
         self._resolved: dict[str, frozenset[str]] = {}
         """This has the addresses to which each ``--cluster.peer`` resolved last."""
         self._configured: frozenset[str] = frozenset()
@@ -56,6 +65,7 @@ class PeerTable:
 
     def expect(self, addresses: Iterable[str], own_address: str, now_us: int) -> None:
         """Count the initial peers as missing until they join, except host names, this node and members."""
+        self._own_address = own_address
         for address in addresses:
             host, _ = split_host_port(address, "--cluster.peer")
             is_known = address == own_address or address in self._alive or address in self.failed
@@ -67,6 +77,7 @@ class PeerTable:
         previous_addresses = self._configured
         self._resolved |= {peer: frozenset(addresses) for peer, addresses in resolved.items() if addresses}
         self._configured = frozenset[str]().union(*self._resolved.values())
+        self._answering &= self._configured
         candidates = self._dropped | dict.fromkeys(previous_addresses, len(previous_addresses))
         self._dropped = {
             address: count
@@ -88,11 +99,40 @@ class PeerTable:
         if peer.is_replaced:
             return False
         if address in self._configured:
-            return True
+            return bool(peer.name) or not self.is_spare(address)
         if peer.has_left or not peer.name:
             return False
         # The peer has died. It is replaced if its host name has other addresses now, and no fewer.
         return address not in self._dropped or len(self._configured) < self._dropped[address]
+
+    def is_spare(self, address: str) -> bool:
+        """Return whether each ``--cluster.peer`` that has an address is in the cluster without it."""
+        of_peers = [addresses for addresses in self._resolved.values() if address in addresses]
+        if not of_peers:
+            return False
+        return self._is_own_loopback(address) or all(self._does_without(address, each) for each in of_peers)
+
+    def _is_own_loopback(self, address: str) -> bool:
+        """Many systems resolve their own name to the loopback, where the node may not listen."""
+        (ip, port), (own_ip, own_port) = _parsed(address), _parsed(self._own_address or address)
+        return port == own_port and is_loopback(ip) and not is_loopback(own_ip)
+
+    def _does_without(self, address: str, addresses: frozenset[str]) -> bool:
+        """Judge by the other addresses of a host name, which may be those of one node or of all."""
+        present = self._present(addresses)
+        of_family = {other for other in present if other.startswith("[") == address.startswith("[")}
+        if not of_family:
+            return bool(present)
+        # A node that is alone cannot tell its own name from one for all nodes.
+        return len(self._alive) > 1 and 1 in (len(of_family), len(of_family & self._alive.keys()))
+
+    def _present(self, addresses: Iterable[str]) -> set[str]:
+        return {address for address in addresses if address in self._alive or address in self._answering}
+
+    def in_reach(self) -> list[str]:
+        """Return the configured peers that lead to a member, and those of their addresses that do."""
+        peers = {peer for peer, addresses in self._resolved.items() if self._present(addresses)}
+        return sorted(peers | self._present(self._configured))
 
     def missing_count(self) -> int:
         """Return how many peers the cluster lacks."""
@@ -105,11 +145,12 @@ class PeerTable:
             for address, peer in self.failed.items()
             if self.is_missing(address) or (peer.has_left and not peer.is_replaced)
         ]
-        accounted = self.failed.keys() | self._alive.keys()
+        accounted = self.failed.keys() | self._alive.keys() | self._answering
         return gone + [
             Absent("", address, since_us, has_left=False, is_missing=True)
             for address, since_us in unreachable.items()
             if accounted.isdisjoint({address, *self._resolved.get(address, ())})
+            and not self.is_spare(address)
         ]
 
     def joined(self, name: str, address: str) -> bool:
@@ -119,6 +160,7 @@ class PeerTable:
         former_name = "" if former is None else former.name
         predecessor = self._alive.get(address, former_name)
         self._alive[address] = name
+        self._members[name] = address
         moved = [peer for peer in self.failed.values() if peer.name == name and not peer.is_replaced]
         for peer in moved:
             if predecessor in ("", name) or (former is not None and former.is_replaced):
@@ -126,33 +168,73 @@ class PeerTable:
             else:  # The member has moved to the address of another one, which is now the one that is gone.
                 peer.name = predecessor
         if not (former or predecessor or moved):
-            # A new name at a new address replaces the first missing member that has left in order.
-            vacant = (
-                peer
-                for old_address, peer in self.failed.items()
-                if peer.has_left and self.is_missing(old_address)
-            )
-            if (replaced := next(vacant, None)) is not None:
-                replaced.is_replaced = True
+            self._take_vacant_place(name)
         return bool(former_name or moved)
 
-    def reached(self, address: str) -> None:
-        """Record that an initial peer has answered. It may advertise another address than the configured one."""
-        if address in self.failed and not self.failed[address].name:
+    def _take_vacant_place(self, name: str) -> None:
+        """Have a new name at a new address replace a missing member, first one that has left in order."""
+        vacant = [
+            peer
+            for address, peer in self.failed.items()
+            if (peer.has_left or self._is_unnamed(address)) and self.is_missing(address)
+        ]
+        if vacant:
+            max(vacant, key=lambda peer: peer.has_left).is_replaced = True
+        else:
+            self._newcomers[name] = self.joined_total
+
+    def _is_unnamed(self, address: str) -> bool:
+        """Whether no ``--cluster.peer`` says if an address should be in the cluster, as behind a load balancer."""
+        return address not in self._configured and address not in self._dropped
+
+    def heard(self, name: str) -> None:
+        """Record that a member has answered a probe."""
+        if (address := self._members.get(name)) is not None:
+            self._heard.pop((name, address), None)
+            self._heard[name, address] = self.joined_total
+            if len(self._heard) > FAILED_MAX:
+                del self._heard[next(iter(self._heard))]
+
+    def was_heard(self, name: str, address: str) -> bool:
+        """Return whether a member has ever answered a probe at an address."""
+        return (name, address) in self._heard
+
+    def reached(self, address: str, *, is_advertised: bool) -> None:
+        """Record that a peer has answered, and whether the address that was dialled is one that a member advertises."""
+        if not is_advertised:
+            self._answering.add(address)
+        if address in self.failed and not (is_advertised and self.failed[address].name):
             del self.failed[address]
+
+    def missed(self, address: str) -> None:
+        """Record that a peer has not answered."""
+        self._answering.discard(address)
 
     def left(self, name: str, address: str, now_us: int, *, in_order: bool = False) -> None:
         """Record that a member left or died, so that it is retried.
 
         If a node was restarted under a new name and lives at the same address, there is nothing to retry.
         """
-        successor = self._alive.get(address)
-        if successor is None:
+        self._members.pop(name, None)
+        self._newcomers.pop(name, None)
+        if address not in self._alive:
             return
         self.left_total += 1
-        if successor == name:
-            del self._alive[address]
-            self._fail(address, FailedPeer(name, now_us, has_left=in_order))
+        if self._alive[address] != name:
+            return
+        del self._alive[address]
+        for other, its_address in self._members.items():
+            if its_address == address:
+                self._alive[address] = other
+                return
+        peer = FailedPeer(name, now_us, has_left=in_order)
+        self._fail(address, peer)
+        if not in_order and self._is_unnamed(address):
+            # A successor may be there before the death is noticed. It has joined after the last answer.
+            heard = self._heard.get((name, address), self.joined_total)
+            if successor := next((new for new, joined in self._newcomers.items() if joined > heard), None):
+                del self._newcomers[successor]
+                peer.is_replaced = True
 
     def updated(self, address: str) -> None:
         """Count that a member changed its metadata."""
@@ -180,3 +262,8 @@ class PeerTable:
         self.failed[address] = peer
         if len(self.failed) > FAILED_MAX:
             del self.failed[next(iter(self.failed))]
+
+
+def _parsed(address: str) -> tuple[bytes, int]:
+    host, port = split_host_port(address, "--cluster.peer")
+    return parse_ip(host) or b"", port

@@ -119,6 +119,10 @@ class Report:
     """The floods of the last day."""
     stranded: tuple[Stranded, ...] = ()
     duplications: tuple[Duplication, ...] = ()
+    wrong_addresses: tuple[str, ...] = ()
+    """A sentence for each member that runs, but not at the address that it advertises."""
+    reached: tuple[str, ...] = ()
+    """The names and addresses of its ``--cluster.peer`` that lead to a member."""
 
 
 @dataclass(frozen=True, slots=True)
