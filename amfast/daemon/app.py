@@ -153,9 +153,7 @@ class App:
         self._history = parts.history(
             options, clock, environment, self._recording, self._store, history_store
         )
-        self._muting = Muting(
-            self._queries.mutes, self._silences, self._recording, self._flush_clock, environment
-        )
+        self._muting = Muting(self._queries.mutes, self._recording, self._flush_clock, environment)
         self._explain_thread = SearchThread(clock)
         self._forecast_room = ForecastRoom(self._memory.free_bytes)
         self._answers = AnsweringParts(self._peer, self._history, self._nflog, self._recording, clock)

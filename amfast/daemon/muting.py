@@ -13,7 +13,6 @@ from amfast.mute.in_force import MutesInForce
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import IntervalsByName
 from amfast.mute.recorded import LastMutes, RecordingInhibitor, RecordingSilences
-from amfast.mute.silences import Silences
 from amfast.notify.view.cold_start import REPEATED_S, ColdStart
 from amfast.notify.view.stages import Muters, Stage, build_stages
 from amfast.queries.mutes import Mutes
@@ -24,11 +23,9 @@ from amfast.sharing.sharing import Sharing
 class Muting:
     """Outlasts reloads. ``clock`` is the one that flushes wait by."""
 
-    def __init__(
-        self, mutes: Mutes, silences: Silences, recording: Recording, clock: Clock, environment: Environment
-    ) -> None:
+    def __init__(self, mutes: Mutes, recording: Recording, clock: Clock, environment: Environment) -> None:
         self._mutes = mutes
-        self._silences = silences
+        self._silences = mutes.silences
         self._recording = recording
         self._clock = clock
         self._environment = environment

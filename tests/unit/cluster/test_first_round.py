@@ -1,9 +1,11 @@
 """A node whose peers are silent or slow takes alerts, and is ready and notifies only when it has tried them all."""
 
 import asyncio
+from dataclasses import replace
 from functools import partial
 
 from amfast.cluster.address import parse_ip
+from amfast.sim.contract.node import ContractNode
 from amfast.sim.contract.node_network import Port
 from amfast.web.message import Response, WebRequest, parse_target
 from tests.support.health import BY_ALERT
@@ -88,13 +90,17 @@ def test_a_node_takes_alerts_but_is_not_ready_and_pages_nobody_until_it_has_the_
 
 
 def test_a_saved_alert_ends_if_a_slow_peer_has_notified_its_resolution(monkeypatch):
+    options = ContractNode.options
+    monkeypatch.setattr(
+        ContractNode, "options", lambda node: replace(options(node), cluster_share_alerts=False)
+    )
     with Nodes(BY_ALERT, 2) as nodes:
         nodes.post({"i": "over"})
         nodes.pass_s(40)
         nodes.loop.at(nodes.loop.now_us, nodes.nodes[0].stop, lambda: None)
         nodes.pass_s(5)
         nodes.post({"i": "over"}, ends_in_s=0)
-        nodes.pass_s(2000)
+        nodes.pass_s(100)
         start_slowly(nodes, monkeypatch)
         nodes.pass_s(5)
         assert nodes.get("alerts") == []
