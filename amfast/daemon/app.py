@@ -171,10 +171,12 @@ class App:
         self._maintenance = Maintenance(
             clock, self._store, self._queries.mutes, self._config_file, self._memory
         )
-        self.on_call = OnCall(
-            self._queries, self._store.incidents, self._peer, self._extra, clock, peers=options.cluster_peer
-        )
+        self.on_call = self._build_on_call()
         self._set_callbacks()
+
+    def _build_on_call(self) -> OnCall:
+        incidents, peers = self._store.incidents, self._options.cluster_peer
+        return OnCall(self._queries, incidents, self._peer, self._extra, self._clock, peers=peers)
 
     def _build_folder(self, environment: Environment) -> DataFolder:
         clock, nflog = self._clock, self._nflog
