@@ -25,7 +25,6 @@ from amfast.alerts.store import AlertStore
 from amfast.config.receivers.common import block_of
 from amfast.daemon.former_flush import FormerGroup
 from amfast.dispatch.dispatcher import Dispatcher
-from amfast.dispatch.flush import ALL_REPORTED_US
 from amfast.model.labels import Labels
 from amfast.model.stranded import Stranded
 from amfast.model.timestamp import NS
@@ -44,6 +43,8 @@ ROUND_S: Final = 5.0
 """While there are former groups, the node looks this often whether their alerts have ended."""
 _SEARCH_SPACING_US: Final = 30_000_000
 """A search goes through all stored alerts, and is repeated no sooner than this."""
+_SOUGHT_US: Final = 150_000_000
+"""An alert that the node lacks for this long has ended, or Prometheus would have repeated it."""
 _KEPT_NS: Final = 86_400 * NS
 """No repeat renews the record of a former group, so it is prolonged by this much when half of that has passed."""
 _FLUSHING_MAX: Final = 1000
@@ -153,7 +154,7 @@ class FormerGroups:
 
     def _suspect(self, key: Key) -> None:
         if is_of_record(key) and self._audiences.stamp_of(key[1:]):
-            self._suspects.setdefault(key, self._clock.monotonic_us() + ALL_REPORTED_US)
+            self._suspects.setdefault(key, self._clock.monotonic_us() + _SOUGHT_US)
             self._rounds.wake()
 
     async def _leave_to_heirs(self) -> None:

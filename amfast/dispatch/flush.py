@@ -28,8 +28,6 @@ TIMER_RESOLUTION_US: Final = 1000
 """A timer of the event loop may fire this much before its time."""
 MARGIN_US: Final = 2 * TIMER_RESOLUTION_US
 """A flush that must not begin before a wall time is set this much later."""
-ALL_REPORTED_US: Final = 150_000_000
-"""With its defaults, Prometheus has sent all its alerts to a node that has run for this long."""
 SPACINGS: Final = 30
 """An escalation may wait for this part of ``min_age``, for alerts that follow closely."""
 

@@ -17,7 +17,9 @@ from tests.support.deliveries import KEY, hashes
 from tests.support.flushes import flush_at
 
 NOW_NS = at(100_000).ns
-NODE = NodeFacts(NOTHING_RESTORED, at(0).ns, lambda _labels: False, None, *[lambda _entry: False] * 3)
+NODE = NodeFacts(
+    NOTHING_RESTORED, at(0).ns, lambda _labels: False, None, lambda _entry: False, lambda _entry: False
+)
 
 
 def alerts_of(text: str) -> PlainAlerts:

@@ -39,7 +39,6 @@ class NodeFacts(NamedTuple):
     is_on_call: Callable[[Labels], bool]
     is_shared_copy: Callable[[StoredAlert], bool] | None
     is_of_go_member: Callable[[EntryFields], bool]
-    is_of_peer: Callable[[EntryFields], bool]
     is_of_other_routes: Callable[[EntryFields], bool]
 
 

@@ -22,7 +22,7 @@ from amfast.model.notification import ESCALATION_LABEL
 from amfast.notify.decision.case import Case
 from amfast.notify.decision.due import ALL_RESOLVED, FIRST, MORE_FIRING, REPEAT, SOME_RESOLVED, Due
 from amfast.notify.decision.rules import Decision, Why, begun_anew, has_muted_news, muted_alerts_stay_open
-from amfast.notify.decision.terms import listed_ago_ns, unreported_for_ns
+from amfast.notify.decision.terms import listed_ago_ns
 from amfast.notify.log.record import NO_HASHES, NO_RECORD, Record
 
 _NO_NOTES: Final = NO_RECORD[1:]
@@ -42,7 +42,7 @@ def predict(case: Case) -> Decision | None:
     is_repeat_due = entry is not None and listed_ago_ns(case) > case.flush.repeat_interval_ns
     if not known.issuperset(firing):
         why, reason = Why.NEW, MORE_FIRING if known else FIRST
-    elif not firing and ((case.flush.muted and case.record.pending) or unreported_for_ns(case)):
+    elif not firing and case.flush.muted and case.record.pending:
         return None
     elif not firing and not known.isdisjoint(resolved):
         why, reason = Why.OVER, ALL_RESOLVED

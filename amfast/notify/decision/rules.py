@@ -524,7 +524,7 @@ def _is_over(draft: _DraftMessage) -> bool:
 
 
 def _only_seems_over(draft: _DraftMessage) -> bool:
-    """The message would close the group's incident only because the node lacks an alert, or has put one off.
+    """The message would close the group's incident only because the node has put an alert or a resolution off.
 
     Say pod a was paged, and the cold start holds pod b. If a ends now, the message lacks b and reads "resolved".
     Alertmanager's would have b. So the resolution waits, and goes along with b, or when b has ended too.
@@ -534,8 +534,6 @@ def _only_seems_over(draft: _DraftMessage) -> bool:
     flush, record = draft.case.flush, draft.case.record
     unusual = flush.unusual
     if unusual.maybe_inhibited or unusual.has_refused or not unusual.cut_off.isdisjoint(record.pending):
-        return True
-    if terms.unreported_for_ns(draft.case):
         return True
     ended = record.told.intersection(draft.resolved)
     muted_firing = len(flush.muted) - len(flush.muted_resolved)
@@ -609,8 +607,6 @@ def _without_message(draft: _DraftMessage, why: Why) -> Case:
         return case._replace(flush_again_us=min(case.flush_again_us or FLUSH_AGAIN_US, FLUSH_AGAIN_US))
     if why is Why.NOT_OVER:
         record = record.with_pending(record.told.intersection(draft.resolved))
-        if (left_ns := terms.unreported_for_ns(case)) and case.flush_again_us is None:
-            case = case._replace(flush_again_us=left_ns // 1000 + MARGIN_US)
     if record.left_out:
         record = record._replace(left_out=NO_HASHES)
     has_unsent_ends = draft.resolved and not (

@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable
-from typing import Final
 
-from amfast.dispatch.flush import ALL_REPORTED_US, Acknowledged, Flush
+from amfast.dispatch.flush import Acknowledged, Flush
 from amfast.model.alert import NEVER_NS
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
@@ -14,8 +13,6 @@ from amfast.model.unconfirmed import RESOLVED_WITHIN_NS
 from amfast.notify.decision.case import Case
 from amfast.notify.log.receiver_data import all_listed_ns
 from amfast.notify.log.record import NO_HASHES, Hashes, Partial, Record, Times, among, latest
-
-_ALL_REPORTED_NS: Final = ALL_REPORTED_US * 1000
 
 
 def ends_ns(alerts: Alerts, hashes: Collection[int]) -> dict[int, int]:
@@ -42,18 +39,6 @@ def are_put_off(case: Case, resolved: Hashes) -> bool:
     ended = only(case.alerts, resolved)
     stored = map(ended.stored_at, range(len(ended)))
     return all(alert.ends_at_ns - RESOLVED_WITHIN_NS <= alert.updated_at_ns < flushed_ns for alert in stored)
-
-
-def unreported_for_ns(case: Case) -> int:
-    """For how long the node still expects an alert that the entry has as firing, and its group lacks; 0 if none.
-
-    A process may get the log at once, from Alertmanager or its folder, and the alerts only as Prometheus repeats them.
-    """
-    entry, node = case.record.entry, case.node
-    left_ns = node.started_ns + _ALL_REPORTED_NS - case.now_ns
-    if left_ns <= 0 or entry is None or not (entry.timestamp_ns < node.started_ns or node.is_of_peer(entry)):
-        return 0
-    return left_ns if frozenset(entry.firing).difference(case.alerts.hashes, case.flush.muted) else 0
 
 
 def incidents_ns(alerts: Alerts, hashes: Collection[int]) -> dict[int, int]:
