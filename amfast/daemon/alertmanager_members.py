@@ -26,6 +26,9 @@ class AlertmanagerMembers:
         self._peer = peer
         self._clock = clock
         self._has_peers = has_peers
+        self._started_us = clock.monotonic_us()
+        self._has_met_member = False
+        """One member is enough, as it tells of all others."""
         self._live: dict[str, str] = {}
         """This has the address of each Alertmanager that is alive or suspected, by its name."""
         self._gone_us: dict[str, int] = {}
@@ -54,17 +57,27 @@ class AlertmanagerMembers:
                 "the next outage too. Silence the alerts instead",
                 ErrorCode.ALERTMANAGER_MEMBER,
             )
-        peer = self._peer
-        # One member is enough, as it tells of all others.
-        if peer is not None and self._has_peers and not (peer.is_settled or peer.roster.others()):
+        if self._may_miss_one():
             raise SilenceRefused(
-                "this node has just started, and does not know yet whether an Alertmanager is a member, beside "
-                "which acknowledging is off. Try again in some seconds, or silence the alerts instead",
+                "this node has just started and has reached none of its peers, so it does not know whether one "
+                "is an Alertmanager, beside which acknowledging is off. Try again when a peer is back or "
+                f"{RESTART_MINUTES} minutes after the start, or silence the alerts instead",
                 ErrorCode.ALERTMANAGER_MEMBER,
             )
 
+    def _may_miss_one(self) -> bool:
+        """Return whether a peer that this node has never reached may be an Alertmanager that is restarting."""
+        peer = self._peer
+        if peer is None or not self._has_peers or self._has_met_member:
+            return False
+        is_young = self._clock.monotonic_us() - self._started_us < _RESTART_US
+        # None is absent if the flags name only this node, as in a cluster of one pod.
+        return is_young and (not peer.is_settled or bool(peer.absent()))
+
     def _on_change(self, name: str) -> None:
         member = None if self._peer is None else self._peer.roster.get(name)
+        if self._peer is not None and not self._has_met_member:
+            self._has_met_member = bool(self._peer.roster.others())
         was_live = self._live.pop(name, None) is not None
         self._gone_us.pop(name, None)
         self._forget_old()

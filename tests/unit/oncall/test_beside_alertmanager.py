@@ -137,12 +137,23 @@ def test_an_amfast_member_that_has_gone_is_no_obstacle(nodes: Nodes) -> None:
     ack(nodes)
 
 
-def test_a_node_that_has_found_none_of_its_peers_refuses_until_it_has_settled(nodes: Nodes) -> None:
+def test_a_node_that_has_reached_none_of_its_peers_refuses_for_five_minutes(nodes: Nodes) -> None:
     nodes.crash(1)
     nodes.restart(0)
-    nodes.pass_s(2)
-    assert "has just started" in refusal(nodes)
-    nodes.pass_s(30)
+    for _ in range(10):
+        nodes.pass_s(2)
+        assert "has reached none of its peers" in refusal(nodes)
+        nodes.pass_s(28)
+    nodes.pass_s(5)
+    nodes.post(DB1, only=0)
+    ack(nodes)
+
+
+def test_a_node_that_has_met_its_peer_since_its_start_does_not_wait_when_that_goes(nodes: Nodes) -> None:
+    nodes.restart(0)
+    nodes.pass_s(5)
+    nodes.crash(1)
+    nodes.pass_s(60)
     nodes.post(DB1, only=0)
     ack(nodes)
 
