@@ -34,7 +34,7 @@ from amfast.history.schema import (
     with_checksum,
 )
 from amfast.history.version1 import move_from_version_1
-from amfast.runtime.private_files import touch_private
+from amfast.runtime.private_files import owner_advice, touch_private
 
 _DAMAGE: Final = ("SQLITE_CORRUPT", "SQLITE_NOTADB")
 _TOO_LARGE: Final = "an entry was too large"
@@ -105,7 +105,9 @@ class Database:
         self._alerts_count = ALERTS_MAX + 1
         """The file has at most this many alerts. They are counted when this bound is too high."""
 
-        touch_private(path)  # SQLite gives its journal the mode of this file.
+        if advice := owner_advice(path):  # SQLite would not say why it cannot open the file.
+            raise OSError(f"cannot read {path}: {advice}")
+        touch_private(path)  # SQLite gives its journal the mode and the owner of this file.
         with translating_errors():
             self.connection = sqlite3.connect(path, isolation_level=None, check_same_thread=False)
         self._reader = Reader(self.connection)

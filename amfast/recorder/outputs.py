@@ -18,7 +18,7 @@ from amfast.model.errors import AmfastError
 from amfast.recorder.event_format import V1, V2
 from amfast.recorder.protobuf_json import ProtoMessage, Tree, as_json
 from amfast.runtime.disk_threads import IN_THREAD
-from amfast.runtime.private_files import closed_bits, new_mode, take_away
+from amfast.runtime.private_files import closed_bits, give_to_folder_owner, new_mode, take_away
 
 log = logging.getLogger("amfast.eventrecorder")
 
@@ -163,6 +163,7 @@ class _Appended:
         # Opening a named pipe without a reader must fail, not wait.
         flags = os.O_WRONLY | os.O_APPEND | os.O_CREAT | os.O_CLOEXEC | os.O_NONBLOCK
         descriptor = os.open(self._path, flags, new_mode(self._path))
+        give_to_folder_owner(self._path)
         try:
             # A file that only a group may read was set up so, for the program that ships it.
             if os.fstat(descriptor).st_mode & stat.S_IROTH:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import pwd
 import stat
 from pathlib import Path
 from typing import Final
@@ -33,6 +34,54 @@ def take_away(bits: int, file: Path | int) -> None:
         os.chmod(file, stat.S_IMODE(mode) & ~bits)  # noqa: PTH101 - it may be a descriptor
 
 
+def give_to_folder_owner(path: Path) -> None:
+    """As root, give a file of root to the user who owns its folder, as far as the system allows.
+
+    One run with sudo would otherwise leave files with which the service cannot start. This opens and closes the file,
+    which drops the locks that this process has on it.
+    """
+    if os.geteuid() != 0:
+        return
+    with contextlib.suppress(OSError), contextlib.ExitStack() as opened:
+        # Everything goes through descriptors, as that user can change the names meanwhile.
+        folder = os.open(path.parent, os.O_RDONLY | os.O_DIRECTORY)
+        opened.callback(os.close, folder)
+        owner = os.fstat(folder)
+        if owner.st_uid == 0:
+            return
+        file = os.open(path.name, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK, dir_fd=folder)
+        opened.callback(os.close, file)
+        status = os.fstat(file)
+        # A file with a second name may be any file of the machine.
+        if status.st_uid == 0 and stat.S_ISREG(status.st_mode) and status.st_nlink == 1:
+            # A group that may read the file was chosen for that.
+            os.fchown(file, owner.st_uid, -1 if status.st_mode & stat.S_IRGRP else owner.st_gid)
+            if not os.access(path, os.R_OK | os.W_OK):  # In a container, root may lack that privilege.
+                os.fchown(file, 0, status.st_gid)
+
+
+def owner_advice(path: Path) -> str:
+    """Say what to do if this process cannot read a file that is another user's. Otherwise the text is empty."""
+    try:
+        owner = path.stat().st_uid
+    except OSError:
+        return ""
+    if owner == os.geteuid() or os.access(path, os.R_OK):
+        return ""
+    user = _user_name(os.geteuid())
+    return (
+        f"it belongs to {_user_name(owner)}, and the node runs as {user}. "
+        f"Run `chown {user} {path}`, and the same for the node's other files"
+    )
+
+
+def _user_name(uid: int) -> str:
+    try:
+        return pwd.getpwuid(uid).pw_name
+    except KeyError:
+        return str(uid)
+
+
 def touch_private(path: Path) -> None:
     """Make an empty file if there is none, for a library that would make it readable by all. Raises OSError."""
     if path.exists():  # It is not opened, as closing it would drop the locks that this process has on it.
@@ -40,3 +89,4 @@ def touch_private(path: Path) -> None:
             take_away(closed_bits(path.parent), path)
     else:
         os.close(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_CLOEXEC, new_mode(path)))
+        give_to_folder_owner(path)

@@ -13,6 +13,7 @@ from typing import BinaryIO
 from amfast.model.errors import AmfastError
 from amfast.model.lazy_regex import lazy_regex
 from amfast.model.timestamp import NS, Time, format_nano
+from amfast.runtime.private_files import owner_advice
 from amfast.storage.disk import MACHINE, Disk
 from amfast.storage.permissions import tighten
 
@@ -229,4 +230,4 @@ def open_if_there(path: Path, disk: Disk = MACHINE) -> Iterator[BinaryIO | None]
     except FileNotFoundError:
         yield None
     except OSError as error:
-        raise AmfastError(f"cannot read {path}: {error.strerror}") from error
+        raise AmfastError(f"cannot read {path}: {owner_advice(path) or error.strerror}") from error

@@ -15,7 +15,7 @@ from pathlib import Path
 from stat import S_ISDIR
 from typing import BinaryIO, Final, Literal, Protocol, TypeVar
 
-from amfast.runtime.private_files import closed_bits, new_mode, take_away
+from amfast.runtime.private_files import closed_bits, give_to_folder_owner, new_mode, take_away
 
 T = TypeVar("T")
 log = logging.getLogger("amfast.storage")
@@ -116,6 +116,7 @@ class MachineDisk:
             # It may be an older file behind a link, which the start leaves alone.
             with contextlib.suppress(OSError):
                 take_away(closed_bits(path.parent), file)
+        give_to_folder_owner(path)
         return file
 
     def fdopen(self, file: int, mode: Literal["rb"], /) -> BinaryIO:

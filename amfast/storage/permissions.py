@@ -9,7 +9,7 @@ import stat
 from pathlib import Path
 
 from amfast.model.lazy_regex import lazy_regex
-from amfast.runtime.private_files import closed_bits, take_away
+from amfast.runtime.private_files import closed_bits, give_to_folder_owner, take_away
 
 log = logging.getLogger("amfast.storage")
 
@@ -42,6 +42,7 @@ def tighten(folder: Path) -> None:
                 take_away(bits, path)
         except OSError as error:
             failures[path] = error
+        give_to_folder_owner(path)
     if failures:
         _warn(list(failures), next(iter(failures.values())))
 

@@ -14,8 +14,9 @@ import pytest
 
 from amfast.history.database import Database
 from amfast.history.files import Files
+from amfast.model.errors import AmfastError
 from amfast.recorder.outputs import file_output
-from amfast.storage.atomic_files import take_folder, write_atomically
+from amfast.storage.atomic_files import open_if_there, take_folder, write_atomically
 from amfast.storage.disk import MACHINE
 
 OLDER = (
@@ -108,3 +109,66 @@ def test_the_file_of_events_is_closed_to_all_but_a_group_that_was_chosen(before,
 
     asyncio.run(record())
     assert mode(path) == after
+
+
+SERVICE = 54321
+as_root = pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+
+
+def owners(folder: Path) -> set[tuple[int, int]]:
+    return {(path.stat().st_uid, path.stat().st_gid) for path in folder.iterdir()}
+
+
+@as_root
+def test_what_root_writes_or_has_left_in_the_folder_of_another_user_belongs_to_that_user(tmp_path):
+    (folder := tmp_path / "data").mkdir()
+    os.chown(older(folder), SERVICE, SERVICE)
+    start(folder)
+    write_atomically(folder / "nflog", [b"x"])
+    os.close(MACHINE.open(folder / "nflog.journal", os.O_RDWR | os.O_CREAT))
+
+    async def record() -> None:
+        await (await file_output(str(folder / "events"))).close()
+
+    asyncio.run(record())
+    with closing(Database(folder / "new.db", 1 << 20)) as database:
+        database.connection.executescript("BEGIN; CREATE TABLE more (x)")
+        assert (folder / "new.db-journal").exists()
+        assert (owners(folder), modes(folder)) == ({(SERVICE, SERVICE)}, {0o600})
+
+
+@as_root
+@pytest.mark.parametrize("link", [Path.symlink_to, Path.hardlink_to])
+def test_root_gives_away_no_file_behind_a_link_and_none_that_is_not_the_nodes(link, tmp_path):
+    (folder := tmp_path / "data").mkdir()
+    os.chown(folder, SERVICE, SERVICE)
+    (tmp_path / "elsewhere").touch()
+    (folder / "alerts.yml").touch()
+    link(folder / "nflog.journal", tmp_path / "elsewhere")
+    start(folder)
+    os.close(MACHINE.open(folder / "nflog.journal", os.O_RDWR | os.O_CREAT))
+    assert {uid for uid, _ in owners(folder)} == {0}
+
+
+@as_root
+def test_a_root_without_its_privileges_keeps_the_files_that_it_could_not_read_again(tmp_path, monkeypatch):
+    os.chown(tmp_path, SERVICE, SERVICE)
+    monkeypatch.setattr(os, "access", lambda *_, **__: False)
+    write_atomically(tmp_path / "nflog", [b"x"])
+    assert (tmp_path / "nflog").stat().st_uid == 0
+
+
+def test_the_error_of_an_unreadable_file_says_whose_it_is_and_names_chown(tmp_path, monkeypatch):
+    def refuse(*_: object) -> None:
+        raise OSError(errno.EACCES, "Permission denied")
+
+    (path := tmp_path / "nflog").touch()
+    advice = f"belongs to {path.owner()}, and the node runs as {SERVICE}.*chown {SERVICE} {path}"
+    with monkeypatch.context() as patch:
+        patch.setattr(os, "geteuid", lambda: SERVICE)
+        patch.setattr(os, "access", lambda *_, **__: False)
+        patch.setattr(os, "open", refuse)
+        with pytest.raises(AmfastError, match=advice), open_if_there(path):
+            pass
+        with pytest.raises(OSError, match=advice):
+            Database(path, 1 << 20)
