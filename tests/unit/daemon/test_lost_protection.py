@@ -63,7 +63,9 @@ def do_as_told(refusal):
 
 
 @pytest.mark.parametrize(
-    ("extra", "web"), [(None, None), ("", None), ("silences: {}", None), (None, USERS)], ids=str
+    ("extra", "web"),
+    [(None, None), ("", None), ("silences: {}", None), (None, USERS)],
+    ids=["no flag", "empty", "other keys", "passwords"],
 )
 def test_a_node_that_ran_with_rules_starts_without_them_only_after_the_step_that_it_names(run, extra, web):
     run(RULES)
