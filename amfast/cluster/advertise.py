@@ -67,7 +67,7 @@ def advertise_ip(
 
 
 def why_alone(options: ClusterOptions, interfaces: Interfaces) -> str | None:
-    """Return why a node without peers has to run without a cluster, or None if it has an address to advertise.
+    """Return why a node without peers has to keep its port closed, or None if it has an address to advertise.
 
     Such a node must not listen. Others may name it as their peer, and would join a member that they cannot reach
     afterwards. Its port would also be open on a public address, where anybody could send it silences.

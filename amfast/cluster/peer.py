@@ -18,7 +18,7 @@ from amfast.cluster.address import (
     parse_ip,
     split_host_port,
 )
-from amfast.cluster.advertise import Interfaces, advertise_ip
+from amfast.cluster.advertise import Interfaces, advertise_ip, why_alone
 from amfast.cluster.batches import Batches
 from amfast.cluster.channels import BACKLOG_MESSAGES, Channel, Channels, Merging, ReplicatedState
 from amfast.cluster.conflicts import Conflicts
@@ -57,6 +57,10 @@ _NAME_BYTES_MAX = 255
 PATIENCE_S = 3.0
 """A start waits this long for its peers. A liveness probe gives up after some tens of seconds."""
 _REFRESH_INTERVAL_S = 15.0
+_ADDRESS_INTERVAL_S = 5.0
+"""A node without an address looks for one this often. Peers that name it dial every 10 s."""
+_ANY_IP = bytes(4)
+_PORT_IS_CLOSED = "gossip port stays closed for now, so no other node can join"
 _EXPIRE_INTERVAL_S = 300.0
 _PRUNE_INTERVAL_S = 900.0
 _SETTLE_GOSSIP_INTERVALS = 10
@@ -119,6 +123,9 @@ class Peer:
         """This is set when each configured peer has given its state, or has failed once."""
         self._settled = Gate()
         self._has_left = asyncio.Event()
+        self._why_closed: str | None = None
+        """While the node waits for an address, this says why its port is not open."""
+        self._opening: asyncio.Task[None] | None = None
         self._leaving = False
         self._closed = False
         self.roster = Roster(self.name, self._arm)
@@ -138,10 +145,16 @@ class Peer:
     # Life cycle
 
     async def start(self) -> None:
-        """Bind the addresses and begin to listen. Raises AmfastError."""
+        """Bind the addresses and begin to listen. Raises AmfastError.
+
+        A node without peers that has no address to advertise does that later, when it has one.
+        """
         options = self._options
         label = _checked(options.label, "--cluster.label")
         _checked(self.name, "--cluster.peer-name")
+        if reason := why_alone(options, self._interfaces):
+            self._start_closed(reason, label)
+            return
         listen_ip, port = await self._bind()
         advertise_host, advertise_port = "", 0
         if options.advertise_address:
@@ -158,11 +171,8 @@ class Peer:
         )
         self._build(ip, advertise_port or port, port, label)
         if not advertise_host and is_unspecified(listen_ip):
-            attrs = {"addr": format_ip(ip), "port": port}
-            self._log.info("setting advertise address explicitly", extra={"attrs": attrs})
-        self._core.start(self._clock.monotonic_us())
-        await self._network.listen(self)
-        self.pump()
+            self._log_found_address(ip, port)
+        await self._listen()
 
     def add_state(
         self, key: str, state: ReplicatedState, merging: Merging | None = None, *, is_urgent: bool = False
@@ -239,7 +249,8 @@ class Peer:
         self._tasks.every(_REFRESH_INTERVAL_S, self._joining.refresh)
         self._tasks.every(_EXPIRE_INTERVAL_S, self._joining.expire)
         self._tasks.every(_PRUNE_INTERVAL_S, self._prune)
-        self._tasks.keep(self._settle)
+        if not self.is_settled:
+            self._tasks.keep(self._settle)
 
     @property
     def is_settled(self) -> bool:
@@ -288,6 +299,9 @@ class Peer:
 
     async def close_port(self) -> None:
         """Close the sockets for good. The node goes on as one that is cut off from all members."""
+        if self._opening is not None:
+            self._opening.cancel()
+            self._why_closed = None
         await self._network.close()
 
     # Queries
@@ -305,11 +319,15 @@ class Peer:
 
     def wrong_files(self) -> Iterator[str]:
         """Yield a sentence for the health if the files of TLS cannot be used any more."""
+        if self._why_closed:
+            return  # They are read when the port opens.
         if self._tls is not None and self._network is self._tls and (fault := self._tls.fault_of_files()):
             yield f"gossip goes on with its old certificates, and a start fails: {fault}"
 
     def warnings(self) -> Iterator[str]:
-        """Yield a sentence for the health if some members answer by TCP only."""
+        """Yield a sentence for the health if the port waits for an address, or some members answer by TCP only."""
+        if self._why_closed:
+            yield f"the {_PORT_IS_CLOSED}: {self._why_closed}"
         if names := self._detours.blocked():
             yield f"UDP is blocked, so updates go by TCP; open the gossip port for UDP to and from {', '.join(names)}"
 
@@ -372,6 +390,49 @@ class Peer:
 
     # Setup
 
+    def _start_closed(self, reason: str, label: bytes) -> None:
+        """Run as the only member. Nobody can join, so there is nothing that has to settle."""
+        _, port = split_host_port(self._options.listen_address, "--cluster.listen-address")
+        self._build(_ANY_IP, port, port, label)
+        self._core.start(self._clock.monotonic_us())
+        self.pump()
+        self._settled.set()
+        self._note_closed(reason)
+        self._opening = self._tasks.begin(self._open_later(label))
+
+    async def _open_later(self, label: bytes) -> None:
+        """Wait for an address, which DHCP or a VPN may bring after the start, and open the port."""
+        allow_public = self._options.allow_insecure_public_advertise
+        while self._why_closed:
+            await self._clock.sleep(_ADDRESS_INTERVAL_S)
+            try:
+                ip = advertise_ip(_ANY_IP, "", self._interfaces, allow_public=allow_public)
+                _, port = await self._bind()
+            except AmfastError as error:
+                self._note_closed(str(error))
+                continue
+            self._why_closed = None
+            # A core keeps its address for life. Nobody has met this one, and whoever joins gets the whole state.
+            self._build_core(ip, port, port, label)
+            self._node.core = self._core
+            self._watch_addresses()
+            self._log_found_address(ip, port)
+            await self._listen()
+
+    def _note_closed(self, reason: str) -> None:
+        if reason != self._why_closed:
+            self._why_closed = reason
+            self._log.warning(f"The {_PORT_IS_CLOSED}", extra={"attrs": {"reason": reason}})
+
+    def _log_found_address(self, ip: bytes, port: int) -> None:
+        attrs = {"addr": format_ip(ip), "port": port}
+        self._log.info("setting advertise address explicitly", extra={"attrs": attrs})
+
+    async def _listen(self) -> None:
+        self._core.start(self._clock.monotonic_us())
+        await self._network.listen(self)
+        self.pump()
+
     async def _bind(self) -> tuple[bytes, int]:
         """Bind the address to listen on.
 
@@ -404,7 +465,7 @@ class Peer:
             ip = min(ips, key=len) if all(map(is_loopback, ips)) else ips[0]
         return ip, self._network.bind(ip, port)
 
-    def _build(self, ip: bytes, port: int, bind_port: int, label: bytes) -> None:
+    def _build_core(self, ip: bytes, port: int, bind_port: int, label: bytes) -> None:
         options = self._options
         gossip_nodes = max(len(options.peers) // 2, _GOSSIP_NODES_MIN)
         self.address = format_address(ip, port)
@@ -424,6 +485,9 @@ class Peer:
             tcp_timeout_us=round(options.tcp_timeout_s * _US),
         )
         self.roster.attach(self._core)
+
+    def _build(self, ip: bytes, port: int, bind_port: int, label: bytes) -> None:
+        self._build_core(ip, port, bind_port, label)
         self._node = GossipNode(
             core=self._core,
             channels=Channels(
@@ -452,6 +516,7 @@ class Peer:
             run=self._run,
         )
         self._build_dialling()
+        self._watch_addresses()
 
     def _build_dialling(self) -> None:
         options = self._options
@@ -474,6 +539,9 @@ class Peer:
             clock=self._clock,
             log=self._log,
         )
+
+    def _watch_addresses(self) -> None:
+        options = self._options
         self._wrong_addresses = WrongAddresses(
             self._node,
             self.address,

@@ -20,8 +20,6 @@ from amfast.client.dial_metrics import CALLER
 from amfast.client.errors import HttpError
 from amfast.client.http import NetworkClient
 from amfast.client.tls import ClientTlsContexts
-from amfast.cluster.advertise import why_alone
-from amfast.cluster.interfaces import interface_addresses
 from amfast.cluster.options import ClusterOptions
 from amfast.cluster.peer import Peer
 from amfast.config import cluster_tls
@@ -106,7 +104,7 @@ def alert_store(options: Options, clock: Clock, seed: int, budget: MemoryBudget)
 def peer(
     options: Options, clock: Clock, rng: random.Random, environment: Environment, queue: WorkQueue
 ) -> Peer | None:
-    """The node's membership of the cluster; None if ``--cluster.listen-address`` is empty, or it has to run alone."""
+    """The node's membership of the cluster; None if ``--cluster.listen-address`` is empty."""
     if not options.cluster_listen_address:
         return None
     tls = None
@@ -132,12 +130,6 @@ def peer(
         tls=tls,
         trusts_network=options.cluster_trust_network,
     )
-    if reason := why_alone(cluster, interface_addresses):
-        logger("cluster").warning(
-            "Running without a cluster, so no other node can join this one",
-            extra={"attrs": {"reason": reason}},
-        )
-        return None
     return Peer(
         cluster,
         clock=clock,

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from tests.e2e.api import alert, call
+from tests.e2e.api import alert, call, matcher, silence
 from tests.e2e.node import Node, Place
 from tests.e2e.settings import config_text
 from tests.support.programs import alertmanager_command
@@ -144,9 +144,8 @@ def test_a_node_without_peers_and_a_private_address_notifies_and_nobody_joins_it
     assert [
         line
         for line in first.complaints()
-        if "Running without a cluster" in line and "advertise-address" in line
+        if "gossip port stays closed" in line and "advertise-address" in line
     ]
-    assert first.api.status()["cluster"]["status"] == "disabled"
     first.api.post_alerts(alert("alone"))
     network.sink.wait_for("alone")
 
@@ -156,3 +155,35 @@ def test_a_node_without_peers_and_a_private_address_notifies_and_nobody_joins_it
     second.wait_ready(1)
     _, health = call("GET", second.api.base_url + "/api/v2/cluster")
     assert first.gossip_address in str(json.loads(health)["problems"])
+
+
+def test_a_node_that_starts_before_it_has_an_address_is_joined_when_it_has_one(
+    network: Network, programs: Programs
+) -> None:
+    """Alertmanager ends without an address, and is joined after its supervisor has started it again."""
+    late, other = network.hosts[:2]
+    late.configure("addr", "flush", "dev", late.device)
+    config = config_text(network.sink.url())
+    place = Place("127.0.0.1", 9093, 9094, tuple(late.prefix))
+    first = Node(programs, "first", "amfast", config, place=place, flags=[EVERYWHERE])
+
+    def warnings() -> str:
+        return str(json.loads(call("GET", first.api.base_url + "/api/v2/cluster")[1])["warnings"])
+
+    with late.entered():
+        first.start()
+        eventually(first.api.is_ready, "the first node serves")
+        before = warnings()
+        late.configure("addr", "add", f"{late.ip}/24", "dev", late.device)
+        eventually(lambda: list(first.api.members().values()) == [f"{late.ip}:9094"], "it advertises")
+        assert "--cluster.advertise-address" in before
+        assert "--cluster.advertise-address" not in warnings()
+
+    second = Node(
+        programs, "second", "amfast", config, place=Place(other.ip, 9093, 9094, tuple(other.prefix))
+    )
+    second.start([f"{late.ip}:9094"])
+    second.wait_ready(2)
+    with late.entered():
+        silence_id = first.api.add_silence(silence(matcher("case", "late")))
+    eventually(lambda: silence_id in second.api.silences(), "the silence reaches the second node")

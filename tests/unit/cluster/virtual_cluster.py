@@ -148,7 +148,7 @@ def split(data):
 class Node:
     """A Peer with two states on the wire."""
 
-    def __init__(self, wire, number, peers=(), hosts=(), lookup=system_lookup, **options):
+    def __init__(self, wire, number, peers=(), hosts=(), lookup=system_lookup, interfaces=list, **options):
         ip = f"10.0.0.{number}"
         self.address = f"{ip}:{PORT}"
         self.at = (parse_ip(ip), PORT)
@@ -161,6 +161,7 @@ class Node:
             random=random.Random(number),
             network=WireEnd(wire),
             lookup=lookup,
+            interfaces=interfaces,
         )
         self.nfl, self.sil = Records(), Records()
         self.broadcast = None
