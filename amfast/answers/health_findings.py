@@ -61,6 +61,7 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
         *_shared("file", {member: report.missing_files for member, report in reports.items()}),
     ]
     unknown = [
+        *(_in_doubt(peer) for peer in absent if not (peer.is_missing or peer.name)),
         *(
             Finding("cannotSay", (member.name,), f"{member.name} cannot say how it is: {member.reason}")
             for member in members
@@ -128,6 +129,14 @@ def _lost(peer: AbsentPeer, now_ns: int) -> Finding:
         return Finding("lost", (), f"the peer {peer.address} cannot be joined since {time}")
     fate = f"left at {time} and has not come back" if peer.has_left else f"has been lost since {time}"
     return Finding("lost", (peer.name,), f"{peer.name} ({peer.address}) {fate}")
+
+
+def _in_doubt(peer: AbsentPeer) -> Finding:
+    text = (
+        f"{peer.address} cannot be joined, so a node may be missing; "
+        "if it is only a second address of a member, give --cluster.peer the first instead of the host name"
+    )
+    return Finding("silentAddress", (), text)
 
 
 def _views(own_name: str, names: set[str], reports: Mapping[str, Report]) -> Iterator[Finding]:

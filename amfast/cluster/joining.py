@@ -179,6 +179,7 @@ class Joining:
         address = format_address(ip, port)
         is_advertised = any(format_address(member.ip, member.port) == address for member in listed)
         self._node.peers.reached(address, is_advertised=is_advertised)
+        self._node.peers.introduced(member.name for member in listed)
         if not is_advertised:
             self.on_other_address(ip, port, listed)
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from enum import IntEnum, auto
 
 from amfast.cluster.address import is_loopback, parse_ip, split_host_port
 from amfast.model.dataclass import dataclass
@@ -17,6 +18,15 @@ Beyond that, the peer that has been missing longest is dropped.
 _US = 1_000_000
 
 
+class _AddressNeed(IntEnum):
+    """Whether the cluster needs an answer from an address of ``--cluster.peer`` at which no member has been."""
+
+    SPARE = auto()
+    IN_DOUBT = auto()
+    """Its host name leads to one member. It may be another address of that member, or a node that is down."""
+    NEEDED = auto()
+
+
 @dataclass(slots=True)
 class FailedPeer:
     """A peer to retry. Its name is empty if it has never joined."""
@@ -26,6 +36,8 @@ class FailedPeer:
     has_left: bool = False
     """This is true if the peer announced its leave, and false if it stopped answering."""
     is_replaced: bool = False
+    is_hearsay: bool = False
+    """It was a member before this node, and has never answered it. So this node may be its successor."""
     strangers: int = 0
     """So many retries have found a node of another cluster at the address."""
 
@@ -38,7 +50,7 @@ class Absent(NamedTuple):
     since_us: int
     has_left: bool
     is_missing: bool
-    """This is false for a member that was taken out of the cluster in order."""
+    """This is false for a member that was taken out in order, and for an address that may be one of a member."""
 
 
 class PeerTable:
@@ -55,6 +67,8 @@ class PeerTable:
         """These addresses have answered when they were last dialled, and are not what their nodes advertise."""
         self._heard: dict[tuple[str, str], int] = {}
         """By name and address of a member, :attr:`joined_total` at its last answer to a probe."""
+        self._hearsay: set[str] = set()
+        """These live members were there before this node, and have not answered it yet."""
         self._newcomers: dict[str, int] = {}
         """By the name of a live member that has taken nobody's place, :attr:`joined_total` when it joined."""
         self._resolved: dict[str, frozenset[str]] = {}
@@ -62,6 +76,8 @@ class PeerTable:
         self._configured: frozenset[str] = frozenset()
         self._dropped: dict[str, int] = {}
         """This has the addresses that the peers no longer resolve to, each with the number of addresses before."""
+        self._size_at_answer: dict[str, int] = {}
+        """By configured address, how many of them there were when its member last answered a probe."""
 
     def expect(self, addresses: Iterable[str], own_address: str, now_us: int) -> None:
         """Count the initial peers as missing until they join, except host names, this node and members."""
@@ -78,7 +94,13 @@ class PeerTable:
         self._resolved |= {peer: frozenset(addresses) for peer, addresses in resolved.items() if addresses}
         self._configured = frozenset[str]().union(*self._resolved.values())
         self._answering &= self._configured
-        candidates = self._dropped | dict.fromkeys(previous_addresses, len(previous_addresses))
+        # For a time, a host name may have the addresses of both a dead member and its successor.
+        size = len(previous_addresses)
+        candidates = self._dropped | {
+            address: min(size, self._size_at_answer.get(address, size)) for address in previous_addresses
+        }
+        for address in previous_addresses - self._configured:
+            self._size_at_answer.pop(address, None)
         self._dropped = {
             address: count
             for address, count in candidates.items()
@@ -99,32 +121,39 @@ class PeerTable:
         if peer.is_replaced:
             return False
         if address in self._configured:
-            return bool(peer.name) or not self.is_spare(address)
-        if peer.has_left or not peer.name:
+            return bool(peer.name) or self._is_needed(address)
+        if peer.has_left or peer.is_hearsay or not peer.name:
             return False
         # The peer has died. It is replaced if its host name has other addresses now, and no fewer.
         return address not in self._dropped or len(self._configured) < self._dropped[address]
 
     def is_spare(self, address: str) -> bool:
-        """Return whether each ``--cluster.peer`` that has an address is in the cluster without it."""
+        """Return whether each ``--cluster.peer`` that has an address is known to be in the cluster without it."""
+        return self._need_of(address) is _AddressNeed.SPARE
+
+    def _is_needed(self, address: str) -> bool:
+        return self._need_of(address) is _AddressNeed.NEEDED
+
+    def _need_of(self, address: str) -> _AddressNeed:
         of_peers = [addresses for addresses in self._resolved.values() if address in addresses]
-        if not of_peers:
-            return False
-        return self._is_own_loopback(address) or all(self._does_without(address, each) for each in of_peers)
+        if of_peers and self._is_own_loopback(address):
+            return _AddressNeed.SPARE
+        return max((self._need_among(address, each) for each in of_peers), default=_AddressNeed.NEEDED)
 
     def _is_own_loopback(self, address: str) -> bool:
         """Many systems resolve their own name to the loopback, where the node may not listen."""
         (ip, port), (own_ip, own_port) = _parsed(address), _parsed(self._own_address or address)
         return port == own_port and is_loopback(ip) and not is_loopback(own_ip)
 
-    def _does_without(self, address: str, addresses: frozenset[str]) -> bool:
+    def _need_among(self, address: str, addresses: frozenset[str]) -> _AddressNeed:
         """Judge by the other addresses of a host name, which may be those of one node or of all."""
         present = self._present(addresses)
         of_family = {other for other in present if other.startswith("[") == address.startswith("[")}
         if not of_family:
-            return bool(present)
-        # A node that is alone cannot tell its own name from one for all nodes.
-        return len(self._alive) > 1 and 1 in (len(of_family), len(of_family & self._alive.keys()))
+            return _AddressNeed.SPARE if present else _AddressNeed.NEEDED
+        leads_to_one = 1 in (len(of_family), len(of_family & self._alive.keys()))
+        # A node that is alone takes its name for one of all nodes, since it was given peers.
+        return _AddressNeed.IN_DOUBT if leads_to_one and len(self._alive) > 1 else _AddressNeed.NEEDED
 
     def _present(self, addresses: Iterable[str]) -> set[str]:
         return {address for address in addresses if address in self._alive or address in self._answering}
@@ -139,15 +168,20 @@ class PeerTable:
         return sum(map(self.is_missing, self.failed))
 
     def absent(self, unreachable: Mapping[str, int]) -> list[Absent]:
-        """Return the failed peers that were not replaced, and those of ``unreachable`` that the table has given up."""
+        """Return the failed peers that were not replaced, and the others of ``unreachable`` that are not spare."""
         gone = [
             Absent(peer.name, address, peer.since_us, peer.has_left, self.is_missing(address))
             for address, peer in self.failed.items()
             if self.is_missing(address) or (peer.has_left and not peer.is_replaced)
         ]
-        accounted = self.failed.keys() | self._alive.keys() | self._answering
+        accounted = {
+            address
+            for address, peer in self.failed.items()
+            if peer.name or self._need_of(address) is not _AddressNeed.IN_DOUBT
+        }
+        accounted |= self._alive.keys() | self._answering
         return gone + [
-            Absent("", address, since_us, has_left=False, is_missing=True)
+            Absent("", address, since_us, has_left=False, is_missing=self._is_needed(address))
             for address, since_us in unreachable.items()
             if accounted.isdisjoint({address, *self._resolved.get(address, ())})
             and not self.is_spare(address)
@@ -187,9 +221,17 @@ class PeerTable:
         """Whether no ``--cluster.peer`` says if an address should be in the cluster, as behind a load balancer."""
         return address not in self._configured and address not in self._dropped
 
+    def introduced(self, names: Iterable[str]) -> None:
+        """Record the members that a peer lists when this node joins it. Only the first joins tell who came before."""
+        if not self._heard:
+            self._hearsay |= self._members.keys() & names
+
     def heard(self, name: str) -> None:
         """Record that a member has answered a probe."""
+        self._hearsay.discard(name)
         if (address := self._members.get(name)) is not None:
+            if address in self._configured:
+                self._size_at_answer[address] = len(self._configured)
             self._heard.pop((name, address), None)
             self._heard[name, address] = self.joined_total
             if len(self._heard) > FAILED_MAX:
@@ -217,6 +259,8 @@ class PeerTable:
         """
         self._members.pop(name, None)
         self._newcomers.pop(name, None)
+        is_hearsay = name in self._hearsay
+        self._hearsay.discard(name)
         if address not in self._alive:
             return
         self.left_total += 1
@@ -227,7 +271,7 @@ class PeerTable:
             if its_address == address:
                 self._alive[address] = other
                 return
-        peer = FailedPeer(name, now_us, has_left=in_order)
+        peer = FailedPeer(name, now_us, has_left=in_order, is_hearsay=is_hearsay)
         self._fail(address, peer)
         if not in_order and self._is_unnamed(address):
             # A successor may be there before the death is noticed. It has joined after the last answer.

@@ -72,7 +72,7 @@ class AbsentPeer(NamedTuple):
     """The peer has been absent for this long. A duration stays true when the clocks of two nodes differ."""
     has_left: bool
     is_missing: bool
-    """This is false for a member that was taken out of the cluster in order."""
+    """This is false for a member that was taken out in order, and for an address that may be one of a member."""
 
     def since(self, now_ns: int) -> str:
         """Return the time since which the peer has been absent."""

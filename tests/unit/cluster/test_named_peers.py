@@ -21,6 +21,10 @@ def missing(node):
     return addresses
 
 
+def doubted(node):
+    return [absent.address for absent in node.peer.absent() if not (absent.is_missing or absent.name)]
+
+
 def named(**addresses):
     """The options of a node whose peers are host names with these addresses."""
 
@@ -42,22 +46,117 @@ def named_flag(caplog):
     "addresses",
     [
         {"one": "fd00::1 10.0.0.1"},
-        {"one": "10.0.0.1 172.17.0.1"},
+        {"one": "10.0.0.1 10.0.0.7"},
         {"one": "10.0.0.1", "again": "10.0.0.1"},
         {"one": "10.0.0.1", "own": "127.0.1.1"},
-        {"one": "10.0.0.1", "own": "10.0.0.2 172.17.0.1"},
         {"all": "10.0.0.1 10.0.0.2 fd00::1 fd00::2"},
     ],
     ids=str,
 )
 def test_an_address_that_a_present_peer_does_not_need_is_not_missed(addresses, caplog):
     async def body(wire, start):
-        await start(1)
+        forward(wire, 7, await start(1))
         node = await start(2, **named(**addresses))
         for _ in range(3):
-            assert missing(node) == []
+            assert missing(node) == doubted(node) == []
             await wire.clock.sleep(20)
         assert [one for one in caplog.records if one.levelno >= logging.WARNING] == []
+
+    virtual_cluster(body)
+
+
+@pytest.mark.parametrize(
+    "addresses",
+    [
+        {"one": "10.0.0.1 10.0.0.4"},
+        {"one": "10.0.0.1", "own": "10.0.0.2 10.0.0.4"},
+        {"east": "10.0.0.1 10.0.0.2", "west": "10.0.0.3 10.0.0.4 fd00::4"},
+    ],
+    ids=str,
+)
+def test_a_silent_address_that_may_be_a_node_of_its_own_is_in_doubt_until_it_answers(addresses):
+    async def body(wire, start):
+        await start(1)
+        await start(3, [1])
+        node = await start(2, **named(**addresses), reconnect_timeout_s=100.0)
+        for _ in range(3):
+            assert (missing(node), doubted(node)) == ([], [f"10.0.0.4:{PORT}"])
+            await wire.clock.sleep(200)
+        await start(4)
+        await wire.clock.sleep(20)
+        assert node.peer.absent() == []
+
+    virtual_cluster(body)
+
+
+def test_the_health_is_not_known_while_an_address_is_in_doubt():
+    with Nodes(CONFIG, 2) as nodes:
+        first, second = health(nodes).members
+    absent = AbsentPeer("", "192.0.2.1:9094", 1000, has_left=False, is_missing=False)
+    first = replace(first, report=replace(first.report, absent=(absent,)))
+    found = conclude(first.name, 0, [first, second])
+    assert (found.verdict, [absent.address in one.text for one in found.unknown]) == ("unknown", [True])
+    second = replace(second, report=replace(second.report, reached=(absent.address,)))
+    assert conclude(first.name, 0, [first, second]).verdict == "ok"
+
+
+class Pods:
+    """Nodes whose only peer is a host name for all, as with a headless Service."""
+
+    def __init__(self, start):
+        self._start = start
+        self.listed = (1, 2, 3)
+
+    async def lookup(self, _host):
+        return [parse_ip(f"10.0.0.{number}") for number in self.listed]
+
+    async def start(self, *numbers):
+        return [await self._start(number, hosts=(f"am:{PORT}",), lookup=self.lookup) for number in numbers]
+
+
+@pytest.mark.parametrize("at_first", [(1, 3, 5), (1, 3), (1, 2, 3), (1, 2, 3, 5)], ids=str)
+@pytest.mark.parametrize("away_s", [0, 3, 30])
+def test_nobody_misses_a_killed_pod_that_is_replaced_at_a_new_address(away_s, at_first):
+    async def body(wire, start):
+        pods = Pods(start)
+        first, killed, third = await pods.start(1, 2, 3)
+        await wire.clock.sleep(20)
+        await killed.peer.close()
+        await wire.clock.sleep(away_s)
+        pods.listed = at_first
+        nodes = first, third, *await pods.start(5)
+        await wire.clock.sleep(20)
+        pods.listed = 1, 3, 5
+        await wire.clock.sleep(40)
+        assert list(map(missing, nodes)) == [[]] * 3
+
+    virtual_cluster(body)
+
+
+@pytest.mark.parametrize(("successors", "is_complete"), [((5, 6), True), ((5,), False)])
+def test_two_killed_pods_need_two_successors(successors, is_complete):
+    async def body(wire, start):
+        pods = Pods(start)
+        first, *killed = await pods.start(1, 2, 3)
+        await wire.clock.sleep(20)
+        for node in killed:
+            await node.peer.close()
+        pods.listed = 1, *successors
+        nodes = first, *await pods.start(*successors)
+        await wire.clock.sleep(60)
+        assert any(map(missing, nodes)) != is_complete
+
+    virtual_cluster(body)
+
+
+def test_a_new_node_misses_a_member_that_has_answered_it():
+    async def body(wire, start):
+        await start(1)
+        killed, node = await start(2, [1]), await start(3, [1])
+        await wire.clock.sleep(10)
+        await killed.peer.close()
+        await wire.clock.sleep(60)
+        assert missing(node) == [killed.address]
 
     virtual_cluster(body)
 
