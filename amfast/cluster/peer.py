@@ -314,8 +314,12 @@ class Peer:
     @property
     def is_protected(self) -> bool:
         """Return whether strangers are kept out: by TLS that verifies its clients, or by a firewall."""
-        settings = self._options.tls
-        return self._options.trusts_network or (settings is not None and settings.server.keeps_strangers_out)
+        return self._options.trusts_network or self.verifies_members
+
+    @property
+    def verifies_members(self) -> bool:
+        """Return whether gossip has TLS that verifies its clients."""
+        return self._options.tls is not None and self._options.tls.server.keeps_strangers_out
 
     def wrong_files(self) -> Iterator[str]:
         """Yield a sentence for the health if the files of TLS cannot be used any more."""

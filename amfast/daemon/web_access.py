@@ -11,6 +11,7 @@ from typing import Final
 
 from amfast.cli.flags import Options
 from amfast.cluster.peer import Peer
+from amfast.cluster.roster import ACCESS
 from amfast.config.server_tls import ServerTls
 from amfast.config.types import Config
 from amfast.config.web_config import WebConfig
@@ -34,6 +35,7 @@ _WORDS: Final = {
     Protection.RULES: "access rules (--config.extra)",
     Protection.PASSWORDS: "passwords (--web.config.file)",
     Protection.CERTIFICATES: "verified client certificates (--web.config.file)",
+    Protection.GOSSIP_TLS: "gossip TLS that verifies clients (--cluster.tls-config)",
 }
 
 
@@ -46,17 +48,20 @@ class WebAccess:
         self._tasks = tasks
         self._log = parts.logger("api")
         self._gossips_by_default = options.gossips_by_default
+        self._has_met_members = False
+        """This stays true while they are away, as in a rolling restart."""
+        self._has_warned_of_port = False
         self._peer: Peer | None = None
         """The node's membership of the cluster, for as long as its port is open."""
         self._files = GuardFiles(Path(options.storage_path), environment.disk or MACHINE)
-        self._saved: set[Protection] = set()
+        self._noted: dict[Protection, list[Path]] = {}
         self.origins = AllowedOrigins(options.web_cors_origin)
         self.settings = parts.web_settings(options)
         self._changed = asyncio.Event()
         if self.settings is not None:
             self.settings.check_change = self._check_web_change
             self.settings.on_change = self._follow_change
-        self.control = AccessControl(clock, self._log)
+        self.control = AccessControl(clock, self._log, self._members_with_rules)
 
     def server(
         self,
@@ -100,35 +105,41 @@ class WebAccess:
             self._log_closed_port()
         else:
             self._peer = build()
+        if self._peer is not None:
+            self._peer.roster.watch(self._note_member)
         return self._peer
 
     def check_start(self, config: Config) -> None:
         """Put the first rules in force. Raises AmfastError if the node would let in whom it must keep out."""
         self.prepare(config)()
-        noted = self._files.read()
-        self._saved = {
-            protection for protection, file in noted.items() if file == self._files.path(protection)
-        }
+        noted = self._noted = self._files.read()
         in_force = self._protections()
-        lost = {protection: file for protection, file in noted.items() if protection not in in_force}
+        lost = {protection: files for protection, files in noted.items() if protection not in in_force}
         if Protection.RULES in in_force - noted.keys():
             lost.pop(Protection.PASSWORDS, None)  # New rules take their place.
+        if self._peer is None or self._peer.is_protected:
+            lost.pop(Protection.GOSSIP_TLS, None)
         if lost:
             words = " and ".join(_WORDS[protection] for protection in lost)
-            files = " and ".join(dict.fromkeys(map(str, lost.values())))
+            files = " and ".join(dict.fromkeys(str(file) for files in lost.values() for file in files))
             raise ConfigError(
                 f"this node last ran with {words}, and now has none: restore them, or delete {files} to run without"
             )
+        self._guard_port()
 
     async def save(self) -> None:
         """Note for the next process what protects this one. Raises AmfastError."""
-        protections = self._protections()
-        if protections != self._saved:
-            await self._run(partial(self._files.save, protections))
-            self._saved = protections
+        if not (in_force := self._protections()):
+            return
+        replaced = {Protection.PASSWORDS} if Protection.RULES in in_force else set()
+        if self._peer is not None and self._peer.verifies_members:
+            in_force.add(Protection.GOSSIP_TLS)
+        elif self._peer is not None and self._peer.is_protected:
+            replaced.add(Protection.GOSSIP_TLS)
+        self._noted = await self._run(partial(self._files.save, in_force, replaced - in_force))
 
     async def keep_saved(self) -> None:
-        """Note each change of what protects the node."""
+        """Note what protects the node after each change and each reload, as somebody may have deleted a note."""
         while True:
             self._changed.clear()
             try:
@@ -151,13 +162,27 @@ class WebAccess:
         def put_in_force() -> None:
             are_first_rules = policy is not None and self.control.policy is None
             self.control.put_in_force(policy)
+            self._changed.set()
             if are_first_rules:
-                self._follow_change()
+                self._guard_port()
                 self._tasks.every(WATCH_INTERVAL_S, partial(self.control.read_tokens, self._run))
 
         return put_in_force
 
+    def _members_with_rules(self) -> list[str]:
+        members = () if self._peer is None else self._peer.roster.others()
+        return [member.name for member in members if ACCESS in member.fields]
+
+    def _note_member(self, _name: str) -> None:
+        self._has_met_members = True
+
+    @property
+    def _may_close_port(self) -> bool:
+        """Whether nobody has asked for the gossip port, neither by a flag nor by joining."""
+        return self._gossips_by_default and not self._has_met_members
+
     def _protections(self) -> set[Protection]:
+        """Return those of the web server."""
         rules = set() if self.control.policy is None else {Protection.RULES}
         if self.settings is None:
             return rules
@@ -168,7 +193,7 @@ class WebAccess:
         peer = self._peer
         if peer is None or peer.is_protected:
             return
-        if self._gossips_by_default and not any(peer.roster.others()):
+        if self._may_close_port:
             return  # The port is closed as the rules come into force.
         raise ConfigError(
             "whoever reaches the gossip port would get around the access rules: start with a --cluster.tls-config "
@@ -184,17 +209,40 @@ class WebAccess:
             raise self._loss(min(lost))
 
     def _loss(self, protection: Protection) -> ConfigError:
+        files = " and ".join(map(str, self._noted.get(protection, [self._files.path(protection)])))
         return ConfigError(
             f"this node runs with {_WORDS[protection]}, and the file now has none: restore them, or delete "
-            f"{self._files.path(protection)} and restart to run without"
+            f"{files} and restart to run without"
         )
 
     def _follow_change(self) -> None:
         self._changed.set()
-        if self._gossips_by_default and self._peer is not None and self._protections():
+        self._guard_port()
+
+    def _guard_port(self) -> None:
+        """Close a gossip port that leads around the web server's protections, or else say that it does."""
+        if self._peer is None or self._peer.is_protected or not self._protections():
+            return
+        if self._may_close_port:
             self._tasks.keep(self._peer.close_port)
             self._peer = None
             self._log_closed_port()
+        elif not self._has_warned_of_port:
+            self._has_warned_of_port = True
+            self._log_open_port()
+
+    def _log_open_port(self) -> None:
+        log = parts.logger("cluster")
+        log.warning(
+            "The gossip port is open to everybody, who can read and make silences there without signing in; set a "
+            "--cluster.tls-config that verifies clients, --cluster.trust-network if a firewall lets only members "
+            "reach that port, or --cluster.listen-address= for a single node"
+        )
+        if self._gossips_by_default:
+            log.warning(
+                "Others have joined this node, but the next start closes its gossip port, because it has passwords "
+                "or client certificates and no --cluster.* flag; set --cluster.listen-address=0.0.0.0:9094"
+            )
 
     def _log_closed_port(self) -> None:
         parts.logger("cluster").warning(

@@ -13,11 +13,12 @@ from amfast.storage.disk import Disk
 
 
 class Protection(StrEnum):
-    """What keeps people out of the web server."""
+    """What keeps people out of a node."""
 
     RULES = auto()
     PASSWORDS = auto()
     CERTIFICATES = auto()
+    GOSSIP_TLS = "gossip-tls"
 
 
 class GuardFiles:
@@ -27,42 +28,45 @@ class GuardFiles:
         self._folder = folder
         self._disk = disk
         self._list = folder / "access"
-        """In a folder of 0.7.0 this file names the protections."""
+        """In a folder of 0.7.0 this file names the protections. It stays for as long as they do."""
 
     def path(self, protection: Protection) -> Path:
         """Return the file that stands for a protection."""
         return self._folder / f"needs-{protection}"
 
-    def read(self) -> dict[Protection, Path]:
-        """Return the protections that are noted, each with the file that says so. Raises AmfastError."""
-        noted = {}
+    def read(self) -> dict[Protection, list[Path]]:
+        """Return the protections that are noted, each with the files that say so. Raises AmfastError."""
+        noted: dict[Protection, list[Path]] = {}
         try:
             with contextlib.suppress(FileNotFoundError):
                 words = read_all(self._list, self._disk).split()
-                noted = {protection: self._list for protection in Protection if protection.encode() in words}
+                noted = {
+                    protection: [self._list] for protection in Protection if protection.encode() in words
+                }
             for protection in Protection:
                 if size_of(self.path(protection), self._disk) is not None:
-                    noted[protection] = self.path(protection)
+                    noted.setdefault(protection, []).append(self.path(protection))
         except NotADirectoryError:  # Opening the folder reports this in better words.
             return {}
         except OSError as error:
             raise AmfastError(f"cannot read the data directory {self._folder}: {error.strerror}") from None
         return noted
 
-    def save(self, protections: set[Protection]) -> None:
-        """Note exactly these protections. The new ones are on disk before any other goes. Raises AmfastError."""
+    def save(self, in_force: set[Protection], replaced: set[Protection]) -> dict[Protection, list[Path]]:
+        """Note protections, and only then forget those that they replace. Returns and raises as :meth:`read`."""
         disk = self._disk
+        noted = self.read()
         try:
-            for protection in sorted(protections):
-                disk.close(disk.open(self.path(protection), os.O_WRONLY | os.O_CREAT | os.O_CLOEXEC))
+            for protection in sorted(in_force):
+                if (path := self.path(protection)) not in noted.get(protection, ()):
+                    disk.close(disk.open(path, os.O_WRONLY | os.O_CREAT | os.O_CLOEXEC))
             sync_folder(self._folder, disk)
-            for path in (
-                self._list,
-                *(self.path(protection) for protection in Protection if protection not in protections),
-            ):
-                with contextlib.suppress(FileNotFoundError):
-                    disk.unlink(path)
+            for protection in sorted(replaced):
+                for path in noted.get(protection, ()):
+                    with contextlib.suppress(FileNotFoundError):
+                        disk.unlink(path)
         except OSError as error:
             raise AmfastError(
                 f"cannot write into the data directory {self._folder}: {error.strerror}"
             ) from None
+        return self.read()

@@ -16,7 +16,7 @@ log = logging.getLogger("amfast.storage")
 _OWN_NAME = lazy_regex(
     r"(silences|nflog|alerts|configurations|integrations|access)(\.journal|\.recent)?"
     r"(\.damaged-.+|\.[0-9a-f]{8,16}(\.tmp)?)?"
-    r"|needs-(rules|passwords|certificates)"
+    r"|needs-(rules|passwords|certificates|gossip-tls)"
     r"|history\.db(\.aside|\.off|\.removed)?(-wal|-shm|-journal)?"
 )
 

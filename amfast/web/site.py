@@ -125,6 +125,8 @@ class Site:
                 return self._access.forbid(request, route.permission, str(error))
 
         def handle(request: WebRequest) -> Response | Awaitable[Response]:
+            if (refusal := self._access.refuse_around_rules(request)) is not None:
+                return refusal
             try:
                 result = route.handler(request)
             except OutOfScopeError as error:

@@ -17,6 +17,7 @@ from tests.support.waiting import until
 
 USERS = {"basic_auth_users": {"ops": hashed("secret")}}
 CLOSED = "The gossip port stays closed"
+OPEN = "The gossip port is open to everybody"
 
 
 @pytest.fixture
@@ -88,10 +89,41 @@ def test_a_reload_brings_no_rules_to_a_node_whose_gossip_lets_strangers_in(node,
         assert "--cluster.trust-network" in (await node.reload(NOBODY)).text
 
 
-def test_passwords_beside_cluster_flags_leave_the_port_open(node, port):
-    @node.with_rules({}, USERS, **gossip(port))
+@pytest.mark.parametrize("has_firewall", [False, True])
+def test_passwords_beside_cluster_flags_leave_the_port_open_and_the_log_says_so(node, port, has_firewall):
+    @node.with_rules({}, USERS, **gossip(port, cluster_trust_network=has_firewall))
     async def _():
         assert (is_open(port), CLOSED in node.warnings()) == (True, False)
+        assert node.warnings().count(OPEN) == (0 if has_firewall else 1)
+
+
+@pytest.fixture
+def run(tmp_path, monkeypatch, caplog, port):
+    """Start and stop a member on the same folder each time."""
+
+    def run_with(web, **flags):
+        node = GuardedNode(tmp_path, monkeypatch, caplog)
+        node.with_rules({}, web, **gossip(port) | flags)(lambda: node.pass_s(0))
+
+    return run_with
+
+
+@pytest.mark.parametrize("client_auth", [None, "VerifyClientCertIfGiven"])
+def test_a_node_with_passwords_gives_up_verifying_members_only_on_purpose(run, tmp_path, client_auth):
+    run(USERS, **tls_flag(tmp_path, "RequireAndVerifyClientCert"))
+    run(USERS, cluster_listen_address="")
+    flags = tls_flag(tmp_path, client_auth) if client_auth else {}
+    with pytest.raises(ConfigError, match=r"last ran with gossip TLS.* delete \S+/needs-gossip-tls to run"):
+        run(USERS, **flags)
+    (tmp_path / "data" / "needs-gossip-tls").unlink()
+    run(USERS, **flags)
+
+
+@pytest.mark.parametrize(("web", "has_firewall"), [(USERS, True), (None, False)])
+def test_gossip_tls_may_go_for_a_firewall_or_at_a_node_that_is_open_to_all(run, tmp_path, web, has_firewall):
+    run(web, **tls_flag(tmp_path, "RequireAndVerifyClientCert"))
+    run(web, cluster_trust_network=has_firewall)
+    assert not (tmp_path / "data" / "needs-gossip-tls").exists()
 
 
 @pytest.mark.parametrize(("access", "web"), [(TEAMS, None), ({}, USERS), ({}, None)])

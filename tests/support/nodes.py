@@ -24,7 +24,7 @@ from amfast.sim.network import LinkQuality, SimNetwork
 from amfast.sim.node import ip_of
 from amfast.virtual.defects import Defects
 from amfast.virtual.loop import START_NS, VirtualLoop, WallClock
-from amfast.web.message import Response, WebRequest, parse_target
+from amfast.web.message import Response, WebClient, WebRequest, parse_target
 from tests.support.api_calls import get
 from tests.support.calm_probes import CalmProbes
 
@@ -254,6 +254,7 @@ class Nodes:
             body = b"" if value is None else json.dumps(value).encode()
             headers = [(b"content-type", b"application/json")]
             request = WebRequest(method, parse_target(f"/api/v2{path}".encode()), headers, body)
+            request.client = WebClient("127.0.0.1")
             answer = self.nodes[node].app._answer(request)
             response = answer if isinstance(answer, Response) else await answer
             parts = [response.body]

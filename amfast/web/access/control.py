@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import Final
 
 from amfast.config.access import Access
@@ -27,8 +27,11 @@ _SHOWN_CHARS: Final = 200
 class AccessControl:
     """``policy`` is None while the configuration has no ``access``."""
 
-    def __init__(self, clock: Clock, log: logging.Logger) -> None:
+    def __init__(
+        self, clock: Clock, log: logging.Logger, members_with_rules: Callable[[], list[str]] = list
+    ) -> None:
         self.policy: AccessPolicy | None = None
+        self._members_with_rules = members_with_rules
         self._clock = clock
         self._log = log
         self._complaints: list[str] = []
@@ -114,6 +117,16 @@ class AccessControl:
         if policy.has_token(user) and policy.token_user(request) != user:
             why += "; behind the proxy, rules with the name of a token hold only for the token"
         return why
+
+    def refuse_around_rules(self, request: WebRequest) -> Response | None:
+        """Refuse a change of silences that gossip would carry to a member whose rules have not seen it."""
+        if self.policy is not None or not (names := self._members_with_rules()):
+            return None
+        why = (
+            f"the member {names[0][:_SHOWN_CHARS]} has access rules and this node has none, so it changes no "
+            "silences: ask that member, or give this node the same amfast.yml (--config.extra)"
+        )
+        return self.forbid(request, Permission.SILENCE, why)
 
     def forbid(self, request: WebRequest, permission: Permission, why: str) -> Response:
         """Answer with status 403."""

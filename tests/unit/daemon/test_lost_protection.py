@@ -121,7 +121,7 @@ def test_a_full_disk_takes_the_note(tmp_path):
             raise OSError(errno.ENOSPC, "No space left on device")
 
     files = GuardFiles(tmp_path, FullDisk())
-    files.save({Protection.RULES})
+    files.save({Protection.RULES}, set())
     assert list(files.read()) == [Protection.RULES]
 
 
@@ -139,7 +139,32 @@ def test_the_list_in_a_folder_of_the_last_release_counts(run, tmp_path):
         run()
     run(RULES, USERS)
     assert noted(tmp_path) == ["needs-passwords", "needs-rules"]
-    assert not (tmp_path / "data" / "access").exists()
+    assert (tmp_path / "data" / "access").read_text() == "rules\npasswords\n"
+    with pytest.raises(ConfigError, match="last ran with passwords") as refusal:
+        run(RULES)
+    do_as_told(refusal)
+    run(RULES)
+    assert noted(tmp_path) == ["needs-rules"]
+
+
+def test_new_rules_take_the_place_of_the_passwords_in_that_list_for_good(run, tmp_path):
+    (tmp_path / "data").mkdir()
+    (tmp_path / "data" / "access").write_text("passwords\n")
+    run(RULES)
+    run(RULES)
+    assert noted(tmp_path) == ["needs-rules"]
+
+
+@pytest.mark.parametrize(("extra", "web"), [(RULES, None), (None, USERS)], ids=["rules", "passwords"])
+def test_a_reload_writes_a_deleted_note_again_whose_protection_is_still_in_force(run, tmp_path, extra, web):
+    async def story(node):
+        await node.pass_s(5)
+        (name,) = noted(tmp_path)
+        (tmp_path / "data" / name).unlink()
+        await node.hurried(node.ask("POST", "/-/reload", headers=["Authorization: Basic b3BzOnNlY3JldA=="]))
+        await until(lambda: noted(tmp_path) == [name])
+
+    run(extra, web, story)
 
 
 def test_what_is_added_while_the_node_runs_is_noted_and_passwords_may_go_once_it_has_rules(run, tmp_path):

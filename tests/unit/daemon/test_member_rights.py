@@ -241,6 +241,61 @@ def test_a_reload_that_brings_rules_to_open_gossip_fails_and_leaves_the_cluster_
         assert (len(nodes.get("alerts", 1)), problems(nodes)) == (1, ["reload"])
 
 
+@pytest.mark.parametrize("is_member_away", [False, True])
+def test_passwords_at_a_node_that_others_have_joined_leave_the_cluster_whole(
+    flags, tmp_path, caplog, is_member_away
+):
+    (web_file := tmp_path / "web.yml").write_text("")
+    flags.update(gossips_by_default=True, web_config_file=str(web_file))
+    with Nodes(CONFIG, 2) as nodes:
+        flags.clear()
+        if is_member_away:
+            nodes.crash(1)
+            nodes.pass_s(60)
+        web_file.write_text(f"basic_auth_users: {{ops: {hashed('secret')}}}")
+        nodes.pass_s(10)
+        if is_member_away:
+            nodes.start(1)
+        nodes.pass_s(60)
+        assert "stays closed" not in caplog.text
+        assert [len(node.app.peer.members()) for node in nodes.nodes] == [2, 2]
+        assert "open to everybody" in caplog.text
+        assert "the next start closes" in caplog.text
+
+
+def test_a_node_without_rules_changes_no_silences_while_a_member_has_rules_but_notifies(flags, caplog):
+    flags["cluster_trust_network"] = True
+    silence = {
+        "matchers": [{"name": "alertname", "value": "Down", "isRegex": False}],
+        "startsAt": "2020-01-01T00:00:00Z",
+        "endsAt": "2100-01-01T00:00:00Z",
+        "createdBy": "stranger",
+        "comment": "mutes all",
+    }
+    with Nodes(CONFIG, 2, extra=RULES) as nodes:
+        known = nodes.silence("alertname=Other", for_s=3600)
+        nodes.extra = ""
+        nodes.replace(1)
+        nodes.pass_s(20)
+        for method, path, value in (
+            ("POST", "/silences", silence),
+            ("DELETE", f"/silence/{known}", None),
+            ("POST", "/acknowledgements", {}),
+            ("DELETE", "/acknowledgements", None),
+            ("POST", "/series/skip", {}),
+            ("POST", "/series/finish", {}),
+        ):
+            status, answer = nodes.request(method, path, value, node=1)
+            assert (status, "member node0 has access rules" in str(answer)) == (403, True), path
+        assert any("member node0 has" in str(getattr(record, "attrs", "")) for record in caplog.records)
+        nodes.post(PRIVATE, only=1)
+        nodes.pass_s(30)
+        assert len(nodes.notified) == 1
+        nodes.crash(0)
+        nodes.pass_s(60)
+        assert nodes.request("POST", "/silences", silence, node=1)[0] == 200
+
+
 def test_health_names_the_only_member_that_refuses_a_sender():
     with Nodes(CONFIG, 2) as nodes:
         nodes.nodes[1].app._web.control.locked_out = lambda: ["alerts were refused"]

@@ -21,7 +21,15 @@ from amfast.storage.disk import MACHINE
 
 OLDER = (
     *("silences", "silences.journal", "silences.5f3a9c0d12e4b678", "nflog.damaged-2026-01-02T03:04:05Z"),
-    *("alerts", "alerts.recent", "needs-rules", "history.db", "history.db-wal", "history.db.aside-journal"),
+    *(
+        "alerts",
+        "alerts.recent",
+        "needs-rules",
+        "needs-gossip-tls",
+        "history.db",
+        "history.db-wal",
+        "history.db.aside-journal",
+    ),
 )
 
 
