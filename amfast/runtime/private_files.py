@@ -34,8 +34,22 @@ def take_away(bits: int, file: Path | int) -> None:
         os.chmod(file, stat.S_IMODE(mode) & ~bits)  # noqa: PTH101 - it may be a descriptor
 
 
+def _folder_user(folder: int) -> os.stat_result:
+    """The status that names the user of an open folder. Raises OSError.
+
+    A volume often belongs to root, and lets a group or everybody write. A data file then tells who uses it, unless
+    the folder is meant for several users.
+    """
+    status = os.fstat(folder)
+    if status.st_uid == 0 and not status.st_mode & stat.S_ISVTX:
+        for name in ("nflog", "silences.journal"):  # A stop writes the first, and a silence the second.
+            with contextlib.suppress(FileNotFoundError):
+                return os.stat(name, dir_fd=folder, follow_symlinks=False)
+    return status
+
+
 def give_to_folder_owner(path: Path) -> None:
-    """As root, give a file of root to the user who owns its folder, as far as the system allows.
+    """As root, give a file of root to the user whose folder it is in, as far as the system allows.
 
     One run with sudo would otherwise leave files with which the service cannot start. This opens and closes the file,
     which drops the locks that this process has on it.
@@ -46,7 +60,7 @@ def give_to_folder_owner(path: Path) -> None:
         # Everything goes through descriptors, as that user can change the names meanwhile.
         folder = os.open(path.parent, os.O_RDONLY | os.O_DIRECTORY)
         opened.callback(os.close, folder)
-        owner = os.fstat(folder)
+        owner = _folder_user(folder)
         if owner.st_uid == 0:
             return
         file = os.open(path.name, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK, dir_fd=folder)

@@ -8,6 +8,7 @@ from enum import StrEnum, auto
 from pathlib import Path
 
 from amfast.model.errors import AmfastError
+from amfast.runtime.private_files import owner_advice
 from amfast.storage.atomic_files import read_all, size_of, sync_folder
 from amfast.storage.disk import Disk
 
@@ -49,7 +50,8 @@ class GuardFiles:
         except NotADirectoryError:  # Opening the folder reports this in better words.
             return {}
         except OSError as error:
-            raise AmfastError(f"cannot read the data directory {self._folder}: {error.strerror}") from None
+            reason = "; ".join(filter(None, (error.strerror, owner_advice(self._folder))))
+            raise AmfastError(f"cannot read the data directory {self._folder}: {reason}") from None
         return noted
 
     def save(self, in_force: set[Protection], replaced: set[Protection]) -> dict[Protection, list[Path]]:

@@ -27,12 +27,13 @@ def tighten(folder: Path) -> None:
         bits = closed_bits(folder)
         status = folder.stat()
         paths = sorted(folder.iterdir())
+        users = {status.st_uid, *(path.lstat().st_uid for path in paths)}
     except OSError as error:
         _warn([folder], error)
         return
     own = [path for path in paths if _OWN_NAME.fullmatch(path.name)]
     # With the sticky bit, a folder is meant for everybody even while it is empty.
-    if own == paths and status.st_uid == os.geteuid() and not status.st_mode & stat.S_ISVTX:
+    if own == paths and users == {os.geteuid()} and not status.st_mode & stat.S_ISVTX:
         with contextlib.suppress(OSError):  # Closing the files is enough.
             take_away(bits, folder)
     failures: dict[Path, OSError] = {}

@@ -128,6 +128,17 @@ def owners(folder: Path) -> set[tuple[int, int]]:
 
 
 @as_root
+def test_root_leaves_a_volume_of_its_own_to_the_user_who_has_written_there(tmp_path):
+    (folder := tmp_path / "data").mkdir()
+    for path in older(folder).iterdir():
+        os.chown(path, SERVICE, SERVICE)
+    folder.chmod(0o777)
+    start(folder)
+    write_atomically(folder / "nflog", [b"x"])
+    assert (owners(folder), folder.stat().st_mode & 0o777) == ({(SERVICE, SERVICE)}, 0o777)
+
+
+@as_root
 def test_what_root_writes_or_has_left_in_the_folder_of_another_user_belongs_to_that_user(tmp_path):
     (folder := tmp_path / "data").mkdir()
     os.chown(older(folder), SERVICE, SERVICE)
