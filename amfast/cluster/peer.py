@@ -322,9 +322,11 @@ class Peer:
         return self._options.tls is not None and self._options.tls.server.keeps_strangers_out
 
     def wrong_files(self) -> Iterator[str]:
-        """Yield a sentence for the health if the files of TLS cannot be used any more."""
+        """Yield a sentence for the health if the port cannot open at its address, or the files of TLS are unusable."""
         if self._why_closed:
-            return  # They are read when the port opens.
+            if not why_alone(self._options, self._interfaces):
+                yield f"the {_PORT_IS_CLOSED}, although the node has an address now: {self._why_closed}"
+            return  # The files are read when the port opens.
         if self._tls is not None and self._network is self._tls and (fault := self._tls.fault_of_files()):
             yield f"gossip goes on with its old certificates, and a start fails: {fault}"
 

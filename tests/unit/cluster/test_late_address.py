@@ -46,6 +46,7 @@ def test_a_port_that_is_taken_is_named_and_tried_again():
         found.append(ADDRESS)
         await wire.clock.sleep(6)
         assert "in use" in " ".join(node.peer.warnings())
+        assert "in use" in " ".join(node.peer.wrong_files())
         wire.handlers.clear()
         await wire.clock.sleep(5)
         assert wire.handlers == {EVERYWHERE: node.peer}
