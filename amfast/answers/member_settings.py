@@ -42,7 +42,7 @@ def _ways_around_rules(announced: _FieldsByMember) -> Iterator[Finding]:
     for name in without_rules:
         if INSTALLATION in announced[name]:
             text = (
-                f"{name} has no access rules, so its clients get around those of the other members; "
+                f"{name} has no access rules, so anybody may read and send alerts there, and nobody may silence; "
                 "give all members the same amfast.yml"
             )
         else:
