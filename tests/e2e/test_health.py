@@ -51,6 +51,10 @@ def test_the_exit_status_says_whether_all_is_well(programs: Programs, capsysbina
     for node in (first, go):
         assert f"Notifies First:  {go.gossip_address}\n" in cluster(capsysbinary, node)[1]
 
+    # A member that joins between the last probe of another and its death passes as the successor.
+    probes = 'alertmanager_cluster_pings_seconds_count{peer="b"}'
+    so_far = eventually(lambda: first.api.metric(probes), "a probe has been answered")
+    eventually(lambda: first.api.metric(probes) > so_far, "a probe has been answered since the last join")
     second.kill()
     eventually(lambda: "has been lost since" in cluster(capsysbinary, first)[1], "the killed node is lost")
     status, text = cluster(capsysbinary, first, "-o", "extended")
