@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from amfast.daemon.app import App
+from amfast.daemon.restoring import Restoring
 from amfast.notify.log.log_keys import key_of_readings
 from amfast.notify.view import ages
 from tests.support.escalation import OUTAGE, A, B, forecast_s, got
@@ -181,12 +181,12 @@ def test_an_inhibition_around_a_short_silence_is_left_out_as_a_whole_after_a_res
 @pytest.mark.parametrize("is_inhibited", [True, False], ids=["inhibited", "outside its hours"])
 def test_the_time_that_an_alert_was_muted_under_an_earlier_version_does_not_count(is_inhibited, monkeypatch):
     """Such a version has logged no ages, and its file of alerts has no incidents."""
-    restore = App._restore_alerts
+    restore = Restoring.restore
 
-    async def as_of_earlier_version(app, config):
-        return replace(await restore(app, config), has_incidents=False)
+    async def as_of_earlier_version(*arguments):
+        return replace(await restore(*arguments), has_incidents=False)
 
-    monkeypatch.setattr(App, "_restore_alerts", as_of_earlier_version)
+    monkeypatch.setattr(Restoring, "restore", as_of_earlier_version)
     with firing("pager lead" if is_inhibited else "pager@night lead@night", interval="10s") as nodes:
         with monkeypatch.context() as earlier_version:
             earlier_version.setattr(ages, "write_readings", lambda *_: None)
