@@ -14,17 +14,17 @@ from amfast._ext.alerts.alert_rows import dump, restore
 from amfast._ext.alerts.grouping import Places
 from amfast._ext.alerts.table import StoredAlert, Table, Watcher
 from amfast._ext.runtime.allocator import give_back
-from amfast.alerts.admission import Admission
 from amfast.alerts.incidents import Incidents
 from amfast.alerts.recent import RecentAlerts
 from amfast.alerts.senders import SenderFaults
 from amfast.alerts.unconfirmed import UnconfirmedAlerts
+from amfast.memory.admission import Admission
+from amfast.memory.budget import MemoryBudget
 from amfast.model.alert import LEASE_NS, Alert, make_alert
 from amfast.model.metric import Family, Summary, single
 from amfast.model.timestamp import NS
 from amfast.runtime.arrivals import OWN_WORK_S, Arrivals
 from amfast.runtime.clock import Clock
-from amfast.runtime.memory_budget import MemoryBudget
 from amfast.runtime.rounds import Signal
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, batches, exhaust
 

@@ -61,6 +61,7 @@ from amfast.explain import explainer
 from amfast.explain.forecast_room import ForecastRoom
 from amfast.matching.matcher import Matcher
 from amfast.matching.search_thread import SearchThread
+from amfast.memory.budget import MemoryBudget
 from amfast.model.errors import AmfastError
 from amfast.model.group_name import GroupName
 from amfast.model.metric import Family, Measured, single
@@ -80,7 +81,6 @@ from amfast.queries.mutes import Mutes
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.mail.pool import SmtpPool, tokens_through
 from amfast.runtime.clock import Clock
-from amfast.runtime.memory_budget import MemoryBudget
 from amfast.runtime.settling import SettlingCluster
 from amfast.runtime.tasks import Tasks
 from amfast.runtime.tracing import CurrentTracer
@@ -126,7 +126,7 @@ class App:
         self._queue = WorkQueue(clock, self._tasks)
         self._silences = parts.silences(options, clock, self._new_uuid, self._recording, self._queue)
         self._excluding = ExcludingSilences(self._silences, clock, environment.run, parts.logger("silences"))
-        budget = MemoryBudget(environment.memory, clock)
+        budget = self._budget = MemoryBudget(environment.memory, clock)
         self._store = parts.alert_store(options, clock, rng.getrandbits(64), budget)
         self._queries = AlertQueries(
             self._store,

@@ -529,7 +529,7 @@ class Coordinator:
         }
 
     def _deficit_bytes(self) -> int:
-        """See :meth:`amfast.alerts.admission.Admission.deficit_bytes`. A start has not lived with any."""
+        """See :meth:`amfast.memory.admission.Admission.deficit_bytes`. A start has not lived with any."""
         return 0 if self._in_force is None else self._parts.store.admission.deficit_bytes()
 
     async def _observe_all(self, inhibitor: Inhibitor) -> None:

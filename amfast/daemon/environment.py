@@ -15,10 +15,10 @@ from amfast.config.load import load
 from amfast.config.types import Config
 from amfast.history.worker import Worker
 from amfast.matching.matcher import MatcherMode
+from amfast.memory.limit import Memory
 from amfast.model.dataclass import dataclass
 from amfast.receivers.mail.client import MailClient
 from amfast.runtime.disk_threads import IN_THREAD
-from amfast.runtime.memory_limit import Memory
 from amfast.runtime.slices import RunInThread
 from amfast.storage.atomic_files import take_folder
 from amfast.storage.disk import Disk

@@ -4,9 +4,9 @@ Near the limit three things happen, in this order:
 
 1. The node gives up what is cheap: freed memory, earlier forms of alerts, and what is left of notified resolutions.
 2. Large work waits for other large work (``dispatch/flush_gate.py``), and large requests find no room.
-3. New alerts of whatever fills the node are refused (``alerts/admission.py``).
+3. New alerts of whatever fills the node are refused (``memory/admission.py``).
 
-``runtime/memory_shares.py`` explains how the last of the memory is divided.
+``memory/shares.py`` explains how the last of the memory is divided.
 """
 
 from __future__ import annotations
@@ -32,16 +32,16 @@ from amfast.dispatch.flush_gate import (
 )
 from amfast.dispatch.group import Group
 from amfast.matching.budget import Budget, OverBudgetError
+from amfast.memory.budget import MemoryBudget
+from amfast.memory.log_room import ENTRY_BYTES
 from amfast.model.cluster_health import Flood
 from amfast.model.labels import Labels, label_key
 from amfast.model.metric import Family, single
-from amfast.notify.log.log_room import ENTRY_BYTES
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.refusal_log import is_news, record_refusal
 from amfast.queries.alert_queries import AlertQueries
 from amfast.receivers.memory import message_bytes
 from amfast.runtime.clock import Clock
-from amfast.runtime.memory_budget import MemoryBudget
 from amfast.runtime.slices import in_steps
 from amfast.runtime.tasks import Tasks
 
@@ -63,7 +63,7 @@ ATTEMPT_BYTES: Final = 40_000
 ATTEMPTS_LINE: Final = 0.12
 """Attempts leave this part of the capacity free. It lies below the line of the flushes, so that those can end."""
 LOG_LINE: Final = 0.16
-"""The entries of peers leave this part of the capacity free (``notify/log/log_room.py``)."""
+"""The entries of peers leave this part of the capacity free (``memory/log_room.py``)."""
 LEFT_BY_LOG: Final = 0.5
 """At a start the log is read first. It leaves the alerts this part of what was free before."""
 SURVEYED_PART: Final = 1 / 64
@@ -110,7 +110,7 @@ def counted_twice(gate: FlushGate, old_groups: Iterable[Group], timers: int, log
 
 
 class MemoryGuard:
-    """See :class:`amfast.alerts.admission.Groups`."""
+    """See :class:`amfast.memory.admission.Groups`."""
 
     def __init__(
         self,

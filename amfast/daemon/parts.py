@@ -33,6 +33,7 @@ from amfast.history.history import FILE as HISTORY_FILE
 from amfast.history.history import History
 from amfast.history.store import HistoryStore
 from amfast.matching.matcher import MatcherMode
+from amfast.memory.budget import MemoryBudget
 from amfast.model.errors import AmfastError
 from amfast.model.group_name import GroupName
 from amfast.mute.silences import SilenceLimits, Silences
@@ -41,7 +42,6 @@ from amfast.notify.view.restored_alerts import DowntimeNews
 from amfast.receivers.payload import JSON_HEADERS
 from amfast.recorder import recorder
 from amfast.runtime.clock import Clock
-from amfast.runtime.memory_budget import MemoryBudget
 from amfast.runtime.work_queue import WorkQueue
 from amfast.sharing.sharing import Sharing
 from amfast.storage.alerts import AlertsFile, Contents

@@ -23,7 +23,7 @@ from amfast.daemon.environment import MACHINE
 from amfast.daemon.loop_clock import FlushClock, LoopClock
 from amfast.daemon.systemd import Systemd
 from amfast.logs import log_unhandled
-from amfast.runtime.memory_limit import KernelMemory
+from amfast.memory.limit import KernelMemory
 from amfast.runtime.named_files import NAMED_FILES
 from amfast.runtime.tasks import Tasks
 

@@ -1,4 +1,4 @@
-"""Has flushes wait for each other while memory is short. ``runtime/memory_shares.py`` explains lines and reserves.
+"""Has flushes wait for each other while memory is short. ``memory/shares.py`` explains lines and reserves.
 
 A flush takes memory for as long as it lasts, and it lasts for as long as its receiver is down. With 50,000 groups, or
 one group of 150,000 alerts, that can be more than the alerts themselves take. The gate stands open while all groups
@@ -25,12 +25,12 @@ from amfast._ext.alerts.group_sizes import text_bytes
 from amfast._ext.alerts.grouping import GroupRows
 from amfast.dispatch.group_state import BEFORE_DELIVERING, GroupState
 from amfast.dispatch.route import Route
+from amfast.memory.budget import MemoryBudget
+from amfast.memory.shares import Level, Reserves, Shares
 from amfast.model.dataclass import dataclass
 from amfast.model.named_tuple import NamedTuple
 from amfast.model.severity import is_critical
 from amfast.runtime.clock import Clock, Timer
-from amfast.runtime.memory_budget import MemoryBudget
-from amfast.runtime.memory_shares import Level, Reserves, Shares
 
 RELOAD_BYTES: Final = 600
 """A reload takes this much for each group, because it makes the new ones before it frees the old ones."""

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from pathlib import PurePath
 from typing import Final
 
-from amfast.runtime.memory_limit import KernelMemory
+from amfast.memory.limit import KernelMemory
 from amfast.tool import program
 from amfast.tool.call import AMTOOL
 from amfast.tool.memory_watch import watch_memory

@@ -13,7 +13,7 @@ import threading
 import time
 from typing import Final
 
-from amfast.runtime.memory_limit import OF_CGROUP, Memory
+from amfast.memory.limit import OF_CGROUP, Memory
 
 SMALL_BYTES: Final = 32 << 20
 """A command that needs less than this always runs, as do `cluster` and `silence add`. A node needs more."""

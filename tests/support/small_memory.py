@@ -8,7 +8,7 @@ import pytest
 
 from amfast._ext.alerts.group_sizes import text_bytes
 from amfast.daemon.app import App
-from amfast.runtime.memory_limit import MemoryLimit
+from amfast.memory.limit import MemoryLimit
 from amfast.sim.contract import node as contract_node
 
 MIB = 1 << 20

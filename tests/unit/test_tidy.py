@@ -19,7 +19,7 @@ FILE_LINES_MAX = 800
 FUNCTION_LINES_MAX = 70
 
 LEAVES = ("model", "runtime", "matching", "events", "_ext")
-STATION = (*LEAVES, "config")
+STATION = (*LEAVES, "config", "memory")
 DRY_NODE = (*STATION, "daemon", "dispatch", "notify", "oncall", "receivers", "template")
 READER = (*STATION, "alerts", "dispatch.dispatcher", "dispatch.group", "dispatch.route", "notify.reading")
 EVERYTHING = ("",)
@@ -30,6 +30,7 @@ ALLOWED = {
     "matching": ("model", "runtime", "_ext.matching", "_ext.containers"),
     "events": ("model", "matching"),
     "config": LEAVES,
+    "memory": (*LEAVES, "alerts.alertname_limit"),
     "web": (*STATION, "history.query", "oncall"),
     "alerts": STATION,
     "dispatch": STATION,
@@ -83,6 +84,7 @@ CLOCKLESS = (
     "runtime",
     "matching",
     "config",
+    "memory",
     "alerts",
     "dispatch",
     "mute",

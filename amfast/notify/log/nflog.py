@@ -17,12 +17,12 @@ from amfast._ext.codec.pb import EntryFields, decode_entries, record_batches
 from amfast._ext.containers.large import LargeDict, large_list
 from amfast._ext.http.request_timer import TimedFunction
 from amfast.dispatch.flush import Flush
+from amfast.memory.log_room import LogRoom, is_finished
 from amfast.model.metric import Family, Histogram, single
 from amfast.notify.log import formats
 from amfast.notify.log.audiences import Audiences, unparked
 from amfast.notify.log.formats import hidden, revealed
 from amfast.notify.log.log_keys import RATE, IntegrationName, Key
-from amfast.notify.log.log_room import LogRoom, is_finished
 from amfast.notify.log.receiver_data import texts_in
 from amfast.notify.log.record import NO_HASHES, NO_RECORD, NO_TIMES, RESOLVED_KEPT_NS, Record
 from amfast.notify.log.writer import is_later, signature, writer_of

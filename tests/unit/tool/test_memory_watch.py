@@ -9,7 +9,7 @@ from tests.support.waiting import PATIENCE_S
 
 GROWS_TO_100_MIB = """
 import sys, threading
-from amfast.runtime.memory_limit import KernelMemory, MemoryLimit
+from amfast.memory.limit import KernelMemory, MemoryLimit
 from amfast.tool.memory_watch import watch_memory
 
 class Limited(KernelMemory):

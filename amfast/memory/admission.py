@@ -1,7 +1,7 @@
 """Decides which new alerts the store takes: from senders, from members and from the disk alike.
 
 There are two reasons to refuse one. ``--alerts.per-alertname-limit`` bounds the number of alerts of a name
-(``alertname_limit.py``). Near the limit of its memory, the node bounds their bytes (``runtime/memory_shares.py``).
+(``alertname_limit.py``). Near the limit of its memory, the node bounds their bytes (``memory/shares.py``).
 
 Asking for each alert would cost more than storing it. So while memory is plentiful, the table gets a credit of bytes,
 and asks again only when it has parsed that much. The node has three states:
@@ -28,13 +28,13 @@ from typing import Final, Protocol
 from amfast._ext.alerts.table import StoredAlert, Table
 from amfast._ext.runtime.allocator import give_back
 from amfast.alerts.alertname_limit import AlertnameLimit
-from amfast.alerts.floods import Floods
+from amfast.memory.budget import MemoryBudget
+from amfast.memory.floods import Floods
+from amfast.memory.shares import Reserves, Shares
 from amfast.model.labels import Labels
 from amfast.model.own_alerts import is_own_alert
 from amfast.model.severity import is_critical
 from amfast.runtime.clock import Clock
-from amfast.runtime.memory_budget import MemoryBudget
-from amfast.runtime.memory_shares import Reserves, Shares
 
 FREE_LINE: Final = 0.20
 """No alert is refused while this part of the capacity is free. Requests, lists and other processes need it."""
@@ -144,6 +144,7 @@ class Admission:
         budget.measure()
         if self.groups is not None and budget.has_limit:
             owed_bytes = self.groups.needs(taken_bytes, is_exact=is_exact)
+        budget.promised_bytes = owed_bytes
         needed_bytes = max(budget.part(FREE_LINE), owed_bytes + budget.part(PEAK_LINE))
         if budget.free_bytes < needed_bytes + budget.part(NEAR_MARGIN):
             self._give_back()

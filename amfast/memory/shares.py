@@ -1,6 +1,6 @@
 """Says who may have memory once it is short.
 
-Far from its limit a node keeps no accounts. Near it, two parts ask before they take memory: ``alerts/admission.py``
+Far from its limit a node keeps no accounts. Near it, two parts ask before they take memory: ``memory/admission.py``
 for a new alert, and ``dispatch/flush_gate.py`` for a flush. Each has a line, which is a part of the capacity that has
 to stay free. While that much is free, everybody is served. Beyond its line each has a small reserve, which
 :class:`Shares` divides so that no flood can use it up.
@@ -34,10 +34,10 @@ from enum import IntEnum
 from itertools import islice
 from typing import Final
 
+from amfast.memory.budget import MemoryBudget
 from amfast.model.labels import Labels
 from amfast.model.named_tuple import NamedTuple
 from amfast.model.severity import is_critical
-from amfast.runtime.memory_budget import MemoryBudget
 
 FIRST_BYTES: Final = 8 << 10
 """An account is judged on the next level until it holds this much, which is some six alerts."""

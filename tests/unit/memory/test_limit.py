@@ -3,8 +3,8 @@
 import pytest
 
 from amfast.cli.values import parse_memory_limit
+from amfast.memory.limit import KernelMemory, MemoryLimit
 from amfast.model.errors import AmfastError
-from amfast.runtime.memory_limit import KernelMemory, MemoryLimit
 
 MIB = 1 << 20
 OWN = 63 * MIB

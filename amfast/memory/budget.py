@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Final
 
+from amfast.memory.limit import Memory, MemoryLimit
 from amfast.runtime.clock import Clock
-from amfast.runtime.memory_limit import Memory, MemoryLimit
 
 LIMIT_HOLDS_US: Final = 1_000_000
 """The limit, and what other processes take of it, are read again after this time."""
+LAST_LINE: Final = 0.05
 _NO_LIMIT: Final = MemoryLimit(1 << 62, 0, "")
 
 
@@ -22,6 +25,9 @@ class MemoryBudget:
         self.limit = _NO_LIMIT
         self.own_bytes = 0
         self.free_bytes = _NO_LIMIT.capacity_bytes
+        self.promised_bytes = 0
+        """What the flushes of the stored alerts and a reload will take."""
+        self._claimed_bytes = 0
 
     @property
     def has_limit(self) -> bool:
@@ -38,8 +44,24 @@ class MemoryBudget:
         self.own_bytes = self._memory.own_bytes()
         self.free_bytes = self.limit.capacity_bytes - self.own_bytes
 
+    def affordable_bytes(self) -> int:
+        """How much one piece of work may take now: half of what is spare, so that the next one finds some too."""
+        self.measure()
+        spare_bytes = self.free_bytes - self.promised_bytes - self._claimed_bytes - self.part(LAST_LINE)
+        return max(spare_bytes // 2, 0)
+
+    @contextmanager
+    def claim(self, wanted_bytes: int) -> Iterator[int]:
+        """Set aside as many of the wanted bytes as are affordable, for work that pauses. Yields their number."""
+        granted_bytes = min(wanted_bytes, self.affordable_bytes())
+        self._claimed_bytes += granted_bytes
+        try:
+            yield granted_bytes
+        finally:
+            self._claimed_bytes -= granted_bytes
+
     def reusable_bytes(self) -> int:
-        """See :meth:`amfast.runtime.memory_limit.Memory.reusable_bytes`."""
+        """See :meth:`amfast.memory.limit.Memory.reusable_bytes`."""
         return 0 if self._memory is None else self._memory.reusable_bytes(self.own_bytes)
 
     def part(self, fraction: float) -> int:

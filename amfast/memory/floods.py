@@ -6,14 +6,14 @@ import logging
 from collections.abc import Iterator
 from typing import Final
 
+from amfast.memory.budget import MemoryBudget
+from amfast.memory.shares import Level
 from amfast.model.cluster_health import FLOOD_CHARS_MAX, FLOOD_LASTS_MS, Flood
 from amfast.model.dataclass import dataclass
 from amfast.model.goquote import quote
 from amfast.model.labels import Labels
 from amfast.model.metric import Family
 from amfast.runtime.clock import Clock
-from amfast.runtime.memory_budget import MemoryBudget
-from amfast.runtime.memory_shares import Level
 
 FLOODS_MAX: Final = 20
 """Further floods are counted together, so that they cannot fill the log or the metrics."""

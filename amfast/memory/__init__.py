@@ -1,0 +1,1 @@
+"""Keeps the node within its limit of memory."""
