@@ -16,7 +16,7 @@ from typing import Final
 
 from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
-from amfast.model.unconfirmed import ALONE_NOTICED_NS, RESOLVED_WITHIN_NS, SENDER_AWAITED_US
+from amfast.model.unconfirmed import ALONE_NOTICED_NS, SENDER_AWAITED_US
 
 _REPEATED_NS: Final = 150 * NS
 """Prometheus repeats every alert within two minutes. A longer silence is not the pause between two of its reports."""
@@ -85,6 +85,6 @@ class CutOff:
 
     def awaited_until_ns(self, reported_ns: int, ends_ns: int) -> int:
         """Until when a repeat of an alert that has run out is awaited; 0 if the node would have heard of one."""
-        if not (self._cut or self._past_cut) or ends_ns - reported_ns <= RESOLVED_WITHIN_NS:
+        if not (self._cut or self._past_cut):
             return 0
         return max(cut.awaited_until_ns(reported_ns, ends_ns) for cut in (self._cut, self._past_cut) if cut)

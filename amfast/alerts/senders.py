@@ -7,7 +7,6 @@ resolution. But Prometheus repeats a resolution with the same end, and a firing 
 from __future__ import annotations
 
 import logging
-from http import HTTPStatus
 from typing import Final
 
 from amfast._ext.alerts.table import StoredAlert
@@ -30,6 +29,12 @@ _LATE_REPORTS_MIN: Final = 3
 _FIRINGS_MAX: Final = 1000
 _NAME_CHARS_MAX: Final = 80
 _REASON_CHARS_MAX: Final = 250
+_WHY_LOST: Final = {
+    400: "the request broke off, perhaps at its sender's timeout",
+    408: "the request came too slowly",
+    413: "the request is too large",
+    503: "too many bodies are in memory at once",
+}
 _HOST: Final = lazy_regex(r"\w+://(?:[^/]*@)?([^/?#]+)")
 
 
@@ -125,11 +130,9 @@ class SenderFaults:
         sentence = f"alerts from {sender} were refused as invalid, so nobody is notified of them: {reason}"
         self._invalid.note(sender, sentence, err=reason)
 
-    def note_over_limit(self, address: str, status: int) -> None:
-        """Note that a post from an IP address was refused with 413 or 503."""
-        sender = address or "a local process"
-        is_too_large = status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE
-        reason = "the request is too large" if is_too_large else "too many bodies are in memory at once"
+    def note_lost(self, address: str, status: int) -> None:
+        """Note that a post from an IP address was not taken, and the status with which it was refused."""
+        sender, reason = address or "a local process", _WHY_LOST[status]
         sentence = f"alerts from {sender} were refused with status {status}: {reason}"
         self._over_limit.note(sender, sentence, status=status, err=reason)
 

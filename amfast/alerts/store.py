@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import logging
 from collections import deque
-from collections.abc import AsyncIterator, Callable, Iterator, Sequence
-from contextlib import AbstractContextManager
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
+from contextlib import AbstractContextManager, suppress
 from itertools import pairwise
 from typing import Final, cast
 
-from amfast._ext.alerts.alert_parser import AlertParser, BodyError, BodyInvalid, PostedAlerts
+from amfast._ext.alerts.alert_parser import AlertParser, BodyEmpty, BodyInvalid, BodyUnfinished, PostedAlerts
 from amfast._ext.alerts.alert_rows import dump, restore
 from amfast._ext.alerts.grouping import Places
 from amfast._ext.alerts.table import StoredAlert, Table, Watcher
@@ -23,7 +23,7 @@ from amfast.memory.budget import MemoryBudget
 from amfast.model.alert import LEASE_NS, Alert, make_alert
 from amfast.model.metric import Family, Summary, single
 from amfast.model.timestamp import NS
-from amfast.runtime.arrivals import OWN_WORK_S, Arrivals
+from amfast.runtime.arrivals import OTHERS_S, OWN_WORK_S, Arrivals
 from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import Signal
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, batches, exhaust
@@ -35,8 +35,6 @@ PART_EFFORT = 10 * STEP_BYTES
 
 The 256 alerts that Prometheus sends at a time stay below this, unless they are large and most of them new.
 """
-ALERTS_MAX = 250_000
-"""The parser refuses a body with more alerts than this."""
 GONE_MIN = 10_000
 """Memory goes back to the system once this many alerts are removed, because that takes some milliseconds."""
 MANY_ALERTS = 10_000
@@ -252,27 +250,51 @@ class AlertStore:
     ) -> PostedAlerts:
         return cast("PostedAlerts", self.try_post(body, resolve_timeout_ns, _UNLIMITED, is_own=is_own))
 
-    async def post_in_parts(self, body: bytes, resolve_timeout_ns: int) -> list[PostedAlerts]:
-        """Store and route the alerts of a large body, with pauses between its parts. All parts are checked first."""
-        starts = await self._check_parts(body)
-        posted = []
+    async def post_in_parts(
+        self,
+        body: bytes,
+        resolve_timeout_ns: int,
+        on_part: Callable[[PostedAlerts], None] = _ignore,
+        read_on: Callable[[int], Awaitable[bytes]] | None = None,
+    ) -> None:
+        """Store and route the alerts of a large body, with pauses between its parts. Raises as :meth:`post` does.
+
+        ``body`` is what has come so far, and ``read_on`` gives more (:meth:`amfast.web.upload.Upload.read_on`).
+        All that has come is checked before any of it is stored. So an error leaves only what had come earlier.
+        """
         request = object()
-        self.arrivals.begin(request, OWN_WORK_S)
-        self.bodies_in_parts.begin(request, OWN_WORK_S)
+        start = count = 0
+        is_whole = read_on is None
         try:
-            for start, following in pairwise(starts):
-                posted.append(self._post_whole(part_of(body, start, following), resolve_timeout_ns))
-                await self.catch_up()
-                await self._clock.pause()
+            while True:
+                starts, count = await self._check_parts(body, start, count, is_whole=is_whole)
+                for arrivals in self.arrivals, self.bodies_in_parts:
+                    arrivals.begin(request, OWN_WORK_S if read_on is None else OTHERS_S)
+                for start, following in pairwise(starts):
+                    on_part(self._post_whole(part_of(body, start, following), resolve_timeout_ns))
+                    await self.catch_up()
+                    await self._clock.pause()
+                if read_on is None or (len(starts) > 1 and not starts[-1]):
+                    break
+                # The comma stays, because a part at 0 would be taken for the beginning of the array.
+                body, start = body[max(starts[-1] - 1, 0) :], min(starts[-1], 1)
+                kept_bytes = len(body)
+                body += await read_on(kept_bytes)
+                is_whole = len(body) == kept_bytes
         finally:
             self.arrivals.end(request)
             self.bodies_in_parts.end(request)
-        return posted
+        while read_on is not None and await read_on(0):
+            pass  # Alertmanager ignores what follows the array.
 
-    async def _check_parts(self, body: bytes) -> list[int]:
-        """Return where the parts of a body start, followed by a 0. Raises the error that the whole body gets."""
-        starts = [0]
-        count = 0
+    async def _check_parts(
+        self, body: bytes, start: int, count: int, *, is_whole: bool
+    ) -> tuple[list[int], int]:
+        """Return where the parts of a body start, and ``count`` with their alerts added. Raises the worst error.
+
+        The last start is that of the unfinished rest, or a 0 behind the end of the array.
+        """
+        starts = [start]
         wrong_type: ValueError | None = None
         invalid_alert: ValueError | None = None
 
@@ -283,13 +305,14 @@ class AlertStore:
             else:
                 wrong_type = wrong_type or error
 
-        while len(starts) == 1 or starts[-1]:
-            part_count, following = self._parser.check_part(body, starts[-1], PART_EFFORT, count, keep_error)
-            count += part_count
-            if count > ALERTS_MAX:
-                raise BodyError(f"it holds more than {ALERTS_MAX} alerts; send fewer at a time")
-            starts.append(following)
-            await self._clock.pause()
+        with suppress(*(() if is_whole else (BodyEmpty, BodyUnfinished))):
+            while len(starts) == 1 or starts[-1]:
+                part_count, following = self._parser.check_part(
+                    body, starts[-1], PART_EFFORT, count, keep_error
+                )
+                count += part_count
+                starts.append(following)
+                await self._clock.pause()
         try:
             if wrong_type is not None:
                 raise wrong_type
@@ -297,7 +320,7 @@ class AlertStore:
                 raise invalid_alert
         finally:
             wrong_type = invalid_alert = None  # A cycle through the traceback would keep the body in memory.
-        return starts
+        return starts, count
 
     @property
     def is_behind(self) -> bool:

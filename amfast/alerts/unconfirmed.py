@@ -12,18 +12,22 @@ Nobody notes which member a copy came from: a member that gets the alert from it
 For example, a machine reboots at 10:00 with its Prometheus, whose rule has ``for: 10m``. The saved alert runs out at
 10:04, and the incident stays open. Prometheus posts the alert again at 10:10. Had it not, the group's first flush
 after 11:00 would have sent the resolution.
+
+A repeat may also have been in a post that some node has lost. Nobody knows which alerts that had. So the resolution of
+every repeated alert that runs out after such a loss waits, until no post has been lost for as long as a report of that
+alert lasts, and for an hour at most. A resolution that its sender has posted never waits.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Final, Protocol
 
 from amfast._ext.alerts.table import StoredAlert
 from amfast.alerts.cut_off import CutOff
 from amfast.model.alert import LEASE_NS
 from amfast.model.timestamp import NS
-from amfast.model.unconfirmed import SENDER_AWAITED_US, ReportGap
+from amfast.model.unconfirmed import RESOLVED_WITHIN_NS, SENDER_AWAITED_US, LostPosts, ReportGap
 from amfast.runtime.clock import Clock
 
 _RULE_LIFE_NS: Final = 21 * 60 * NS
@@ -51,6 +55,7 @@ class UnconfirmedAlerts:
         self._downtimes: Sequence[tuple[int, int]] = ()
         self._awaited_until_us = 0
         self.cut_off = CutOff()
+        self.lost_posts: Callable[[], LostPosts | None] = lambda: None
 
     @property
     def started_ns(self) -> int:
@@ -85,13 +90,18 @@ class UnconfirmedAlerts:
         return self.members.is_mere_copy(stored) and self.members.is_from_disk(stored)
 
     def gap_of_cut_off(self, stored: StoredAlert) -> ReportGap | None:
-        """Why the end of an alert that its sender has posted here cannot be believed (``cut_off.py``), or None."""
-        reported_ns = stored.updated_at_ns
-        until_ns = self.cut_off.awaited_until_ns(reported_ns, stored.ends_at_ns)
+        """Why the repeats of an alert may not have got through (``cut_off.py``, or lost posts), or None."""
+        reported_ns, ends_ns = stored.updated_at_ns, stored.ends_at_ns
+        if ends_ns - reported_ns <= RESOLVED_WITHIN_NS:
+            return None
+        until_ns, member = self.cut_off.awaited_until_ns(reported_ns, ends_ns), ""
+        if (lost := self.lost_posts()) is not None and lost.first_ns < ends_ns and reported_ns < lost.last_ns:
+            awaited_ns = min(lost.last_ns + ends_ns - reported_ns, ends_ns + SENDER_AWAITED_US * 1000)
+            until_ns, member = max((until_ns, member), (awaited_ns, lost.member or "this node"))
         if not until_ns or not self._is_repeated(stored, reported_ns, is_from_disk=False):
             return None
         until_us = self._clock.monotonic_us() + (until_ns - self._clock.now_ns()) // 1000
-        return ReportGap("", until_us, is_cut_off=True)
+        return ReportGap(member, until_us, is_cut_off=True)
 
     def gap_of(self, stored: StoredAlert) -> ReportGap | None:
         """Why an alert is unconfirmed, whether or not it has run out yet; None if its end can be believed."""

@@ -157,8 +157,10 @@ class App:
         self._explain_thread = SearchThread(clock)
         self._forecast_room = ForecastRoom(self._memory.free_bytes)
         self._answers = AnsweringParts(self._peer, self._history, self._nflog, self._recording, clock)
-        on_lost_alerts, free_bytes = self._store.senders.note_over_limit, self._memory.free_bytes
-        self._server = self._web.server(self._answer, self._permission_of, rng, on_lost_alerts, free_bytes)
+        on_lost = parts.on_lost_alerts(self._store, self._nflog, clock)
+        self._server = self._web.server(
+            self._answer, self._permission_of, rng, on_lost, budget.affordable_bytes
+        )
         self._installation = self._build_installation(environment)
         self._restoring = Restoring(self._store, self._silences, self._nflog, clock)
         self._folder = self._build_folder(environment)

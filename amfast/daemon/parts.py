@@ -37,6 +37,7 @@ from amfast.memory.budget import MemoryBudget
 from amfast.model.errors import AmfastError
 from amfast.model.group_name import GroupName
 from amfast.mute.silences import SilenceLimits, Silences
+from amfast.notify.log.lost_post_log import lost_posts, record_lost_post
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.view.restored_alerts import DowntimeNews
 from amfast.receivers.payload import JSON_HEADERS
@@ -99,6 +100,17 @@ def alert_store(options: Options, clock: Clock, seed: int, budget: MemoryBudget)
         names_in_metrics="alert-names-in-metrics" in options.features,
         seed=seed,
     )
+
+
+def on_lost_alerts(store: AlertStore, nflog: NotificationLog, clock: Clock) -> Callable[[str, int], None]:
+    """Have the store mind the posts that any member loses. Returns what takes the sender and status of an own one."""
+    store.unconfirmed.lost_posts = partial(lost_posts, nflog)
+
+    def note(address: str, status: int) -> None:
+        store.senders.note_lost(address, status)
+        record_lost_post(nflog, clock.now_ns())
+
+    return note
 
 
 def peer(

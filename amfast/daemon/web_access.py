@@ -69,7 +69,7 @@ class WebAccess:
         permission_of: Callable[[WebRequest], Permission],
         rng: random.Random,
         on_lost_alerts: Callable[[str, int], None],
-        free_bytes: Callable[[], int],
+        affordable_bytes: Callable[[], int],
     ) -> Server:
         """Return the web server. ``answer`` gets the requests that are allowed."""
         guard = Guard(
@@ -89,8 +89,9 @@ class WebAccess:
             settings=self.settings,
             still_allows=guard.still_allows,
             screen=guard.screen,
-            on_over_limit=guard.note_over_limit,
-            free_bytes=free_bytes,
+            posts_alerts=guard.posts_alerts,
+            on_lost=guard.note_lost,
+            affordable_bytes=affordable_bytes,
         )
 
     def asks_credentials(self) -> bool:

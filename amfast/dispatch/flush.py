@@ -254,7 +254,7 @@ class Unusual(NamedTuple):
     unconfirmed: frozenset[int] = frozenset()
     """The hashes of the unconfirmed alerts that have run out, or whose inhibiting alert has. They are no news."""
     cut_off: frozenset[int] = frozenset()
-    """The hashes of the alerts that have run out while the node was cut off. Their resolutions wait."""
+    """The hashes of the alerts that have run out while their repeats could not get through. Their resolutions wait."""
     has_refused: bool = False
     """Whether alerts of the group fire that some node has refused for lack of memory. The group is then not over."""
     young: YoungAlerts | None = None

@@ -157,7 +157,10 @@ def _unconfirmed(member: str, until_ns: int | None, is_cut_off: bool) -> str:
         why = f"its sender may still report it to {member}. Its resolution waits until that member answers"
     else:
         event = f"{member} started or left" if member else "this node started"
-        event = "this node was cut off from all members and senders" if is_cut_off else event
+        if is_cut_off and member:
+            event = f"{member} lost a request with alerts"
+        elif is_cut_off:
+            event = "this node was cut off from all members and senders"
         why = f"its sender has not reported it since {event}. Its resolution waits until {moment(until_ns)}"
     return f"It is not known to have ended: {why}."
 

@@ -15,6 +15,15 @@ ALONE_NOTICED_NS: Final = 30 * NS
 """A node that is cut off has given up all members within this time."""
 
 
+class LostPosts(NamedTuple):
+    """Between two wall times, nodes have lost posts of alerts: refused them at a limit, or not read them in time."""
+
+    first_ns: int
+    last_ns: int
+    member: str
+    """The name of the node that has lost the last one. It is empty without a cluster."""
+
+
 class ReportGap(NamedTuple):
     """Reports may be missing because a node has started or cannot be asked."""
 
@@ -23,7 +32,12 @@ class ReportGap(NamedTuple):
     until_us: int | None = None
     """The monotonic time until which the reports are awaited; None for as long as the member is lost."""
     is_cut_off: bool = False
-    """Whether the cause is rather that this node has heard neither members nor senders (``alerts/cut_off.py``)."""
+    """Whether the cause is rather that reports have not got through: ``member`` has lost posts, or, without one, this
+    node has heard neither members nor senders (``alerts/cut_off.py``).
+    """
+
+    def is_over(self, now_us: int) -> bool:
+        return self.until_us is not None and self.until_us <= now_us
 
     def length(self) -> tuple[bool, int]:
         """A key by which the gap that stays open longest is the greatest."""

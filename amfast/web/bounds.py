@@ -10,19 +10,20 @@ PATH_BYTES_MAX: Final = 64 << 10
 ACCEPT_BYTES_MAX: Final = 64 << 10
 """A path and the ``Accept`` headers are taken apart without a pause, so they get less than the whole head."""
 BODY_BYTES_MAX: Final = 32 << 20
+"""At most this much of one body is in memory."""
+UPLOAD_BYTES_MAX: Final = 2 << 30
+"""A post of alerts may be this long, which is a million alerts of 2 KiB."""
 SHORT_BODY_BYTES_MAX: Final = 256 << 10
 """The body for an acknowledgement or a series has a few short texts, and is read without a pause."""
 BODIES_BYTES_MAX: Final = 96 << 20
 """All connections of a server together hold at most this much of request bodies."""
 LARGE_BODY_BYTES: Final = 1 << 20
-LARGE_BODIES_BYTES_MAX: Final = 80 << 20
-"""A large body is refused at this total already, which leaves room for the posts of Prometheus."""
-LARGE_BODY_COPIES: Final = 3
-"""Reading a large body may take this many times its size once more. It is refused if that much memory is not free."""
+"""A longer post of alerts is stored while it arrives (``upload.py``). All longer bodies get half of the room."""
 UNSCREENED_BYTES_MAX: Final = 4 << 20
 """Below this total, a body that fits on the pad is read before access is decided.
 
-That spares the posts of Prometheus a second decision, and a client that is refused keeps its connection.
+That spares the posts of Prometheus a second decision, and a client that is refused keeps its connection. Bodies have
+this much room however short the memory is.
 """
 UNCHECKED_BYTES_MAX: Final = 32 << 20
 """When bodies of this size together wait for the check of their passwords, no further one may."""

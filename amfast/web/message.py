@@ -10,6 +10,7 @@ from urllib.parse import unquote_to_bytes
 from amfast._ext.http.http_message import RequestFields, ResponseFields
 from amfast.model.named_tuple import NamedTuple
 from amfast.model.permission import ALL_GRANTS, Grants
+from amfast.web.upload import Upload
 
 Headers: TypeAlias = Sequence[tuple[str, str]]
 Part: TypeAlias = bytes | Callable[[], Awaitable[None]]
@@ -58,6 +59,7 @@ class WebRequest(RequestFields):
     answers: dict[bool, Handler]
     client: WebClient
     granted: Grants | None
+    upload: Upload | None = None
 
     @property
     def grants(self) -> Grants:
@@ -76,6 +78,12 @@ class WebRequest(RequestFields):
 
     def header_values(self, name: bytes) -> list[str]:
         return [value.decode("latin-1") for header, value in self.headers if header == name]
+
+
+class ArrivingRequest(WebRequest):
+    """A request that is handled before its body is there. That comes from ``upload``; ``body`` only stands for it."""
+
+    __slots__ = ("upload",)
 
 
 class Response(ResponseFields):

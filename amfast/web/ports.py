@@ -56,8 +56,14 @@ class AlertSink(Protocol):
         """Have the log and the health say that alerts from an IP address were refused."""
         ...
 
-    async def post_in_parts(self, body: bytes, resolve_timeout_ns: int) -> Sequence[PostedAlerts]:
-        """Store and route the alerts of a large body, with pauses."""
+    async def post_in_parts(
+        self,
+        body: bytes,
+        resolve_timeout_ns: int,
+        on_part: Callable[[PostedAlerts], None],
+        read_on: Callable[[int], Awaitable[bytes]] | None,
+    ) -> None:
+        """Store and route the alerts of a large body, with pauses. ``read_on`` gives the rest of one that arrives."""
         ...
 
 

@@ -20,8 +20,9 @@ def traced(handler: Handler, tracing: CurrentTracer) -> Handler:
             "http.request.method": request.method,
             "url.path": request.target.raw_path,
             "url.scheme": "http",
-            "http.request.body.size": len(request.body),
         }
+        if request.upload is None:
+            attributes["http.request.body.size"] = len(request.body)
         caller = {name.decode("latin-1"): value.decode("latin-1") for name, value in request.headers}
         for attribute, header in (("server.address", "host"), ("user_agent.original", "user-agent")):
             if header in caller:

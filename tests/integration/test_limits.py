@@ -26,7 +26,7 @@ from amfast.cluster import streams
 from amfast.explain import explainer
 from amfast.matching import regex
 from amfast.runtime import dns
-from amfast.web import management
+from amfast.web import bounds, management
 from amfast.web.server.http_server import CHECK_INTERVAL_S
 from tests.support.limit_checks import Hook, allow_files, flips, lower
 from tests.support.limits_page import limits_on_page
@@ -65,8 +65,8 @@ LONG = "it was closed; " * 30_000
 """An expression is searched for in this value only in a thread."""
 
 
-def post_head(framing: str) -> bytes:
-    return request_bytes("POST", "/api/v2/alerts", None, ["Content-Type: application/json", framing])
+def post_head(framing: str, what: str = "alerts") -> bytes:
+    return request_bytes("POST", f"/api/v2/{what}", None, ["Content-Type: application/json", framing])
 
 
 def filters(count: int, name: str = "filter") -> str:
@@ -92,13 +92,43 @@ async def unread_answer(node: RunningNode) -> Wire:
     return wire
 
 
-@holds("body of a request")
+@holds("post of alerts")
 async def _(node: RunningNode, most: int) -> None:
     await node.start()
-    await flips(lambda size: node.ask("POST", "/api/v2/alerts", b"[]".ljust(size)), most, 413)
-    announced = await node.connect(post_head(f"Content-Length: {most + 1}"))
+    within, beyond = [await node.connect(post_head(f"Content-Length: {size}")) for size in (most, most + 1)]
+    assert (await beyond.answer()).status == 413
+    assert not within.read()
+    lower(node, bounds, "UPLOAD_BYTES_MAX", most, 3 << 20)
     chunked = await node.connect(
-        post_head("Transfer-Encoding: chunked") + b"%x\r\n" % (2 * most) + bytes(most + 1)
+        post_head("Transfer-Encoding: chunked") + b"%x\r\n" % most + b"[]".ljust((3 << 20) + 1)
+    )
+    assert (await chunked.answer()).status == 413
+
+
+@holds("post of alerts that is checked before any is stored")
+async def _(node: RunningNode, most: int) -> None:
+    await node.start()
+    for size, alerts in (most, 0), (most + 1, 1):
+        body = b'[{"labels":{"a":"b"}},'.ljust(size - 2) + b"1]"
+        assert (await node.ask("POST", "/api/v2/alerts", body)).status == 400
+        assert len(json.loads((await node.ask("GET", "/api/v2/alerts")).text)) == alerts
+
+
+@holds("one alert")
+async def _(node: RunningNode, always: int, most: int) -> None:
+    await node.start()
+    for size, behind, status in (always, most, 200), (most, 0, 200), (most + 1, 0, 413):
+        body = b'[{"labels":{"a":"b"}'.ljust(size - 2) + b"}]" + bytes(behind)
+        assert (await node.ask("POST", "/api/v2/alerts", body)).status == status
+
+
+@holds("body of another request")
+async def _(node: RunningNode, most: int) -> None:
+    await node.start()
+    await flips(lambda size: node.ask("POST", "/api/v2/silences", b"{}".ljust(size)), most, 413)
+    announced = await node.connect(post_head(f"Content-Length: {most + 1}", "silences"))
+    chunked = await node.connect(
+        post_head("Transfer-Encoding: chunked", "silences") + b"%x\r\n" % (2 * most) + bytes(most + 1)
     )
     assert [(await wire.answer()).status for wire in (announced, chunked)] == [413, 413]
 
@@ -106,27 +136,26 @@ async def _(node: RunningNode, most: int) -> None:
 @holds("all request bodies in memory at once")
 async def _(node: RunningNode, most: int, large: int, most_for_large: int) -> None:
     def upload(size: int) -> Awaitable[Wire]:
-        return node.connect(post_head(f"Content-Length: {size + 1}") + bytes(size))
+        return node.connect(post_head(f"Content-Length: {size}", "silences") + bytes(size - 1))
 
     await node.start()
-    wires = [await upload(most_for_large // 16) for _ in range(16)]
+    wires = [await upload(most_for_large // 16 + 1) for _ in range(16)]
     await node.pass_s(1)
     assert (await (await upload(large + 1)).answer()).status == 503
     wires += [await upload(large) for _ in range((most - most_for_large) // large)]
+    wires += [await upload((most - most_for_large) // large + 1)]
     await node.pass_s(1)
     assert not any(wire.read() for wire in wires)
     assert (await (await node.connect(post_head("Content-Length: 2") + b"[")).answer()).status == 503
 
 
-@holds("alerts per request; labels or annotations per alert")
+@holds("labels or annotations per alert")
 async def _(node: RunningNode, most: int) -> None:
     await node.start()
     pairs = {f"a{number}": "b" for number in range(most + 1)}
-    alert = {"labels": {"a": "b"}}
-    for body in ([alert] * (most + 1), [alert, {"labels": pairs}], [alert | {"annotations": pairs}]):
-        assert (await node.ask("POST", "/api/v2/alerts", body)).status == 400
+    for alert in ({"labels": pairs}, {"labels": {"a": "b"}, "annotations": pairs}):
+        assert (await node.ask("POST", "/api/v2/alerts", [alert])).status == 400
     assert (await node.ask("GET", "/api/v2/alerts")).text == "[]\n"
-    assert (await node.ask("POST", "/api/v2/alerts", [alert] * most)).status == 200
 
 
 @holds("size of a silence")
@@ -309,7 +338,7 @@ async def _(node: RunningNode, seconds: int) -> None:
 @holds("timeout for a request body")
 async def _(node: RunningNode, seconds: int, per_second: int) -> None:
     await node.start()
-    wire = await node.connect(post_head("Content-Length: 10000000") + bytes(20 * per_second))
+    wire = await node.connect(post_head("Content-Length: 10000000", "silences") + bytes(20 * per_second))
     await node.happens_after(seconds + 20, wire.read, CHECK_INTERVAL_S + 1)
     assert (await wire.answer()).status == 408
 

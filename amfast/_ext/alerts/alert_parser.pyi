@@ -9,6 +9,9 @@ class BodyEmpty(ValueError):  # noqa: N818 - what it is, not what went wrong
 class BodyError(ValueError):
     """The body is not JSON or has wrong types. The text describes the fault in Alertmanager's words."""
 
+class BodyUnfinished(BodyError):  # noqa: N818
+    """The body is right as far as it goes."""
+
 class BodyInvalid(ValueError):  # noqa: N818
     """An alert has no labels or an invalid URL. ``args`` are the alert's index, and the URL or None."""
 
@@ -75,6 +78,7 @@ class AlertParser:
 
         Returns their number and the start of the next part, which is behind a comma, or 0 after the last part. The
         first part starts at 0. Raises as :meth:`post` does, but may name another one of several faults.
+        In a body that breaks off, a part ends at the last comma between alerts, and the next raises BodyUnfinished.
 
         ``on_invalid`` takes the error of a part that was read to its end, which is then not raised. An error
         numbers the alerts from ``alerts_before`` on.

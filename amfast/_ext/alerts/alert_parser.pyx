@@ -20,7 +20,7 @@ from amfast._ext.alerts.posted_texts cimport is_key, is_plain_url
 from amfast._ext.alerts.pool cimport room_for_pairs
 from amfast._ext.codec.scan cimport (
     ARRAY, BOOLEAN, NO_FAULT, NO_MEMORY, NULL_VALUE, NUMBER, OBJECT, STRING, AFTER_ELEMENT, AFTER_KEY, AFTER_PAIR,
-    AT_KEY, Kind, Scan, Text, fail, fault_text, read_text, skip_space, skip_value,
+    AT_KEY, ENDED, Kind, Scan, Text, fail, fault_text, read_text, skip_space, skip_value,
 )
 from amfast._ext.containers.sections cimport section_of
 from amfast._ext.containers.slots cimport NOTHING, slots_expect
@@ -92,6 +92,10 @@ class BodyError(ValueError):
     """The body is not JSON or has wrong types. The text describes the fault in Alertmanager's words."""
 
 
+class BodyUnfinished(BodyError):
+    """The body is right as far as it goes."""
+
+
 class BodyInvalid(ValueError):
     """An alert has no labels or an invalid URL. ``args`` are the alert's index, and the URL or None."""
 
@@ -115,6 +119,7 @@ cdef class AlertParser:
     cdef Trouble trouble
     cdef bint has_trouble
     cdef int64_t effort_left
+    cdef Py_ssize_t behind_comma  # the position behind the last comma between alerts
     cdef uint32_t previous_form  # the form of the last stored alert, which may be from an earlier body
     cdef uint8_t[END_TEXT_MAX] end_text  # the end of the last predicted alert
     cdef uint32_t end_size
@@ -158,7 +163,15 @@ cdef class AlertParser:
         try:
             if not 0 <= start <= view.len:
                 raise IndexError("the part is outside of the body")
-            start = self._read(<const uint8_t*>view.buf, view.len, start)
+            try:
+                self.behind_comma = start
+                start = self._read(<const uint8_t*>view.buf, view.len, start)
+            except BodyUnfinished:
+                if self.behind_comma == start:
+                    raise
+                start = self.behind_comma
+                self.alerts_size -= 1
+                self.has_trouble = self.has_trouble and self.trouble.alert < self.alerts_size
             try:
                 self._check(alerts_before)
             except ValueError as error:
@@ -221,8 +234,9 @@ cdef class AlertParser:
                 fail(scan, AFTER_ELEMENT)
                 self._refuse()
             scan.at += 1
+            self.behind_comma = scan.at - body
             if self.effort_left < 0:
-                return scan.at - body
+                return self.behind_comma
             skip_space(scan)
 
     cdef bint _enter_array(self) except -1:
@@ -242,15 +256,14 @@ cdef class AlertParser:
         return scan.at == scan.end or scan.at[0] != c"]"
 
     cdef ParsedAlert* _new_alert(self) except NULL:
-        cdef void* grown
-        cdef ParsedAlert* alert
+        cdef (ParsedAlert*) alert, grown
         if self.alerts_size >= ITEMS_MAX:
             raise BodyError(f"it holds more than {ITEMS_MAX} alerts; send fewer at a time")
         if self.alerts_size == self.alerts_room:
-            grown = realloc(self.alerts, (self.alerts_room * 2 + 64) * sizeof(ParsedAlert))
+            grown = <ParsedAlert*>realloc(self.alerts, (self.alerts_room * 2 + 64) * sizeof(ParsedAlert))
             if grown == NULL:
                 raise MemoryError
-            self.alerts = <ParsedAlert*>grown
+            self.alerts = grown
             self.alerts_room = self.alerts_room * 2 + 64
         alert = &self.alerts[self.alerts_size]
         self.alerts_size += 1
@@ -495,7 +508,7 @@ cdef class AlertParser:
     cdef int _refuse(self) except -1:
         if self.scan.fault == NO_MEMORY:
             raise MemoryError
-        raise BodyError(fault_text(&self.scan))
+        raise (BodyUnfinished if self.scan.fault == ENDED else BodyError)(fault_text(&self.scan))
 
     cdef str _trouble_text(self):
         cdef Trouble* trouble = &self.trouble
@@ -516,11 +529,10 @@ cdef class AlertParser:
         """Raise for the first value of a wrong type, or else for the first alert with an invalid URL or no labels."""
         cdef uint32_t i
         cdef ParsedAlert* alert
-        cdef Text valid_url  # the last valid URL; the next one is usually the same
+        cdef Text valid_url = Text(NULL, 0, False)  # the last valid URL; the next one is usually the same
         if self.has_trouble:
             self.trouble.alert += alerts_before
             raise BodyError(self._trouble_text())
-        valid_url.at, valid_url.size = NULL, 0
         for i in range(self.alerts_size):
             alert = &self.alerts[i]
             if alert.form != NOTHING:
@@ -563,7 +575,6 @@ cdef class AlertParser:
         cdef int count = 0
         cdef uint32_t i, j, size
         cdef ParsedAlert* alert
-        cdef PairText* pair
         for i in range(first, last):
             alert = &self.alerts[i]
             if alert.form != NOTHING:

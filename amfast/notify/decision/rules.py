@@ -308,7 +308,7 @@ def _hold_unconfirmed(case: Case) -> Case:
 
 
 def _hold_cut_off(case: Case) -> Case:
-    """The resolution of an alert waits if it has run out while the node was cut off (``alerts/cut_off.py``)."""
+    """The resolution of an alert waits if it has run out while its repeats could not get through to the node."""
     if not (case.flush.unusual.cut_off and case.role.send_resolved):
         return case
     record = case.record

@@ -62,6 +62,11 @@ def key_of_outage(key: Key) -> Key:
     return ALL_GROUPS, key[1] + OUTAGE, key[2], key[3]
 
 
+def key_of_lost_posts() -> Key:
+    """The key under which the log has when nodes have refused whole requests with alerts."""
+    return ALL_GROUPS, "(refused)", "requests", 0
+
+
 def key_of_addresses(templates_digest: str, kind: str) -> Key:
     """The key of the failed addresses that some templates have chosen."""
     return ALL_GROUPS, f"{templates_digest} (addresses)", kind, 0

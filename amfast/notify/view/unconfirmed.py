@@ -66,10 +66,10 @@ class RunOut:
                 continue
             stored = alerts.stored_at(position)
             gap = self.copies.gap_of(stored)
-            if gap is None and alert_hash in resolved:
-                gap = self.copies.gap_of_cut_off(stored)
             # Explain asks with a clock that is ahead of the node's.
-            if gap is None or (gap.until_us is not None and gap.until_us <= clock.monotonic_us()):
+            if alert_hash in resolved and (gap is None or gap.is_over(clock.monotonic_us())):
+                gap = self.copies.gap_of_cut_off(stored)
+            if gap is None or gap.is_over(clock.monotonic_us()):
                 continue
             has_run_out = self.copies.given_end_ns(stored) <= alerts.now_ns
             if has_run_out or (has_doubts and rules.may_still_inhibit(stored.labels)):

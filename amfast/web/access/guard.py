@@ -102,9 +102,12 @@ class Guard:
             return text_error(413, "This request takes no body")
         return None
 
-    def note_over_limit(self, request: WebRequest, status: int) -> None:
-        """Report alerts that were refused at a limit, if their sender would have been let in."""
-        if request.method != "POST" or self._permission_of(request) is not Permission.SEND:
+    def posts_alerts(self, request: WebRequest) -> bool:
+        return request.method == "POST" and self._permission_of(request) is Permission.SEND
+
+    def note_lost(self, request: WebRequest, status: int) -> None:
+        """Report alerts that the server has not taken, if their sender would have been let in."""
+        if not self.posts_alerts(request):
             return
         claim = self._claim_of(request)
 
@@ -166,7 +169,7 @@ class Guard:
         if not request.body:
             is_right = await self._passwords.check(claim.password, claim.hashed)
         elif self._unchecked_bytes >= bounds.UNCHECKED_BYTES_MAX:
-            self.note_over_limit(request, 503)
+            self.note_lost(request, 503)
             return text_error(503, _CROWDED)
         else:
             is_right = await self._check_with_body(claim, len(request.body))

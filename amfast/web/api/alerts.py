@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Collection, Iterator, Sequence
+from collections.abc import Awaitable, Collection, Iterator
 from dataclasses import replace
 from functools import partial
-from typing import Final
+from typing import Final, TypeAlias
 
 from amfast._ext.alerts.alert_parser import BodyEmpty, BodyError, BodyInvalid, PostedAlerts
 from amfast.matching.budget import Budget
@@ -17,14 +17,16 @@ from amfast.web.api.filters import OF_FILTER, read_filter, read_labels_asked, re
 from amfast.web.api.large_queries import LargeQueries
 from amfast.web.errors import RequestRefused, body_unreadable, required, wrong_format
 from amfast.web.json_out import JSON_HEADERS, json_in_portions, json_response
-from amfast.web.message import Part, Response, WebRequest
+from amfast.web.message import Part, Response, WebRequest, text_error
 from amfast.web.params import params_of
 from amfast.web.ports import AlertFilter, AlertReader, AlertSink, StatusReader
+from amfast.web.upload import UploadBrokenOff
 
 _EVERYTHING: Final = AlertFilter()
 _LIVE: Final = "&live=true"
 """A client that follows the event stream ends its query for a summary with this."""
 _BODY_ERRORS: Final = BodyEmpty, BodyError, BodyInvalid
+_Complaints: TypeAlias = list[tuple[str, str | None]]
 
 
 def _refusal(error: ValueError) -> RequestRefused:
@@ -69,15 +71,14 @@ class AlertsApi:
         """Store every valid alert, and report the invalid ones to the client. Raises RequestRefused."""
         timeout_ns = self._status.resolve_timeout_ns()
         try:
-            posted = self._sink.try_post(request.body, timeout_ns)
+            posted = self._sink.try_post(request.body, timeout_ns) if request.upload is None else None
         except _BODY_ERRORS as error:
             self._note_invalid(request, _reason(error))
             raise _refusal(error) from None
         if posted is None:
-            request.body = body = bytes(request.body)  # The connection then keeps the same copy.
-            storing = self._sink.post_in_parts(body, timeout_ns)
+            request.body = bytes(request.body)  # The connection then keeps the same copy.
             # Storing continues even if the client does not wait for the response.
-            return asyncio.shield(asyncio.ensure_future(self._post_large(request, storing)))
+            return asyncio.shield(asyncio.ensure_future(self._post_large(request, timeout_ns)))
         if posted.has_recent or self._sink.is_behind:
             return asyncio.shield(asyncio.ensure_future(self._answer_later(request, posted)))
         return self._answer(request, posted)
@@ -88,26 +89,42 @@ class AlertsApi:
             await self._sink.saved()
         return self._answer(request, posted)
 
-    async def _post_large(self, request: WebRequest, storing: Awaitable[Sequence[PostedAlerts]]) -> Response:
+    async def _post_large(self, request: WebRequest, timeout_ns: int) -> Response:
+        upload = request.upload
+        complaints: _Complaints = []
+        has_recent = False
+
+        def count(part: PostedAlerts) -> None:
+            nonlocal has_recent
+            has_recent = has_recent or part.has_recent
+            self._firing += part.firing
+            self._resolved += part.resolved
+            self._invalid += len(part.complaints or ())
+            if upload is None or not complaints:  # The answer to an upload could have any length.
+                complaints.extend(part.complaints or ())
+
+        body, read_on = (bytes(request.body), None) if upload is None else (b"", upload.read_on)
         try:
-            posted = await storing
+            await self._sink.post_in_parts(body, timeout_ns, count, read_on)
+        except UploadBrokenOff as broken:
+            return text_error(broken.status, broken.text.decode())
         except _BODY_ERRORS as error:
             self._note_invalid(request, _reason(error))
             raise _refusal(error) from None
-        if any(part.has_recent for part in posted):
+        if has_recent:
             await self._sink.saved()
-        return self._answer(request, *posted)
+        return self._complain(request, complaints) if complaints else Response(200)
 
-    def _answer(self, request: WebRequest, *posted: PostedAlerts) -> Response:
-        texts: list[str] = []
-        for part in posted:
-            self._firing += part.firing
-            self._resolved += part.resolved
-            for text, name in part.complaints or ():
-                texts.append(text if name is None else text + quote(name))
-        if not texts:
+    def _answer(self, request: WebRequest, posted: PostedAlerts) -> Response:
+        self._firing += posted.firing
+        self._resolved += posted.resolved
+        if not posted.complaints:
             return Response(200)
-        self._invalid += len(texts)
+        self._invalid += len(posted.complaints)
+        return self._complain(request, posted.complaints)
+
+    def _complain(self, request: WebRequest, complaints: _Complaints) -> Response:
+        texts = [text if name is None else text + quote(name) for text, name in complaints]
         self._note_invalid(request, texts[0])
         return json_response(400, "\n".join(texts))
 

@@ -22,6 +22,7 @@ from amfast.web.server.context import ServerContext
 from amfast.web.server.request_reader import RequestReader
 from amfast.web.server.sockets import ip_of
 from amfast.web.server.streaming import ResponseStream, close_parts, cut
+from amfast.web.upload import Upload
 
 if TYPE_CHECKING:
     from typing import TypeAlias
@@ -30,8 +31,9 @@ if TYPE_CHECKING:
 
 _JOIN_BYTES_MAX: Final = 65_536
 _CONTINUE: Final = b"HTTP/1.1 100 Continue\r\n\r\n"
-_UNREAD_BODY: Final = b"..."
-"""This stands for the body of a request that is judged by its head."""
+_BREAKS_OFF: Final = refusal(400, "the request breaks off")
+_OWN_LIMITS: Final = frozenset((408, 413, 503))
+"""Alertmanager would take a request that is refused with one of these."""
 _TLS_HANDSHAKE: Final = 0x16
 _WRONG_PROTOCOL: Final = "Connection with the wrong protocol"
 MAYBE_GOSSIP: Final = "If it is a node, its --cluster.peer needs the gossip port, 9094 by default"
@@ -109,6 +111,8 @@ class ServerConnection(RequestReader):
 
     def connection_lost(self, exc: Exception | None) -> None:  # noqa: ARG002
         self._context.connections.discard(self)
+        if self._upload is not None or (self._io.in_message and not self._io.ignores_input):
+            self._drop_request(_BREAKS_OFF)
         self._io.close()
         self._release(self._held_bytes)
         self._drop_body_buffer()
@@ -127,7 +131,9 @@ class ServerConnection(RequestReader):
         """Keep the socket open for an answer under way: a client may close its half after asking."""
         has_tls = self._transport.get_extra_info("sslcontext") is not None
         if self._io.in_message and self._screening is None and not has_tls:
-            self._refuse(refusal(400, "the request breaks off"))
+            self._refuse(_BREAKS_OFF)
+        elif self._io.in_message and not self._io.ignores_input:
+            self._drop_request(_BREAKS_OFF)
         self._io.ignores_input = True
         if self._answering is None and self._stream is None and not self._waiting:
             return False
@@ -158,6 +164,9 @@ class ServerConnection(RequestReader):
         return not (is_busy or self._waiting or self._ending or self._is_last)
 
     def on_request(self, request: WebRequest, size: int) -> None:
+        # A refusal reports the head that was read last, and this one has not passed through the reader.
+        self._method, self._target, self._headers = request.method, request.target, request.headers
+        self._headers_done = True
         if self._hold(size):
             self._body_bytes = 0
             self._take(request)
@@ -190,11 +199,6 @@ class ServerConnection(RequestReader):
             self._screening.add_done_callback(lambda done: self._screen_again(request, done))
             self.tune_reading()
 
-    def _unread_request(self) -> WebRequest:
-        request = WebRequest(self._method, self._target, self._headers, _UNREAD_BODY)
-        request.client = cast("WebClient", self._io.client)
-        return request
-
     def _screen_again(self, request: WebRequest, screening: asyncio.Future[object]) -> None:
         self._screening = None
         if screening.cancelled():
@@ -210,15 +214,28 @@ class ServerConnection(RequestReader):
 
     def _refuse(self, response: Response) -> None:
         if not self._io.ignores_input:
-            self._io.ignores_input = self._refused = True
-            self._io.in_message = False
-            self._body = b""
-            self._drop_body_buffer()
+            self._refused = True
+            is_with_handler = self._upload is not None
+            self._drop_request(response)
+            if not is_with_handler:
+                self._take(response)
+
+    def _drop_request(self, refused_with: Response) -> None:
+        """Give up the request that is being read, and all further input."""
+        # The sockets take a short body at once. A sender may give up on a longer one because the node is slow.
+        is_given_up = refused_with is _BREAKS_OFF and self._is_long
+        self._io.ignores_input = True
+        self._io.in_message = False
+        self._body = b""
+        self._drop_body_buffer()
+        if self._upload is None:
             self._release(self._body_bytes)
-            self._body_bytes = 0
-            if response.status in (413, 503):
-                self._context.on_over_limit(self._unread_request(), response.status)
-            self._take(response)
+        else:
+            self._upload.break_off(refused_with.status, refused_with.body)
+            self._upload = None
+        self._body_bytes = 0
+        if self._headers_done and (is_given_up or refused_with.status in _OWN_LIMITS):
+            self._context.on_lost(self._unread_request(), refused_with.status)
 
     @property
     def _is_free(self) -> bool:
@@ -283,6 +300,8 @@ class ServerConnection(RequestReader):
         """Keep reading unless much output is pending, so that a disconnect is noticed even during a response."""
         is_busy = self._answering is not None or self._stream is not None
         owes_much = self._write_paused or self._waiting or (is_busy and self._io.in_message)
+        if self._upload is not None:
+            owes_much = not self._upload.is_wanted
         should_read = self._ending or (not owes_much and self._screening is None)
         if should_read != self._reading and not self._transport.is_closing():
             self._reading = should_read
@@ -293,7 +312,7 @@ class ServerConnection(RequestReader):
 
     def _write(self, request: WebRequest | None, response: Response) -> None:
         if request is not None:
-            self._release(len(request.body))
+            self._release(len(request.body) if request.upload is None else self._end_upload(request.upload))
         self._request = request
         self._sending = response
         if self._transport.is_closing():
@@ -321,6 +340,16 @@ class ServerConnection(RequestReader):
         else:
             self._transport.writelines((head, response.body))
         self._written(keep_alive=keep_alive)
+
+    def _end_upload(self, upload: Upload) -> int:
+        """Return how many bytes an upload held when it got its answer. If that is early, the connection ends."""
+        if upload.is_complete:
+            return upload.held_bytes
+        upload.break_off(_BREAKS_OFF.status, _BREAKS_OFF.body)
+        self._upload = None
+        self._io.in_message = False
+        self._io.ignores_input = self._refused = self._is_last = True
+        return self._held_bytes
 
     def _written(self, *, keep_alive: bool) -> None:
         """Finish a response whose bytes are all with the transport."""
@@ -401,7 +430,10 @@ class ServerConnection(RequestReader):
         self._drop_body_buffer()
         self._waiting.clear()
         if self._refused and self._transport.can_write_eof() and not self._transport.is_closing():
-            self._transport.write_eof()
+            try:
+                self._transport.write_eof()
+            except OSError:  # The peer has closed, and has answered the refusal with a reset.
+                self._transport.abort()
             self.tune_reading()
         elif not self._transport.is_closing():  # asyncio's TLS transport must not be closed twice.
             self._transport.close()
@@ -449,12 +481,18 @@ class ServerConnection(RequestReader):
             elif waited_us > bounds.WRITE_TIMEOUT_US:
                 cut(self._transport)
         elif self._answering is not None or self._stream is not None:
-            return
+            self._check_upload(now_us)
         elif self._ending:
             if waited_us > bounds.LINGER_US:
                 self._transport.abort()
         elif not self._waiting:
             self._check_peer(waited_us)
+
+    def _check_upload(self, now_us: int) -> None:
+        if (upload := self._upload) is not None and upload.is_wanted:
+            self._check_body(now_us - self._since_us, self._body_bytes)
+            # A body that has come quickly so far would otherwise be awaited for hours.
+            self._check_body(now_us - self._wanted_us, upload.held_bytes)
 
     def _check_peer(self, waited_us: int) -> None:
         if not self._io.in_message:
@@ -464,10 +502,13 @@ class ServerConnection(RequestReader):
                 self._end()
             self._is_last = waited_us > bounds.IDLE_NOTICE_US
             return
-        allowed_us = bounds.HEADER_TIMEOUT_US
         if self._headers_done:
-            allowed_us = bounds.BODY_TIMEOUT_US + self._body_bytes * 1_000_000 // bounds.BODY_BYTES_PER_S
-        if waited_us > allowed_us:
+            self._check_body(waited_us, self._body_bytes)
+        elif waited_us > bounds.HEADER_TIMEOUT_US:
+            self._refuse(refusal(408))
+
+    def _check_body(self, waited_us: int, body_bytes: int) -> None:
+        if waited_us > bounds.BODY_TIMEOUT_US + body_bytes * 1_000_000 // bounds.BODY_BYTES_PER_S:
             self._refuse(refusal(408))
 
 

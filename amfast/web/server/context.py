@@ -43,15 +43,16 @@ class ServerContext(ServerShared):
 
     __slots__ = (
         "_refusals",
+        "affordable_bytes",
         "answer_heads",
         "bodies_bytes",
         "clock",
         "connected",
         "connections",
-        "free_bytes",
         "handler",
         "log",
-        "on_over_limit",
+        "on_lost",
+        "posts_alerts",
         "screen",
         "settings",
         "still_allows",
@@ -62,8 +63,9 @@ class ServerContext(ServerShared):
     ) -> None:
         self.settings = settings
         self.screen: Screen = lambda _request, _held_bytes: None
-        self.on_over_limit: Callable[[WebRequest, int], None] = lambda _request, _status: None
-        self.free_bytes: Callable[[], int] = lambda: sys.maxsize
+        self.posts_alerts: Callable[[WebRequest], bool] = lambda _request: False
+        self.on_lost: Callable[[WebRequest, int], None] = lambda _request, _status: None
+        self.affordable_bytes: Callable[[], int] = lambda: sys.maxsize
         self.still_allows: Callable[[WebRequest], bool] = lambda _request: True
         self.answer_heads = AnswerHeads(clock, tuple if settings is None else settings.headers)
         super().__init__(

@@ -26,7 +26,7 @@ CHECK_INTERVAL_S: Final = 5.0
 class Server:
     """Serves one handler on any number of addresses."""
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - all are keywords
         self,
         handler: Handler,
         *,
@@ -35,20 +35,22 @@ class Server:
         settings: WebSettings | None = None,
         still_allows: Callable[[WebRequest], bool] = lambda _request: True,
         screen: Screen = lambda _request, _held_bytes: None,
-        on_over_limit: Callable[[WebRequest, int], None] = lambda _request, _status: None,
-        free_bytes: Callable[[], int] = lambda: sys.maxsize,
+        posts_alerts: Callable[[WebRequest], bool] = lambda _request: False,
+        on_lost: Callable[[WebRequest, int], None] = lambda _request, _status: None,
+        affordable_bytes: Callable[[], int] = lambda: sys.maxsize,
     ) -> None:
         """``settings`` are those of ``--web.config.file``, if any. Passwords are checked by the handler.
 
-        A long response is cut when ``still_allows`` no longer holds for its request. ``on_over_limit`` gets each
-        request whose body is too large or finds no room, and the status of its refusal. ``free_bytes`` measures how
-        much memory the process may still take.
+        A long response is cut when ``still_allows`` no longer holds for its request. The handler reads a long body
+        itself if the request ``posts_alerts``. ``on_lost`` gets each request whose body is too large or too slow, finds
+        no room or breaks off, and the status of its refusal. ``affordable_bytes`` measures the room for bodies.
         """
         self._context = ServerContext(handler, clock, log, settings)
         self._context.still_allows = still_allows
         self._context.screen = screen
-        self._context.free_bytes = free_bytes
-        self._context.on_over_limit = on_over_limit
+        self._context.posts_alerts = posts_alerts
+        self._context.affordable_bytes = affordable_bytes
+        self._context.on_lost = on_lost
         self._clock = clock
         self._log = log
         self.has_tls = settings is not None and settings.has_tls

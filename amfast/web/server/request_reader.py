@@ -1,4 +1,4 @@
-"""Parses the bytes of a connection into whole requests and refusals.
+"""Parses the bytes of a connection into requests and refusals. Only a long post of alerts is passed on unfinished.
 
 The parser is llhttp, through ``httptools``. A head that it has parsed before is not parsed again
 (:mod:`amfast._ext.http.request_heads`), and the body after such a head reaches the handler without a copy.
@@ -15,8 +15,18 @@ import httptools
 from amfast._ext.http.http_protocol import ConnectionIO
 from amfast.model.lazy_regex import lazy_regex
 from amfast.web import bounds
-from amfast.web.message import Handler, RequestTarget, Response, WebClient, WebRequest, parse_target, refusal
+from amfast.web.message import (
+    ArrivingRequest,
+    Handler,
+    RequestTarget,
+    Response,
+    WebClient,
+    WebRequest,
+    parse_target,
+    refusal,
+)
 from amfast.web.server.context import ServerContext
+from amfast.web.upload import Upload
 
 _FRAMING_RATIO: Final = 16
 """Each byte of a body may come with this many bytes of chunk framing."""
@@ -25,6 +35,9 @@ _BIG_BODY: Final = Response(
     b"413 Request Entity Too Large: a body has at most %d MiB" % (bounds.BODY_BYTES_MAX >> 20),
     close=True,
 )
+_BIG_UPLOAD: Final = refusal(413, f"a post of alerts has at most {bounds.UPLOAD_BYTES_MAX >> 30} GiB")
+_UNREAD_BODY: Final = b"..."
+"""This stands for the body of a request that is judged or handled by its head."""
 _BIG_HEAD: Final = refusal(
     431,
     f"request line and headers have at most {bounds.HEADER_BYTES_MAX >> 20} MiB and {bounds.HEADER_COUNT_MAX} headers",
@@ -76,7 +89,9 @@ class RequestReader(asyncio.BufferedProtocol):
         "_replaying",
         "_since_us",
         "_target",
+        "_upload",
         "_url",
+        "_wanted_us",
         "buffer_updated",
         "get_buffer",
     )
@@ -93,6 +108,10 @@ class RequestReader(asyncio.BufferedProtocol):
         self._since_us = context.clock.monotonic_us()
         self._held_bytes = 0
         self._body_bytes = 0
+        self._upload: Upload | None = None
+        """The handler has the request that is being read, and gets its body through this."""
+        self._wanted_us = 0
+        """When the handler has last asked for more of it."""
         self._url = b""
         self._headers: list[tuple[bytes, bytes]] = []
         self._body: bytes | bytearray = b""
@@ -123,6 +142,10 @@ class RequestReader(asyncio.BufferedProtocol):
         """Refuse the request that is being read if its head shows that it may not pass."""
         raise NotImplementedError
 
+    def tune_reading(self) -> None:
+        """Pause or resume reading."""
+        raise NotImplementedError
+
     # Known heads
 
     def on_partial_body(self, head: KnownHead, start: int, end: int, whole: int) -> None:
@@ -131,12 +154,17 @@ class RequestReader(asyncio.BufferedProtocol):
         self._headers_done = True
         self._method, self._target, self._headers, _ = head
         self._announced_bytes = whole - start
+        pad = self._context.pad
+        if self._announced_bytes > bounds.LARGE_BODY_BYTES and self._posts_alerts():
+            self._replay_head(b"Content-Length: %d\r\n" % self._announced_bytes)
+            self._judge_length()
+            self._parse(memoryview(pad)[start:end])
+            return
         if self._announced_bytes > bounds.BODY_BYTES_MAX:
             self._refuse(_BIG_BODY)
             return
         if not self._hold(end - start):
             return
-        pad = self._context.pad
         lent = self._context.lend_pad() if whole <= len(pad) else None
         if lent is not None:
             self._io.body_buffer = BodyBuffer(head, lent, start, end, whole, is_lent=True)
@@ -154,7 +182,7 @@ class RequestReader(asyncio.BufferedProtocol):
         self._io.body_buffer = None
         self._io.in_message = False
         self._release(self._body_bytes)
-        self._body_bytes = 0
+        self._body_bytes = self._announced_bytes = 0
         try:
             with memoryview(buffer.data)[buffer.start : buffer.whole] as body:
                 self._io.handle(buffer.head, body)
@@ -258,9 +286,13 @@ class RequestReader(asyncio.BufferedProtocol):
         """
         self._parser = self._new_parser()
         if self._body_framing and not self._io.ignores_input:
-            self._replaying = True
-            self._parser.feed_data(b"POST / HTTP/1.1\r\n" + self._body_framing + b"\r\n")
-            self._replaying = False
+            self._replay_head(self._body_framing)
+
+    def _replay_head(self, framing: bytes) -> None:
+        """Prepare the parser for a body whose head it has not seen."""
+        self._replaying = True
+        self._parser.feed_data(b"POST / HTTP/1.1\r\n" + framing + b"\r\n")
+        self._replaying = False
 
     # Callbacks of the parser
 
@@ -319,7 +351,8 @@ class RequestReader(asyncio.BufferedProtocol):
             self._body_framing = b"".join(b"%b: %b\r\n" % header for header in framing)
         self._read_target()
         is_unusual = any(name in _UNUSUAL for name, _ in headers)
-        self._read_length()
+        self._announced_bytes = int(self._length_seen.lstrip(b"0") or b"0")
+        self._judge_length()
         if is_unusual and not self._is_http10 and not self._io.ignores_input:
             self._read_unusual()
         self._is_usual = (
@@ -336,27 +369,60 @@ class RequestReader(asyncio.BufferedProtocol):
             return
         if not self._hold(len(body)):
             return
+        if self._upload is not None:
+            self._upload.add(body)
+            return
         if self._body_bytes == len(body):
             self._body = body
         else:
             if isinstance(self._body, bytes):
                 self._body = bytearray(self._body)
             self._body += body
+        if self._is_screened and self._is_large and self._posts_alerts():
+            self._begin_upload()
 
     def on_message_complete(self) -> None:
         self._parser.set_dangerous_leniencies(lenient_optional_cr_before_lf=True)
         if self._io.ignores_input or (self._body_framing and self._parser.should_upgrade()):
             return
         self._io.in_message = False
-        self._raw_bytes = self._body_bytes = 0
+        self._raw_bytes = self._body_bytes = self._announced_bytes = 0
+        self._io.ignores_input = not self._keep_alive
+        if self._upload is not None:
+            self._upload.complete()
+            self._upload = None
+            return
         body = self._body if isinstance(self._body, bytes) else memoryview(self._body)
         request = WebRequest(
             self._method, self._target, self._headers, body, self._keep_alive, self._is_http10, self._answers
         )
         request.client = cast("WebClient", self._io.client)
         self._body = b""
-        self._io.ignores_input = not self._keep_alive
         self._take(request)
+
+    # Uploads
+
+    def _unread_request(self, kind: type[WebRequest] = WebRequest) -> WebRequest:
+        request = kind(
+            self._method, self._target, self._headers, _UNREAD_BODY, self._keep_alive, self._is_http10
+        )
+        request.client = cast("WebClient", self._io.client)
+        return request
+
+    def _posts_alerts(self) -> bool:
+        return self._method == "POST" and self._context.posts_alerts(self._unread_request())
+
+    def _begin_upload(self) -> None:
+        request = self._unread_request(ArrivingRequest)
+        request.upload = self._upload = Upload(self._on_wanted)
+        self._upload.add(self._body)
+        self._body = b""
+        self._take(request)
+
+    def _on_wanted(self, released_bytes: int) -> None:
+        self._release(released_bytes)
+        self._wanted_us = self._context.clock.monotonic_us()
+        self.tune_reading()
 
     # State and memory of a request
 
@@ -395,11 +461,15 @@ class RequestReader(asyncio.BufferedProtocol):
         else:
             self._target = target
 
-    def _read_length(self) -> None:
-        self._announced_bytes = int(self._length_seen.lstrip(b"0") or b"0")
+    def _judge_length(self) -> None:
+        if self._io.ignores_input:
+            return
         if self._announced_bytes > bounds.BODY_BYTES_MAX:
-            self._refuse(_BIG_BODY)
-        elif self._announced_bytes > bounds.PAD_BYTES:
+            if not (self._is_large and self._posts_alerts()):
+                self._refuse(_BIG_BODY)
+            elif self._announced_bytes > bounds.UPLOAD_BYTES_MAX:
+                self._refuse(_BIG_UPLOAD)
+        if self._announced_bytes > bounds.PAD_BYTES:
             self._screen()
 
     def _read_unusual(self) -> None:
@@ -416,6 +486,14 @@ class RequestReader(asyncio.BufferedProtocol):
             if not self._io.ignores_input:
                 self._owe_continue()
 
+    @property
+    def _is_long(self) -> bool:
+        return max(self._announced_bytes, self._body_bytes) > bounds.PAD_BYTES
+
+    @property
+    def _is_large(self) -> bool:
+        return max(self._announced_bytes, self._body_bytes) > bounds.LARGE_BODY_BYTES
+
     def _hold(self, body_bytes: int) -> bool:
         """Count received bytes of a body and refuse the request above the limits. Returns whether they may be kept."""
         self._body_bytes += body_bytes
@@ -425,22 +503,22 @@ class RequestReader(asyncio.BufferedProtocol):
         is_long = self._announced_bytes > bounds.PAD_BYTES or self._body_bytes > bounds.PAD_BYTES
         if is_long or all_bytes > bounds.UNSCREENED_BYTES_MAX:
             self._screen()
-        if self._body_bytes > bounds.BODY_BYTES_MAX:
+        own_bytes = self._body_bytes if self._upload is None else self._upload.held_bytes + body_bytes
+        if own_bytes > bounds.BODY_BYTES_MAX:
             self._refuse(_BIG_BODY)
-        elif all_bytes > bounds.BODIES_BYTES_MAX or (
-            all_bytes > bounds.LARGE_BODY_BYTES and not self._has_room(all_bytes)
-        ):
-            self._refuse(refusal(503))
+        elif self._body_bytes > bounds.UPLOAD_BYTES_MAX:
+            self._refuse(_BIG_UPLOAD)
+        else:
+            # The other half of the room is left to the posts of Prometheus.
+            needed_bytes = 2 * all_bytes if is_long and self._is_large else all_bytes
+            if needed_bytes > bounds.BODIES_BYTES_MAX or (
+                needed_bytes > bounds.UNSCREENED_BYTES_MAX and needed_bytes > self._context.affordable_bytes()
+            ):
+                self._refuse(refusal(503))
         return not self._io.ignores_input
 
-    def _has_room(self, all_bytes: int) -> bool:
-        """Whether the bodies of all connections may take so much. A large body is refused before a small one is."""
-        if self._body_bytes > bounds.LARGE_BODY_BYTES:
-            affordable_bytes = self._context.free_bytes() // bounds.LARGE_BODY_COPIES
-            return all_bytes <= min(bounds.LARGE_BODIES_BYTES_MAX, affordable_bytes)
-        return all_bytes <= bounds.UNSCREENED_BYTES_MAX or all_bytes <= self._context.free_bytes()
-
     def _release(self, body_bytes: int) -> None:
+        body_bytes = min(body_bytes, self._held_bytes)  # A lost connection has released everything.
         self._held_bytes -= body_bytes
         self._context.bodies_bytes -= body_bytes
 

@@ -9,9 +9,9 @@ from collections.abc import Callable, Sequence
 
 import pytest
 
-from amfast._ext.alerts.alert_parser import AlertParser, BodyEmpty, BodyError
+from amfast._ext.alerts.alert_parser import AlertParser, BodyEmpty, BodyError, PostedAlerts
 from amfast._ext.alerts.table import Table
-from amfast.alerts.store import ALERTS_MAX, PART_EFFORT, part_of
+from amfast.alerts.store import PART_EFFORT, part_of
 from amfast.model.alert import Alert
 from amfast.runtime.slices import STEP_ITEMS
 from amfast.web.message import Response, WebRequest, parse_target
@@ -117,7 +117,8 @@ def test_a_body_in_parts_is_stored_as_the_whole_and_others_have_turns() -> None:
                 turns += 1
 
         counting = asyncio.ensure_future(count_turns())
-        posted = await parts.post_in_parts(body, FAR_NS)
+        posted: list[PostedAlerts] = []
+        await parts.post_in_parts(body, FAR_NS, posted.append)
         counting.cancel()
         assert turns >= len(posted) > max(5, len(body) // PART_EFFORT)
         assert stored(parts) == stored(whole)
@@ -156,13 +157,48 @@ def test_one_wrong_alert_keeps_a_large_body_from_being_stored(spoil: Callable[[b
     assert large.body.replace(b"8000", b"1") == small.body
 
 
-def test_a_body_with_one_alert_too_many_is_refused_whole() -> None:
+ODD = (
+    b' [ {"labels":{"a":"\\ud83d\\ude00 \xc3\xa9,]"},"x":[-1.5e3,true,null,{}]} ,\n'
+    b'{"labels":{"a":"2"},"endsAt":"2090-01-01T00:00:00Z"},{"labels":{}},{"labels":{"a":"3"}} ] behind it'
+)
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        ODD,
+        ODD.replace(b'"3"', b"3"),
+        ODD.replace(b'{"labels":{}}', b"{}"),
+        ODD.replace(b'{"labels":{}}', b"123"),
+        ODD.replace(b"} ] b", b"},] b"),
+        ODD.replace(b"true", b"trux"),
+        ODD.partition(b"] b")[0],
+        b"  null ",
+        b" [  ] ",
+        b" 123",
+        b"   ",
+    ],
+)
+def test_a_body_that_arrives_in_pieces_ends_as_the_whole_wherever_it_is_cut(body: bytes) -> None:
+    async def outcome(clock: VirtualClock, *pieces: bytes) -> object:
+        store, rest = make_store(clock), list(pieces[1:])
+        posted: list[PostedAlerts] = []
+
+        async def read_on(_kept_bytes: int) -> bytes:
+            return rest.pop(0) if rest else b""
+
+        try:
+            await store.post_in_parts(pieces[0], FAR_NS, posted.append, read_on if rest else None)
+        except ValueError as error:
+            return repr(error)
+        assert not rest
+        return [one.labels for one in store], [one for part in posted for one in part.complaints or ()]
+
     async def main(clock: VirtualClock) -> None:
-        store = make_store(clock)
-        body = b"[" + b",".join([b'{"labels":{"a":"1"}}'] * (ALERTS_MAX + 1)) + b"]"
-        with pytest.raises(BodyError, match=f"more than {ALERTS_MAX}"):
-            await store.post_in_parts(body, FAR_NS)
-        assert not stored(store)
+        whole = await outcome(clock, body)
+        for at in range(len(body)):
+            assert await outcome(clock, body[:at], body[at:]) == whole, at
+        assert await outcome(clock, *(bytes([byte]) for byte in body)) == whole
 
     run_virtual(main)
 

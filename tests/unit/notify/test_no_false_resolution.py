@@ -2,6 +2,7 @@
 
 import pytest
 
+from amfast.web.message import WebClient, WebRequest, parse_target
 from tests.support.nodes import Nodes
 
 ROUTE = """
@@ -224,3 +225,69 @@ def test_a_resolution_from_a_sender_goes_out_although_the_node_is_then_cut_off(t
     resolve(three, A, only=0)
     three.pass_s(31)
     assert said(three) == [(1, 0), (0, 1)]
+
+
+# Posts that a node has lost
+
+
+def lose_posts(nodes: Nodes, seconds: int, node: int = 0) -> None:
+    """Have the server of a node refuse a sender's post once a minute."""
+    request = WebRequest("POST", parse_target(b"/api/v2/alerts"), [], b"...")
+    request.client = WebClient("10.0.0.1")
+    for _ in range(0, seconds, 60):
+        nodes.loop.at(nodes.loop.now_us, nodes.nodes[node].app._server._context.on_lost, request, 413)
+        nodes.pass_s(60)
+
+
+@pytest.mark.parametrize(("count", "to"), [(1, 0), (3, 0), (3, 2)])
+def test_no_member_resolves_alerts_while_the_posts_of_their_sender_are_lost(count, to):
+    with Nodes(ROUTE, nodes=count) as nodes:
+        repeat(nodes, 180, A, B, to=(to,))
+        lose_posts(nodes, 1200, to)
+        _, (about,) = nodes.explain("pod=a")
+        assert "lost a request with alerts" in " ".join(about["sentences"])
+        repeat(nodes, 600, A, B, to=(to,))
+        assert said(nodes) == [(2, 0)]
+
+
+def test_the_resolution_comes_when_no_post_has_been_lost_for_the_life_of_a_report(three):
+    lose_posts(three, 600, 2)
+    lost_s = three.now_s - 60
+    three.pass_s(600)
+    (waited_s,) = resolutions_s(three, lost_s)
+    assert LIFE_S <= waited_s <= LIFE_S + 1
+
+
+def test_posts_that_are_lost_for_good_hold_it_for_an_hour(three):
+    ends_s = three.now_s - 60 + LIFE_S
+    lose_posts(three, 4200)
+    (waited_s,) = resolutions_s(three, ends_s)
+    assert 3599 < waited_s <= 3601
+
+
+def test_a_lost_post_is_remembered_over_a_restart_of_another_member(three):
+    lose_posts(three, 300, 2)
+    three.restart(0)
+    assert three.nodes[0].app.store.unconfirmed.lost_posts() is not None
+
+
+def test_a_posted_resolution_does_not_wait_for_lost_posts(three):
+    lose_posts(three, 60)
+    resolve(three, A)
+    lose_posts(three, 60)
+    assert said(three) == [(1, 0), (0, 1)]
+
+
+def test_an_alert_that_was_reported_after_the_last_lost_post_runs_out_as_ever(three):
+    lose_posts(three, 60)
+    repeat(three, 60, A)
+    three.pass_s(LIFE_S - 60 + 31)
+    assert said(three) == [(1, 0), (0, 1)]
+
+
+def test_an_alert_that_ran_out_before_the_first_lost_post_is_resolved_at_its_flush():
+    with Nodes(ROUTE.replace("30s", "10m")) as nodes:
+        repeat(nodes, 120, A)
+        nodes.pass_s(LIFE_S)
+        lose_posts(nodes, 300)
+        assert said(nodes) == [(1, 0), (0, 1)]

@@ -46,7 +46,7 @@ def test_the_texts_of_too_many_matchers_are_not_looked_at(monkeypatch):
 @pytest.mark.parametrize(
     ("count", "last", "status", "reason"),
     [
-        (30_000, {}, 400, "more than 10000 alerts"),
+        (60_000, {}, 422, "60000.labels"),
         (9000, {"labels": {"a": 1}}, 400, "cannot unmarshal number"),
         (9000, {}, 422, "9000.labels"),
     ],
@@ -55,7 +55,6 @@ def test_a_large_body_that_is_refused_is_never_read_whole(
     tmp_path, monkeypatch, caplog, count, last, status, reason
 ):
     node = RunningNode(tmp_path, monkeypatch, caplog)
-    monkeypatch.setattr(store, "ALERTS_MAX", 10_000)
 
     async def work():
         await node.start()

@@ -151,7 +151,8 @@ def test_millions_of_tiny_values_that_nobody_wants_are_passed_over(value: str) -
 def test_millions_of_labels_or_alerts_are_refused_before_they_take_memory() -> None:
     labels = ",".join(f'"{number:x}":""' for number in range(250_001))
     assert "holds more than 250000 labels" in refusal('[{"labels":{' + labels + "}}]").message
-    assert "holds more than 250000 alerts" in refusal("[" + ",".join(["{}"] * 250_001) + "]").message
+    with pytest.raises(ValueError, match="holds more than 250000 alerts"):
+        make_store(FixedClock()).post_copies(b"[" + b",".join([b"{}"] * 250_001) + b"]")
 
 
 @pytest.mark.timeout(30)

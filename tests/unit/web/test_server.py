@@ -646,6 +646,6 @@ def test_a_large_body_is_refused_while_memory_is_short_and_a_small_one_is_not(se
         head = b"POST / HTTP/1.1\r\nHost: a\r\nContent-Length: %d\r\nConnection: close\r\n\r\n" % size
         return parse_answer(exchange(server.port, head + b"x" * size)).status
 
-    assert status_of(2 << 20) == 200
-    server.server._context.free_bytes = lambda: 4 << 20
-    assert (status_of(2 << 20), status_of(1 << 20)) == (503, 200)
+    assert status_of(3 << 20) == 200
+    server.server._context.affordable_bytes = lambda: 0
+    assert (status_of(3 << 20), status_of(1 << 20)) == (503, 200)
