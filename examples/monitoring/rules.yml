@@ -189,3 +189,16 @@ groups:
       description: >-
         Nobody is told of those, and other alerts are notified as usual. Correct the rule that makes them, drop them
         with alert_relabel_configs, or give the node more memory.
+
+- name: senders  # Prometheus has to scrape itself for this
+  rules:
+  - alert: PrometheusDropsAlerts
+    # Where the counter has a series for each node, what only some of them miss is not lost.
+    expr: min without (alertmanager) (increase(prometheus_notifications_dropped_total[5m])) > 0
+    labels: {severity: critical}
+    annotations:
+      summary: Prometheus drops alerts before they reach any node
+      description: >-
+        Nobody is told of those from {{ $labels.instance }}, or they are notified as resolved while they fire. Its log says
+        whether its queue was full or no node answered. For a full queue, raise --alertmanager.notification-queue-capacity,
+        or correct the rule that makes so many alerts.

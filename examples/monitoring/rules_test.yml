@@ -229,3 +229,19 @@ tests:
     eval_time: 120m
     exp_samples:
     - {labels: '{alertname="AmfastNotificationsDuplicated"}', value: 1}
+
+- name: one Prometheus drops alerts, one did long ago, and one misses only a node that is down
+  interval: 1m
+  input_series:
+  - {series: 'prometheus_notifications_dropped_total{job="prometheus", instance="a"}', values: '0x10 5000+5000x4 25000x10'}
+  - {series: 'prometheus_notifications_dropped_total{job="prometheus", instance="b"}', values: '5000x25'}
+  - {series: 'prometheus_notifications_dropped_total{job="prometheus", instance="c", alertmanager="am1"}', values: '0+40x25'}
+  - {series: 'prometheus_notifications_dropped_total{job="prometheus", instance="c", alertmanager="am2"}', values: '0x25'}
+  promql_expr_test:
+  - {expr: ALERTS, eval_time: 10m, exp_samples: []}
+  - expr: ALERTS
+    eval_time: 11m
+    exp_samples:
+    - labels: 'ALERTS{alertname="PrometheusDropsAlerts", alertstate="firing", instance="a", job="prometheus", severity="critical"}'
+      value: 1
+  - {expr: ALERTS, eval_time: 25m, exp_samples: []}
