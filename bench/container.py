@@ -64,6 +64,12 @@ class Container:
         self._watcher.join()
         self._machine.end(self.node.pid, signal.SIGKILL)
 
+    def stop(self) -> None:
+        """End the node in order, so that it writes its files."""
+        self._is_over.set()
+        self._watcher.join()
+        self._machine.end(self.node.pid, signal.SIGTERM)
+
     def wait_for_start(self) -> None:
         """Return when the node is ready, or has died at its start. Raises TimeoutError."""
         wait_for(lambda: bool(self.kills or get(self.node, "/-/ready")), READY_TIMEOUT_S)

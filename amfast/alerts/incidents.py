@@ -2,26 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import Final
 
 from amfast._ext.alerts import incidents
 from amfast._ext.alerts.table import StoredAlert, Table
+from amfast.memory.budget import MemoryBudget
+from amfast.memory.log_room import ENTRY_BYTES
 from amfast.model.incident import QUIET_S, Incident
 from amfast.model.timestamp import NS
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import batches
 
 ROWS_PER_FRAME: Final = 5000
-SET_ASIDE_WHEN_SHORT: Final = 10_000
-"""While memory is short, no more incidents are taken over for alerts that the node lacks, such as refused ones."""
 
 
 class Incidents:
     """Looks incidents up, and exchanges them with the file of alerts and with peers."""
 
-    def __init__(self, table: Table, clock: Clock, is_memory_short: Callable[[], bool] = bool) -> None:
-        self._is_memory_short = is_memory_short
+    def __init__(self, table: Table, clock: Clock, budget: MemoryBudget) -> None:
+        self._budget = budget
         self._table = table
         self._clock = clock
         self._resolved_elsewhere: set[int] = set()
@@ -62,15 +61,12 @@ class Incidents:
     def merge(self, records: bytes, shift_ns: int = 0) -> int:
         """Take over a slice whose writer's clock is ``shift_ns`` behind. Raises ValueError.
 
-        Returns the number of alerts whose incidents began earlier than was known.
+        Returns the number of alerts whose incidents began earlier than was known. The incidents of alerts that the
+        node lacks are taken only as far as they are affordable. Each takes less than an entry of the log.
         """
-        set_aside = self._table.set_aside
-        kept = max(len(set_aside), SET_ASIDE_WHEN_SHORT)
-        count = incidents.merge(self._table, records, self._clock.now_ns() // 1000, shift_ns // 1000)
-        if len(set_aside) > kept and self._is_memory_short():
-            while len(set_aside) > kept:
-                set_aside.popitem()
-        return count
+        set_aside_max = max(self._budget.affordable_bytes() // ENTRY_BYTES, ROWS_PER_FRAME)
+        now_us = self._clock.now_ns() // 1000
+        return incidents.merge(self._table, records, now_us, shift_ns // 1000, set_aside_max)
 
     def dump_resolved(self, start: int) -> tuple[int, bytes]:
         """Write one slice of the incidents whose alerts a sender has resolved, as :meth:`dump` does."""

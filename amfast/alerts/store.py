@@ -103,7 +103,7 @@ class AlertStore:
         self.admission = Admission(
             self.table, budget or MemoryBudget(None, clock), clock, log, per_alertname_max
         )
-        self.incidents = Incidents(self.table, clock, self.admission.is_short)
+        self.incidents = Incidents(self.table, clock, budget or MemoryBudget(None, clock))
         self._per_alertname_max = per_alertname_max
         self._names_in_metrics = names_in_metrics
         self._saved_limit = 0

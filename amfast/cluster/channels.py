@@ -8,17 +8,20 @@ from __future__ import annotations
 import logging
 from collections import deque
 from collections.abc import Callable, Generator, Iterable, Iterator
+from itertools import islice
 from typing import Protocol
 
 from amfast._ext.codec.pb import (
+    SPLIT_RECORD_BYTES,
     decode_full_state,
     decode_part,
     encode_part,
     full_state_head,
+    whole_records,
 )
+from amfast.cluster.long_messages import ArrivingState
 from amfast.model.metric import Histogram
-from amfast.runtime.slices import STEP_BYTES, completed, exhaust
-from amfast.runtime.work_queue import WorkQueue
+from amfast.runtime.slices import STEP_BYTES, completed
 
 GOSSIP_BYTES_MAX = 700
 """A Part of up to half a packet travels by gossip. A longer one goes by TCP and is never passed on."""
@@ -40,6 +43,12 @@ STATE_BYTES_MAX = 20 << 20
 HEADS_BYTES_MAX = 1 << 10
 """This much room is kept for the headers that precede the parts of a full state."""
 
+_PART_TAG = _KEY_TAG = 1 << 3 | 2
+_DATA_TAG = 2 << 3 | 2
+_KEY_BYTES_MAX = 64
+_FIXED_BYTES = {1: 8, 5: 4}
+"""The sizes of protobuf's fixed numbers, by wire type."""
+
 
 class ReplicatedState(Protocol):
     """A state that a channel replicates."""
@@ -56,8 +65,55 @@ class ReplicatedState(Protocol):
         ...
 
 
-Merging = Callable[[memoryview], Iterator[None]]
-"""Merges as a :class:`ReplicatedState` does, a slice at each step. It raises ValueError before anything is merged."""
+class FloodedState(Protocol):
+    """A state that can do without some records, so that those give way when a message or the memory is short."""
+
+    def marshalling_ordinary(self) -> Iterator[bytes]:
+        """Yield the other records, as :meth:`ReplicatedState.marshalling` does."""
+        ...
+
+    def marshalling_flood(self) -> Iterator[bytes]:
+        """Yield the records that give way."""
+        ...
+
+    def takes_records(self, size: int, /) -> bool:
+        """Whether long records of this total size can be merged at once. Otherwise they are passed over."""
+        ...
+
+
+class _Rotation:
+    """Some records of a state. If they cannot be sent whole, each exchange goes on where the last one ended."""
+
+    def __init__(self, marshalling: Callable[[], Iterator[bytes]]) -> None:
+        self._marshalling = marshalling
+        self._next = 0
+
+    def gathering(self, room: int) -> Generator[None, None, list[bytes]]:
+        """Give the pieces from the next one on, up to the first that exceeds ``room``."""
+        pieces: list[bytes] = []
+        first, count = self._next, 0
+        for count, piece in enumerate(self._marshalling(), 1):
+            if count > first:
+                pieces.append(piece)
+                if (room := room - len(piece)) < 0:
+                    return pieces
+            yield
+        if first >= count:
+            self._next = first % max(count, 1)
+            return (yield from self.gathering(room)) if count else pieces
+        for piece in islice(self._marshalling(), first):
+            pieces.append(piece)
+            if (room := room - len(piece)) < 0:
+                break
+            yield
+        return pieces
+
+    def cut(self, pieces: list[bytes], room: int) -> None:
+        """Keep as many of the gathered pieces as fit into ``room``."""
+        length = _length(pieces)
+        while length > room:
+            length -= len(pieces.pop())
+        self._next += max(len(pieces), 1)  # A piece that never fits is skipped.
 
 
 class MessageCounts:
@@ -80,10 +136,14 @@ class MessageCounts:
 class Channel:
     """Sends the updates of one state."""
 
-    def __init__(self, key: str, state: ReplicatedState, channels: Channels, merging: Merging | None) -> None:
+    def __init__(
+        self, key: str, state: ReplicatedState, channels: Channels, flooded: FloodedState | None
+    ) -> None:
         self.key = key
         self.state = state
-        self.merging = merging
+        self._flooded = flooded
+        self.ordinary = _Rotation(flooded.marshalling_ordinary if flooded else state.marshalling)
+        self.flood = _Rotation(flooded.marshalling_flood if flooded else lambda: iter(()))
         head_bytes = len(encode_part(key, bytes(GOSSIP_BYTES_MAX))) - GOSSIP_BYTES_MAX
         self.record_bytes_max = GOSSIP_BYTES_MAX - head_bytes
         """Data of up to this length makes a Part that gossip carries."""
@@ -99,8 +159,6 @@ class Channel:
         self._channels = channels
         self._gossiped: deque[bytes] = deque(maxlen=BACKLOG_MESSAGES + 1)
         """These latest records go by gossip alone. It sends the newest first, so in a backlog they would come last."""
-        self._next = 0
-        """If the state is too large to be sent whole, the next exchange begins with the piece at this index."""
 
     def broadcast(self, data: bytes) -> None:
         """Send one delimited record to every member: by gossip if it is small enough, else by TCP.
@@ -142,17 +200,33 @@ class Channel:
         self.backlog_bytes -= len(data)
         return encode_part(self.key, bytes(data))
 
-    def part_of(self, pieces: list[bytes], room: int) -> list[bytes]:
-        """Return as many pieces as fit into ``room``. The next call continues after them, so all are sent in time."""
-        first = self._next % len(pieces)
-        part = []
-        for piece in pieces[first:] + pieces[:first]:
-            room -= len(piece)
-            if room < 0:
-                break
-            part.append(piece)
-        self._next = first + max(len(part), 1)  # A piece that never fits is skipped.
-        return part
+    def merging(self, state: ArrivingState, end: int) -> Iterator[None]:
+        """Merge the records up to a position as they arrive. Raises ValueError, and keeps those before the fault."""
+        split: list[bytes] = []
+        while left := end - state.position:
+            yield from state.filling(STEP_BYTES)
+            if not (size := whole_records(bytes(state.buffer[: min(left, STEP_BYTES)]))):
+                size = sum((yield from state.peeking_varint()))
+                if size > left:
+                    raise ValueError("a record goes past the end")
+                if not self._takes(_length(split) + size):
+                    self._merge_all(split)
+                    yield from state.skipping(size)
+                    continue
+            split.append((yield from state.taking(size)))
+            if size < SPLIT_RECORD_BYTES or self._flooded is None:
+                self._merge_all(split)
+                yield
+        self._merge_all(split)
+
+    def _takes(self, size: int) -> bool:
+        return size <= STATE_BYTES_MAX if self._flooded is None else self._flooded.takes_records(size)
+
+    def _merge_all(self, records: list[bytes]) -> None:
+        data = b"".join(records)
+        records.clear()
+        if data:
+            self.state.merge(data)
 
     def merge(self, data: bytes) -> None:
         """Merge an update, and pass it on once if it was news and is small. Raises ValueError.
@@ -173,8 +247,7 @@ class Channel:
 class Channels:
     """All channels of one node, in the order in which they were added.
 
-    ``gossip`` queues a Part for the packets. ``on_oversize`` is called when a channel has an update for TCP. A large
-    state is merged in steps by ``queue``, or at once if there is none.
+    ``gossip`` queues a Part for the packets. ``on_oversize`` is called when a channel has an update for TCP.
     """
 
     def __init__(
@@ -183,7 +256,6 @@ class Channels:
         on_oversize: Callable[[Channel], None],
         log: logging.Logger,
         may_warn: Callable[[], bool],
-        queue: WorkQueue | None = None,
         is_backlogged: Callable[[], bool] = bool,
     ) -> None:
         self.gossip = gossip
@@ -195,58 +267,43 @@ class Channels:
         self.update = MessageCounts()
         self._log = log
         self._may_warn = may_warn
-        self._queue = queue
-        self._merging: deque[Iterator[None]] = deque()
-        """These are the most recently received states. Some of them may still be merging."""
 
-    async def wait_merged(self) -> None:
-        """Return when all states that were received are merged."""
-        if self._queue is not None:
-            await self._queue.done()
-
-    def add(self, key: str, state: ReplicatedState, merging: Merging | None = None) -> Channel:
-        channel = self.by_key[key] = Channel(key, state, self, merging)
+    def add(self, key: str, state: ReplicatedState, flooded: FloodedState | None = None) -> Channel:
+        channel = self.by_key[key] = Channel(key, state, self, flooded)
         return channel
 
     def local_state(self) -> bytes:
         """Return the full state for a push/pull; empty while there are no channels."""
-        return b"".join(completed(self.gathering()))
+        return b"".join(completed(self.gathering(STATE_BYTES_MAX)))
 
-    def gathering(self) -> Generator[None, None, list[bytes]]:
-        """Give the pieces of the full state, which are gathered in steps."""
-        # Merges under way are completed first, so that the peer gets what this node has just received.
-        while self._merging:
-            oldest = self._merging[0]
-            yield from oldest
-            if self._merging and self._merging[0] is oldest:
-                self._merging.popleft()
+    def gathering(self, size_max: int) -> Generator[None, None, list[bytes]]:
+        """Give the pieces of the full state, which are gathered in steps.
+
+        A longer state is cut, beginning with its floods. Later exchanges bring the remaining records.
+        """
+        room = size_max - HEADS_BYTES_MAX
         parts: dict[str, list[bytes]] = {}
         for key, channel in self.by_key.items():
-            pieces = parts[key] = []
-            for piece in channel.state.marshalling():
-                pieces.append(piece)
-                yield
-        self._make_fit(parts)
+            parts[key] = yield from channel.ordinary.gathering(room)
+        by_length = sorted(parts, key=lambda key: _length(parts[key]))
+        for parts_after, key in zip(reversed(range(len(parts))), by_length, strict=True):
+            self._make_fit(key, self.by_key[key].ordinary, parts[key], room // (parts_after + 1))
+            room -= _length(parts[key])
         state = []
-        for key, pieces in parts.items():
+        for key, channel in self.by_key.items():
+            flood = yield from channel.flood.gathering(room)
+            self._make_fit(key, channel.flood, flood, room)
+            room -= _length(flood)
+            pieces = parts[key] + flood
             state += [full_state_head(key, _length(pieces)), *pieces]
         self.full_state.count_sent(_length(state))
         return state
 
-    def _make_fit(self, parts: dict[str, list[bytes]]) -> None:
-        """Cut a state that is longer than peers accept.
-
-        The list of members then still arrives, and later exchanges bring the remaining records.
-        """
-        room = STATE_BYTES_MAX - HEADS_BYTES_MAX
-        by_length = sorted(parts, key=lambda key: _length(parts[key]))
-        for parts_after, key in zip(reversed(range(len(parts))), by_length, strict=True):
-            length = _length(parts[key])
-            if length > room // (parts_after + 1):
-                parts[key] = self.by_key[key].part_of(parts[key], room // (parts_after + 1))
-                attrs = {"key": key, "len": length, "sent": _length(parts[key])}
-                self._log.warning("state is too large to be sent to a peer at once", extra={"attrs": attrs})
-            room -= _length(parts[key])
+    def _make_fit(self, key: str, rotation: _Rotation, pieces: list[bytes], room: int) -> None:
+        if _length(pieces) > room:
+            rotation.cut(pieces, room)
+            attrs = {"key": key, "sent": _length(pieces)}
+            self._log.warning("state is too large to be sent to a peer at once", extra={"attrs": attrs})
 
     def receive_update(self, part: bytes) -> None:
         """Merge a user message, whether it came by UDP or by TCP. Errors are logged."""
@@ -275,28 +332,51 @@ class Channels:
         except ValueError as error:
             self.warn("merge remote state", error)
             return
-        merging = self._merge_all(parts)
-        if self._queue is not None and len(state) > STEP_BYTES:
-            self._merging.append(merging)
-            self._queue.add(merging)
-        else:
-            exhaust(merging)
-
-    def _merge_all(self, parts: Iterable[tuple[str, memoryview]]) -> Iterator[None]:
         for key, data in parts:
-            channel = self.by_key.get(key)
-            if channel is None:
-                self.warn("unknown state key", ValueError(f"a state of {len(data)} bytes"), key[:64])
+            if (channel := self._channel_of(key, len(data))) is None:
                 continue
             try:
-                if channel.merging is not None and len(data) > STEP_BYTES:
-                    yield from channel.merging(data)
-                else:
-                    channel.merge(bytes(data))
+                channel.merge(bytes(data))
             except ValueError as error:
-                self.warn("merge remote state", error, channel.key)
+                self.warn("merge remote state", error, key)
                 return
+
+    def receiving_update(self, part: ArrivingState) -> Iterator[None]:
+        """Merge a long user message as it arrives. Errors are logged."""
+        self.update.count_received(part.size)
+        try:
+            yield from self._merging_part(part, part.size)
+        except ValueError as error:
+            self.warn("merge broadcast", error)
+
+    def receiving_full_state(self, state: ArrivingState) -> Iterator[None]:
+        """Merge a long user state of a push/pull as it arrives, up to its first fault."""
+        self.full_state.count_received(state.size)
+        try:
+            while state.position < state.size:
+                tag, size = yield from _reading_field(state, state.size)
+                end = state.position + size
+                yield from self._merging_part(state, end) if tag == _PART_TAG else state.skipping(size)
+                yield
+        except ValueError as error:
+            self.warn("merge remote state", error)
+
+    def _merging_part(self, state: ArrivingState, end: int) -> Iterator[None]:
+        key = ""
+        while state.position < end:
+            tag, size = yield from _reading_field(state, end)
+            if tag == _KEY_TAG and size <= _KEY_BYTES_MAX:
+                key = (yield from state.taking(size)).decode()
+            elif tag == _DATA_TAG and (channel := self._channel_of(key, size)) is not None:
+                yield from channel.merging(state, state.position + size)
+            else:
+                yield from state.skipping(size)
             yield
+
+    def _channel_of(self, key: str, size: int) -> Channel | None:
+        if key not in self.by_key:
+            self.warn("unknown state key", ValueError(f"a state of {size} bytes"), key[:_KEY_BYTES_MAX])
+        return self.by_key.get(key)
 
     def warn(self, message: str, error: ValueError, key: str = "") -> None:
         """Log that a member has sent something unusable, unless that happens too often."""
@@ -305,6 +385,23 @@ class Channels:
             if key:
                 attrs["key"] = key
             self._log.warning(message, extra={"attrs": attrs})
+
+
+def _reading_field(state: ArrivingState, end: int) -> Generator[None, None, tuple[int, int]]:
+    """Read the head of a field of protobuf, and give its tag and the size of its value. Raises ValueError."""
+    tag = yield from state.taking_varint()
+    match tag & 7:
+        case 0:
+            _, size = yield from state.peeking_varint()
+        case 2:
+            size = yield from state.taking_varint()
+        case wire_type if wire_type in _FIXED_BYTES:
+            size = _FIXED_BYTES[wire_type]
+        case _:
+            raise ValueError("a field is of an unknown type")
+    if size > end - state.position:
+        raise ValueError("a field goes past the end")
+    return tag, size
 
 
 def _length(pieces: Iterable[bytes]) -> int:

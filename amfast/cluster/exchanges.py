@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Callable
+from collections.abc import Callable, Generator
+from contextlib import closing
 
-from amfast._ext.gossip.swim import Dial, Member, RemoteError
+from amfast._ext.gossip.swim import Dial, Member, RemoteError, StreamMessage
 from amfast._ext.gossip.wire import SizeError
 from amfast.cluster.channels import BACKLOG_WAIT_S, Channel
 from amfast.cluster.errors import describe, warn_of_size
+from amfast.cluster.long_messages import ArrivingState, Take, taking_whole
 from amfast.cluster.network import Network
-from amfast.cluster.node import GossipNode
+from amfast.cluster.node import ALWAYS_BYTES, STATE_COPIES, GossipNode
 from amfast.cluster.roster import LiveMember
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_BYTES
@@ -48,7 +50,7 @@ class Exchanges:
     async def members_at(self, ip: bytes, port: int) -> tuple[Member, ...]:
         """Return the members that the node at an address lists, without joining it. Raises OSError and RemoteError."""
         request = self._node.empty_push_pull_request()
-        reply = await self._network.exchange(ip, port, request, self._tcp_timeout_s)
+        reply = await self._exchange(ip, port, request, self._tcp_timeout_s)
         if reply.kind != "push_pull":
             raise RemoteError(f"the peer answered a push/pull with {reply.kind}")
         return reply.nodes
@@ -56,7 +58,7 @@ class Exchanges:
     async def answers(self, name: str, ip: bytes, port: int, *, timeout_s: float) -> bool:
         """Return whether a node with this name is at an address."""
         try:
-            reply = await self._network.exchange(ip, port, self._node.core.ping_request(name, 0), timeout_s)
+            reply = await self._exchange(ip, port, self._node.core.ping_request(name, 0), timeout_s)
         except (OSError, RemoteError):
             return False
         return reply.kind == "ack"
@@ -108,20 +110,58 @@ class Exchanges:
             return False
         return True
 
+    async def ask(self, member: LiveMember, part: bytes, timeout_s: float) -> StreamMessage:
+        """Send a request to an amfast member, and return its reply. Raises OSError and RemoteError."""
+        request = self._node.uncompressed_request(part)
+        with closing(self._node.long_message(self._taking_answer)) as long:
+            reply = await self._network.ask(member.ip, member.port, request, timeout_s, long)
+            return await long.finish() or reply
+
+    def _taking_answer(
+        self, reply: StreamMessage, state: ArrivingState
+    ) -> Generator[None, None, StreamMessage]:
+        wanted_bytes = STATE_COPIES * state.size
+        with self._node.budget.claim(wanted_bytes) as granted_bytes:
+            if granted_bytes < wanted_bytes and state.size > ALWAYS_BYTES:
+                raise SizeError(f"this node lacks the memory for its answer of {state.size} bytes")
+            return (yield from taking_whole(reply, state))
+
+    async def _exchange(
+        self, ip: bytes, port: int, request: bytes, timeout_s: float, take: Take | None = None
+    ) -> StreamMessage:
+        """Return the peer's reply. If it is long, it has no state: that has gone to ``take``, or was passed over."""
+        with closing(self._node.long_message(take or _passing_over)) as long:
+            reply = await self._network.exchange(ip, port, request, timeout_s, long)
+            if take is not None:
+                await long.finish()
+            return reply
+
     async def _push_pull(self, ip: bytes, port: int, *, join: bool) -> tuple[Member, ...]:
         request = await self._node.push_pull_request(join=join)
-        reply = await self._network.exchange(ip, port, request, self._tcp_timeout_s)
+        reply = await self._exchange(ip, port, request, self._tcp_timeout_s, self._taking_push_pull)
         self._node.take_push_pull(reply)
         self._pump()
-        await self._node.channels.wait_merged()  # The next peer then gets the state that was just received.
         return reply.nodes
+
+    def _taking_push_pull(
+        self, reply: StreamMessage, state: ArrivingState
+    ) -> Generator[None, None, StreamMessage]:
+        self._node.take_push_pull(reply)
+        self._pump()
+        yield from self._node.channels.receiving_full_state(state)
+        return reply
 
     async def _ping(self, dial: Dial) -> None:
         timeout_s = (dial.deadline_us - self._clock.monotonic_us()) / _US
         request = self._node.core.ping_request(dial.name, dial.seq_no)
-        reply = await self._network.exchange(dial.ip, dial.port, request, timeout_s)
+        reply = await self._exchange(dial.ip, dial.port, request, timeout_s)
         if reply.kind == "ack" and reply.seq_no == dial.seq_no:
             self._node.core.tcp_pong(self._clock.monotonic_us(), dial.seq_no)
             self._node.peers.heard(dial.name)
             self.on_tcp_ack(dial.name)
             self._pump()
+
+
+def _passing_over(reply: StreamMessage, state: ArrivingState) -> Generator[None, None, StreamMessage]:
+    yield from state.skipping(state.size)
+    return reply

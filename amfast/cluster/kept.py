@@ -6,10 +6,10 @@ import asyncio
 from collections.abc import Awaitable, Callable
 
 from amfast._ext.gossip.swim import StreamMessage, StreamReader
+from amfast.cluster.long_messages import LongMessage
 from amfast.model.dataclass import dataclass
 from amfast.runtime.clock import Clock, Timer
-
-_READ_BYTES = 1 << 20
+from amfast.runtime.slices import STEP_BYTES
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -33,16 +33,18 @@ class KeptStreams:
         self._idle: dict[tuple[bytes, int], dict[PeerStream, Timer]] = {}
         self._is_closed = False
 
-    async def ask(self, ip: bytes, port: int, request: bytes, timeout_s: float) -> StreamMessage:
+    async def ask(
+        self, ip: bytes, port: int, request: bytes, timeout_s: float, long: LongMessage
+    ) -> StreamMessage:
         """Write a request and read one message. Raises OSError (TimeoutError included) and RemoteError."""
         address = ip, port
         async with asyncio.timeout(timeout_s):
             if idle := self._idle.get(address):
                 try:
-                    return await self._use(address, self._take(address, next(reversed(idle))), request)
+                    return await self._use(address, self._take(address, next(reversed(idle))), request, long)
                 except ConnectionError:
                     pass  # The peer has closed the idle stream, or was restarted. A new stream shows which.
-            return await self._use(address, await self._dial(ip, port, timeout_s), request)
+            return await self._use(address, await self._dial(ip, port, timeout_s), request, long)
 
     def close(self) -> None:
         """Close the idle streams, and from now on each stream after its answer."""
@@ -51,12 +53,14 @@ class KeptStreams:
             for stream in tuple(idle):
                 self._take(address, stream).close()
 
-    async def _use(self, address: tuple[bytes, int], stream: PeerStream, request: bytes) -> StreamMessage:
+    async def _use(
+        self, address: tuple[bytes, int], stream: PeerStream, request: bytes, long: LongMessage
+    ) -> StreamMessage:
         try:
             if stream.reader.at_eof() or stream.reader.exception() is not None:
                 raise ConnectionError("the peer closed the connection")  # noqa: TRY301 - it must be closed too
             stream.write(request)
-            reply = await read_message(stream.reader)
+            reply = await read_message(stream.reader, long)
         except BaseException:
             stream.close()
             raise
@@ -75,13 +79,15 @@ class KeptStreams:
         return stream
 
 
-async def read_message(reader: asyncio.StreamReader) -> StreamMessage:
-    """Read the peer's answer from a stream. Raises OSError and RemoteError."""
+async def read_message(reader: asyncio.StreamReader, long: LongMessage) -> StreamMessage:
+    """Read the peer's answer from a stream. Raises OSError and RemoteError.
+
+    A long one is returned without its state, which goes to ``long``.
+    """
     message_reader = StreamReader(None, apart=True)
-    while data := await reader.read(_READ_BYTES):
-        message = message_reader.feed(data)
-        if message_reader.has_long():
-            message = await asyncio.to_thread(message_reader.read_long)
-        if message is not None:
+    while data := await reader.read(STEP_BYTES):
+        if (message := message_reader.feed(data)) is not None:
             return message
+        if message_reader.has_long():
+            return await long.receive(message_reader, reader)
     raise ConnectionError("the peer closed the connection without an answer")

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Callable
 from typing import Protocol
 
 from amfast._ext.gossip.swim import Core, StreamMessage
+from amfast.cluster.long_messages import LongMessage
 
 
 class Stream(Protocol):
@@ -13,6 +15,8 @@ class Stream(Protocol):
 
     on_answer: Callable[[bytes], object]
     """This callback gets an answer that was not ready at once. The caller of :meth:`feed` sets it."""
+    transport: asyncio.ReadTransport | None
+    """The stream pauses this while it cannot afford more bytes. The caller of :meth:`feed` sets it."""
     is_kept: bool
     """If this is true after an answer, the stream stays open for the peer's next request."""
 
@@ -68,11 +72,18 @@ class Network(Protocol):
         """Send the datagrams that the core has ready. Those that cannot be sent are lost."""
         ...
 
-    async def exchange(self, ip: bytes, port: int, request: bytes, timeout_s: float) -> StreamMessage:
-        """Connect, write, and read one message. Raises OSError (TimeoutError included) and RemoteError."""
+    async def exchange(
+        self, ip: bytes, port: int, request: bytes, timeout_s: float, long: LongMessage
+    ) -> StreamMessage:
+        """Connect, write, and read one message. Raises OSError (TimeoutError included) and RemoteError.
+
+        A long message is returned without its state, which goes to ``long``.
+        """
         ...
 
-    async def ask(self, ip: bytes, port: int, request: bytes, timeout_s: float) -> StreamMessage:
+    async def ask(
+        self, ip: bytes, port: int, request: bytes, timeout_s: float, long: LongMessage
+    ) -> StreamMessage:
         """Do the same as :meth:`exchange`, but on a connection that may be kept for the next request."""
         ...
 

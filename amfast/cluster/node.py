@@ -14,11 +14,13 @@ from amfast._ext.gossip.lzw import compress
 from amfast._ext.gossip.stream import wrap_stream
 from amfast._ext.gossip.swim import ALIVE, SUSPECT, Core, Event, Member, RemoteError, StreamMessage
 from amfast.cluster.address import format_address
-from amfast.cluster.channels import Channels
+from amfast.cluster.channels import STATE_BYTES_MAX, Channels
 from amfast.cluster.log_rate_limit import LogRateLimit
+from amfast.cluster.long_messages import LongMessage, Take
 from amfast.cluster.peers import FAILED_MAX, PeerTable
 from amfast.cluster.roster import Roster
 from amfast.cluster.strangers import LABEL_HINT, is_looking_for_another
+from amfast.memory.budget import MemoryBudget
 from amfast.model.metric import Histogram
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import RunInThread, in_steps
@@ -30,6 +32,11 @@ PING_BUCKETS = (0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5)
 
 LARGE_BYTES = 256 << 10
 """Only a longer message is compressed, by a thread. LZW takes longer than sending the bytes of a shorter one."""
+
+STATE_COPIES = 3
+"""A state that is sent, or an answer that is read, takes so many times its size: in pieces, joined and encrypted."""
+ALWAYS_BYTES = 4 * LARGE_BYTES
+"""So much of either is always affordable."""
 
 _SAMPLES = 8
 _SAMPLE_BYTES = 4 << 10
@@ -46,7 +53,7 @@ _SERIES_MAX = 1024
 class GossipNode:
     """The membership core, with everything else that makes one member of the cluster."""
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - it is where the parts of a member meet
         self,
         *,
         core: Core,
@@ -56,6 +63,7 @@ class GossipNode:
         clock: Clock,
         log: logging.Logger,
         run: RunInThread,
+        budget: MemoryBudget,
         label: bytes = b"",
     ) -> None:
         self.name = roster.name
@@ -77,6 +85,7 @@ class GossipNode:
         self._clock = clock
         self._log = log
         self._run = run
+        self.budget = budget
         self._log_limit = LogRateLimit(clock)
 
     def members(self) -> list[Member]:
@@ -85,7 +94,7 @@ class GossipNode:
 
     async def push_pull_request(self, *, join: bool) -> bytes:
         """Return the request that begins a push/pull."""
-        return await self._wrapped(await self._push_pull(join=join), self._label)
+        return await self._push_pull(self._label, join=join)
 
     def empty_push_pull_request(self) -> bytes:
         """Return a push/pull without members and state. The peer answers with its own, and learns nothing."""
@@ -99,10 +108,17 @@ class GossipNode:
         """Return a user message for a stream without LZW, which would take longer than sending its bytes."""
         return _label_head(self._label) + self.core.user_message(part)
 
-    async def _push_pull(self, *, join: bool) -> list[bytes]:
-        """Return this node's half of a push/pull, in pieces."""
-        state = await in_steps(self.channels.gathering(), self._clock.pause)
-        return [self.core.push_pull_head(join, sum(map(len, state))), *state]
+    async def _push_pull(self, label: bytes, *, join: bool, then: Callable[[], None] = lambda: None) -> bytes:
+        """Return this node's half of a push/pull, with as much state as it can afford. ``then`` may change that."""
+        with self.budget.claim(STATE_COPIES * STATE_BYTES_MAX) as granted_bytes:
+            size_max = max(granted_bytes // STATE_COPIES, ALWAYS_BYTES)
+            pieces = await in_steps(self.channels.gathering(size_max), self._clock.pause)
+            pieces.insert(0, self.core.push_pull_head(join, sum(map(len, pieces))))
+            then()
+            return await self._wrapped(pieces, label)
+
+    def long_message(self, take: Take) -> LongMessage:
+        return LongMessage(take, self.budget, self._clock)
 
     async def _wrapped(self, pieces: list[bytes], label: bytes) -> bytes:
         """Return a message in the form in which it is written to a stream."""
@@ -138,15 +154,16 @@ class GossipNode:
 
         See docs/development/alertmanager/gossip.md, Push and pull.
         """
-        self._warn_of_other_cluster(message)
-        reply = await self._push_pull(join=message.join)
+        self.warn_of_other_cluster(message)
+        return await self._push_pull(b"", join=message.join, then=partial(self._take_if_fitting, message))
+
+    def _take_if_fitting(self, message: StreamMessage) -> None:
         try:
             self.take_push_pull(message)
         except RemoteError as error:
             self._log.debug("failed push/pull merge", extra={"attrs": {"err": str(error)}})
-        return await self._wrapped(reply, b"")
 
-    def _warn_of_other_cluster(self, message: StreamMessage) -> None:
+    def warn_of_other_cluster(self, message: StreamMessage) -> None:
         """Warn if another cluster retries a member of its own, whose address this node has now."""
         own_entry = self.core.member(self.name)
         if self._label or own_entry is None or self.core.alive_count() <= 1:
@@ -238,6 +255,7 @@ class GossipNode:
 
 def _wrap(pieces: list[bytes], label: bytes) -> bytes:
     message = b"".join(pieces)
+    pieces.clear()
     if not _is_compressible(message):
         return b"".join([_label_head(label), message])  # Unlike +, this lets the event loop run meanwhile.
     return wrap_stream(message, label)

@@ -20,7 +20,7 @@ from amfast.cluster.address import (
 )
 from amfast.cluster.advertise import Interfaces, advertise_ip, why_alone
 from amfast.cluster.batches import Batches
-from amfast.cluster.channels import BACKLOG_MESSAGES, Channel, Channels, Merging, ReplicatedState
+from amfast.cluster.channels import BACKLOG_MESSAGES, Channel, Channels, FloodedState, ReplicatedState
 from amfast.cluster.conflicts import Conflicts
 from amfast.cluster.detours import Detours
 from amfast.cluster.errors import describe
@@ -44,13 +44,13 @@ from amfast.cluster.tls.names import host_names
 from amfast.cluster.transport import Sockets
 from amfast.cluster.ulid import new_ulid
 from amfast.cluster.wrong_addresses import WrongAddresses
+from amfast.memory.budget import MemoryBudget
 from amfast.model.errors import AmfastError
 from amfast.model.metric import Family
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.gate import Gate
 from amfast.runtime.slices import RunInThread
 from amfast.runtime.tasks import Tasks, report_failure
-from amfast.runtime.work_queue import WorkQueue
 
 _US = 1_000_000
 _NAME_BYTES_MAX = 255
@@ -80,8 +80,8 @@ class Peer:
     """This node's membership of the cluster.
 
     Call ``start``, ``add_state`` for each state, and ``join``; at the end ``leave`` and, whatever happened, ``close``.
-    Without ``network``, ``lookup`` and ``interfaces``, those of the machine are used. ``queue`` merges large states
-    in steps, and ``run`` compresses large messages in a thread.
+    Without ``network``, ``lookup`` and ``interfaces``, those of the machine are used. Without ``budget`` memory has
+    no limit. ``run`` compresses large messages in a thread.
     """
 
     def __init__(  # noqa: PLR0913 - the simulator replaces each thing that a peer takes from the machine
@@ -94,7 +94,7 @@ class Peer:
         network: Network | None = None,
         lookup: Lookup = system_lookup,
         interfaces: Interfaces = interface_addresses,
-        queue: WorkQueue | None = None,
+        budget: MemoryBudget | None = None,
         run: RunInThread = asyncio.to_thread,
     ) -> None:
         self.name = options.peer_name or new_ulid(clock.now_ns() // 1_000_000, random)
@@ -112,7 +112,7 @@ class Peer:
         self._network: Network = network or self._tls or Sockets(clock, options.tcp_timeout_s)
         self._lookup = lookup
         self._interfaces = interfaces
-        self._queue = queue
+        self._budget = budget or MemoryBudget(None, clock)
         self._run = run
         self._tasks = Tasks(clock)
         self._sending_oversize: dict[str, asyncio.Task[None]] = {}
@@ -175,14 +175,19 @@ class Peer:
         await self._listen()
 
     def add_state(
-        self, key: str, state: ReplicatedState, merging: Merging | None = None, *, is_urgent: bool = False
+        self,
+        key: str,
+        state: ReplicatedState,
+        flooded: FloodedState | None = None,
+        *,
+        is_urgent: bool = False,
     ) -> Callable[[bytes], None]:
         """Replicate ``state`` under the name ``key``. Return a function that broadcasts one delimited record.
 
-        Call this after ``start`` and before ``join``. ``merging`` takes large states. The updates of an urgent
-        state do not wait for the next round of gossip.
+        Call this after ``start`` and before ``join``.
+        The updates of an urgent state do not wait for the next round of gossip.
         """
-        channel = self._node.channels.add(key, state, merging)
+        channel = self._node.channels.add(key, state, flooded)
         if is_urgent:
             channel.on_queued = self._hurry_round
         batches = Batches(
@@ -240,7 +245,6 @@ class Peer:
             timer.cancel()
         if not self.first_round.is_set():
             self._log.info("Not all peers have answered yet; taking alerts meanwhile")
-            await self._node.channels.wait_merged()
 
     def _end_first_round(self) -> None:
         self.first_round.set()
@@ -501,7 +505,6 @@ class Peer:
                 self._start_sending_oversize,
                 self._log,
                 LogRateLimit(self._clock).allows,
-                self._queue,
                 self._is_backlogged,
             ),
             peers=PeerTable(),
@@ -509,6 +512,7 @@ class Peer:
             clock=self._clock,
             log=self._log,
             run=self._run,
+            budget=self._budget,
             label=label,
         )
         self._streams = Streams(
@@ -519,7 +523,6 @@ class Peer:
             requests=self.requests,
             begin=self._tasks.begin,
             pump=self.pump,
-            run=self._run,
         )
         self._build_dialling()
         self._watch_addresses()
@@ -628,12 +631,10 @@ class Peer:
 
     # Outgoing updates
 
-    async def _send_request(self, member: LiveMember, part: bytes, timeout_s: float) -> StreamMessage:
+    def _send_request(self, member: LiveMember, part: bytes, timeout_s: float) -> Awaitable[StreamMessage]:
         if self._closed:
             raise ConnectionError("this node has left the cluster")
-        return await self._network.ask(
-            member.ip, member.port, self._node.uncompressed_request(part), timeout_s
-        )
+        return self._exchanges.ask(member, part, timeout_s)
 
     def _gossip(self, part: bytes) -> None:
         self._core.broadcast(part)

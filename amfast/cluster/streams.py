@@ -4,24 +4,24 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable, Coroutine, Generator
+from contextlib import closing
 
 from amfast._ext.codec.pb import decode_part
 from amfast._ext.gossip.swim import RemoteError, StreamMessage, StreamReader
 from amfast._ext.gossip.wire import LabelError, SizeError
 from amfast.cluster.errors import warn_of_size
+from amfast.cluster.long_messages import ArrivingState, taking_whole
 from amfast.cluster.node import GossipNode
 from amfast.cluster.requests import Requests, is_request
 from amfast.model.lazy_regex import lazy_regex
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import RunInThread
+from amfast.runtime.slices import STEP_BYTES
 
 STREAMS_MAX = 256
 PUSH_PULLS_MAX = 127
 BUFFERED_BYTES_MAX = 144 << 20
-"""All open streams together may buffer this many bytes, which is a little more than the longest state."""
-STATES_BYTES_MAX = 256 << 20
-"""Decompressed states of this total size may wait to be merged."""
+"""All open streams together may bring this many bytes, which is a little more than the longest state."""
 _HTTP = lazy_regex(rb"[A-Z]{3,7} [/*h]")
 _TLS = b"\x16\x03"
 _NOT_HTTP = (
@@ -39,7 +39,6 @@ class Streams:
     """The streams that peers have opened to a node.
 
     ``begin`` starts a task for an answer that takes a while, and ``pump`` carries out what the node has decided since.
-    ``run`` does long work in a thread.
     """
 
     def __init__(
@@ -52,7 +51,6 @@ class Streams:
         requests: Requests,
         begin: Callable[[Coroutine[None, None, None]], object],
         pump: Callable[[], None],
-        run: RunInThread,
     ) -> None:
         self.label = label
         self.node = node
@@ -60,13 +58,9 @@ class Streams:
         self.requests = requests
         self.begin = begin
         self.pump = pump
-        self.run = run
         self.open = 0
         self.push_pulls = 0
         self.buffered_bytes = 0
-        self.states_bytes = 0
-        self.decompressing = asyncio.Lock()
-        """Long messages are read one at a time, because a few kilobytes can expand to the longest state."""
         self._clock = clock
         self._warned_us: dict[str, int] = {}
 
@@ -101,6 +95,9 @@ class Acceptor:
         self._push_pull = False
         self._bytes = 0
         self._is_closed = False
+        self._rest: asyncio.StreamReader | None = None
+        """While a task reads a long message, this passes it the bytes."""
+        self.transport: asyncio.ReadTransport | None = None
         self.on_answer: Callable[[bytes], object] = lambda _answer: None
         self.is_kept = False
         streams.open += 1
@@ -110,13 +107,19 @@ class Acceptor:
 
         Returns None if more bytes are needed, or if :attr:`on_answer` gets the answer later.
         """
-        if self._reader.has_long():
-            return None  # A thread is reading the message, and nothing follows it.
+        if self._rest is None and self._reader.has_long():
+            return None  # Nothing follows a message before its answer.
         self.is_kept = False
         self._bytes += len(data)
         self._streams.buffered_bytes += len(data)
         if self._streams.buffered_bytes > BUFFERED_BYTES_MAX:
             return self._refused(SizeError(f"peers send more than {BUFFERED_BYTES_MAX} bytes at a time"))
+        if self._rest is not None:
+            self._rest.feed_data(data)
+            return None
+        return self._read(data)
+
+    def _read(self, data: bytes) -> bytes | None:
         try:
             message = self._reader.feed(data)
         except RemoteError as error:
@@ -126,19 +129,48 @@ class Acceptor:
         if message is not None:
             return self._answered(message)
         if self._reader.has_long():
-            self._streams.begin(self._read_long())
+            self._rest = asyncio.StreamReader()
+            if self.transport is not None:
+                self._rest.set_transport(self.transport)
+            self._streams.begin(self._read_long(self._rest))
         return None
 
-    async def _read_long(self) -> None:
+    async def _read_long(self, rest: asyncio.StreamReader) -> None:
+        """Take a long message. The peer of a push/pull waits for its answer, so that comes before the merging ends."""
         try:
-            async with self._streams.decompressing:
-                message = await self._streams.run(self._reader.read_long)
+            with closing(self._streams.node.long_message(self._taking)) as long:
+                message = await long.receive(self._reader, rest)
+                if message.kind == "push_pull":
+                    self._give(self._answered(message))
+                taken = await long.finish()
+                if message.kind != "push_pull":
+                    self._give(self._answered(taken or message))
         except RemoteError as error:
             self.on_answer(self._refused(error))
-            return
-        answer = self._answered(message)
+        except OSError:
+            pass  # The peer is gone, and its whole records may have been merged.
+        finally:
+            self._rest = None
+            if self._is_closed:
+                self._release()
+
+    def _give(self, answer: bytes | None) -> None:
         if answer is not None:
             self.on_answer(answer)
+
+    def _taking(self, message: StreamMessage, state: ArrivingState) -> Generator[None, None, StreamMessage]:
+        node = self._streams.node
+        if message.kind == "push_pull":
+            node.warn_of_other_cluster(message)
+            node.take_push_pull(message)
+            self._streams.pump()
+            yield from node.channels.receiving_full_state(state)
+        elif message.kind == "user":
+            yield from state.filling(STEP_BYTES)
+            if is_request(bytes(state.buffer)):
+                return (yield from taking_whole(message, state))
+            yield from node.channels.receiving_update(state)
+        return message
 
     def _for_other_protocol(self, data: bytes) -> bytes:
         """Log a stream that begins with HTTP or TLS, and return its answer. Only HTTP gets one."""
@@ -167,9 +199,6 @@ class Acceptor:
             return self._streams.node.answer(message)
         if self._is_closed or self._streams.push_pulls >= PUSH_PULLS_MAX:
             return b""
-        if self._streams.states_bytes + len(message.user_state) > STATES_BYTES_MAX:
-            return self._refused(SizeError(f"more than {STATES_BYTES_MAX} bytes of states wait to be merged"))
-        self._streams.states_bytes += len(message.user_state)
         self._push_pull = True
         self._streams.push_pulls += 1
         self._streams.begin(self._answer_push_pull(message))
@@ -194,17 +223,19 @@ class Acceptor:
         self.on_answer(self._streams.node.core.user_message(reply))
 
     async def _answer_push_pull(self, message: StreamMessage) -> None:
-        try:
-            answer = await self._streams.node.answer_push_pull(message)
-            self._streams.pump()  # This is needed even if the peer is gone by now.
-            self.on_answer(answer)
-            await self._streams.node.channels.wait_merged()
-        finally:
-            self._streams.states_bytes -= len(message.user_state)
+        answer = await self._streams.node.answer_push_pull(message)
+        self._streams.pump()  # This is needed even if the peer is gone by now.
+        self.on_answer(answer)
 
     def close(self) -> None:
-        """Release what the stream counted against the limits, after it has ended."""
+        """Release what the stream counted against the limits, after it has ended and what it brought is merged."""
         self._is_closed = True
+        if self._rest is None:
+            self._release()
+        else:
+            self._rest.feed_eof()
+
+    def _release(self) -> None:
         self._streams.open -= 1
         self._streams.buffered_bytes -= self._bytes
         self._streams.push_pulls -= self._push_pull

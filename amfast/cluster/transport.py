@@ -12,6 +12,7 @@ from amfast._ext.gossip.swim import Core, StreamMessage
 from amfast.cluster.address import format_address, format_ip, is_unspecified
 from amfast.cluster.datagrams import Datagrams, datagrams_of
 from amfast.cluster.kept import KeptStreams, PeerStream, read_message
+from amfast.cluster.long_messages import LongMessage
 from amfast.cluster.network import Handler, Stream
 from amfast.model.errors import AmfastError
 from amfast.runtime.clock import Clock, Timer
@@ -79,7 +80,9 @@ class Sockets:
         if self._datagrams is not None:
             self._datagrams.send(core)
 
-    async def exchange(self, ip: bytes, port: int, request: bytes, timeout_s: float) -> StreamMessage:
+    async def exchange(
+        self, ip: bytes, port: int, request: bytes, timeout_s: float, long: LongMessage
+    ) -> StreamMessage:
         """Connect, write, and read one message. ``timeout_s`` is for each of the steps.
 
         Raises OSError (TimeoutError included) and RemoteError.
@@ -91,14 +94,16 @@ class Sockets:
                 writer.write(request)
                 await writer.drain()
             async with asyncio.timeout(timeout_s):
-                return await read_message(reader)
+                return await read_message(reader, long)
         finally:
             writer.transport.abort()  # Everything was sent, so there is nothing to wait for.
 
-    async def ask(self, ip: bytes, port: int, request: bytes, timeout_s: float) -> StreamMessage:
+    async def ask(
+        self, ip: bytes, port: int, request: bytes, timeout_s: float, long: LongMessage
+    ) -> StreamMessage:
         """Write on a kept or new connection, and read one message. Raises OSError and RemoteError."""
         self._check_open()
-        return await self._kept_streams.ask(ip, port, request, timeout_s)
+        return await self._kept_streams.ask(ip, port, request, timeout_s, long)
 
     async def deliver(self, ip: bytes, port: int, request: bytes, timeout_s: float) -> None:
         """Connect, write, and close. Raises OSError (TimeoutError included)."""
@@ -203,6 +208,7 @@ class _Inbound(asyncio.Protocol):
             self._transport.abort()
             return
         self._stream.on_answer = self._answer
+        self._stream.transport = self._transport
         self._sockets.streams.add(self)
         self._arm()
 

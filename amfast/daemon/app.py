@@ -147,7 +147,7 @@ class App:
         self._recorder = parts.event_recorder(options, clock, self._recording, self._recorder_http)
         self._config_file = ConfigFile(options, environment, clock)
         self._web = WebAccess(options, clock, environment, self._tasks)
-        build_peer = partial(parts.peer, options, clock, rng, environment, self._queue)
+        build_peer = partial(parts.peer, options, clock, rng, environment, budget)
         self._peer = self._web.admit_peer(build_peer, self._config_file.has_rules)
         history_store = self.history_store = parts.history_store(options)
         self._history = parts.history(
@@ -185,7 +185,7 @@ class App:
         saved = parts.saved_alerts(
             self._store, nflog, self.timers, self._timers_hash, self.sharing, self._restoring.news, clock
         )
-        saved = replace(saved, has_free=self._memory.has_free)
+        saved = replace(saved, affordable_bytes=self._budget.affordable_bytes)
         return parts.data_folder(
             self._options, clock, environment, nflog, self._silences, saved, self.history_store
         )
@@ -346,9 +346,9 @@ class App:
     def _replicate(self, peer: Peer) -> None:
         """Have the notification log and the silences gossiped."""
         nflog, silences = self._nflog, self._silences
-        nflog.on_change = peer.add_state("nfl", nflog, nflog.merging)
+        nflog.on_change = peer.add_state("nfl", nflog, flooded=nflog)
         nflog.on_hurry = peer.hurry
-        silences.on_change = peer.add_state("sil", silences, silences.merging, is_urgent=True)
+        silences.on_change = peer.add_state("sil", silences, is_urgent=True)
 
     async def start_dry(
         self, config: Config, adapt: Callable[[LastingParts], LastingParts], *, has_files: bool = False

@@ -62,10 +62,6 @@ ATTEMPT_BYTES: Final = 40_000
 """An attempt takes this much for its connection, if that has TLS."""
 ATTEMPTS_LINE: Final = 0.12
 """Attempts leave this part of the capacity free. It lies below the line of the flushes, so that those can end."""
-LOG_LINE: Final = 0.16
-"""The entries of peers leave this part of the capacity free (``memory/log_room.py``)."""
-LEFT_BY_LOG: Final = 0.5
-"""At a start the log is read first. It leaves the alerts this part of what was free before."""
 SURVEYED_PART: Final = 1 / 64
 """The groups are surveyed again when alerts of this part of the capacity have come."""
 GATE_MARGIN: Final = 0.10
@@ -126,15 +122,13 @@ class MemoryGuard:
         self._queries = queries
         self._clock = clock
         self.gate = FlushGate(budget, clock)
-        self._first_free_bytes = budget.free_bytes
         self._needs = Needs()
         self._coming_groups: set[int] = set()
         """The hashes of the groups that were paid for since the last poll. The alerts of a request are routed later."""
         self._unsurveyed_bytes = 0
         self._attempts_measured_until_us = 0
         self._is_short = asyncio.Event()
-        if budget.has_limit:
-            nflog.room.spare_bytes = self._spare_for_log
+        nflog.room.keep_within(budget)
         store.admission.groups = self
         store.admission.on_short = self._is_short.set
 
@@ -170,19 +164,6 @@ class MemoryGuard:
     def spare_for_text(self) -> int:
         """How much memory one long text may take now."""
         return self.free_bytes() - self._budget.part(ATTEMPTS_LINE)
-
-    def _spare_for_log(self) -> int:
-        if self._queries.dispatcher is None:
-            return self.free_bytes() - int(LEFT_BY_LOG * self._first_free_bytes)
-        return self.free_bytes() - self._budget.part(LOG_LINE)
-
-    def has_free(self, part: float) -> bool:
-        """Whether a part of what was free before the data folder was read is still free.
-
-        If alerts of the folder were refused, twice as much has to be, because shedding more of them takes memory too.
-        """
-        factor = 2 if self._store.admission.floods.reported() else 1
-        return self.free_bytes() >= factor * part * max(self._first_free_bytes, 0)
 
     def lacks_room_for_attempts(self, began_us: Sequence[int]) -> bool:
         """Whether no further attempt fits beside those that are under way. ``began_us`` has their times, in order."""

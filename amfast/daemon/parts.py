@@ -114,7 +114,7 @@ def on_lost_alerts(store: AlertStore, nflog: NotificationLog, clock: Clock) -> C
 
 
 def peer(
-    options: Options, clock: Clock, rng: random.Random, environment: Environment, queue: WorkQueue
+    options: Options, clock: Clock, rng: random.Random, environment: Environment, budget: MemoryBudget
 ) -> Peer | None:
     """The node's membership of the cluster; None if ``--cluster.listen-address`` is empty."""
     if not options.cluster_listen_address:
@@ -148,7 +148,7 @@ def peer(
         log=logger("cluster"),
         random=rng,
         network=environment.network,
-        queue=queue,
+        budget=budget,
         run=environment.run,
     )
 

@@ -1,7 +1,7 @@
 """Keeps the notification log within the node's memory.
 
 An entry outlives its group by two repeat intervals. A flood with a group for each alert can so leave more entries than
-fit, and so can a member or an earlier process that had more memory. Only the receivers with many entries are concerned.
+fit, and so can a member or an earlier process that had more memory. Only receivers with a large log are concerned.
 Doing without an entry can cost a duplicate of the flood's message, but never the notification of a firing alert.
 """
 
@@ -9,14 +9,23 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable
-from typing import Final
+from typing import Final, TypeAlias
 
+from amfast._ext.codec.log_records import LogRecord
 from amfast._ext.codec.pb import EntryFields
+from amfast.memory.budget import MemoryBudget
 
 ENTRY_BYTES: Final = 650
 """An entry with a few alerts takes this much."""
+HASH_BYTES: Final = 70
+"""Each alert that it lists takes this much, and three times as much while the entry is merged."""
 FEW_ENTRIES: Final = 2000
 """Each receiver may have so many entries, however short the memory is."""
+LOG_LINE: Final = 0.16
+"""Further entries leave this part of the capacity free."""
+_FEW_BYTES: Final = FEW_ENTRIES * (ENTRY_BYTES + HASH_BYTES)
+_ENCODED_HASH_BYTES: Final = 9
+_Key: TypeAlias = tuple[bytes, str, str, int]
 
 
 def is_finished(entry: EntryFields) -> bool:
@@ -26,34 +35,83 @@ def is_finished(entry: EntryFields) -> bool:
 
 
 class LogRoom:
-    """Counts the entries of each receiver, and says whether one with a new key is taken from a peer or the disk."""
+    """Counts the bytes of each receiver's entries, and says which are taken from a peer or the disk."""
 
     def __init__(self) -> None:
-        self.spare_bytes: Callable[[], int] | None = None
-        """Measures how much more the log may take. It is None if the node has no limit."""
-        self.counts: Counter[str] = Counter()
-        """The entries by receiver."""
-        self.refused = 0
-        self._credit = 0
-        self._until_measured = 0
-        """The memory is measured again when so many more entries have asked."""
+        self._budget: MemoryBudget | None = None
+        self.left_for_alerts_bytes = 0
+        """At a start the log comes first, and leaves this much free. Set it to 0 when the alerts are read."""
+        self.sizes: Counter[str] = Counter()
+        """The bytes by receiver."""
+        self._refused = 0
+        self.full: dict[str, int] = {}
+        """The receivers for which not even a small entry has found room, with the entries passed over since."""
 
-    def note_forgotten(self, receiver: str) -> None:
-        self.counts[receiver] -= 1
-        if self.counts[receiver] <= 0:
-            del self.counts[receiver]
+    @property
+    def refused(self) -> int:
+        return self._refused + sum(self.full.values())
 
-    def is_crowded(self, receiver: str) -> bool:
-        return self.counts[receiver] > FEW_ENTRIES
+    def still_full(self) -> dict[str, int]:
+        """Renew ``full``. Their new entries are not decoded, as a peer with a million would not wait for that."""
+        if self._budget is not None and self._spare_bytes(self._budget) >= ENTRY_BYTES:
+            self._refused = self.refused
+            self.full.clear()
+        return self.full
 
-    def admits(self, entry: EntryFields, taken_before: int) -> bool:
-        """``taken_before`` entries of the same receiver have been admitted, and are not stored yet."""
-        if self.spare_bytes is None or self.counts[entry.receiver] + taken_before <= FEW_ENTRIES:
+    def keep_within(self, budget: MemoryBudget) -> None:
+        if budget.has_limit:
+            self._budget = budget
+            self.left_for_alerts_bytes = budget.affordable_bytes()
+
+    def note_forgotten(self, receiver: str, hashes: int) -> None:
+        self.sizes[receiver] -= ENTRY_BYTES + hashes * HASH_BYTES
+        self._refused += self.full.pop(receiver, 0)
+        if self.sizes[receiver] <= 0:
+            del self.sizes[receiver]
+
+    def crowded(self) -> set[str]:
+        """The receivers that have more than a few entries."""
+        return {receiver for receiver, size in self.sizes.items() if size > _FEW_BYTES}
+
+    def admitted(
+        self, entries: list[EntryFields], stored: Callable[[_Key], LogRecord | None]
+    ) -> list[EntryFields]:
+        """Leave out the entries that find no room. The others have to be stored at once."""
+        if self._budget is None:
+            return entries
+        admitted = []
+        added: dict[str, int] = {}
+        spare_bytes = None
+        for entry in entries:
+            size = (len(entry.firing) + len(entry.resolved)) * HASH_BYTES
+            old = stored(entry[:4])
+            size += ENTRY_BYTES if old is None else -old.hashes * HASH_BYTES
+            if (
+                size >= ENTRY_BYTES
+                and self.sizes[entry.receiver] + added.get(entry.receiver, 0) + size > _FEW_BYTES
+            ):
+                if spare_bytes is None:
+                    spare_bytes = self._spare_bytes(self._budget)
+                if size > spare_bytes:
+                    self._refused += 1
+                    if spare_bytes < ENTRY_BYTES and self.sizes[entry.receiver] + ENTRY_BYTES > _FEW_BYTES:
+                        self.full.setdefault(entry.receiver, 0)
+                    continue
+                spare_bytes -= size
+            added[entry.receiver] = added.get(entry.receiver, 0) + size
+            admitted.append(entry)
+        return admitted
+
+    def takes_records(self, size: int) -> bool:
+        """Whether long records of this size may even be decoded."""
+        if self._budget is None:
             return True
-        if not self._until_measured:
-            self._until_measured = FEW_ENTRIES
-            self._credit = self.spare_bytes() // ENTRY_BYTES - taken_before // 2
-        self._until_measured -= 1
-        self._credit -= 1
-        self.refused += self._credit < 0
-        return self._credit >= 0
+        needed_bytes = 3 * HASH_BYTES * size // _ENCODED_HASH_BYTES
+        is_taken = needed_bytes <= max(self._spare_bytes(self._budget), self._budget.affordable_bytes())
+        self._refused += not is_taken
+        return is_taken
+
+    def _spare_bytes(self, budget: MemoryBudget) -> int:
+        """What is promised to flushes counts as spare, because the entries of the node's own groups are part of it."""
+        budget.measure()
+        return budget.free_bytes - max(budget.part(LOG_LINE), self.left_for_alerts_bytes)

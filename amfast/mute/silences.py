@@ -12,7 +12,7 @@ from collections.abc import Callable, Collection, Generator, Iterable, Iterator,
 from dataclasses import replace
 from operator import attrgetter
 
-from amfast._ext.codec.pb import DELIMITED_BYTES_MAX, decode_silences, record_batches
+from amfast._ext.codec.pb import DELIMITED_BYTES_MAX, decode_silences
 from amfast._ext.codec.silence_records import (
     SilenceRecord,
     active_of,
@@ -47,7 +47,7 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.expiry import Expiry
 from amfast.runtime.persistence import NoPersistence, Persistence
 from amfast.runtime.rounds import Signal
-from amfast.runtime.slices import STEP_BYTES, batches, completed, exhaust
+from amfast.runtime.slices import batches, completed, exhaust
 from amfast.runtime.work_queue import WorkQueue
 
 TIMED_EVERY = 16
@@ -561,16 +561,6 @@ class Silences:
         """
         changes = scan_news(data, self._by_id)
         return self._take(changes, are_many=len(changes) > CHECKED_MAX)
-
-    def merging(self, data: bytes | memoryview) -> Iterator[None]:
-        """Do as :meth:`merge` does, in steps."""
-        changes = []
-        for portion in record_batches(data, STEP_BYTES):
-            changes += scan_news(portion, self._by_id)
-            yield
-        for batch in sized_batches(changes):
-            self._take(batch, are_many=len(changes) > CHECKED_MAX)
-            yield
 
     def _take(self, changes: Sequence[SilenceRecord], *, are_many: bool) -> int:
         """Take over those that are newer; returns how many."""

@@ -13,6 +13,7 @@ import contextlib
 import errno
 import json
 import logging
+import sys
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import field
 from functools import partial
@@ -45,11 +46,8 @@ PAUSES_MAX: Final = 100
 JOINED_FRAMES: Final = 8
 JOINED_BYTES: Final = 256 << 10
 """Frames go to a thread once there are so many or they are so large, as waking it costs as much as making one."""
-FREE_PARTS: Final = {b"G": 0.35, b"O": 0.15, b"D": 0.15, b"N": 0.15}
-"""Frames of these kinds are read only while such a part of the memory is left, as a flood has thousands of them.
-
-The timers are given up first. A group without its timer is flushed at once, which loses nothing.
-"""
+_OF_GROUPS: Final = (b"G", b"O", b"D", b"N")
+"""A flood has thousands of frames of these kinds. A group without its timer is flushed at once, which loses nothing."""
 
 _StoredKey: TypeAlias = tuple[bytes, str, str, int]
 """A key that ``notify/log/log_keys.py`` has built. This file only writes it as JSON and reads it back."""
@@ -95,8 +93,8 @@ class Contents:
     debt_added: Signal = field(default_factory=Signal)
     config_hash: Callable[[], int] = int
     """This returns the hash of the configuration under which the timers were set, or 0 if there is none."""
-    has_free: Callable[[float], bool] = lambda _part: True
-    """This says whether a part of the memory that was free at first is left."""
+    affordable_bytes: Callable[[], int] = lambda: sys.maxsize
+    """This says how much memory one piece of work may take now."""
 
 
 @dataclass(slots=True)
@@ -154,6 +152,7 @@ class AlertsFile:
         self._durations = Summary()
         self._pauses: Sequence[tuple[int, int]] = ()
         """The downtimes that were restored go into the next file too."""
+        self._first_affordable: dict[bytes, int] = {}
 
     # Reading
 
@@ -236,7 +235,7 @@ class AlertsFile:
             self._take_json(kind, body, restored)
 
     def _take_json(self, kind: bytes, body: bytes, restored: Restored) -> None:
-        if kind in FREE_PARTS and not self._contents.has_free(FREE_PARTS[kind]):
+        if kind in _OF_GROUPS and not self._has_room_for(kind):
             restored.skipped_frames += 1
         elif kind == b"P":
             restored.pauses += map(_pause_of, _read_list(body))
@@ -250,6 +249,14 @@ class AlertsFile:
             restored.doubted_ns.update(map(_doubt_of, _read_list(body)))
         elif kind == b"N":
             restored.notified.update(map(_notified_of, _read_list(body)))
+
+    def _has_room_for(self, kind: bytes) -> bool:
+        """The frames of a kind are one piece of work, so they take half of what was spare at the first of them."""
+        affordable_bytes = self._contents.affordable_bytes()
+        if kind not in self._first_affordable:
+            self._first_affordable[kind] = affordable_bytes
+            return True
+        return 2 * affordable_bytes > self._first_affordable[kind]
 
     def _take_recent(self, restored: Restored) -> None:
         if self.recent is not None:

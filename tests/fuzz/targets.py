@@ -14,7 +14,7 @@ from amfast._ext.alerts.snapshot import Snapshot, SnapshotAlerts
 from amfast._ext.alerts.table import Table, Watcher
 from amfast._ext.codec import pb
 from amfast._ext.codec.silence_records import scan_with_needs
-from amfast._ext.gossip.lzw import compress, decompress
+from amfast._ext.gossip.lzw import compress, decompress, decompress_at_once
 from amfast._ext.gossip.swim import LEFT, Core, RemoteError, StreamMessage, StreamReader
 from amfast._ext.listing.listing import Listing
 from amfast._ext.matching.regex_search import Regex
@@ -92,9 +92,10 @@ def stream(data: bytes) -> None:
 
 def lzw(data: bytes) -> None:
     """Decompression of anything within its bound, and back again of what was compressed."""
+    at_once = decompress_at_once(data, PACKET_BYTES_MAX)
     with contextlib.suppress(RemoteError):
-        assert len(decompress(data, PACKET_BYTES_MAX)) <= PACKET_BYTES_MAX
-    assert decompress(compress(data), len(data)) == data
+        assert decompress(data, PACKET_BYTES_MAX) == at_once
+    assert decompress(compress(data), len(data)) == decompress_at_once(compress(data), len(data)) == data
 
 
 def records(data: bytes) -> None:

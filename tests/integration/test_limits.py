@@ -20,9 +20,7 @@ from urllib.parse import quote
 
 import pytest
 
-from amfast._ext.codec.pb import encode_full_state
 from amfast._ext.gossip import lzw
-from amfast.cluster import streams
 from amfast.explain import explainer
 from amfast.matching import regex
 from amfast.runtime import dns
@@ -489,13 +487,6 @@ async def _(node: RunningNode, most: int) -> None:
 async def _(node: RunningNode, most: int) -> None:
     head = state_head(most // 8)
     await refuses_last(node, *[head.ljust(most // 8, b"\0")] * 8, head)
-
-
-@holds("states that wait to be merged")
-async def _(node: RunningNode, most: int) -> None:
-    within, beyond = (encode_full_state([("other", bytes(size))]) for size in (1000, 1001))
-    lower(node, streams, "STATES_BYTES_MAX", most, len(within))
-    await refuses_last(node, *(state_head(len(state)) + state for state in (within, beyond)))
 
 
 # Requests to receivers

@@ -15,7 +15,7 @@ def dump(table: Table, now_us: int, start: int, count: int) -> tuple[int, bytes]
     The result begins with the row to continue at. That is 0 for the last slice, which also has those set aside.
     """
 
-def merge(table: Table, records: bytes, now_us: int, shift_us: int) -> int:
+def merge(table: Table, records: bytes, now_us: int, shift_us: int, set_aside_max: int) -> int:
     """Take over what :func:`dump` wrote by a clock that is ``shift_us`` behind. Raises ValueError.
 
     Returns the number of stored alerts whose incidents began earlier than was known.

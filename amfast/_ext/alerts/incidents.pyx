@@ -89,7 +89,7 @@ def dump(Table table not None, int64_t now_us, uint32_t start, uint32_t count):
     return 0, bytes(out)
 
 
-def merge(Table table not None, bytes records not None, int64_t now_us, int64_t shift_us):
+def merge(Table table not None, bytes records not None, int64_t now_us, int64_t shift_us, Py_ssize_t set_aside_max):
     cdef const uint8_t* data = records
     cdef Py_ssize_t at
     cdef uint64_t fingerprint
@@ -104,7 +104,7 @@ def merge(Table table not None, bytes records not None, int64_t now_us, int64_t 
         id = _row_of(table, fingerprint)
         if id != NOTHING:
             earlier += _unite(&table.rows[id].incident, incoming, now_us, table.quiet_us)
-        elif fingerprint in table.set_aside or len(table.set_aside) < SET_ASIDE_MAX:
+        elif fingerprint in table.set_aside or len(table.set_aside) < min(set_aside_max, SET_ASIDE_MAX):
             local.began_us, local.until_us, was_resolved = table.set_aside.get(fingerprint, (0, 0, False))
             was_resolved = was_resolved and incoming.until_us <= local.until_us + SAME_REPORT_US
             _unite(&local, incoming, now_us, table.quiet_us)

@@ -14,11 +14,21 @@ class LogRecord:
     @property
     def record(self) -> bytes:
         """The entry as files and peers get it, delimited; empty if they could not read it."""
+    @property
+    def hashes(self) -> int:
+        """How many alerts the entry lists."""
     notified_ns: int
     """When this node last notified without delay, so that a peer's entry of the same moment is a collision."""
 
     def __new__(cls, entry: EntryFields, notified_ns: int = 0, record: bytes | None = None) -> Self:
         """Without a ``record`` the entry is encoded."""
 
-def without_known(data: bytes, known: LargeDict[tuple[bytes, str, str, int], LogRecord]) -> bytes:
-    """The delimited records in ``data``, except those that ``known`` has with the same bytes."""
+def without_known(
+    data: bytes,
+    known: LargeDict[tuple[bytes, str, str, int], LogRecord],
+    refused: dict[str, int] | None = None,
+) -> bytes:
+    """The delimited records in ``data``, except those that ``known`` has with the same bytes.
+
+    Records with new keys are left out too if their receiver is in ``refused``, which counts them.
+    """

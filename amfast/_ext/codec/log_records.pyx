@@ -20,7 +20,9 @@ from amfast._ext.containers.large cimport LargeDict
 from amfast._ext.containers.untracked cimport untracked
 
 cdef enum:
-    EXPIRY = 9  # the position of that field in an entry
+    FIRING = 5  # the positions of these fields in an entry
+    RESOLVED = 6
+    EXPIRY = 9
 
 
 @cython.final
@@ -36,6 +38,10 @@ cdef class LogRecord:
         self.entry = untracked(entry)
         self.record = encode_entry(entry, (<tuple>entry)[EXPIRY]) if record is None else record
         self.notified_ns = notified_ns
+
+    @property
+    def hashes(self):
+        return len((<tuple>self.entry)[FIRING]) + len((<tuple>self.entry)[RESOLVED])
 
 
 # Most of what a peer sends is known already, in the same bytes.
@@ -62,7 +68,7 @@ cdef tuple _names_in(Reader receiver):
     return None if receiver.at < receiver.end else (name, integration, idx)
 
 
-def without_known(bytes data not None, LargeDict known not None):
+def without_known(bytes data not None, LargeDict known not None, dict refused=None):
     cdef Reader reader = reader_of(data), record, receiver
     cdef Reader last = reader_of(b"")
     cdef const unsigned char* start
@@ -88,11 +94,15 @@ def without_known(bytes data not None, LargeDict known not None):
         if names is None:
             continue
         logged = known.get((group_key, names[0], names[1], names[2]))
-        if logged is None:
+        if logged is not None:
+            stored = logged.record
+            if len(stored) != reader.at - start or memcmp(<const char*>stored, start, len(stored)) != 0:
+                continue
+        elif refused and names[0] in refused:
+            refused[names[0]] += 1
+        else:
             continue
-        stored = logged.record
-        if len(stored) == reader.at - start and memcmp(<const char*>stored, start, len(stored)) == 0:
-            rest += unknown[:start - unknown]
-            unknown = reader.at
+        rest += unknown[:start - unknown]
+        unknown = reader.at
     rest += unknown[:reader.end - unknown]
     return bytes(rest)

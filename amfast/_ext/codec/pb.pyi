@@ -81,6 +81,12 @@ def encode_entry(entry: EntryFields, expires_at_ns: int) -> bytes:
     The result is empty if the entry's fields other than its hashes would take more than half of a record.
     """
 
+SPLIT_RECORD_BYTES: int
+"""If a log entry spans several records, all but its last one have at least this size."""
+
+def whole_records(data: bytes) -> int:
+    """The length of the whole delimited records with which ``data`` begins."""
+
 def record_batches(data: bytes | memoryview, size: int, of_entries: bool = False) -> Iterator[bytes]:
     """Split delimited records into portions of at least the given size, except for the last.
 

@@ -151,6 +151,22 @@ cdef bytes _portion(data, Py_ssize_t at, Py_ssize_t size, bint of_entries):
         PyBuffer_Release(&buffer)
 
 
+SPLIT_RECORD_BYTES = LONG_RECORD_BYTES
+
+
+def whole_records(bytes data not None):
+    cdef Reader reader = reader_of(data)
+    cdef const unsigned char* start = reader.at
+    cdef Py_ssize_t size = 0
+    try:
+        while reader.at < reader.end:
+            read_nested(&reader)
+            size = reader.at - start
+    except ValueError:
+        pass
+    return size
+
+
 def record_batches(data not None, Py_ssize_t size, bint of_entries=False):
     cdef Py_ssize_t at = 0
     while at < len(data):

@@ -11,3 +11,6 @@ def decompress(data: bytes, size_max: int) -> bytes:
 
     Raises RemoteError if the stream is broken or cut off, or holds more than ``size_max`` bytes.
     """
+
+def decompress_at_once(data: bytes, size_max: int) -> bytes | None:
+    """Decompress as for a packet. Returns None where :func:`decompress`, which streams use, raises an error."""

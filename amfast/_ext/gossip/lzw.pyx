@@ -4,9 +4,10 @@
 See docs/development/alertmanager/gossip.md, Compression.
 """
 
+cimport cython
+from cpython.bytearray cimport PyByteArray_AS_STRING, PyByteArray_GET_SIZE, PyByteArray_Resize
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize, PyBytes_GET_SIZE
 from libc.stdint cimport uint8_t, uint16_t, uint32_t, uint64_t
-from libc.stdlib cimport free, realloc
 from libc.string cimport memcpy, memset
 
 from amfast._ext.gossip.wire import RemoteError, SizeError
@@ -16,7 +17,6 @@ cdef enum:
     END = 257
     FIRST_WIDTH = 9
     LAST_WIDTH = 12
-    CODES = 4096
     SLOTS_MIN = 256
     SLOTS_MAX = 8192  # twice the codes, so that chains stay short
 
@@ -175,28 +175,89 @@ def compress(bytes data not None):
     return out[:size]
 
 
+def decompress_at_once(bytes data not None, Py_ssize_t size_max):
+    cdef bytes out = PyBytes_FromStringAndSize(NULL, size_max)
+    cdef Py_ssize_t size = lzw_decode(data, len(data), <uint8_t*>PyBytes_AS_STRING(out), size_max)
+    return None if size < 0 else out[:size]
+
+
 def decompress(bytes data not None, Py_ssize_t size_max):
-    return unpacked(<const uint8_t*>PyBytes_AS_STRING(data), PyBytes_GET_SIZE(data), size_max)
+    cdef Inflater inflater = Inflater()
+    cdef bytearray packed = bytearray(data), out = bytearray()
+    while packed and not inflater.has_ended and len(out) <= size_max:
+        inflater.inflate(packed, out, len(out) + CODES)
+    if len(out) > size_max:
+        raise SizeError(f"the compressed part holds more than {size_max} bytes")
+    if not inflater.has_ended:
+        raise RemoteError("the compressed part is not a whole LZW stream")
+    return bytes(out)
 
 
-cdef bytes unpacked(const uint8_t* source, Py_ssize_t size, Py_ssize_t size_max):
-    cdef Py_ssize_t decoded_size = LZW_NO_ROOM, room = min(size_max, 4 * size + 4096)
-    cdef uint8_t* out = NULL
-    cdef uint8_t* larger
-    try:
-        while decoded_size == LZW_NO_ROOM:
-            larger = <uint8_t*>realloc(out, max(room, 1))
-            if larger == NULL:
-                raise MemoryError
-            out = larger
-            with nogil:
-                decoded_size = lzw_decode(source, size, out, room)
-            if decoded_size == LZW_NO_ROOM and room == size_max:
-                raise SizeError(f"the compressed part holds more than {size_max} bytes")
-            room = min(size_max, room * 4)
-        if decoded_size < 0:
-            raise RemoteError("the compressed part is not a whole LZW stream")
-        return copied(out, decoded_size)
-    finally:
-        with nogil:
-            free(out)
+@cython.final
+cdef class Inflater:
+    """Decompresses a stream piece by piece. Unlike ``lzw_decode``, it needs none of its earlier output."""
+
+    def __cinit__(self):
+        self._clear()
+
+    cdef void _clear(self) noexcept:
+        self.width = FIRST_WIDTH
+        self.high = END
+        self.previous = -1
+
+    cdef int inflate(self, bytearray packed, bytearray out, Py_ssize_t size) except -1:
+        """Append about ``size`` bytes to ``out``, or as many as there are, and remove what was used from ``packed``."""
+        cdef const uint8_t* source = <const uint8_t*>PyByteArray_AS_STRING(packed)
+        cdef Py_ssize_t at = 0, end = PyByteArray_GET_SIZE(packed), used = PyByteArray_GET_SIZE(out)
+        cdef Py_ssize_t enough = used + size
+        cdef uint32_t code
+        cdef uint8_t* target
+        PyByteArray_Resize(out, enough + CODES)  # no expansion is as long as there are codes
+        target = <uint8_t*>PyByteArray_AS_STRING(out)
+        while used < enough and not self.has_ended:
+            while self.held < self.width and at < end:
+                self.bits |= <uint32_t>source[at] << self.held
+                self.held += 8
+                at += 1
+            if self.held < self.width:
+                break
+            code = self.bits & ((1 << self.width) - 1)
+            self.bits >>= self.width
+            self.held -= self.width
+            if code == CLEAR:
+                self._clear()
+            elif code == END:
+                self.has_ended = True
+            elif code > self.high:
+                PyByteArray_Resize(out, used)
+                raise RemoteError("the compressed part is not a whole LZW stream", answer=True)
+            else:
+                used += self._expand(code, target + used)
+        PyByteArray_Resize(out, used)
+        del packed[:at]
+        return 0
+
+    cdef Py_ssize_t _expand(self, uint32_t code, uint8_t* out) noexcept:
+        """Write what a code stands for, and make the next entry. Return the number of bytes."""
+        cdef Py_ssize_t length, at
+        cdef uint32_t rest = code
+        if self.previous >= 0:
+            self.prefixes[self.high] = self.previous
+            self.suffixes[self.high] = self.first  # this is right if the code is the new entry itself
+            self.lengths[self.high] = 1 + (1 if self.previous < CLEAR else self.lengths[self.previous])
+        length = 1 if code < CLEAR else self.lengths[code]
+        for at in range(length - 1, 0, -1):
+            out[at] = self.suffixes[rest]
+            rest = self.prefixes[rest]
+        out[0] = self.first = rest
+        if self.previous >= 0:
+            self.suffixes[self.high] = rest
+        self.previous = code
+        self.high += 1
+        if self.high == <uint32_t>1 << self.width:
+            if self.width == LAST_WIDTH:
+                self.previous = -1
+                self.high -= 1
+            else:
+                self.width += 1
+        return length

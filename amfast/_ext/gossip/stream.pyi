@@ -42,8 +42,15 @@ class StreamReader:
     """Puts one message together from the bytes of a stream, in whatever pieces they come.
 
     ``label`` is what the peer must send first. It is None on the dialling side, because replies carry no label. Bytes
-    after the message are ignored. With ``apart``, a long message is not decoded but reported by ``has_long``.
+    after the message are ignored. With ``apart``, a long message is reported by ``has_long``, and then read in pieces.
     """
+
+    message: StreamMessage | None
+    """Of a long message this is all that precedes the user state, once that has been read."""
+    state_size: int
+    """The size of the user state that ``message`` announces."""
+    missing_bytes: int
+    """So many bytes of a long message have yet to be given to :meth:`read_piece`."""
 
     def __init__(self, label: bytes | None, apart: bool = False) -> None: ...
     def feed(self, data: bytes) -> StreamMessage | None:
@@ -53,10 +60,13 @@ class StreamReader:
         """
 
     def has_long(self) -> bool:
-        """Whether a long message has come, and :meth:`read_long` is to be called."""
+        """Whether a message of more than 64 KiB has begun, so that :meth:`read_piece` takes over."""
 
-    def read_long(self) -> StreamMessage:
-        """Read a long message, in any thread. Raises RemoteError."""
+    def read_piece(self, data: bytes) -> bytes | None:
+        """Add bytes, and return the next piece of the user state. Raises RemoteError.
+
+        It is empty while the list of members is read. None says that more bytes are needed, or that all was read.
+        """
 
 def wrap_stream(message: bytes, label: bytes) -> bytes:
     """Return the bytes of a stream that carries ``message`` compressed. An empty ``label`` adds no header.

@@ -14,7 +14,7 @@ from libc.stdlib cimport free, malloc
 from libc.string cimport memcpy
 
 from amfast._ext.gossip.frame cimport SPARE_BYTES, put_compressed
-from amfast._ext.gossip.lzw cimport copied, unpacked
+from amfast._ext.gossip.lzw cimport Inflater, copied
 from amfast._ext.gossip.members cimport MEMBERS_MAX
 from amfast._ext.gossip.wire cimport (
     BROKEN,
@@ -59,21 +59,19 @@ from amfast._ext.gossip.wire cimport (
 from amfast._ext.gossip.wire import LabelError, RemoteError, SizeError
 
 cdef enum:
-    LONG_BYTES = 262144  # a message of this size takes milliseconds to read
-    PACKED_BYTES = 8192  # a compressed message of this size may contain LONG_BYTES
+    LONG_BYTES = 65536  # a longer message is read in pieces of about this size
     STATE_BYTES_MAX = 134217728  # memberlist 0.5.4 sends a state of any size, and 0.6.0 accepts 20 MiB
-    UPDATE_BYTES_MAX = 20971520  # a user message is merged in one step
+    UPDATE_BYTES_MAX = 20971520  # memberlist 0.6.0 accepts no more
     SENT_BYTES_MAX = 41943040  # newer versions of memberlist decompress no more
     NODES_BYTES_MAX = 41943040  # everything that precedes the state
-    MESSAGE_BYTES_MAX = 138412032  # the longest state, and 4 MiB of members
-    COMPRESSED_BYTES_MAX = 207685632  # the longest message at the widest codes, and its head
+    COMPRESSED_BYTES_MAX = 207685632  # the longest state and 4 MiB of members, at the widest codes
     NODES_MAX = 1048576
     UNIT_BYTES_MAX = 131072  # one map
     HEAD_BYTES_MAX = 4096  # a map without its texts; this much is parsed again for each piece that arrives
     ERROR_BYTES_MAX = 1024
 
 cdef enum Phase:
-    AT_LABEL, AT_TYPE, AT_COMPRESSED, AT_HEADER, AT_NODES, AT_STATE, AT_END
+    AT_LABEL, AT_TYPE, AT_COMPRESSED, AT_HEADER, AT_NODES, AT_STATE, IN_STATE, AT_END
 
 class Member(NamedTuple):
     name: str
@@ -103,18 +101,19 @@ cdef inline bytes bytes_of(Slice text, Py_ssize_t size_max):
 
 cdef class StreamReader:
     cdef bytes label
-    cdef bytearray unparsed  # received bytes that are not parsed yet
-    cdef bytes unpacked  # the unparsed bytes of a compressed message, after decompression
+    cdef bytearray unparsed  # bytes that are not parsed yet, after decompression
+    cdef bytearray packed  # received bytes of a compressed message that are not decompressed yet
+    cdef Inflater inflater  # None unless the message is compressed
     cdef Phase phase
     cdef int kind
-    cdef bint apart  # whether long messages are left to a thread
+    cdef bint apart  # whether a long message is read in pieces
     cdef bint is_long
-    cdef bint is_in_thread  # whether the current message is left to a thread
     cdef bint join
     cdef Py_ssize_t at, passed
-    cdef Py_ssize_t nodes_left, state_size
+    cdef Py_ssize_t nodes_left, state_left
     cdef list nodes, versions, metas
-    cdef object message
+    cdef readonly Py_ssize_t state_size, missing_bytes
+    cdef readonly object message
 
     def __cinit__(self, label, bint apart=False):
         self.apart = apart
@@ -128,46 +127,72 @@ cdef class StreamReader:
             self.phase = AT_LABEL
 
     def feed(self, bytes data not None):
-        if self.phase == AT_END or self.is_long or self.is_in_thread:
-            return None  # what a thread reads must not move
-        self.unparsed += data
-        return self._read()
+        if self.phase == AT_END or self.is_long:
+            return None
+        self._add(data)
+        self._parse()
+        while self.phase != AT_END and not self.is_long and self._inflate():
+            self._parse()
+            if self.apart and self.phase != AT_END and self.passed + self._size() >= LONG_BYTES:
+                self.is_long = True
+        return None if self.is_long else self.message
 
     def has_long(self):
         return self.is_long
 
-    def read_long(self):
-        self.is_in_thread = True
-        self.is_long = self.apart = False
-        return self._read()
-
-    cdef object _read(self):
-        while self.phase != AT_END and self._step():
-            pass
-        if self.is_long:
+    def read_piece(self, bytes data not None):
+        cdef bytes piece
+        self._add(data)
+        if self.phase == AT_END or not ((self.phase == IN_STATE and self.unparsed) or self._inflate()):
             return None
+        if self.phase != IN_STATE:
+            self._parse()
+            return b""
+        piece = copied(self._start(), min(self._size(), self.state_left, LONG_BYTES))
+        del self.unparsed[:len(piece)]
+        self.state_left -= len(piece)
+        if self.state_left == 0:
+            self.phase = AT_END
+        return piece
+
+    cdef int _add(self, bytes data) except -1:
+        if self.inflater is None:
+            self.unparsed += data
+        else:
+            self.packed += data[:self.missing_bytes]
+        self.missing_bytes = max(self.missing_bytes - len(data), 0)
+        return 0
+
+    cdef bint _inflate(self) except -1:
+        """Decompress a piece; false if more bytes are needed."""
+        cdef Py_ssize_t before = self._size()
+        if self.inflater is None:
+            return False
+        self.inflater.inflate(self.packed, self.unparsed, LONG_BYTES)
+        if not (self.packed or self.missing_bytes or self.inflater.has_ended):
+            raise RemoteError("the compressed part is not a whole LZW stream", answer=True)
+        if self._size() > before or not self.inflater.has_ended:
+            return self._size() > before
+        if self.phase == AT_TYPE:
+            raise RemoteError("the compressed part has nothing inside", answer=True)
+        raise RemoteError("the message inside the compressed part is cut off")
+
+    cdef int _parse(self) except -1:
+        while self.phase < IN_STATE and self._step():
+            pass
         self.passed += self.at
         if self.phase == AT_END:
-            self.unparsed, self.unpacked = bytearray(), None
-        elif self.unpacked is not None:
-            raise RemoteError("the message inside the compressed part is cut off")
-        elif self.at > 0:
+            self.unparsed = bytearray()
+        else:
             del self.unparsed[:self.at]
         self.at = 0
-        return self.message
+        return 0
 
     cdef const uint8_t* _start(self) noexcept:
-        if self.unpacked is not None:
-            return <const uint8_t*>PyBytes_AS_STRING(self.unpacked)
         return <const uint8_t*>PyByteArray_AS_STRING(self.unparsed)
 
     cdef Py_ssize_t _size(self) noexcept:
-        return PyByteArray_GET_SIZE(self.unparsed) if self.unpacked is None else PyBytes_GET_SIZE(self.unpacked)
-
-    cdef bint _leaves_to_thread(self, bint is_long) noexcept:
-        """Return whether the received bytes are left to a thread."""
-        self.is_long = self.apart and is_long
-        return self.is_long
+        return PyByteArray_GET_SIZE(self.unparsed)
 
     cdef bint _step(self) except -1:
         """Read one part; false if more bytes are needed."""
@@ -195,7 +220,7 @@ cdef class StreamReader:
         return True
 
     cdef bint _read_type(self) except -1:
-        cdef bint inside = self.unpacked is not None
+        cdef bint inside = self.inflater is not None
         if self.at == self._size():
             return False
         self.kind = self._start()[self.at]
@@ -224,28 +249,26 @@ cdef class StreamReader:
         return verdict
 
     cdef bint _read_compressed(self) except -1:
+        """Read the head of a compressed message. A long one is decompressed before it is whole."""
         cdef Fields fields
-        cdef Py_ssize_t before = self.at
         cdef Verdict verdict = self._decode(M_COMPRESS, &fields)
-        cdef bytes inner
-        if fields.text[T_BUF].size > COMPRESSED_BYTES_MAX or len(self.unparsed) > COMPRESSED_BYTES_MAX:
+        cdef Slice packed = fields.text[T_BUF]
+        cdef Py_ssize_t arrived = packed.size
+        if packed.size > COMPRESSED_BYTES_MAX:
             raise SizeError(f"the compressed part is longer than {COMPRESSED_BYTES_MAX} bytes", answer=True)
-        if verdict == SHORT:
+        if verdict == SHORT and self._size() - self.at < LONG_BYTES:
             return False
-        if verdict == BROKEN or fields.number[N_ALGO] != 0 or fields.text[T_BUF].size == 0:
+        if verdict == BROKEN or fields.number[N_ALGO] != 0 or packed.size == 0:
             raise RemoteError("the compressed part is malformed", answer=True)
-        if self._leaves_to_thread(fields.text[T_BUF].size >= PACKED_BYTES):
-            self.at = before  # it is decoded once more
-            return False
-        try:
-            inner = unpacked(fields.text[T_BUF].data, fields.text[T_BUF].size, MESSAGE_BYTES_MAX)
-        except RemoteError as error:
-            raise type(error)(str(error), answer=True) from None
-        if not inner:
-            raise RemoteError("the compressed part has nothing inside", answer=True)
-        self.unpacked = inner
-        self.at = 0
-        self.passed = 0
+        if verdict == SHORT:
+            if not self._start() <= packed.data <= self._start() + self._size():
+                raise RemoteError("the compressed part is malformed", answer=True)
+            arrived = min(arrived, self._start() + self._size() - packed.data)
+        self.packed = bytearray(packed.data[:arrived])
+        self.missing_bytes = packed.size - arrived
+        self.inflater = Inflater()
+        self.unparsed = bytearray()
+        self.at = self.passed = 0
         self.phase = AT_TYPE
         return True
 
@@ -327,10 +350,17 @@ cdef class StreamReader:
         return True
 
     cdef bint _read_state(self) except -1:
-        cdef bytes state
-        if self._size() - self.at < self.state_size or self._leaves_to_thread(self.state_size >= LONG_BYTES):
+        cdef bytes state = b""
+        cdef Py_ssize_t arrived = self._size() - self.at
+        if self.apart and (self.is_long or self.state_size >= LONG_BYTES):
+            self.is_long = True
+            self.state_left = self.state_size
+            if self.inflater is None:
+                self.missing_bytes = max(self.state_size - arrived, 0)
+        elif arrived < self.state_size:
             return False
-        state = copied(self._start() + self.at, self.state_size)
+        else:
+            state = copied(self._start() + self.at, self.state_size)
         if self.kind == M_USER:
             self.message = StreamMessage("user", user_state=state)
         else:
@@ -342,7 +372,7 @@ cdef class StreamReader:
                 user_state=state,
                 metas=tuple(self.metas),
             )
-        self.phase = AT_END
+        self.phase = IN_STATE if self.state_left else AT_END
         return True
 
 

@@ -177,6 +177,7 @@ class Inbound(PeerConnection):
             self.abort(ConnectionError("too many streams are open"))
             return
         self._stream.on_answer = self._answer
+        self._stream.transport = self._transport
         self.limit(server.timeout_s)
         if rest:
             self._feed(self._stream, rest)

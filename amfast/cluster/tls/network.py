@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from amfast._ext.gossip.swim import Core, StreamMessage
 from amfast.cluster.address import format_address
 from amfast.cluster.kept import KeptStreams, PeerStream, read_message
+from amfast.cluster.long_messages import LongMessage
 from amfast.cluster.network import Handler
 from amfast.cluster.tls.context import GossipTlsContexts
 from amfast.cluster.tls.counters import Counters
@@ -107,7 +108,9 @@ class TlsNetwork:
             if self._pool is not None and port:
                 self._pool.send(packet, ip, port)
 
-    async def exchange(self, ip: bytes, port: int, request: bytes, timeout_s: float) -> StreamMessage:
+    async def exchange(
+        self, ip: bytes, port: int, request: bytes, timeout_s: float, long: LongMessage
+    ) -> StreamMessage:
         """Connect, write, and read one message. ``timeout_s`` is for connecting, and again for the rest.
 
         Raises OSError (TimeoutError included) and RemoteError.
@@ -117,13 +120,15 @@ class TlsNetwork:
         try:
             async with asyncio.timeout(timeout_s):
                 connection.write(request)
-                return await read_message(reader)
+                return await read_message(reader, long)
         finally:
             connection.close()
 
-    async def ask(self, ip: bytes, port: int, request: bytes, timeout_s: float) -> StreamMessage:
+    async def ask(
+        self, ip: bytes, port: int, request: bytes, timeout_s: float, long: LongMessage
+    ) -> StreamMessage:
         """Write on a kept or new connection, and read one message. Raises OSError and RemoteError."""
-        return await self._kept_streams.ask(ip, port, request, timeout_s)
+        return await self._kept_streams.ask(ip, port, request, timeout_s, long)
 
     async def deliver(self, ip: bytes, port: int, request: bytes, timeout_s: float) -> None:
         """Connect, write, and wait for the peer to close, as it may not have read everything before. Raises OSError."""

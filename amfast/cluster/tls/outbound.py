@@ -100,6 +100,8 @@ class Outbound(PeerConnection):
 
     def start(self) -> Session:
         self._dialler.open.add(self)
+        if self._reader is not None and self._transport is not None:
+            self._reader.set_transport(self._transport)  # It pauses that while nobody reads.
         name = self._dialler.server_name or format_ip(self._ip)
         return Session(self._dialler.contexts.client(), server_side=False, server_name=name)
 

@@ -8,7 +8,6 @@ each a record (``record.py``). Both are filed under the keys that the configurat
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Callable, Collection, Generator, Iterable, Iterator, Sequence
 from typing import Final
 
@@ -17,7 +16,7 @@ from amfast._ext.codec.pb import EntryFields, decode_entries, record_batches
 from amfast._ext.containers.large import LargeDict, large_list
 from amfast._ext.http.request_timer import TimedFunction
 from amfast.dispatch.flush import Flush
-from amfast.memory.log_room import LogRoom, is_finished
+from amfast.memory.log_room import ENTRY_BYTES, HASH_BYTES, LogRoom, is_finished
 from amfast.model.metric import Family, Histogram, single
 from amfast.notify.log import formats
 from amfast.notify.log.audiences import Audiences, unparked
@@ -229,9 +228,10 @@ class NotificationLog:
             self._changes[key[1]] += 1
         record = None if shared is entry else LogRecord(shared).record
         notified_ns = 0 if old is None else old.notified_ns
-        if old is None:
-            self.room.counts[key[1]] += 1
         logged = self._logged[key] = LogRecord(entry, notified_ns, record)
+        self.room.sizes[key[1]] += logged.hashes * HASH_BYTES + (
+            ENTRY_BYTES if old is None else -old.hashes * HASH_BYTES
+        )
         if (noted := self._noted.get(key)) is not None and noted.entry is not entry:
             # Deliveries compare entries by identity, so a record must never have another one than the log.
             self._noted[key] = noted._replace(entry=entry)
@@ -398,8 +398,8 @@ class NotificationLog:
         self._note(key, record)
 
     def _forget_entry(self, key: Key) -> None:
+        self.room.note_forgotten(key[1], self._logged[key].hashes)
         self._logged.pop(key)
-        self.room.note_forgotten(key[1])
         self._ahead_since_us.pop(key, None)
         self._collided.discard(key[0])
         if (record := self._noted.get(key)) is not None:
@@ -445,45 +445,38 @@ class NotificationLog:
 
     def marshalling(self) -> Iterator[bytes]:
         """Give the parts of what :meth:`marshal` does, in steps."""
+        return self._marshalling((), are_taken=False)
+
+    def marshalling_ordinary(self) -> Iterator[bytes]:
+        """See :class:`amfast.cluster.channels.FloodedState`."""
+        return self._marshalling(self.room.crowded(), are_taken=False)
+
+    def marshalling_flood(self) -> Iterator[bytes]:
+        crowded = self.room.crowded()
+        return self._marshalling(crowded, are_taken=True) if crowded else iter(())
+
+    def _marshalling(self, receivers: Collection[str], *, are_taken: bool) -> Iterator[bytes]:
+        """Yield the records of some receivers, or of all others. Long ones are not copied."""
         for keys in batches(self._logged):
-            yield b"".join([logged.record for logged in map(self._logged.get, keys) if logged is not None])
+            chosen = [key for key in keys if (key[1] in receivers) == are_taken] if receivers else keys
+            records = [logged.record for logged in map(self._logged.get, chosen) if logged is not None]
+            yield from records if sum(map(len, records)) > STEP_BYTES else (b"".join(records),)
+
+    def takes_records(self, size: int) -> bool:
+        return self.room.takes_records(size)
 
     def merge(self, data: bytes) -> int:
         """Take over what is newer than what is stored; returns how many entries changed.
 
         Raises ValueError, with nothing merged, for data that does not decode.
         """
-        unknown = without_known(data, self._logged)
-        return self._take(self._affordable(decode_entries(unknown), Counter())) if unknown else 0
-
-    def merging(self, data: bytes | memoryview) -> Iterator[None]:
-        """Merge gossiped entries in steps, with the result of :meth:`merge`."""
-        entries: list[EntryFields] = large_list(())
-        taken: Counter[str] = Counter()
-        filed_for = self.audiences
-        for portion in record_batches(data, STEP_BYTES, of_entries=True):
-            entries += self._affordable(decode_entries(without_known(portion, self._logged)), taken)
-            yield
-        for batch in batches(entries):
-            # A reload may have come between the steps.
-            self._take(batch if self.audiences is filed_for else self._affordable(list(batch), Counter()))
-            yield
-        yield from emptying(entries)
-
-    def _affordable(self, entries: list[EntryFields], taken: Counter[str]) -> list[EntryFields]:
-        """File entries, and leave out new keys that find no room. ``taken`` counts by receiver those not stored yet."""
+        unknown = without_known(data, self._logged, self.room.full and self.room.still_full())
+        if not unknown:
+            return 0
+        entries = decode_entries(unknown)
         if self.audiences is not None:
             entries = list(map(self.audiences.filed, entries))
-        if self.room.spare_bytes is None:
-            return entries
-        affordable = []
-        for entry in entries:
-            if self._logged.get(entry[:4]) is None:
-                if not self.room.admits(entry, taken[entry.receiver]):
-                    continue
-                taken[entry.receiver] += 1
-            affordable.append(entry)
-        return affordable
+        return self._take(self.room.admitted(entries, self._logged.get))
 
     def _take(self, entries: Iterable[EntryFields]) -> int:
         """Take over the entries that are newer than the stored ones; returns how many."""
@@ -516,14 +509,19 @@ class NotificationLog:
     def load(self, data: bytes) -> None:
         """Take over a file's records as they stand, the last one of a key winning. Raises ValueError."""
         for portion in record_batches(data, STEP_BYTES, of_entries=True):
-            entries = decode_entries(portion)
+            entries = decode_entries(portion if len(portion) < 2 * STEP_BYTES else self._decodable(portion))
             if self.audiences is not None:
                 saved, entries = entries, list(map(self.audiences.adopted, entries))
                 for old, new in zip(saved, entries, strict=True):
                     self._note_if_parked(old[:4], new[:4])
-            for shared in self._affordable(entries, Counter()):
+            for shared in self.room.admitted(entries, self._logged.get):
                 key = shared[:4]
                 self._store(key, revealed(shared), self._logged.get(key), shared)
+
+    def _decodable(self, records: bytes) -> bytes:
+        if self.room.takes_records(len(records)):
+            return records
+        return b"".join([record for record in record_batches(records, 1) if len(record) < STEP_BYTES])
 
     def is_certain(self, record: bytes) -> bool:
         """Whether the bytes are one delimited record of an entry beyond doubt."""
@@ -566,11 +564,11 @@ class NotificationLog:
 
     def forgetting_finished(self) -> Generator[None, None, None]:
         """While memory is short, forget in steps the groups of a flood whose resolution was notified."""
-        if not any(map(self.room.is_crowded, self.room.counts)):
+        if not (crowded := self.room.crowded()):
             return
         for keys in batches(self._logged):
             for key in keys:
-                if (logged := self._logged.get(key)) is None or not self.room.is_crowded(key[1]):
+                if (logged := self._logged.get(key)) is None or key[1] not in crowded:
                     continue
                 record = self.record_of(key)
                 if is_finished(logged.entry) and not (record.owed or record.pending):

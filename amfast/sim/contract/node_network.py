@@ -5,7 +5,9 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 
-from amfast._ext.gossip.swim import Core, StreamMessage, StreamReader
+from amfast._ext.gossip.swim import Core, StreamMessage
+from amfast.cluster.kept import read_message
+from amfast.cluster.long_messages import LongMessage
 from amfast.cluster.network import Handler
 from amfast.sim.clock import MILLION
 from amfast.sim.digest import Digest
@@ -89,15 +91,19 @@ class Port:
             for data, ip, _ in packets:
                 self._network.send(self.index, data, ip)
 
-    async def exchange(self, ip: bytes, _port: int, request: bytes, timeout_s: float) -> StreamMessage:
+    async def exchange(
+        self, ip: bytes, _port: int, request: bytes, timeout_s: float, long: LongMessage
+    ) -> StreamMessage:
         reply = await self._dial(ip, request, timeout_s)
-        message = StreamReader(None).feed(reply) if reply else None
-        if message is None:
-            raise ConnectionError("no answer")
-        return message
+        source = asyncio.StreamReader()
+        source.feed_data(reply or b"")
+        source.feed_eof()
+        return await read_message(source, long)
 
-    async def ask(self, ip: bytes, port: int, request: bytes, timeout_s: float) -> StreamMessage:
-        return await self.exchange(ip, port, request, timeout_s)
+    async def ask(
+        self, ip: bytes, port: int, request: bytes, timeout_s: float, long: LongMessage
+    ) -> StreamMessage:
+        return await self.exchange(ip, port, request, timeout_s, long)
 
     async def deliver(self, ip: bytes, _port: int, request: bytes, timeout_s: float) -> None:
         await self._dial(ip, request, timeout_s)

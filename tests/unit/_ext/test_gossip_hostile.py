@@ -400,8 +400,8 @@ def test_broken_streams_are_refused_at_once(data, answer):
     assert len(str(caught.value)) < 120
 
 
-def test_a_stream_bomb_is_refused_beyond_the_longest_state():
-    with pytest.raises(RemoteError, match="more than 138412032"):
+def test_a_stream_bomb_is_refused_at_its_first_bytes():
+    with pytest.raises(RemoteError, match="malformed"):
         StreamReader(b"").feed(bomb(133 * MIB))
 
 
@@ -438,33 +438,41 @@ def test_mutated_streams_do_no_harm(chance):
     assert answers_pings(core)
 
 
+def pieces_of(reader, stream, size):
+    for at in range(0, len(stream), size):
+        data = stream[at : at + size]
+        if not reader.has_long():
+            assert reader.feed(data) is None
+            data = b""
+        while reader.has_long() and (piece := reader.read_piece(data)) is not None:
+            data = b""
+            yield piece
+
+
+@pytest.mark.parametrize("size", [7, 50_000, 10 * MIB])
 @pytest.mark.parametrize("packed", [True, False])
-@pytest.mark.parametrize("state", [random.Random(1).randbytes(300_000), bytes(2 * MIB), b"short"])
-def test_a_long_message_is_left_to_a_separate_reader(state, packed):
-    data = push_pull(1, len(state), entry(), state)
+@pytest.mark.parametrize(
+    ("nodes", "state"),
+    [(1, random.Random(1).randbytes(300_000)), (1, bytes(2 * MIB)), (3000, b"ab" * 40_000)],
+    ids=["random", "zeros", "members"],
+)
+def test_a_long_message_is_read_in_short_pieces(nodes, state, packed, size):
+    data = push_pull(nodes, len(state), entry() * nodes, state)
     stream = wrap_stream(data, b"") if packed else data
     reader = StreamReader(b"", apart=True)
-    found = [reader.feed(stream[at : at + 50_000]) for at in range(0, len(stream), 50_000)]
-    assert reader.has_long() == (state != b"short")
-    if reader.has_long():
-        assert found == [None] * len(found)
-        assert reader.feed(b"nothing comes behind it") is None
-        found = [reader.read_long()]
-        assert not reader.has_long()
-    assert found[-1] == StreamReader(b"").feed(stream)
-    assert found[-1].user_state == state
+    pieces = list(pieces_of(reader, stream + b"nothing comes behind it", size))
+    assert max(map(len, pieces)) <= 64 << 10
+    assert reader.message._replace(user_state=b"".join(pieces)) == StreamReader(b"").feed(stream)
+    assert (b"".join(pieces), reader.state_size, reader.missing_bytes) == (state, len(state), 0)
 
 
-def test_a_long_message_that_is_broken_is_refused_by_its_reader():
-    reader = StreamReader(b"", apart=True)
-    assert (
-        reader.feed(b"\x09" + encode_body(9, {"Buf": lzw.compress(random.Random(1).randbytes(50_000))}))
-        is None
-    )
+@pytest.mark.parametrize("fault", ["codes", "no end", "short state"])
+def test_a_long_message_that_is_broken_is_refused_by_its_reader(fault):
+    state = random.Random(1).randbytes(300_000)
+    packed = lzw.compress(push_pull(0, len(state) + (fault == "short state"), b"", state))
+    packed = {"codes": packed[:200_000] + b"\xff" * 9000, "no end": packed[:-100]}.get(fault, packed)
     with pytest.raises(RemoteError):
-        reader.read_long()
-    assert reader.feed(b"more") is None
-    assert not reader.has_long()
+        list(pieces_of(StreamReader(b"", apart=True), b"\x09" + encode_body(9, {"Buf": packed}), 50_000))
 
 
 def read_in_pieces(data, piece):

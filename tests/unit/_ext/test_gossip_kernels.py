@@ -28,7 +28,7 @@ def lcg(count: int) -> bytes:
 def test_compression_gives_the_twins_bytes_and_comes_back(data):
     packed = lzw.compress(data)
     assert packed == plain_lzw.compress(data)
-    assert lzw.decompress(packed, MIB) == data
+    assert lzw.decompress(packed, MIB) == lzw.decompress_at_once(packed, MIB) == data
 
 
 @pytest.mark.parametrize("count", [3836, 3837, 3838, 3839, 3840, 7676, 20000])
@@ -44,6 +44,7 @@ def test_a_changed_stream_decompresses_as_the_twin_says(data, at, patch):
     packed[at % len(packed) :][: len(patch)] = patch
     packed[at % len(packed) : at % len(packed) + len(patch)] = patch
     expected = plain_lzw.decompress(bytes(packed))
+    assert lzw.decompress_at_once(bytes(packed), MIB) == expected
     try:
         assert lzw.decompress(bytes(packed), MIB) == expected
     except wire.RemoteError:
@@ -64,7 +65,7 @@ def test_a_full_table_without_a_clear_code_is_read_as_the_twin_says():
     bits, filled = bits | 257 << filled, filled + width
     packed = bits.to_bytes((filled + 7) // 8, "little")
     assert plain_lzw.decompress(packed) is not None
-    assert lzw.decompress(packed, MIB) == plain_lzw.decompress(packed)
+    assert lzw.decompress(packed, MIB) == lzw.decompress_at_once(packed, MIB) == plain_lzw.decompress(packed)
 
 
 def test_a_bomb_is_refused_at_the_given_size():

@@ -401,7 +401,7 @@ def test_a_batch_of_a_node_that_is_no_member_is_not_taken(label):
         cluster.cut(2, 0)
         cluster.members.append(stranger := Member(cluster, 2, takes_batches=True, label=label))
         stranger.peer.roster.get = cluster.members[0].peer.roster.get
-        with pytest.raises(RequestError, match="no answer" if label else "does not know this node"):
+        with pytest.raises(RequestError, match="without an answer" if label else "does not know this node"):
             cluster.run(stranger.peer.requests.ask("node1", ENTRIES, record("entry"), 5))
         assert not member.log.seen
 

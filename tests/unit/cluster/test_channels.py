@@ -1,16 +1,16 @@
 """Which way updates leave, what is merged, what is passed on."""
 
-import asyncio
 import logging
 
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
 
-from amfast._ext.codec.pb import decode_full_state, decode_part, encode_full_state, encode_part
+from amfast._ext.codec.pb import decode_full_state, decode_part, encode_full_state, encode_part, whole_records
 from amfast.cluster.channels import BACKLOG_BYTES_MAX, OVERSIZE_QUEUE_MAX, STATE_BYTES_MAX, Channels
 from amfast.cluster.log_rate_limit import LINES_A_SECOND, LogRateLimit
-from amfast.runtime.slices import STEP_BYTES
-from amfast.runtime.work_queue import WorkQueue
-from tests.support.virtual import run_virtual
+from amfast.cluster.long_messages import ArrivingState
+from amfast.runtime.slices import STEP_BYTES, exhaust
 
 LOG = logging.getLogger("test.cluster")
 
@@ -144,48 +144,41 @@ def test_an_undecodable_part_ends_a_full_state(wires, caplog):
     assert not wires.sil.seen
 
 
-@pytest.mark.parametrize(("bad", "merged"), [(False, [1, 2]), (True, [0])])
-def test_each_part_of_a_large_state_is_merged_in_a_turn_of_its_own(caplog, bad, merged):
-    async def main(clock):
-        queue = WorkQueue(clock)
-        channels = Channels(lambda _: None, lambda _: None, LOG, lambda: True, queue)
-        records, turns = Records(), []
-        for key in ("nfl", "sil"):
-            channels.add(key, records)
-        channels.receive_full_state(encode_full_state([("nfl", b"small"), ("sil", b"small")]))
-        assert records.seen == [b"small"] * 2
-        assert queue.is_done
-        records.seen.clear()
-        parts = [("nfl", b"bad" if bad else bytes(STEP_BYTES)), ("sil", bytes(STEP_BYTES))]
-        channels.receive_full_state(encode_full_state(parts))
-        while not queue.is_done:
-            await asyncio.sleep(0)
-            turns.append(len(records.seen))
-        assert turns[: len(merged)] == merged
-        assert [record.message for record in caplog.records] == ["merge remote state"] * bad
-
-    run_virtual(main)
+def arriving(data, size=1000):
+    pieces = (data[at : at + size] for at in range(0, len(data), size))
+    return ArrivingState(len(data), lambda: next(pieces))
 
 
-def test_a_peer_gets_what_has_come_even_while_it_is_still_being_merged():
-    async def main(clock):
-        queue = WorkQueue(clock)
-        channels, records = Channels(lambda _: None, lambda _: None, LOG, lambda: True, queue), Records()
+def delimited(size):
+    return encode_part("", bytes(size))[1:]
 
-        def merging(data):
-            yield
-            records.merge(data)
-            yield
 
-        channels.add("sil", records, merging)
-        state = encode_full_state([("sil", bytes(STEP_BYTES + 1))])
-        channels.receive_full_state(state)
-        await asyncio.sleep(0)
-        assert (records.seen, channels.local_state()) == ([bytes(STEP_BYTES + 1)], state)
-        await channels.wait_merged()
-        assert len(records.seen) == 1
+@pytest.mark.parametrize("size", [3, 1000, STEP_BYTES])
+def test_a_long_state_is_merged_in_steps_of_whole_records(wires, caplog, size):
+    entries, long = delimited(300) * 500, delimited(3 * STEP_BYTES)
+    parts = [("nfl", entries + long + entries), ("new", entries), ("sil", delimited(5))]
+    unknown_fields = b"\x10\x85\x01\x1a\x02ab\x25abcd"
+    exhaust(wires.channels.receiving_full_state(arriving(unknown_fields + encode_full_state(parts), size)))
+    assert (b"".join(wires.nfl.seen), wires.sil.seen) == (parts[0][1], [delimited(5)])
+    assert all(data == long or whole_records(data) == len(data) <= STEP_BYTES for data in wires.nfl.seen)
+    assert caplog.messages == ["unknown state key"]
 
-    run_virtual(main)
+
+@pytest.mark.parametrize("end", [b"\x05a", b"\x80", b"\xff" * 11])
+def test_a_long_state_is_merged_up_to_its_fault(wires, caplog, end):
+    entries = delimited(300) * 500
+    state = encode_full_state([("nfl", entries + end), ("sil", delimited(5))])
+    exhaust(wires.channels.receiving_full_state(arriving(state)))
+    assert (b"".join(wires.nfl.seen), wires.sil.seen) == (entries, [])
+    assert caplog.messages == ["merge remote state"]
+
+
+@given(st.binary(max_size=40))
+def test_any_bytes_of_a_long_message_cost_at_most_a_warning(data):
+    channels = Wires().channels
+    for head in (b"", b"\x0a\x14", b"\x0a\x03sil\x12\x10"):
+        exhaust(channels.receiving_full_state(arriving(head + data)))
+        exhaust(channels.receiving_update(arriving(head + data)))
 
 
 def test_a_broken_full_state_is_refused_whole(wires, caplog):

@@ -328,7 +328,7 @@ def test_a_peer_that_goes_while_its_long_message_is_read_leaves_nothing_but_what
             await wire.clock.sleep(1)
             return work()
 
-        node.peer._streams.run = other.peer._node._run = later
+        other.peer._node._run = later
         other.sil.seen = {record(f"silence {number}", 16000) for number in range(40)}
         requests = [await other.peer._node.push_pull_request(join=False)]
         requests.append(await other.peer._node.user_request(encode_part("sil", b"".join(other.sil.seen))))
@@ -378,18 +378,13 @@ def test_a_state_of_more_than_twenty_mebibytes_is_merged():
     async def body(wire, start):
         node, merged = await start(1), []
         node.sil.merge = merged.append
-
-        async def without_a_thread(work):
-            return work()
-
-        node.peer._streams.run = without_a_thread
         stream = node.peer.accept()
         answer = await answer_of(stream, push_pull_of(encode_full_state([("sil", records)])))
         stream.close()
         await wire.clock.sleep(1)
         assert StreamReader(None).feed(answer).kind == "push_pull"
-        assert [len(data) for data in merged] == [len(records)]
-        assert node.peer._streams.states_bytes == 0
+        assert sum(map(len, merged)) == len(records)
+        assert node.peer._streams.buffered_bytes == 0
 
     virtual_cluster(body)
 
@@ -421,21 +416,20 @@ def test_an_answer_beyond_the_limit_is_warned_of(caplog):
     assert "the peer announces 209715200 bytes" in warnings_of_size(caplog)[0]
 
 
-def test_only_so_many_states_wait_to_be_merged_even_if_their_peers_leave(monkeypatch, caplog):
-    monkeypatch.setattr("amfast.cluster.streams.STATES_BYTES_MAX", 1000)
+def test_a_state_counts_against_the_limits_until_it_is_merged_even_if_its_peer_leaves(monkeypatch):
+    monkeypatch.setattr("amfast.cluster.streams.STREAMS_MAX", 1)
 
     async def body(wire, start):
         node = await start(1)
-        request = push_pull_of(encode_full_state([("sil", record("a", 600))]))
         first = node.peer.accept()
-        assert first.feed(request) is None
+        assert first.feed(push_pull_of(encode_full_state([("sil", record("a", 600) * 1000)]))) is None
         first.close()
-        assert node.peer.accept().feed(request) == b""
+        assert node.peer.accept() is None
         await wire.clock.sleep(1)
-        assert await answer_of(node.peer.accept(), request)
+        assert node.sil.seen == {record("a", 600)}
+        assert node.peer.accept() is not None
 
     virtual_cluster(body)
-    assert warnings_of_size(caplog) == ["more than 1000 bytes of states wait to be merged"]
 
 
 def test_each_stream_message_gets_the_answer_of_the_reference():

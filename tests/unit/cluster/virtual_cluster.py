@@ -5,8 +5,8 @@ import logging
 import random
 from functools import partial
 
-from amfast._ext.gossip.swim import StreamReader
 from amfast.cluster.address import format_address, parse_ip
+from amfast.cluster.kept import read_message
 from amfast.cluster.options import ClusterOptions
 from amfast.cluster.peer import Peer
 from amfast.cluster.resolve import system_lookup
@@ -87,17 +87,17 @@ class WireEnd:
         handler.pump()
         return answer
 
-    async def exchange(self, ip, port, request, timeout_s):
+    async def exchange(self, ip, port, request, timeout_s, long):
         assert timeout_s > 0
         if (ip, port) in self.wire.silent:
             await self.wire.clock.sleep(timeout_s)
             raise TimeoutError
         answer = await self._dial((ip, port), request)
         await self.wire.clock.sleep(LATENCY_S)
-        message = StreamReader(None).feed(answer) if answer else None
-        if message is None:
-            raise ConnectionError("closed without an answer")
-        return message
+        source = asyncio.StreamReader()
+        source.feed_data(answer or b"")
+        source.feed_eof()
+        return await read_message(source, long)
 
     ask = exchange
 

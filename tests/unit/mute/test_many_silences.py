@@ -19,13 +19,14 @@ from amfast._ext.codec.pb import (
     encode_entry,
     encode_full_state,
     encode_silence,
+    record_batches,
 )
 from amfast.events import Recording, Silenced
 from amfast.model.labels import Labels
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.mute import silences as module
 from amfast.mute.silences import Silences
-from amfast.runtime.slices import STEP_ITEMS, exhaust
+from amfast.runtime.slices import STEP_ITEMS
 from amfast.runtime.work_queue import WorkQueue
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert
@@ -200,8 +201,9 @@ async def merge(silences: Silences, data: bytes, clock: VirtualClock, *, in_slic
         silences.merge(data)
         return
     with pytest.raises(ValueError, match="past the end"):
-        exhaust(silences.merging(data + b"\x09"))
-    for _ in silences.merging(memoryview(data)):
+        silences.merge(data + b"\x09")
+    for portion in record_batches(data, 600):
+        silences.merge(portion)
         await clock.sleep(0)
 
 
@@ -212,7 +214,6 @@ def test_many_at_once_come_to_the_same_as_one_after_the_other(
     monkeypatch.setattr(module, "CHECKED_MAX", 2)
     monkeypatch.setattr("amfast.mute.stored_silences.STEP_ITEMS", 2)
     monkeypatch.setattr("amfast.mute.stored_silences.STEP_BYTES", 300)
-    monkeypatch.setattr(module, "STEP_BYTES", 300)
     rng = Random(seed)
 
     async def main(clock: VirtualClock) -> None:

@@ -7,11 +7,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from amfast._ext.codec.pb import EntryFields, decode_entries, encode_entry
-from amfast.notify.log import nflog
 from amfast.notify.log.formats import revealed
 from amfast.notify.log.nflog import NotificationLog, without_known
 from amfast.notify.log.receiver_data import LISTED, texts_in, with_texts
-from amfast.runtime.slices import exhaust
 from tests.support.cases import set_notes
 from tests.support.notification_log import HOUR_NS, KEY, build
 from tests.support.virtual import VirtualClock, run_virtual
@@ -318,40 +316,6 @@ def test_of_what_a_peer_sends_only_that_is_read_which_is_not_stored_as_it_is(
         assert without_known(b"".join(records), log._logged) == b"".join(news)
         with pytest.raises(ValueError, match="past the end"):
             without_known(b"".join(records) + b"\x09", log._logged)
-
-    run_virtual(main)
-
-
-@given(st.lists(entries, max_size=8), st.lists(entries, max_size=20), st.integers(1, 300))
-def test_much_is_merged_in_slices_as_it_is_at_once_or_not_at_all(
-    known: list[EntryFields], sent: list[EntryFields], size: int
-) -> None:
-    async def main(clock: VirtualClock) -> None:
-        plain, sliced = build(clock), build(clock)
-        for log in (plain, sliced):
-            log.merge(b"".join([encode_entry(entry, entry.expires_at_ns) for entry in known]))
-        before = sliced.marshal()
-        data = b"".join([encode_entry(entry, entry.expires_at_ns) for entry in sent])
-        with pytest.MonkeyPatch.context() as patch:
-            patch.setattr(nflog, "STEP_BYTES", size)
-            patch.setattr("amfast.runtime.slices.STEP_ITEMS", 1 + size % 5)
-            with pytest.raises(ValueError, match="no entry"):
-                exhaust(sliced.merging(data + b"\x00"))
-            assert sliced.marshal() == before
-            exhaust(sliced.merging(data))
-        plain.merge(data)
-        assert sliced.marshal() == plain.marshal()
-
-    run_virtual(main)
-
-
-def test_an_entry_that_takes_several_records_is_merged_in_slices_as_a_whole() -> None:
-    async def main(clock: VirtualClock) -> None:
-        here, there = build(clock), build(clock)
-        here.record(KEY, {(1 << 63) + number for number in range(500_000)}, set(), HOUR_NS)
-        here.record(KEY._replace(idx=1), {1}, set(), HOUR_NS)
-        exhaust(there.merging(here.marshal()))
-        assert there.marshal() == here.marshal()
 
     run_virtual(main)
 

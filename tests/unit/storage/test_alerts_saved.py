@@ -279,8 +279,8 @@ def test_a_start_that_is_short_of_memory_leaves_out_timers_and_says_so(
     async def main(clock: VirtualClock) -> None:
         await with_timers(clock, tmp_path, {("route", (str(i),)): START_NS for i in range(1000)}).write()
         file = with_timers(clock, tmp_path, {})
-        answers = iter([True])
-        file._contents = replace(file._contents, has_free=lambda _part: next(answers, False))
+        answers = iter([1000, 600, 500])
+        file._contents = replace(file._contents, affordable_bytes=lambda: next(answers, 0))
         found = await file.restore()
         assert found.is_complete
         assert 0 < len(found.timers) < 1000
