@@ -179,9 +179,9 @@ class Group(GroupSchedule):
         return self._id
 
     @property
-    def order(self) -> tuple[object, str]:
+    def order(self) -> tuple[object, ...]:
         """Groups are listed by their labels, and then by their receiver."""
-        return labels_order(self.labels), self.rows.receiver
+        return *labels_order(self._labels or self.route.group_labels(self.values)), self.rows.receiver
 
     @property
     def info(self) -> GroupInfo:

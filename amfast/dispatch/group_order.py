@@ -20,7 +20,7 @@ WEEDED: Final = 4
 """For each group that ends, this many that were never listed are checked, and dropped if they have ended."""
 
 _IS_OVER: Final = object()
-_Rank = tuple[tuple[object, str], int]
+_Rank = tuple[object, ...]
 """A group's sort key, and a number that orders groups with equal keys."""
 _Ranked = tuple[_Rank, GroupRows]
 
@@ -136,7 +136,7 @@ def _merged(runs: list[Iterator[_Ranked]]) -> Generator[None, None, Iterator[_Ra
 
 
 def _ranked(group: Group, number: int) -> _Ranked:
-    return (group.order, number), group.rows
+    return (*group.order, number), group.rows
 
 
 def _taking(run: list[_Ranked]) -> Iterator[_Ranked]:

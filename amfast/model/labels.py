@@ -44,7 +44,7 @@ def labels_order(labels: Labels) -> tuple[object, ...]:
     At the first difference the set that lacks the name is the smaller, else the smaller value decides
     (docs/development/alertmanager/notify.md, Order within a group).
     """
-    return len(labels), *((_backwards(name), value) for name, value in labels.items())
+    return len(labels), *(part for name, value in labels.items() for part in (_backwards(name), value))
 
 
 @lru_cache(1024)

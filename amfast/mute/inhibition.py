@@ -19,6 +19,7 @@ from itertools import islice
 from operator import attrgetter
 from typing import Any, Final, Protocol
 
+from amfast._ext.containers.hash_table import HashTable
 from amfast._ext.containers.large import LargeDict
 from amfast.config.types import InhibitRule
 from amfast.matching.budget import Budget, OverBudgetError
@@ -119,6 +120,7 @@ class Inhibitor:
         """Alerts that began before this time are asked about with :meth:`key_for`; 0 if no source came from disk."""
         self._known: LargeDict[int, tuple[Targets, ...]] = LargeDict()
         """The targets that each alert belongs to, by its key."""
+        self._looked_up = 0
         self._leaving: list[LargeDict[Any, Any]] = []
         """These caches are no longer needed, and wait to be emptied."""
         self.on_changed: Callable[[Collection[int]], object] = len
@@ -264,16 +266,16 @@ class Inhibitor:
     def _changed(self, sources: InhibitionSources) -> None:
         """Drop the verdicts of the targets that these sources may inhibit, and report their rows."""
         self.version += 1
-        rows: set[int] = set()
+        rows: HashTable | None = None
         for targets in sources.equal.concerned(sources):
             targets.version += 1
             targets.cause = None
             asked_rows, targets.rows = targets.rows, None
             if asked_rows:
                 # The smaller set is added to the larger one.
-                if len(rows) <= len(asked_rows):
+                if rows is None or len(rows) <= len(asked_rows):
                     rows, asked_rows = asked_rows, rows
-                rows |= asked_rows
+                rows.update(asked_rows or ())
         if rows:
             self.on_changed(rows)
 
@@ -372,7 +374,9 @@ class Inhibitor:
             key = label_key(labels)
         target_sets = self._known.get(key)
         if target_sets is None:
-            target_sets = self._keep_targets(labels, key, self._sides.of_target(labels, budget))
+            # A row keeps the verdict itself, and a list would otherwise leave a hundred bytes for each of its alerts.
+            find = self._keep_targets if row is None else self._targets_of
+            target_sets = find(labels, key, self._sides.of_target(labels, budget))
         if not target_sets:
             return None
         if now_ns is None:
@@ -384,7 +388,7 @@ class Inhibitor:
         if row is not None:
             for targets in target_sets:
                 if targets.rows is None:
-                    targets.rows = set()
+                    targets.rows = HashTable()
                 targets.rows.add(row)
         return verdict
 
@@ -479,20 +483,24 @@ class Inhibitor:
 
     def _keep_targets(self, labels: Labels, key: int, sides: Sides) -> tuple[Targets, ...]:
         """Cache which other targets an alert shares its verdicts with. That does not depend on time."""
-        if len(self._known) % TARGETS_WHEN_SHORT == 0 and self._has_many_targets() and self.is_memory_short():
-            self.forgotten += 1
-            self._forget_targets()
+        target_sets = self._targets_of(labels, key, sides)
         if len(self._known) >= REMEMBERED_MAX:
             self._leaving = [self._known]  # Only the last one is kept, or there would be no bound.
             self._known = LargeDict()
+        self._known[key] = target_sets
+        return target_sets
+
+    def _targets_of(self, labels: Labels, key: int, sides: Sides) -> tuple[Targets, ...]:
+        if self._looked_up % TARGETS_WHEN_SHORT == 0 and self._has_many_targets() and self.is_memory_short():
+            self.forgotten += 1
+            self._forget_targets()
+        self._looked_up += 1
         as_target = sides.as_target
         if key > _OLD_KEYS // 2:
             as_target = tuple(
                 [(number, side._replace(is_of_last_process=True)) for number, side in as_target]
             )
-        target_sets = tuple([self._equals[number].targets_like(labels, side) for number, side in as_target])
-        self._known[key] = target_sets
-        return target_sets
+        return tuple([self._equals[number].targets_like(labels, side) for number, side in as_target])
 
     def _has_many_targets(self) -> bool:
         return sum(len(equal.targets) for equal in self._equals) >= TARGETS_WHEN_SHORT

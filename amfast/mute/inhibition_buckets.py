@@ -10,6 +10,7 @@ from collections.abc import Callable, Collection, Iterator
 from typing import Final, Generic, Protocol, TypeVar
 
 from amfast._ext.containers.bits import bits_of, with_bits
+from amfast._ext.containers.hash_table import HashTable
 from amfast._ext.containers.large import LargeDict
 from amfast.model.alert import NEVER_NS
 from amfast.model.labels import Labels, label_values
@@ -130,7 +131,7 @@ class Targets:
         """What inhibits them. None if that is to be found out."""
         self.version = 0
         """Grows when they may be inhibited otherwise than before."""
-        self.rows: set[int] | None = None
+        self.rows: HashTable | None = None
         """These rows were asked about since the last change."""
 
 
