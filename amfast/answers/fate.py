@@ -91,6 +91,8 @@ class _Inquiry:
         if self.history is None:
             raise NoHistory("the history is switched off")
         page = json.loads(await self.history.answer(replace(group, kinds=kinds, limit=limit, alerts=alerts)))
+        if page.get("isCut"):
+            raise NoHistory("the node is short of memory")
         self._unasked.update(page["coverage"]["unasked"])
         return list(page["entries"])
 

@@ -16,6 +16,7 @@ from amfast.history.asking import KIND, ClusterHistory
 from amfast.history.history import History
 from amfast.history.query import NoHistory
 from amfast.matching.search_thread import SearchThread
+from amfast.memory.budget import MemoryBudget
 from amfast.model.duplication import Duplication
 from amfast.notify.health.duplicates import Duplicates
 from amfast.notify.log.nflog import NotificationLog
@@ -34,6 +35,7 @@ class AnsweringParts:
         nflog: NotificationLog,
         recording: Recording,
         clock: Clock,
+        budget: MemoryBudget,
     ) -> None:
         self._history = history
         self._nflog = nflog
@@ -45,7 +47,7 @@ class AnsweringParts:
             self.members = ClusterMembers(peer, clock, recording)
             serve_history = _switched_off if history is None else history.serve
             self.members.serve(private(KIND, BYTES, BYTES), serve_history)
-        self.history = None if history is None else ClusterHistory(history, self.members)
+        self.history = None if history is None else ClusterHistory(history, self.members, budget)
         self.logged: PeerNotifications | None = None
         """This knows what other nodes have notified. It is None if clustering is off."""
 

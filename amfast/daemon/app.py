@@ -58,7 +58,6 @@ from amfast.dispatch.flush import STAGGER
 from amfast.dispatch.group import Group
 from amfast.events import Event, Recording, Started, Stopped
 from amfast.explain import explainer
-from amfast.explain.forecast_room import ForecastRoom
 from amfast.matching.matcher import Matcher
 from amfast.matching.search_thread import SearchThread
 from amfast.memory.budget import MemoryBudget
@@ -133,6 +132,7 @@ class App:
             Mutes(self._store.table, self._silences, clock),
             clock,
             keys_in_metrics="group-key-in-metrics" in options.features,
+            budget=budget,
         )
         self._memory = MemoryGuard(budget, self._store, self._nflog, self._queries, clock)
         self._counts = NotifyCounts(by_receiver="receiver-name-in-metrics" in options.features)
@@ -155,8 +155,7 @@ class App:
         )
         self._muting = Muting(self._queries.mutes, self._recording, self._flush_clock, environment)
         self._explain_thread = SearchThread(clock)
-        self._forecast_room = ForecastRoom(self._memory.free_bytes)
-        self._answers = AnsweringParts(self._peer, self._history, self._nflog, self._recording, clock)
+        self._answers = AnsweringParts(self._peer, self._history, self._nflog, self._recording, clock, budget)
         on_lost = parts.on_lost_alerts(self._store, self._nflog, clock)
         self._server = self._web.server(
             self._answer, self._permission_of, rng, on_lost, budget.affordable_bytes
@@ -436,7 +435,7 @@ class App:
             peer=self._peer,
             wait_s=self._cluster_wait_s() * (1 + STAGGER),
             thread=self._explain_thread,
-            room=self._forecast_room,
+            budget=self._budget,
             shown_node=self._answers.shown_node,
             history=None if history is None else history.answer,
             has_history=self._answers.history is not None,

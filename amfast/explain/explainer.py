@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
+from contextlib import ExitStack
 from dataclasses import replace
 from functools import partial
 from heapq import nsmallest
@@ -33,7 +34,6 @@ from amfast.explain.alert_facts import (
 from amfast.explain.evidence import AskHistory, Evidence, Inquiry
 from amfast.explain.expired_silences import ExpiredSilences
 from amfast.explain.explanation_json import as_json
-from amfast.explain.forecast_room import ForecastRoom, RoomClaim
 from amfast.explain.intervals import muting_intervals
 from amfast.explain.near import near_labels
 from amfast.explain.past import add_unrecorded_silences, may_have_fired_ns
@@ -43,12 +43,14 @@ from amfast.explain.wording import ARRIVAL_NS, UNANSWERED
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.search_thread import SearchThread
+from amfast.memory.budget import MemoryBudget
 from amfast.model.alert import NEVER_NS
 from amfast.model.cluster_health import Flood
 from amfast.model.dataclass import dataclass
 from amfast.model.group_name import id_of
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, label_key, make_labels
+from amfast.model.request_room import room_bytes
 from amfast.model.silence import Silence
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
@@ -65,6 +67,8 @@ from amfast.runtime.slices import STEP_ITEMS
 FORECAST_ALERTS_MAX: Final = 30_000
 """An alert with silences of its own needs another forecast of its whole group. Once such further forecasts have gone
 through this many alerts, a request explains no more."""
+FORECAST_ALERT_BYTES: Final = 500
+"""A forecast runs the flushes of a whole group, and takes so much for each of its alerts."""
 SUPPOSED_SILENCES_MAX: Final = 3_000
 """At another time, each route of an alert has a forecast that reads the alert's silences. This limits their sum."""
 
@@ -111,7 +115,7 @@ class ExplainerParts:
     """When the configuration in force was read."""
     delay: Span
     """The time of ``--dispatch.start-delay``."""
-    room: ForecastRoom
+    budget: MemoryBudget
     floods: Callable[[], Awaitable[Sequence[Flood]]] | None = None
     """Asks the members which alerts they have refused for lack of memory."""
 
@@ -124,12 +128,12 @@ async def explain(
     If an alert has exactly the labels that the matchers name, it is the only one. If the node has none, those of the
     history are explained, or else what would happen to one. With ``at_ns`` the alerts begin to fire at that time.
     """
-    with RoomClaim(parts.room) as claim:
-        return await _explain(parts, claim, matchers, limit, at_ns)
+    with ExitStack() as claims:
+        return await _explain(parts, claims, matchers, limit, at_ns)
 
 
 async def _explain(
-    parts: ExplainerParts, claim: RoomClaim, matchers: Sequence[Matcher], limit: int, at_ns: int | None
+    parts: ExplainerParts, claims: ExitStack, matchers: Sequence[Matcher], limit: int, at_ns: int | None
 ) -> tuple[int, list[ex.Explanation]]:
     labels = _labels(matchers)
     while True:
@@ -144,7 +148,7 @@ async def _explain(
         gone = []
         if not alerts:
             gone = [past_labels for past_labels, _ in (await inquiry.of_all()).alerts.values()]
-        explainer = _Explainer(parts, claim, inquiry, at_ns)
+        explainer = _Explainer(parts, claims, inquiry, at_ns)
         explanations = [
             await explainer.explanation(alert.labels, alert) for alert in alerts if explainer.has_room
         ]
@@ -228,8 +232,10 @@ def _passes(matchers: Iterable[Matcher], labels: Labels, budget: Budget | None) 
 class _Explainer:
     """Explains the alerts of one request."""
 
-    def __init__(self, parts: ExplainerParts, claim: RoomClaim, inquiry: Inquiry, at_ns: int | None) -> None:
-        self._claim = claim
+    def __init__(self, parts: ExplainerParts, claims: ExitStack, inquiry: Inquiry, at_ns: int | None) -> None:
+        self._claims = claims
+        """The memory of the forecasts is set aside until the request ends."""
+        self._forecast_bytes = self._granted_bytes = 0
         self._parts = parts
         self._inquiry = inquiry
         self._at_ns = at_ns
@@ -485,7 +491,7 @@ class _Explainer:
         held_until_us = foreseen_until_ns = gap = None
         forecast, lacks_memory = None, False
         if about.is_there and group is not None and receiver.integrations:
-            forecast = await self._forecast(about, group, receiver)
+            forecast = self._forecast(about, group, receiver)
             if lacks_memory := forecast is None:
                 foreseen_until_ns = about.now_ns
         if forecast is not None:
@@ -560,16 +566,26 @@ class _Explainer:
         times_ns = receiver.fallback_times_ns(group_key, None if is_told else regular_ns)
         return ex.ExplainedFallback(receiver.fallback, receiver.fallback_after_ns, *times_ns, stand_ins)
 
-    async def _forecast(self, about: AlertFacts, group: Group, receiver: ReceiverReader) -> Forecast | None:
+    def _forecast(self, about: AlertFacts, group: Group, receiver: ReceiverReader) -> Forecast | None:
         """The forecast of an alert's group; None if memory is too short for it."""
         key = group, tuple(silence.id for silence in about.silences)
         if key not in self._forecasts:
-            if not await self._claim.fits(len(group.rows)):
+            if not self._affords(len(group.rows) * FORECAST_ALERT_BYTES):
                 return None
             if any(group is earlier_group for earlier_group, _ in self._forecasts):
                 self._forecast_again += len(group.rows)
             self._forecasts[key] = Forecast(group, receiver, self._parts.clock, self._now_ns, about.hash)
         return self._forecasts[key]
+
+    def _affords(self, wanted_bytes: int) -> bool:
+        with ExitStack() as claim:
+            granted_bytes = self._granted_bytes + claim.enter_context(self._parts.budget.claim(wanted_bytes))
+            if self._forecast_bytes + wanted_bytes > room_bytes(granted_bytes):
+                return False
+            self._forecast_bytes += wanted_bytes
+            self._granted_bytes = granted_bytes
+            self._claims.push(claim.pop_all())
+            return True
 
     def _integration(
         self,

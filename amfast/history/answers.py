@@ -6,6 +6,7 @@ sent their replies. Its memory is bounded because a page ends early when it has 
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
@@ -53,13 +54,21 @@ class _LeftOutError(Exception):
 
 
 def answering(
-    question: HistoryQuery, nodes: Sequence[str], now_ns: int, unasked: Iterable[Unasked] = ()
+    question: HistoryQuery,
+    nodes: Sequence[str],
+    now_ns: int,
+    unasked: Iterable[Unasked] = (),
+    affordable_size: int = sys.maxsize,
 ) -> Asking[bytes]:
-    """Make a page from the histories of ``nodes``. The first is this node, whose name is empty without a cluster."""
+    """Make a page from the histories of ``nodes``. The first is this node, whose name is empty without a cluster.
+
+    A page that has to end at ``affordable_size`` bytes says so.
+    """
     unasked = list(unasked)
+    size_max = min(affordable_size, PAGE_BYTES_MAX)
     while True:
         try:
-            page = _Page(question, nodes, now_ns, is_alone=len(nodes) + len(unasked) == 1)
+            page = _Page(question, nodes, now_ns, size_max, is_alone=len(nodes) + len(unasked) == 1)
             entries, following = yield from page.build()
             extents = yield from page.extents()
             break
@@ -67,6 +76,8 @@ def answering(
             unasked += error.unasked
             nodes = [node for node in nodes if all(node != absent.node for absent in error.unasked)]
     trailer: dict[str, object] = {"next": None if following is None else str(following)}
+    if page.is_full and size_max < PAGE_BYTES_MAX:
+        trailer["isCut"] = True
     period = Span(question.since_ns, question.until_ns)
     if question.matchers or question.words or question.receiver or question.group_id:
         extents = {node: extent.for_filter() for node, extent in extents.items()}
@@ -77,7 +88,12 @@ def answering(
 
 
 class _Page:
-    def __init__(self, question: HistoryQuery, nodes: Sequence[str], now_ns: int, *, is_alone: bool) -> None:
+    def __init__(
+        self, question: HistoryQuery, nodes: Sequence[str], now_ns: int, size_max: int, *, is_alone: bool
+    ) -> None:
+        self._size_max = size_max
+        self.is_full = False
+        """Whether its size has kept entries or alerts off the page."""
         self._now_ns = now_ns
         self._extents: dict[str, Extent] | None = None
         self._is_alone = is_alone
@@ -103,9 +119,10 @@ class _Page:
         written: list[bytes] = []
         size = 0
         for line in shown:
-            if size < PAGE_BYTES_MAX:
+            if size < self._size_max:
                 written.append(self._entry_json(*line))
                 size += len(written[-1])
+        self.is_full |= len(written) < len(shown)
         if len(written) < len(lines):
             following = lines[len(written) - 1].entry.position
         return written, following
@@ -236,11 +253,12 @@ class _Page:
         for node, needed in (*by_node.items(), *second_round):
             has_more = True
             while has_more and ((keys := needed.difference(self._details)) or sources - self._labels.keys()):
-                if size >= PAGE_BYTES_MAX:
+                if size >= self._size_max:
+                    self.is_full = True
                     return False
                 alerts = [alert for alert, _ in keys]
                 times = [at_ns for _, at_ns in keys]
-                lookup = Describe(alerts, list(sources - self._labels.keys()), times)
+                lookup = Describe(alerts, list(sources - self._labels.keys()), times, self._size_max - size)
                 read = partial(lookups.details_in, lookup, is_own=node == self._own_node)
                 details, labels, has_more = (yield from self._ask({node: lookup}, read))[node]
                 self._details |= details

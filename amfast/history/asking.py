@@ -7,13 +7,15 @@ from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Final, TypeVar
 
-from amfast.history.answers import Asking, Replies, answering
+from amfast.history.answers import PAGE_BYTES_MAX, Asking, Replies, answering
 from amfast.history.counting import counts_in, merged, times_of_catching_up, turns_within
 from amfast.history.extent import coverage_of, extent_in
 from amfast.history.history import History
 from amfast.history.lookups import Measure, request_for
 from amfast.history.query import Counting, HistoryQuery, NoHistory
+from amfast.memory.budget import MemoryBudget
 from amfast.model.members import NONSENSE, NOT_UNDERSTOOD, Members, Unasked, coverage
+from amfast.model.request_room import ANSWER_COPIES, answer_bytes
 from amfast.model.span import Span
 
 T = TypeVar("T")
@@ -25,7 +27,8 @@ KIND: Final = "history"
 class ClusterHistory:
     """The history as the API sees it. ``members`` is None if clustering is off."""
 
-    def __init__(self, history: History, members: Members | None) -> None:
+    def __init__(self, history: History, members: Members | None, budget: MemoryBudget) -> None:
+        self._budget = budget
         self._history = history
         self._members = members
 
@@ -36,13 +39,15 @@ class ClusterHistory:
     async def answer(self, question: HistoryQuery) -> bytes:
         """Return a page of entries as JSON. Raises NoHistory and TooMuch."""
         peers, unasked = ([], []) if self._members is None else self._members.others()
-        steps = answering(question, [self._name, *peers], self._history.now_ns(), unasked)
-        replies: Replies | None = None
-        while True:
-            requests = await self._history.in_thread(partial(_step, steps, replies))
-            if isinstance(requests, bytes):
-                return requests
-            replies = await self._ask(dict(requests))
+        with self._budget.claim(PAGE_BYTES_MAX * ANSWER_COPIES) as granted_bytes:
+            nodes, now_ns = [self._name, *peers], self._history.now_ns()
+            steps = answering(question, nodes, now_ns, unasked, answer_bytes(granted_bytes))
+            replies: Replies | None = None
+            while True:
+                requests = await self._history.in_thread(partial(_step, steps, replies))
+                if isinstance(requests, bytes):
+                    return requests
+                replies = await self._ask(dict(requests))
 
     async def count(self, question: Counting) -> dict[str, object]:
         """Return the JSON of what all nodes have counted. Raises NoHistory and TooMuch."""

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import json
+from array import array
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from functools import cached_property
+from functools import cached_property, lru_cache, partial
 from itertools import chain, islice
 from typing import Final
 
+from amfast._ext.containers.hash_table import HashTable
 from amfast.history.packing import numbers, unpack
 from amfast.history.query import LAST_NS, HistoryQuery, TooMuch
 from amfast.history.reading import EntriesRow, Reader
@@ -23,8 +25,6 @@ from amfast.model.timestamp import NS
 
 LINES_MAX: Final = 2_000_000
 """A query is given up after it has read this many lines, which takes seconds."""
-ALERTS_MAX: Final = 300_000
-"""A query may select at most this many alerts, as each takes a hundred bytes."""
 LABEL_BYTES_MAX: Final = 2 << 20
 """Up to so much of the labels of the selected alerts are held in memory, to try silences one by one."""
 AFTERMATH_NS: Final = 900 * NS
@@ -59,12 +59,14 @@ class ChosenAlerts:
         """These alerts fulfil the matchers and have the words. Without either this is None."""
         if question.matchers or question.words:
             words = [word.lower() for word in question.words]
-            self.matching = _bounded(self._matching(question.matchers, words))
+            self.matching = HashTable(self._matching(question.matchers, words))
         self.all = self.matching
         """These alerts fulfil the matchers and are in the selected groups. None stands for every alert."""
         if self.is_of_groups:
-            in_groups = _bounded(chain(self._in_groups(), self._moved_into_groups()))
-            self.all = in_groups if self.matching is None else in_groups & self.matching
+            in_groups = chain(self._in_groups(), self._moved_into_groups())
+            self.all = HashTable(
+                in_groups if self.matching is None else filter(self.matching.__contains__, in_groups)
+            )
 
     def read(self, count: int) -> None:
         """Count lines against the limit of the query."""
@@ -78,6 +80,13 @@ class ChosenAlerts:
         return self._group_id in ("", group_id) and (
             self._receiver is None or self._receiver.matches(receiver)
         )
+
+    def takes_group_json(self, group: str) -> bool:
+        """Return whether the query selects the group of an entry."""
+        if self._group_id not in group:
+            return False
+        fields = json.loads(group)
+        return self.takes_group(fields["id"], fields["receiver"]["name"])
 
     def _matching(self, matchers: Sequence[Matcher], words: Sequence[str]) -> Iterator[int]:
         needed = [
@@ -109,23 +118,21 @@ class ChosenAlerts:
                             yield alert
 
     def _in_groups(self) -> Iterator[int]:
-        is_asked: dict[bytes, bool] = {}
+        @lru_cache
+        def is_asked(tag: bytes) -> bool:
+            group_id, receiver = tag.decode().split(" ", 1)
+            return self._group_id in ("", group_id) and self.takes_group(group_id, json.loads(receiver))
+
         for row in self._reader.alerts_rows():
             for alert, line in row.alerts():
-                for tag in line.split(b"\t")[1:]:
-                    if tag not in is_asked:
-                        group_id, receiver = tag.decode().split(" ", 1)
-                        is_asked[tag] = self.takes_group(group_id, json.loads(receiver))
-                    if is_asked[tag]:
-                        yield alert
-                        break
+                if any(map(is_asked, line.split(b"\t")[1:])):
+                    yield alert
 
     def _moved_into_groups(self) -> Iterator[int]:
         """Yield the alerts that the groups have notified or muted soon after a reload or a start.
 
         An alert's line has only the groups in which it began, and another configuration may have moved it since.
         """
-        is_asked: dict[str, bool] = {"": False}
         later_rows: list[EntriesRow] = []
         for row in islice(self._reader.between(0, self._period[1]), _RELOADED_ROWS_MAX):
             text = row.text()
@@ -133,27 +140,29 @@ class ChosenAlerts:
                 later_rows = [row]
                 continue
             for entry in chain(row.entries(text), *(later.entries() for later in later_rows)):
-                if entry.group not in is_asked:
-                    group = json.loads(entry.group)
-                    is_asked[entry.group] = self.takes_group(group["id"], group["receiver"]["name"])
-                if is_asked[entry.group]:
+                if entry.group and self.takes_group_json(entry.group):
                     yield from entry.alerts
             later_rows = []
 
+    def were_in_group(self, group_id: str) -> bool:
+        """Return whether one of the alerts was in a group. The entry of a time interval may name only that."""
+        return hash(group_id.encode()) in self._group_ids
+
     @cached_property
-    def group_ids(self) -> set[str]:
-        """The groups that the alerts were in. The entry of a time interval may name only a group."""
-        alerts = self.all or set()
+    def _group_ids(self) -> HashTable:
         callers_row = self._reader.current
-        tags = set()
+        ids = HashTable()
         for row in self._reader.alerts_rows():
-            if not alerts.isdisjoint(row.hashes()):
+            if self._alerts.has_any(row.hashes()):
                 self.read(len(row.hashes()))
-                tags.update(
-                    [tag for alert, line in row.alerts() if alert in alerts for tag in line.split(b"\t")[1:]]
-                )
+                lines = (line for alert, line in row.alerts() if alert in self._alerts)
+                ids.update(hash(tag.partition(b" ")[0]) for line in lines for tag in line.split(b"\t")[1:])
         self._reader.current = callers_row
-        return {tag.decode().split(" ", 1)[0] for tag in tags}
+        return ids
+
+    @property
+    def _alerts(self) -> HashTable:
+        return self.all or HashTable()
 
     # What has happened around the alerts
 
@@ -163,60 +172,61 @@ class ChosenAlerts:
 
     @cached_property
     def _span(self) -> tuple[int, int]:
-        alerts = self.all or set()
+        alerts = self._alerts
         since_ns = LAST_NS
         oldest = None
         callers_row = self._reader.current
         for row in self._reader.alerts_rows():
-            if not alerts.isdisjoint(hashes := row.hashes()):
+            if alerts.has_any(hashes := row.hashes()):
                 starts = zip(hashes, numbers(row.packed_since), strict=True)
                 since_ns = min(since_ns, *(start for alert, start in starts if alert in alerts))
                 oldest = row.number
         if oldest is not None:
             since_ns = self._begin_ns(alerts, oldest, since_ns)
-        until_ns = self._end_ns(set(alerts)) + AFTERMATH_NS
+        until_ns = self._end_ns(alerts) + AFTERMATH_NS
         self._reader.current = callers_row
         return since_ns, until_ns
 
-    def _begin_ns(self, alerts: set[int], entry_number: int, starts_ns: int) -> int:
+    def _begin_ns(self, alerts: HashTable, entry_number: int, starts_ns: int) -> int:
         """Return the first start of the alerts, or when one fired from that entry on, if that is earlier."""
         first = self._reader.entry(entry_number)
         since_ns = 0 if first is None else first.at_ns
         for row in self._reader.between(since_ns, starts_ns):
-            if alerts.isdisjoint(numbers(unpack(row.changes))):
+            if not alerts.has_any(numbers(unpack(row.changes))):
                 continue
             for entry in row.entries():
-                if entry.kind == "fired" and not alerts.isdisjoint(entry.alerts):
+                if entry.kind == "fired" and alerts.has_any(entry.alerts):
                     starts_ns = min(starts_ns, entry.at_ns)
         return starts_ns
 
-    def _end_ns(self, alerts: set[int]) -> int:
+    def _end_ns(self, alerts: HashTable) -> int:
         """Return when the last of the alerts has ended, or the end of time if one fires."""
         if not alerts:
             return 0
         end_ns = 0
+        ended = HashTable()
         for row in self._reader.between(0, LAST_NS):
-            if alerts.isdisjoint(numbers(unpack(row.changes))):
+            if not alerts.has_any(numbers(unpack(row.changes))):
                 continue
             for entry in reversed(row.entries()):
-                if entry.kind in CHANGES and not alerts.isdisjoint(entry.alerts):
+                if entry.kind in CHANGES and not ended.has_all(chosen := among(alerts, entry.alerts)):
                     if entry.kind == "fired":
                         return LAST_NS
                     end_ns = max(end_ns, entry.at_ns)
-                    alerts.difference_update(entry.alerts)
-            if not alerts:
-                break
-        return LAST_NS if alerts else end_ns
+                    ended.update(chosen)
+            if len(ended) == len(alerts):
+                return end_ns
+        return LAST_NS
 
-    def matched_by(self, matcher_sets: Iterable[str]) -> list[int]:
+    def matched_by(self, matcher_sets: Iterable[str]) -> Sequence[int]:
         """Return the alerts that a silence matches, given the texts of its sets of matchers."""
-        alerts: set[int] = set()
+        seen, alerts = HashTable(), array("q")
         for text in matcher_sets:
             if self._misses <= MISSES_MAX and self._held is not None:
-                alerts.update(self._tried(text, *self._held))
+                alerts.extend(filter(seen.add, self._tried(text, *self._held)))
             else:
-                alerts.update(self._by_silence.get(text, ()))
-        return sorted(alerts)
+                alerts.extend(filter(seen.add, self._by_silence.get(text, ())))
+        return alerts
 
     def _tried(self, text: str, labels: dict[int, Labels], by_pair: _ByPair) -> list[int]:
         """Try the alerts that a set of matchers may match. That is quickest while there are few silences."""
@@ -234,7 +244,7 @@ class ChosenAlerts:
         return matched
 
     @cached_property
-    def _by_silence(self) -> dict[str, list[int]]:
+    def _by_silence(self) -> dict[str, array[int]]:
         """The alerts of each set of matchers that a silence of the asked time has, found with one index of them all."""
         index: MatcherIndex[str] = MatcherIndex()
         callers_row = self._reader.current
@@ -250,7 +260,7 @@ class ChosenAlerts:
                         self.read(_LINES_A_SILENCE)
                         index.add(matcher_set, matchers)
         self._reader.current = callers_row
-        by_silence: dict[str, list[int]] = defaultdict(list)
+        by_silence: dict[str, array[int]] = defaultdict(partial(array, "q"))
         for alert, line in self._lines():
             labels = labels_in(line)
             candidates = index.candidates(labels)
@@ -264,27 +274,25 @@ class ChosenAlerts:
         """The labels of the alerts, and the alerts that have each label; None if they are too many to hold."""
         labels: dict[int, Labels] = {}
         by_pair: _ByPair = defaultdict(list)
-        size = 0
+        if sum(line.index(_ANNOTATIONS) + 100 for _, line in self._lines()) > LABEL_BYTES_MAX:
+            return None
         for alert, line in self._lines():
-            size += line.index(_ANNOTATIONS) + 100
-            if size <= LABEL_BYTES_MAX:
-                labels[alert] = labels_in(line)
-                for pair in labels[alert].items():
-                    by_pair[pair].append(alert)
-        return (labels, by_pair) if size <= LABEL_BYTES_MAX else None
+            labels[alert] = labels_in(line)
+            for pair in labels[alert].items():
+                by_pair[pair].append(alert)
+        return labels, by_pair
 
     def _lines(self) -> Iterator[tuple[int, bytes]]:
         """Yield each of the alerts with its latest line."""
-        remaining = set(self.all or ())
+        alerts, seen = self._alerts, HashTable()
         callers_row = self._reader.current
         for row in self._reader.alerts_rows():
-            if not remaining:
+            if len(seen) == len(alerts):
                 break
-            if remaining.isdisjoint(row.hashes()):
+            if not alerts.has_any(row.hashes()):
                 continue
             for alert, line in row.alerts():
-                if alert in remaining:
-                    remaining.remove(alert)
+                if alert in alerts and seen.add(alert):
                     yield alert, line
         self._reader.current = callers_row
 
@@ -297,14 +305,9 @@ def _parsed(text: str) -> Sequence[Matcher] | None:
         return None
 
 
-def _bounded(alerts: Iterator[int]) -> set[int]:
-    """Collect the alerts, each of which may come many times. Raises TooMuch."""
-    distinct: set[int] = set()
-    while batch := set(islice(alerts, ALERTS_MAX + 1)):
-        distinct |= batch
-        if len(distinct) > ALERTS_MAX:
-            raise TooMuch
-    return distinct
+def among(chosen: HashTable | None, alerts: Sequence[int]) -> Sequence[int]:
+    """Return those of some alerts that are chosen. None stands for every alert."""
+    return alerts if chosen is None else array("q", filter(chosen.__contains__, alerts))
 
 
 def _is_ruled_out(line: bytes, marked: Sequence[tuple[bytes, Callable[[str], bool]]]) -> bool:

@@ -3,16 +3,21 @@
 from __future__ import annotations
 
 import json
+from array import array
 from bisect import bisect_right
 from collections import Counter
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from functools import cache, lru_cache
+from heapq import nsmallest
+from itertools import compress
 from typing import Final
 
-from amfast.history.chosen_alerts import ChosenAlerts
+from amfast._ext.containers.hash_table import HashTable
+from amfast.history.chosen_alerts import ChosenAlerts, among
 from amfast.history.extent import GAPS_MAX, Extent
 from amfast.history.extent_table import read_extent
 from amfast.history.query import LAST_NS, Counting, HistoryQuery
-from amfast.history.reading import Reader
+from amfast.history.reading import AlertsRow, Reader
 from amfast.history.rows import HistoryEntry, fields_of
 from amfast.model.entry_kinds import FLUSH_NS, NOTIFICATIONS, OF_FLUSHES, OVER, TRAITS
 from amfast.model.lazy_regex import lazy_regex
@@ -30,6 +35,8 @@ _MISSED_AFTER_NS: Final = 5 * NS
 _ARRIVAL_NS: Final = 60 * NS
 """An alert may take this long to reach a node."""
 _NAME_CHARS_MAX: Final = 200
+_HAS_FIRED: Final = 1 << 31
+"""This bit beside the number of its name says that an alert has been counted."""
 _NAME: Final = lazy_regex(rb'[{,]"alertname":("[^"\\]*(?:\\.[^"\\]*)*")')
 _ANNOTATIONS: Final = b'},"annotations":{'
 _SERIES: Final = {kind: traits.series for kind, traits in TRAITS.items() if traits.series}
@@ -65,7 +72,7 @@ def count(reader: Reader, question: Counting, keep_from_ns: int) -> HistoryCount
     chosen = ChosenAlerts(reader, HistoryQuery(question.matchers)).all
     began_ns = read_extent(reader).since_ns
     since_ns = max(question.since_ns, keep_from_ns, min(_first_ns(reader), began_ns))
-    tally = _Tally(question, _names(reader), _group_indexes(reader, question.groups))
+    tally = _Tally(question, _Alertnames(reader), _InGroups(reader, question.groups))
     work = 0
     reunions = _Reunions()
     with_old_starts = []
@@ -88,7 +95,7 @@ def count(reader: Reader, question: Counting, keep_from_ns: int) -> HistoryCount
         inherited_ns = began_ns - _ARRIVAL_NS if is_node_new else 0
         if news := _begun_since(entry, max(reunions.parted_ns(entry.at_ns), inherited_ns)):
             tally.add(news, chosen)
-    return HistoryCounts(since_ns, tally.series, tally.noisiest(), tally.groups)
+    return HistoryCounts(since_ns, tally.series, tally.names.noisiest(), tally.groups)
 
 
 def _news(entry: HistoryEntry, catching_up: Sequence[Span]) -> HistoryEntry | None:
@@ -105,10 +112,9 @@ def _news(entry: HistoryEntry, catching_up: Sequence[Span]) -> HistoryEntry | No
 
 def _begun_since(fired: HistoryEntry, since_ns: int) -> HistoryEntry | None:
     """Return an entry without the alerts that have an earlier start, or None if nothing remains."""
-    indexes = [index for index, start_ns in enumerate(fired.others) if not since_ns or start_ns >= since_ns]
-    alerts = [fired.alerts[index] for index in indexes]
-    starts_ns = [fired.others[index] for index in indexes]
-    return fired._replace(alerts=alerts, others=starts_ns) if indexes else None
+    has_begun = bytes(not since_ns or start_ns >= since_ns for start_ns in fired.others)
+    alerts, starts_ns = (array("q", compress(column, has_begun)) for column in (fired.alerts, fired.others))
+    return fired._replace(alerts=alerts, others=starts_ns) if alerts else None
 
 
 class _Reunions:
@@ -157,59 +163,108 @@ def _first_ns(reader: Reader) -> int:
     return next((row.entries()[0].at_ns for row in reader.entries_rows()), LAST_NS)
 
 
-def _names(reader: Reader) -> dict[int, str]:
-    """Return the alertname of each alert that has one. The history keeps the labels of a bounded number of alerts."""
-    names: dict[int, str] = {}
-    decoded: dict[bytes, str] = {}
-    for row in reader.alerts_rows():
-        for alert, line in row.alerts():
-            if alert not in names and (name := _NAME.search(line, 0, line.index(_ANNOTATIONS))):
-                if (text := name[1]) not in decoded:
-                    if len(text) > _NAME_CHARS_MAX:
-                        continue
-                    decoded[text] = json.loads(text)
-                names[alert] = decoded[text]
-    return names
+class _Alertnames:
+    """Counts by alertname. A flood may have a name for each alert, so names are numbers here, from 1 on."""
+
+    def __init__(self, reader: Reader) -> None:
+        self._reader = reader
+        self._by_alert, self._by_text = HashTable(), HashTable()
+        self._first_rows = []
+        """These rows of alerts have all names between them."""
+        for row in reader.alerts_rows():
+            known = len(self._by_text)
+            for alert, text in _names_in(row):
+                if not (number := self._by_text.number_of(hash(text))):
+                    number = len(self._by_text) + 1
+                    self._by_text.put(hash(text), number)
+                self._by_alert.put(alert, number)
+            if len(self._by_text) > known:
+                self._first_rows.append(row.number)
+        zeros = array("I", [0]) * (len(self._by_text) + 1)
+        self._fired, self._alerts, self._notifications = zeros, zeros[:], zeros[:]
+
+    def add_fired(self, alerts: Iterable[int]) -> None:
+        for alert in alerts:
+            if number := self._by_alert.number_of(alert):
+                self._fired[number & ~_HAS_FIRED] += 1
+                if not number & _HAS_FIRED:
+                    self._alerts[number] += 1
+                    self._by_alert.put(alert, number | _HAS_FIRED)
+
+    def add_notification(self, alerts: Iterable[int]) -> None:
+        seen = HashTable()
+        for number in map(self._by_alert.number_of, alerts):
+            if seen.add(number & ~_HAS_FIRED):
+                self._notifications[number & ~_HAS_FIRED] += 1
+
+    def noisiest(self) -> list[Noise]:
+        """This ends the counting."""
+        return _worst(self._noises())
+
+    def _noises(self) -> Iterator[Noise]:
+        for row_number in self._first_rows:
+            self._reader.stop_if_given_up()
+            for _, text in _names_in(self._reader.alerts_row(row_number)):
+                number = self._by_text.number_of(hash(text))
+                fired, notifications = self._fired[number], self._notifications[number]
+                if fired or notifications:
+                    self._fired[number] = self._notifications[number] = 0
+                    yield Noise(json.loads(text), fired, self._alerts[number], notifications)
 
 
-def _group_indexes(reader: Reader, groups: Sequence[str]) -> dict[int, frozenset[int]]:
-    """Return for each alert that was in any of the groups the indexes of those in ``groups``."""
-    if not groups:
-        return {}
-    indexes = {group_id.encode(): index for index, group_id in enumerate(groups)}
-    by_alert: dict[int, frozenset[int]] = {}
-    by_tags: dict[bytes, frozenset[int]] = {}
-    for row in reader.alerts_rows():
-        for alert, line in row.alerts():
-            tags = line.partition(b"\t")[2]
-            if (in_groups := by_tags.get(tags)) is None:
-                ids = (tag.partition(b" ")[0] for tag in tags.split(b"\t"))
-                in_groups = by_tags[tags] = frozenset(
-                    indexes[group_id] for group_id in ids if group_id in indexes
-                )
-            if in_groups:
-                by_alert[alert] = in_groups | by_alert[alert] if alert in by_alert else in_groups
-    return by_alert
+def _names_in(row: AlertsRow) -> Iterator[tuple[int, bytes]]:
+    """Yield each alert that has an alertname, with the JSON of that."""
+    for alert, line in row.alerts():
+        if (name := _NAME.search(line, 0, line.index(_ANNOTATIONS))) and len(name[1]) <= _NAME_CHARS_MAX:
+            yield alert, name[1]
+
+
+class _InGroups:
+    """Says in which of some groups an alert was, by their indexes."""
+
+    def __init__(self, reader: Reader, groups: Sequence[str]) -> None:
+        indexes = {group_id.encode(): index for index, group_id in enumerate(groups)}
+        self._by_alert = HashTable()
+        self._combinations = [frozenset[int]()]
+
+        @cache
+        def number_of(combination: frozenset[int]) -> int:
+            self._combinations.append(combination)
+            return len(self._combinations) - 1
+
+        @lru_cache
+        def asked_in(tags: bytes) -> frozenset[int]:
+            ids = (tag.partition(b" ")[0] for tag in tags.split(b"\t"))
+            return frozenset(indexes[group_id] for group_id in ids if group_id in indexes)
+
+        for row in reader.alerts_rows() if groups else ():
+            for alert, line in row.alerts():
+                if in_groups := asked_in(line.partition(b"\t")[2]):
+                    if before := self._by_alert.number_of(alert):
+                        in_groups |= self._combinations[before]
+                    self._by_alert.put(alert, number_of(in_groups))
+
+    def counts(self, alerts: Iterable[int]) -> Iterator[tuple[int, int]]:
+        """Yield indexes of groups with numbers of alerts, which have to be added up."""
+        for number, count in Counter(map(self._by_alert.number_of, alerts)).items():
+            for index in self._combinations[number]:
+                yield index, count
 
 
 class _Tally:
-    def __init__(
-        self, question: Counting, names: dict[int, str], group_indexes: dict[int, frozenset[int]]
-    ) -> None:
+    def __init__(self, question: Counting, names: _Alertnames, in_groups: _InGroups) -> None:
         self._question = question
-        self._names = names
-        self._group_indexes = group_indexes
+        self.names = names
+        self._in_groups = in_groups
         self.groups = [[0] * question.steps for _ in question.groups]
         self.series = {name: [0] * question.steps for name in (*SERIES, _SENT)}
         self.series |= {name: [0] * (question.steps + len(question.turns_ns)) for name in _IN_PARTS.values()}
-        self._fired: Counter[int] = Counter()
-        self._notifications: Counter[str | None] = Counter()
 
-    def add(self, entry: HistoryEntry, chosen: set[int] | None) -> None:
+    def add(self, entry: HistoryEntry, chosen: HashTable | None) -> None:
         question = self._question
         is_notification = entry.kind in NOTIFICATIONS
-        alerts = entry.alerts if chosen is None else chosen.intersection(entry.alerts)
-        if chosen is not None and not alerts and (not is_notification or chosen.isdisjoint(entry.others)):
+        alerts = among(chosen, entry.alerts)
+        if chosen is not None and not alerts and not (is_notification and chosen.has_any(entry.others)):
             return
         step = question.step_at(entry.at_ns)
         name = _SERIES[entry.kind]
@@ -218,25 +273,18 @@ class _Tally:
         if name in _IN_PARTS:
             self.series[_IN_PARTS[name]][step + bisect_right(question.turns_ns, entry.at_ns)] += number
         if entry.kind == "fired":
-            self._fired.update(filter(self._names.__contains__, alerts))
-            for indexes, fired in Counter(filter(None, map(self._group_indexes.get, alerts))).items():
-                for index in indexes:
-                    self.groups[index][step] += fired
+            self.names.add_fired(alerts)
+            for index, fired in self._in_groups.counts(alerts):
+                self.groups[index][step] += fired
         elif entry.kind == "notified":
             self.series[_SENT][step] += _FROM_LOG not in entry.details
-            self._notifications.update(set(map(self._names.get, alerts)))
-
-    def noisiest(self) -> list[Noise]:
-        fired, alerts = Counter[str](), Counter[str]()
-        for alert, times in self._fired.items():
-            fired[self._names[alert]] += times
-            alerts[self._names[alert]] += 1
-        names = {*fired, *filter(None, self._notifications)}
-        return _worst(Noise(name, fired[name], alerts[name], self._notifications[name]) for name in names)
+            self.names.add_notification(alerts)
 
 
 def _worst(noises: Iterable[Noise]) -> list[Noise]:
-    return sorted(noises, key=lambda noise: (-noise.fired, -noise.notifications, noise.alertname))[:NOISIEST]
+    return nsmallest(
+        NOISIEST, noises, key=lambda noise: (-noise.fired, -noise.notifications, noise.alertname)
+    )
 
 
 def counts_in(question: Counting, reply: bytes) -> HistoryCounts:

@@ -30,6 +30,8 @@ class Describe(NamedTuple):
     fingerprints: list[str]
     times: Sequence[int] = ()
     """Each alert is wanted as it was at this time. An older node sends none, and gets the last version."""
+    size_max: int = DETAIL_BYTES_MAX
+    """The reply ends with the alert that brings it to so many bytes."""
 
 
 _Version = tuple[int, str, list[int]]
@@ -41,14 +43,15 @@ _Pending = dict[int, list[int]]
 def describe(reader: Reader, lookup: Describe) -> tuple[list[object], dict[str, object], bool]:
     """Return the versions of alerts, the labels by fingerprint, and whether the reply had no room left."""
     labels, size = _labels(reader, lookup.fingerprints)
+    size_max = min(lookup.size_max, DETAIL_BYTES_MAX)
     details: list[object] = []
     for alert, text, times in _versions(reader, lookup):
-        if size >= DETAIL_BYTES_MAX:
+        if size >= size_max:
             break
         if text:
             details.append((alert, text, times) if lookup.times else (alert, text))
             size += len(text)
-    return details, labels, size >= DETAIL_BYTES_MAX
+    return details, labels, size >= size_max
 
 
 def _versions(reader: Reader, lookup: Describe) -> Iterator[_Version]:

@@ -91,7 +91,7 @@ def lookup_in(request: bytes) -> Lookup:
         times = _numbers(fields[2]) if fields[2:] else []
         if times and len(times) != len(fields[0]):
             raise ValueError("each alert has one time")
-        return Describe(_numbers(fields[0]), _texts(fields[1]), times)
+        return Describe(_numbers(fields[0]), _texts(fields[1]), times, *_numbers(fields[3:4]))
     if name == "Wanted":
         lookup = Wanted(_texts(fields[0]), _numbers(fields[1]), list(map(int, fields[2])), int(fields[3]))
         if not 0 < len(lookup.alerts) == len(lookup.since_ns):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sqlite3
 import threading
 from array import array
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from typing import Any, Final
 
 from amfast.history.packing import numbers, unpack
@@ -60,9 +60,11 @@ class EntriesRow(NamedTuple):
     about: bytes
     packed: bytes
 
-    def mentions(self, alerts: set[int]) -> bool:
+    def mentions(self, alerts: Container[int]) -> bool:
         """Return whether an entry may concern one of the alerts, which is quicker to find than the entries."""
-        return not all(alerts.isdisjoint(numbers(unpack(column))) for column in (self.changes, self.about))
+        return any(
+            any(map(alerts.__contains__, numbers(unpack(column)))) for column in (self.changes, self.about)
+        )
 
     def text(self) -> bytes:
         return _text(self.packed)

@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from hashlib import blake2b
 from heapq import nsmallest
-from itertools import chain, repeat
+from itertools import chain
 from operator import attrgetter
 from typing import Any, Final
 from zlib import crc32
 
-from amfast.history.chosen_alerts import ChosenAlerts
+from amfast._ext.containers.hash_table import HashTable
+from amfast.history.chosen_alerts import ChosenAlerts, among
 from amfast.history.query import LAST_NS, HistoryQuery, Position
 from amfast.history.reading import EntriesRow, Reader
 from amfast.history.reload_errors import without_unsafe_error
@@ -74,8 +75,6 @@ class HistorySelection:
         """No earlier entry is wanted. This time grows once the selection is full."""
         self._kinds = [f"\t{kind}\t".encode() for kind in question.kinds]
         self._chosen = ChosenAlerts(reader, question)
-        self._groups: dict[str, bool] = {}
-        """This caches whether the query selects a group, by the group's JSON."""
 
     def latest(self) -> tuple[list[Selected], bool]:
         """Return the latest entries, the newest first, and whether there may be earlier ones.
@@ -139,7 +138,7 @@ class HistorySelection:
         if entry.kind in AROUND_ALERTS:
             # Most silences are made before their alerts fire. Later it is checked that they match one.
             return entry.kind == "silence" or chosen.were_current(entry.at_ns)
-        if entry.group and chosen.is_of_groups and not self._is_of_group(entry.group):
+        if entry.group and chosen.is_of_groups and not chosen.takes_group_json(entry.group):
             return False
         if _is_test(entry):
             labels = make_labels(json.loads(entry.group)["labels"])
@@ -150,57 +149,55 @@ class HistorySelection:
         relevant = self._relevant_alerts(entry)
         chosen = self._chosen
         if relevant is not None and entry.kind in MUTED_GROUPS and not entry.alerts:
-            return chosen.were_current(entry.at_ns) and json.loads(entry.group)["id"] in chosen.group_ids
-        if relevant is None or not relevant.isdisjoint(entry.alerts):
+            return chosen.were_current(entry.at_ns) and chosen.were_in_group(json.loads(entry.group)["id"])
+        if relevant is None or relevant.has_any(entry.alerts):
             return True
-        return entry.kind not in CHANGES and not relevant.isdisjoint(entry.others)
+        return entry.kind not in CHANGES and relevant.has_any(entry.others)
 
-    def _relevant_alerts(self, entry: HistoryEntry) -> set[int] | None:
+    def _relevant_alerts(self, entry: HistoryEntry) -> HashTable | None:
         """Return the alerts that count in an entry, or None if all do. A group's entry has only that group's alerts."""
         if _is_test(entry):
             return None
         return self._chosen.matching if entry.group else self._chosen.all
 
-    def _is_of_group(self, group: str) -> bool:
-        if group not in self._groups:
-            fields = json.loads(group)
-            self._groups[group] = self._chosen.takes_group(fields["id"], fields["receiver"]["name"])
-        return self._groups[group]
-
     def _with_alerts(
         self, entry: HistoryEntry, fields: dict[str, Any], position: Position
     ) -> Selected | None:
         relevant = self._relevant_alerts(entry)
-        listed: Iterable[tuple[int, int]]
-        if entry.kind in CHANGES:
-            listed = zip(entry.alerts, entry.others, strict=True)
-        elif entry.kind == "silence" and relevant is not None:
-            if not (matched := self._chosen.matched_by(fields["silence"]["matchers"])):
+        # The notification of a flood has a hundred thousand alerts, so no object is made for each.
+        others: Sequence[int] = ()
+        if entry.kind == "silence" and relevant is not None:
+            if not (alerts := self._chosen.matched_by(fields["silence"]["matchers"])):
                 return None
-            listed = zip(matched, repeat(1))
         else:
-            listed = chain(zip(entry.others, repeat(0)), zip(entry.alerts, repeat(1)))
-        # The notification of a flood has a hundred thousand alerts, of which a query may want one.
-        states = {alert: state for alert, state in listed if relevant is None or alert in relevant}
-        alerts = states.keys()
+            alerts = among(relevant, entry.alerts)
+            others = () if entry.kind in CHANGES else among(relevant, entry.others)
         if entry.kind in NOTIFICATIONS:
-            firing = sum(states.values())
-            fields |= {"firing": firing, "resolved": len(alerts) - firing}
+            fields |= {"firing": len(alerts), "resolved": len(others)}
             if self._node and entry.kind == "notified":
                 # Sums do not depend on the order, in which the records of two nodes may differ.
                 fields["checksum"] = f"{crc32(b'%d %d' % (sum(entry.alerts), sum(entry.others))):08x}"
         else:
-            fields["total"] = len(alerts)
+            fields["total"] = len(alerts) + len(others)
         keeps_all = self._is_compared and entry.kind in BY_ALERT
-        shown = sorted(alerts) if keeps_all else nsmallest(self._question.alerts, alerts)
+        listed = chain(alerts, others)
+        shown = sorted(listed) if keeps_all else nsmallest(self._question.alerts, listed)
         size = len(entry.group) + len(entry.details)
         if SENT in fields:
             fields[SENT] = only_of(fields[SENT], shown)
             size = len(json.dumps(fields))
         weight = len(shown) + size // _BYTES_PER_WEIGHT
-        return Selected(
-            position, entry.number, entry.kind, fields, shown, [states[alert] for alert in shown], weight
-        )
+        return Selected(position, entry.number, entry.kind, fields, shown, _states(entry, shown), weight)
+
+
+def _states(entry: HistoryEntry, shown: list[int]) -> list[int]:
+    """See :attr:`Selected.states`."""
+    states = dict.fromkeys(shown, 1)
+    if entry.kind in CHANGES:
+        states.update(pair for pair in zip(entry.alerts, entry.others, strict=True) if pair[0] in states)
+    else:
+        states.update(dict.fromkeys(filter(states.__contains__, entry.others), 0))
+    return [states[alert] for alert in shown]
 
 
 def _is_test(entry: HistoryEntry) -> bool:

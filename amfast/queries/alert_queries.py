@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Generator, Iterator, Sequence
+from contextlib import closing
 from functools import cache, lru_cache, partial
 from typing import Final, TypeVar, cast
 
@@ -17,6 +18,7 @@ from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.group import Group
 from amfast.matching.matcher import Matcher
 from amfast.matching.search_thread import SearchThread
+from amfast.memory.budget import MemoryBudget
 from amfast.model.dataclass import dataclass
 from amfast.model.metric import Family
 from amfast.model.severity import rank_of
@@ -61,7 +63,7 @@ class _Query:
 class AlertQueries:
     """Lists, counts and summarizes alerts and groups. Every reload replaces ``dispatcher`` and ``intervals``.
 
-    With ``keys_in_metrics``, the alerts of each group are counted separately.
+    With ``keys_in_metrics``, the alerts of each group are counted separately. Without a ``budget`` there is no limit.
     """
 
     def __init__(
@@ -71,9 +73,11 @@ class AlertQueries:
         clock: Clock,
         *,
         keys_in_metrics: bool = False,
+        budget: MemoryBudget | None = None,
     ) -> None:
         self._store = store
         self._clock = clock
+        self._budget = budget = budget or MemoryBudget(None, clock)
         self.mutes = mutes
         self._condition = lru_cache(CONDITIONS_REMEMBERED)(partial(condition_of, SearchThread(clock)))
         self._word = lru_cache(CONDITIONS_REMEMBERED)(TextSearch)
@@ -81,10 +85,10 @@ class AlertQueries:
         self.intervals = IntervalsByName(())
         self.expected: Sequence[Sequence[Matcher]] = ()
         """The matchers of each heartbeat under ``expect``."""
-        self.lists = OpenLists(clock)
+        self.lists = OpenLists(clock, budget)
         self._keys_in_metrics = keys_in_metrics
         self._counted: Counted = {}
-        self._summaries = SummaryCache(self._state, clock)
+        self._summaries = SummaryCache(self._state, clock, budget)
         self._deliveries = GroupDeliveries(mutes, clock)
         self._alert_states = AlertStates(store.places, rank_of)
         """All summaries share these states of the alerts."""
@@ -260,7 +264,12 @@ class AlertQueries:
             self._states_at_us = now_us
             self._unprocessed = len(query.searches.unknown) if query.searches else 0
         sources = SummarySources(
-            self.dispatcher, self.mutes.silences, self._deliveries, self._heartbeats, self._unprocessed
+            self.dispatcher,
+            self.mutes.silences,
+            self._deliveries,
+            self._heartbeats,
+            self._unprocessed,
+            self._budget,
         )
         listing = self._listing(query)
         return (yield from summarize(listing, self._alert_states, selection, page, passing, sources=sources))
@@ -322,19 +331,19 @@ class AlertQueries:
         while True:
             await self.wait_loaded()
             reloads = self.reloads
-            steps = begin(query)
-            while self.reloads == reloads:
-                try:
-                    step = next(steps)
-                except StopIteration as end:
-                    return cast("T", end.value)
-                except UndecidedError as error:
-                    await _search_for(error)()
-                    break
-                if callable(step):
-                    await step()
-                else:
-                    await self._between_steps(query)
+            with closing(begin(query)) as steps:  # They may have claimed memory.
+                while self.reloads == reloads:
+                    try:
+                        step = next(steps)
+                    except StopIteration as end:
+                        return cast("T", end.value)
+                    except UndecidedError as error:
+                        await _search_for(error)()
+                        break
+                    if callable(step):
+                        await step()
+                    else:
+                        await self._between_steps(query)
 
     async def _between_steps(self, query: _Query) -> None:
         if query.searches is not None and query.searches.has_pending:

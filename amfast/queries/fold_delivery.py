@@ -11,6 +11,7 @@ from collections.abc import Generator, Iterable, Mapping, Sequence
 from typing import Final
 
 from amfast._ext.alerts.grouping import GroupRows
+from amfast._ext.containers.hash_table import HashTable
 from amfast.dispatch.group import Group
 from amfast.notify.reading.readers import IntegrationReader, ReceiverReader
 from amfast.queries.group_delivery import as_undelivered
@@ -42,7 +43,7 @@ class FoldDelivery:
         self._of_row: set[tuple[ReceiverReader, str]] = set()
         self._unrouted = 0
         self._unsent: Counter[str] = Counter()
-        self._told_of_large: dict[tuple[IntegrationReader, Group], frozenset[int]] = {}
+        self._told_of_large: dict[tuple[IntegrationReader, Group], HashTable] = {}
         """A large group may have a spot in thousands of rows, each of which would copy its entry of the log."""
 
     @property
@@ -108,12 +109,12 @@ class FoldDelivery:
                 self._of_row.add((receiver, _STATES[at_receiver]))
             else:
                 self._of_row.add((receiver, "muted" if group.rows.muted_by else "toEscalate"))
-            if any(not self._told(stand_in, group).isdisjoint(active) for stand_in in receiver.stand_ins):
+            if any(self._told(stand_in, group).has_any(active) for stand_in in receiver.stand_ins):
                 self._of_row.add((receiver, "atFallback"))
         # If no receiver has a say on active alerts, nobody was notified of them.
         return _WAITING if active and state == _ACKNOWLEDGED else state
 
-    def _told(self, integration: IntegrationReader, group: Group) -> frozenset[int]:
+    def _told(self, integration: IntegrationReader, group: Group) -> HashTable:
         if (told := self._told_of_large.get((integration, group))) is None:
             told = integration.told_as_firing(group.key)
             if len(told) > STEP_ITEMS:
@@ -126,15 +127,16 @@ class FoldDelivery:
         """The state of some alerts at one integration; ``_ACKNOWLEDGED`` if it has no say on them."""
         active, acknowledged = alerts
         told = self._told(integration, group)
-        if acknowledged and not receiver.min_age_ns and (lacking := acknowledged.keys() - told):
+        if acknowledged and not receiver.min_age_ns and not told.has_all(acknowledged):
             since_ns = self._stories.nothing_since_ns(integration, group)
-            if unsent := sum(acknowledged[alert_hash] > since_ns for alert_hash in lacking):
+            lacking_ns = (began_ns for hashed, began_ns in acknowledged.items() if hashed not in told)
+            if unsent := sum(began_ns > since_ns for began_ns in lacking_ns):
                 self._unsent[f"{receiver.name}/{integration.name}"] += unsent
         if not active:
             return _ACKNOWLEDGED
-        if receiver.min_age_ns and not told.isdisjoint(active):
+        if receiver.min_age_ns and told.has_any(active):
             self._is_row_escalated = True
-        has_all = told.issuperset(active)
+        has_all = told.has_all(active)
         # If the group has further alerts, a message that waits or fails is probably about those.
         if has_all and (len(active) < len(group.rows) or not (group.is_flushing or group.has_failed)):
             return _NOTIFIED

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Collection, Generator, Iterable, Mapping, Sequence
 from functools import lru_cache
-from heapq import heapify, heappop, heappush
+from heapq import heapify, heappop, heappush, nsmallest
 from typing import Final
 
 from amfast._ext.alerts.grouping import GroupRows
@@ -18,8 +18,10 @@ from amfast._ext.listing.worst_alerts import WorstAlerts
 from amfast._ext.messages.message import json_labels, json_text
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.group import Group
+from amfast.memory.budget import MemoryBudget
 from amfast.model.json_text import encode_for_html
 from amfast.model.named_tuple import NamedTuple
+from amfast.model.request_room import answer_bytes, room_bytes
 from amfast.model.severity import rank_of
 from amfast.model.silence import NO_COMMENT, Silence
 from amfast.model.timestamp import Time, format_ms
@@ -28,6 +30,7 @@ from amfast.queries.folds import Fold, folded, labels_of, may_fold
 from amfast.queries.group_delivery import ActiveAlerts, GroupDeliveries
 from amfast.queries.incident_rows import IncidentRow, incident_rows
 from amfast.queries.incident_stories import IncidentStage, Stories
+from amfast.queries.worst_spots import SPOT_BYTES, keep_worst_spots
 from amfast.runtime.slices import STEP_ITEMS, emptying
 from amfast.web.ports import STATES, AlertFilter, GroupSortKey, SummaryPage
 
@@ -51,6 +54,7 @@ class SummarySources(NamedTuple):
     """See :func:`amfast.queries.heartbeats.heartbeat_rows`."""
     unprocessed: int
     """For so many alerts it is not known yet what mutes them. They count as active."""
+    budget: MemoryBudget
 
 
 class _Row(NamedTuple):
@@ -99,29 +103,41 @@ def summarize(
     summary = SummaryWriter(listing, states, is_wanted, passing, left_out)
     while not summary.begin():
         yield None
-    stories = Stories(summary, sources.dispatcher, sources.deliveries)
-    candidates: Iterable[tuple[Group, IncidentRow | None]] = ((group, None) for group in groups.values())
-    if page.as_incidents:
-        candidates = (yield from incident_rows(summary, groups, stories.receiver_of)).items()
-    heap = yield from _heap_of_rows(summary, states.severities, candidates, page, stories)
-    numbers: dict[str, int] = {"groups": len(heap)}
-    if page.is_folded:
-        if (yield from may_fold(row.group for row in heap)):
+    with sources.budget.claim(summary.spots_size * SPOT_BYTES if page.as_incidents else 0) as granted_bytes:
+        stories = Stories(summary, sources.dispatcher, sources.deliveries)
+        total: dict[str, int] = {}
+        if page.as_incidents:
+            spots_max = room_bytes(granted_bytes) // SPOT_BYTES
+            omitted = yield from keep_worst_spots(summary, states.severities, spots_max)
+            incidents = yield from incident_rows(summary, groups, stories.receiver_of)
+            heap, count = yield from _heap_of_rows(
+                summary, states.severities, incidents.items(), page, stories
+            )
+            total["omitted"] = omitted
+        else:
+            candidates = ((group, None) for group in groups.values())
+            heap, count = yield from _heap_of_rows(summary, states.severities, candidates, page, stories)
+        if page.is_folded and (yield from may_fold(row.group for row in heap)):
             names = NameCounts(listing, states, _in_states(summary.counted, page.states))
             heap = yield from _with_folds(heap, names, stories)
-        numbers["rows"] = len(heap)
-    rows = yield from _first_rows(heap, page, stories)
-    shown = yield from _all_shown(summary, rows[: page.limit], sources, stories)
-    rows_with_alerts = rows[: page.limit] if page.alerts else []
-    for number, row in enumerate(rows_with_alerts):
-        yield None
-        alerts = yield from _alerts_of(WorstAlerts(listing, states, row.group.rows, page.alerts))
-        shown[number] = b"%b,%b}" % (shown[number][:-1], alerts)
-    yield from emptying(heap)
+        numbers = {"groups": count, "rows": len(heap)} if page.is_folded else {"groups": count}
+        rows = yield from _first_rows(heap, page, stories)
+        yield from emptying(heap)
+        size_max = answer_bytes(sources.budget.affordable_bytes())
+        shown = yield from _all_shown(summary, rows[: page.limit], sources, stories, size_max)
+        is_cut = False
+        if page.alerts:
+            worst = (WorstAlerts(listing, states, row.group.rows, page.alerts) for row in rows)
+            shown, is_cut = yield from _with_alerts(shown, worst, size_max)
+    total |= {
+        "unprocessed": sources.unprocessed,
+        "heartbeats": summary.left_out_count,
+        "isCut": is_cut or len(shown) < min(len(rows), page.limit),
+    }
     return b'{"groups":[%b],"next":%b,"total":%b}\n' % (
         b",".join(shown),
-        _following(rows, page.limit),
-        _total(summary, states.severities, numbers, sources.unprocessed),
+        _following(rows, len(shown)),
+        _total(summary, states.severities, numbers | {name: value for name, value in total.items() if value}),
     )
 
 
@@ -131,9 +147,14 @@ def _heap_of_rows(
     candidates: Iterable[tuple[Group, IncidentRow | None]],
     page: SummaryPage,
     stories: Stories,
-) -> Generator[None, None, list[_Row]]:
-    """Return the rows of all pages. An incident has the worst stage that it may be in, which is cheap to find."""
+) -> Generator[None, None, tuple[list[_Row], int]]:
+    """Return the rows that may be on a page, and the number of all.
+
+    An incident has the worst stage that it may be in, which is cheap to find. So all of them may be on the page.
+    """
     heap: list[_Row] = []
+    count = 0
+    after = None if page.as_incidents else page.after and page.after.order(1)
     state_positions = [position for position, state in enumerate(STATES) if state in page.states]
     mildness = [-rank_of(severity) for severity in severities]
     for number, (group, incident) in enumerate(candidates, 1):
@@ -145,6 +166,7 @@ def _heap_of_rows(
             tally = summary.of_group(group.rows)
         if not tally or (state_positions and not any(tally[0][position] for position in state_positions)):
             continue
+        count += 1
         counts, severity, starts_ns, offset_s = tally
         active, _, _, _, acknowledged = counts
         if incident is None:
@@ -154,13 +176,17 @@ def _heap_of_rows(
         else:
             stage = IncidentStage.ACKNOWLEDGED if acknowledged else IncidentStage.QUIET
         order = not (active or acknowledged), mildness[severity], stage, -starts_ns, group.id, number
-        heappush(heap, _Row(*order, group, counts, severities[severity], offset_s, incident))
-    return heap
+        if after is None or order[:5] > after:
+            heappush(heap, _Row(*order, group, counts, severities[severity], offset_s, incident))
+        if incident is None and len(heap) > 2 * page.limit + STEP_ITEMS:
+            heap = nsmallest(page.limit + 1, heap)
+    return heap, count
 
 
 def _in_states(counted: bytearray, states: Collection[str]) -> bytes:
     """Leave out of :attr:`SummaryWriter.counted` the alerts that are in none of some states, if any are given."""
     kept = {number for number, state in enumerate(STATES, 1) if state in states or not states}
+    kept |= {number + len(STATES) for number in kept}
     return bytes(counted).translate(bytes(number * (number in kept) for number in range(256)))
 
 
@@ -185,7 +211,7 @@ def _with_folds(heap: list[_Row], names: NameCounts, stories: Stories) -> Genera
 def _first_rows(heap: list[_Row], page: SummaryPage, stories: Stories) -> Generator[None, None, list[_Row]]:
     """Take the rows of a page from the heap, and one more if there is a next page."""
     rows: list[_Row] = []
-    after = page.after and page.after.order(IncidentStage.QUIET if page.as_incidents else 1)
+    after = page.after.order(IncidentStage.QUIET) if page.after and page.as_incidents else None
     while heap and len(rows) <= page.limit:
         row = heappop(heap)
         if heap and len(heap) % STEP_ITEMS == 0:
@@ -200,19 +226,32 @@ def _first_rows(heap: list[_Row], page: SummaryPage, stories: Stories) -> Genera
     return rows
 
 
-def _alerts_of(worst: WorstAlerts) -> Generator[None, None, bytes]:
-    """Return the JSON fields with the worst alerts of a group, and with what mutes how many of its alerts."""
-    while not worst.scan():
+def _with_alerts(
+    shown: list[bytes], worst_of_rows: Iterable[WorstAlerts], size_max: int
+) -> Generator[None, None, tuple[list[bytes], bool]]:
+    """Add to rows their worst alerts, and what mutes how many of their alerts.
+
+    The rows end with the portion of alerts that reaches a size. Also returns whether the last row lacks some.
+    """
+    written = []
+    size = 0
+    for row, worst in zip(shown, worst_of_rows, strict=False):
         yield
-    portions = []
-    while (portion := worst.portion()) is not None:
-        portions.append(portion)
-        yield
-    return b'"worst":[%b],"silencedBy":%b,"inhibitedBy":%b' % (
-        b"".join(portions),
-        _most(worst.silences),
-        _most(worst.inhibitors),
-    )
+        while not worst.scan():
+            yield
+        size += len(row)
+        portions: list[bytes] = []
+        while (portion := worst.portion()) is not None and (size < size_max or not any(portions)):
+            portions.append(portion)
+            size += len(portion)
+            yield
+        written.append(
+            b'%b,"worst":[%b],"silencedBy":%b,"inhibitedBy":%b}'
+            % (row[:-1], b"".join(portions), _most(worst.silences), _most(worst.inhibitors))
+        )
+        if size >= size_max:
+            return written, portion is not None
+    return written, False
 
 
 def _most(counts: dict[str, int]) -> bytes:
@@ -239,12 +278,18 @@ def _all_shown(
     rows: list[_Row],
     sources: SummarySources,
     stories: Stories,
+    size_max: int,
 ) -> Generator[object, None, list[bytes]]:
-    shown = []
+    """Write the rows, up to the one that reaches a size."""
+    shown: list[bytes] = []
+    size = 0
     routes = sources.dispatcher.root.walk() if sources.dispatcher else ()
     asked_labels = {matcher.name for route in routes for matcher in route.matchers}
     summary.begin()
     for row in rows:
+        size += len(shown[-1]) if shown else 0
+        if size >= size_max:
+            break
         part = row.incident if row.incident is not None and row.incident.without else None
         parting = sorted({name for route in part.without for name in route.asked_labels}) if part else ()
         while (shared := summary.compare(row.group.rows, part.spots if part else None, parting)) is None:
@@ -257,7 +302,7 @@ def _all_shown(
         if active := sources.silences.active(tuple(summary.acknowledgements)):
             fields["acknowledgement"] = _latest(sources.silences.stored(active))
         shown.append(_with_fields(_shown(row, shared or _NOTHING_SHARED), fields))
-    for number, row in enumerate(rows):
+    for number, row in enumerate(rows[: len(shown)]):
         if row.incident is None:
             alerts = ActiveAlerts(row.counts[0], -row.age_ns)
             delivery = yield from sources.deliveries.of(sources.dispatcher, row.group, alerts)
@@ -397,9 +442,7 @@ def _shown(row: _Row, shared: tuple[bytes, ...]) -> bytes:
     )
 
 
-def _total(
-    summary: SummaryWriter, severities: list[str], numbers: Mapping[str, int], unprocessed: int
-) -> bytes:
+def _total(summary: SummaryWriter, severities: list[str], numbers: Mapping[str, int]) -> bytes:
     """The numbers for all pages together: alerts by severity, the worst first."""
     by_severity = [(severity, summary.total(number)) for number, severity in enumerate(severities)]
     by_severity.sort(key=lambda pair: (-rank_of(pair[0]), pair[0]))
@@ -409,17 +452,7 @@ def _total(
         for severity, total in by_severity
         if any(total)
     )
-    extra_fields = b',"unprocessed":%d' % unprocessed if unprocessed else b""
-    if "rows" in numbers:
-        extra_fields += b',"rows":%d' % numbers["rows"]
-    if summary.left_out_count:
-        extra_fields += b',"heartbeats":%d' % summary.left_out_count
-    return b'{"groups":%d,"alerts":%b,"severities":[%b]%b}' % (
-        numbers["groups"],
-        _counts(counts),
-        shown,
-        extra_fields,
-    )
+    return b'%b,"alerts":%b,"severities":[%b]}' % (_json(numbers)[:-1], _counts(counts), shown)
 
 
 def _counts(counts: tuple[int, ...]) -> bytes:

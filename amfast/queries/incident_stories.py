@@ -2,6 +2,8 @@
 
 The row's own alerts are looked up in the notification log. So all nodes tell the same, whichever has notified, and a
 lead who was called for one team's alert does not make another team's row escalated.
+
+The alerts of a large row are read a portion at a time, and only numbers are kept of each portion.
 """
 
 from __future__ import annotations
@@ -12,6 +14,7 @@ from dataclasses import field
 from enum import IntEnum
 from typing import Final
 
+from amfast._ext.alerts.grouping import GroupRows
 from amfast._ext.listing.summary import SummaryWriter
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.group import Group
@@ -28,6 +31,8 @@ from amfast.queries.incident_rows import IncidentRow
 _GROUPS_NAMED: Final = 10
 _FORECASTS_MAX: Final = 4
 """If a lead has many groups for one row, only those with the oldest alerts are forecast."""
+_PORTIONS: Final = 16
+"""A row has at most so many portions, because each goes through the log's entries of its groups."""
 
 
 class IncidentStage(IntEnum):
@@ -47,18 +52,32 @@ class _RowAlerts(NamedTuple):
     acknowledged: dict[int, int]
 
 
+_BySpot = dict[tuple[GroupRows, ...], _RowAlerts]
+
+
+@dataclass(slots=True)
+class _GroupStory:
+    """The active alerts of a row that are in one group."""
+
+    active: int = 0
+    lacking_ns: dict[IntegrationReader, int] = field(default_factory=dict)
+    """When the oldest began that the last message of an integration has not had."""
+    oldest_lacking: tuple[int, int] | None = None
+    """When the oldest began of which a lead was not notified, and its hash."""
+
+
 @dataclass(slots=True)
 class _ReceiverStory:
     """What one receiver has got of a row."""
 
     receiver: ReceiverReader
-    groups: dict[Group, _RowAlerts] = field(default_factory=dict)
-    notified: set[int] = field(default_factory=set)
+    groups: dict[Group, _GroupStory] = field(default_factory=lambda: defaultdict(_GroupStory))
     notified_ns: int = 0
-    earlier: set[int] = field(default_factory=set)
-    """The alerts that it has got at a time which the log no longer has."""
-    left_out: set[int] = field(default_factory=set)
-    """Those of them whose last word is that they fire."""
+    has_earlier: bool = False
+    """Whether it has got some alerts at a time which the log no longer has."""
+    has_active: bool = False
+    """Whether it has ever got one of the active alerts."""
+    lacks: int = 0
     fallback_ns: int = 0
     undelivered: dict[IntegrationReader, str] = field(default_factory=dict)
     queued: set[str] = field(default_factory=set)
@@ -66,8 +85,15 @@ class _ReceiverStory:
     unsent: Counter[str] = field(default_factory=Counter)
     """By integration, how many alerts were acknowledged before it had got them."""
 
-    def active(self) -> set[int]:
-        return set[int]().union(*(alerts.active for alerts in self.groups.values()))
+
+class _Got(NamedTuple):
+    """What one receiver has got of a portion of a row."""
+
+    notified: set[int]
+    earlier: set[int]
+    """The alerts that it has got at a time which the log no longer has."""
+    left_out: set[int]
+    """Those of them whose last word is that they fire."""
 
 
 class Stories:
@@ -117,10 +143,7 @@ class Stories:
         stories = (yield from self._stories(row)).values()
         if any(story.undelivered for story in stories):
             return IncidentStage.UNDELIVERED
-        if any(
-            story.receiver.min_age_ns and (story.notified | story.earlier) & story.active()
-            for story in stories
-        ):
+        if any(story.receiver.min_age_ns and story.has_active for story in stories):
             return IncidentStage.ESCALATED
         return IncidentStage.UNACKNOWLEDGED
 
@@ -133,8 +156,8 @@ class Stories:
                 "name": name,
                 "groups": sorted(group.id for group in story.groups)[:_GROUPS_NAMED],
                 "notifiedAt": _written(story.notified_ns),
-                "notifiedEarlier": bool(story.earlier) and not story.notified_ns,
-                "lacks": len(story.active() - story.notified - story.left_out),
+                "notifiedEarlier": story.has_earlier and not story.notified_ns,
+                "lacks": story.lacks,
                 "unsent": dict(story.unsent),
                 "undelivered": [as_undelivered(*failure) for failure in story.undelivered.items()],
                 "queued": sorted(story.queued),
@@ -153,34 +176,60 @@ class Stories:
         if row.group in self._stories_by_row:
             return self._stories_by_row[row.group]
         stories = self._stories_by_row[row.group] = {}
-        for group, alerts in (yield from self._alerts_by_group(row)).items():
-            if (receiver := self.receiver_of(group.route)) is not None:
+        is_read = False
+        while not is_read:
+            by_spot, is_read = yield from self._next_portion(row)
+            by_receiver: dict[ReceiverReader, dict[Group, _RowAlerts]] = defaultdict(dict)
+            for group, alerts in (yield from _by_group(row, by_spot)).items():
+                if (receiver := self.receiver_of(group.route)) is not None:
+                    by_receiver[receiver][group] = alerts
+            for receiver, by_group in by_receiver.items():
                 story = stories.setdefault(receiver.name, _ReceiverStory(receiver))
-                yield from self._add(story, group, alerts)
+                yield from self._add_portion(story, by_group)
+        for story in stories.values():
+            for group, of_group in story.groups.items():
+                self._add_troubles(story, group, of_group)
                 yield
         return stories
 
-    def _alerts_by_group(self, row: IncidentRow) -> Generator[None, None, dict[Group, _RowAlerts]]:
+    def _next_portion(self, row: IncidentRow) -> Generator[None, None, tuple[_BySpot, bool]]:
+        """Read further alerts of a row. Also returns whether they are the last."""
         by_spot = {spot: _RowAlerts({}, {}) for spot in row.spots}
+        size = len(row.group.rows) // _PORTIONS
         while not (self._summary.begin() and self._summary.collect(row.group.rows, by_spot)):
             yield
-        if len(by_spot) == 1:
-            # Most rows have one spot, and a copy of a flood's alerts for each group would take megabytes.
-            ((spot, alerts),) = by_spot.items()
-            return dict.fromkeys(row.spots[spot], alerts)
-        by_group: dict[Group, _RowAlerts] = defaultdict(lambda: _RowAlerts({}, {}))
-        # Each node finds the spots in another order, which must not change the order of the receivers.
-        for spot, groups in sorted(row.spots.items(), key=lambda pair: (-len(pair[1]), pair[1][0].route.id)):
-            for group in groups:
-                by_group[group].active.update(by_spot[spot].active)
-                by_group[group].acknowledged.update(by_spot[spot].acknowledged)
-            yield
-        return by_group
+            if sum(len(alerts.active) + len(alerts.acknowledged) for alerts in by_spot.values()) > size:
+                return by_spot, False
+        return by_spot, True
 
-    def _add(self, story: _ReceiverStory, group: Group, alerts: _RowAlerts) -> Generator[None, None, None]:
+    def _add_portion(
+        self, story: _ReceiverStory, by_group: Mapping[Group, _RowAlerts]
+    ) -> Generator[None, None, None]:
+        got = _Got(set(), set(), set())
+        for group, alerts in by_group.items():
+            yield from self._add(story, group, alerts, got)
+            yield
+        active = set[int]().union(*(alerts.active for alerts in by_group.values()))
+        story.lacks += len(active.difference(got.notified, got.left_out))
+        story.has_earlier |= bool(got.earlier)
+        story.has_active |= not (active.isdisjoint(got.notified) and active.isdisjoint(got.earlier))
+        for group, alerts in by_group.items() if story.receiver.min_age_ns else ():
+            of_group = story.groups[group]
+            if lacking := alerts.active.keys() - got.notified:
+                alert_hash = min(lacking, key=alerts.active.__getitem__)
+                oldest = alerts.active[alert_hash], alert_hash
+                of_group.oldest_lacking = min(oldest, of_group.oldest_lacking or oldest)
+            yield
+
+    def _add(
+        self, story: _ReceiverStory, group: Group, alerts: _RowAlerts, got: _Got
+    ) -> Generator[None, None, None]:
         receiver = story.receiver
         began_ns = alerts.active | alerts.acknowledged if alerts.acknowledged else alerts.active
-        story.groups[group] = alerts
+        of_group = story.groups[group]
+        of_group.active += len(alerts.active)
+        if not began_ns:
+            return
         for integration in receiver.integrations:
             notified = frozenset[int]()
             unsent = set(alerts.acknowledged)
@@ -188,22 +237,32 @@ class Stories:
                 told = yield from self._told(integration, group, receipt, began_ns)
                 unsent -= told
                 if not receipt.fires:
-                    story.earlier |= told if receiver.min_age_ns else told.intersection(alerts.acknowledged)
+                    got.earlier.update(
+                        told if receiver.min_age_ns else told.intersection(alerts.acknowledged)
+                    )
                 elif receipt.message is None:
-                    story.earlier |= told
-                    story.left_out |= told
+                    got.earlier.update(told)
+                    got.left_out.update(told)
                 elif notified := told:
-                    story.notified |= told
+                    got.notified.update(told)
                     story.notified_ns = max(story.notified_ns, receipt.message.at_ns)
             if unsent and not receiver.min_age_ns:
                 since_ns = self.nothing_since_ns(integration, group)
                 story.unsent.update(integration.name for hashed in unsent if began_ns[hashed] > since_ns)
-            if integration.is_queued(group):
-                if alerts.active.keys() - notified or not self._is_shared(group, alerts):
-                    story.queued.add(integration.name)
-            elif alerts.active and (reason := self._why_late(receiver, group, integration, alerts, notified)):
-                story.undelivered[integration] = reason
+            if lacking := alerts.active.keys() - notified:
+                oldest_ns = min(map(alerts.active.__getitem__, lacking))
+                of_group.lacking_ns[integration] = min(
+                    oldest_ns, of_group.lacking_ns.get(integration, oldest_ns)
+                )
         yield from self._add_fallback(story, group, began_ns)
+
+    def _add_troubles(self, story: _ReceiverStory, group: Group, alerts: _GroupStory) -> None:
+        for integration in story.receiver.integrations:
+            if integration.is_queued(group):
+                if integration in alerts.lacking_ns or not self._is_shared(group, alerts):
+                    story.queued.add(integration.name)
+            elif alerts.active and (reason := self._why_late(story.receiver, group, integration, alerts)):
+                story.undelivered[integration] = reason
 
     def _add_fallback(
         self, story: _ReceiverStory, group: Group, began_ns: Mapping[int, int]
@@ -233,14 +292,13 @@ class Stories:
         receiver: ReceiverReader,
         group: Group,
         integration: IntegrationReader,
-        alerts: _RowAlerts,
-        notified: frozenset[int],
+        alerts: _GroupStory,
     ) -> str:
         """Say why an integration lacks what is due for a row; empty if nothing is late."""
         if group.flushed_us is None or not (group.is_flushing or group.has_failed):
             return ""
         reason = integration.why_late(group)
-        lacking_ns = min(map(alerts.active.__getitem__, alerts.active.keys() - notified), default=None)
+        lacking_ns = alerts.lacking_ns.get(integration)
         flushed_ns = self._wall_ns(group.flushed_us)
         if lacking_ns is None:
             sent_ns = integration.logged_ns(group.key)
@@ -260,32 +318,43 @@ class Stories:
         is_due = not is_held and due_ns <= flushed_ns
         return integration.error(group) if is_due else ""
 
-    def _is_shared(self, group: Group, alerts: _RowAlerts) -> bool:
+    def _is_shared(self, group: Group, alerts: _GroupStory) -> bool:
         """Whether a group has active alerts besides these."""
         tally = self._summary.of_group(group.rows)
-        return bool(tally and tally[0][0] > len(alerts.active))
+        return bool(tally and tally[0][0] > alerts.active)
 
     def _escalation_ns(self, story: _ReceiverStory) -> Generator[object, None, int | None]:
         """Forecast when a lead gets the first of the active alerts that it lacks."""
         if story.undelivered:
             return None
-        oldest: dict[Group, tuple[int, int]] = {}
-        for group, alerts in story.groups.items():
-            if lacking := alerts.active.keys() - story.notified:
-                alert_hash = min(lacking, key=alerts.active.__getitem__)
-                oldest[group] = alerts.active[alert_hash], alert_hash
-            yield None
+        oldest = {
+            group: alerts.oldest_lacking for group, alerts in story.groups.items() if alerts.oldest_lacking
+        }
         times_ns = []
         for group in sorted(oldest, key=oldest.__getitem__)[:_FORECASTS_MAX]:
             began_ns, alert_hash = oldest[group]
-            active = ActiveAlerts(len(story.groups[group].active), began_ns)
+            active = ActiveAlerts(story.groups[group].active, began_ns)
             # After a mute the oldest alert need not be the first, so the whole group is asked where that is possible.
-            is_whole = not story.notified and active.number == len(group.rows)
+            is_whole = not story.notified_ns and active.number == len(group.rows)
             asked_hash = None if is_whole else alert_hash
             times_ns.append(
                 (yield from self._deliveries.escalation_ns(story.receiver, group, active, asked_hash))
             )
         return min(filter(None, times_ns), default=None)
+
+
+def _by_group(row: IncidentRow, by_spot: _BySpot) -> Generator[None, None, dict[Group, _RowAlerts]]:
+    if len(by_spot) == 1:
+        ((spot, alerts),) = by_spot.items()
+        return dict.fromkeys(row.spots[spot], alerts)
+    by_group: dict[Group, _RowAlerts] = defaultdict(lambda: _RowAlerts({}, {}))
+    # Each node finds the spots in another order, which must not change the order of the receivers.
+    for spot, groups in sorted(row.spots.items(), key=lambda pair: (-len(pair[1]), pair[1][0].route.id)):
+        for group in groups:
+            by_group[group].active.update(by_spot[spot].active)
+            by_group[group].acknowledged.update(by_spot[spot].acknowledged)
+        yield
+    return by_group
 
 
 def _written(time_ns: int | None) -> str:

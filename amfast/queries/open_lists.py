@@ -7,6 +7,8 @@ import zlib
 from collections import deque
 from collections.abc import Callable, Generator, Iterator
 
+from amfast.memory.budget import MemoryBudget
+from amfast.model.request_room import room_bytes
 from amfast.runtime.clock import Clock
 from amfast.web.message import Part
 
@@ -17,6 +19,7 @@ class _Rest:
     def __init__(self, portions: Iterator[Part]) -> None:
         self._portions = portions
         self._packed: deque[bytes] = deque()
+        self._packed_bytes = 0
         self._error: Exception | None = None
 
     def take(self) -> Part | None:
@@ -27,14 +30,22 @@ class _Rest:
             raise self._error
         return next(self._portions, None)
 
-    async def write_ahead(self) -> bool:
-        """Make one more portion and keep it compressed. Returns False at the end."""
+    async def write_ahead(self, bytes_max: int) -> bool:
+        """Make one more portion and keep it compressed. Returns False at the end, or if the list had to be given up."""
+        if self._packed_bytes > bytes_max:
+            self._packed.clear()
+            self._portions = iter(())
+            self._error = MemoryError(
+                "a reload came while a client read a list, and its rest is too large to keep"
+            )
+            return False
         try:
             part = next(self._portions, None)
             if callable(part):
                 await part()
             elif part:
                 self._packed.append(zlib.compress(part, 1))
+                self._packed_bytes += len(self._packed[-1])
         except Exception as error:  # noqa: BLE001 - it ends the answer when its turn comes, and not the reload
             self._error = error
             return False
@@ -46,9 +57,11 @@ class OpenLists:
 
     A list is written only as fast as its client reads, from the groups, routes and rules in force. A reload cannot
     wait for that, so it has the rest written at once. Then a slow client holds only bytes, and no configuration.
+    If the node cannot afford these, the answer fails, which resets its connection.
     """
 
-    def __init__(self, clock: Clock) -> None:
+    def __init__(self, clock: Clock, budget: MemoryBudget) -> None:
+        self._budget = budget
         self._clock = clock
         self._unwritten: dict[_Rest, None] = {}
         self.reloads = 0
@@ -95,6 +108,7 @@ class OpenLists:
         self.is_allowed.clear()
         self.reloads += 1
         for rest in list(self._unwritten):
-            while rest in self._unwritten and await rest.write_ahead():
+            bytes_max = room_bytes(self._budget.affordable_bytes())
+            while rest in self._unwritten and await rest.write_ahead(bytes_max):
                 await self._clock.pause()
             self._unwritten.pop(rest, None)

@@ -8,7 +8,9 @@ from dataclasses import field
 from typing import Final
 
 from amfast._ext.listing.alert_states import Passing
+from amfast.memory.budget import MemoryBudget
 from amfast.model.dataclass import dataclass
+from amfast.model.request_room import answer_bytes
 from amfast.runtime.clock import Clock
 
 SUMMARIES_KEPT: Final = 32
@@ -43,7 +45,8 @@ class SummaryCache:
     answer for each query. So the work in a storm does not grow with the number of browsers.
     """
 
-    def __init__(self, read_state: Callable[[], object], clock: Clock) -> None:
+    def __init__(self, read_state: Callable[[], object], clock: Clock, budget: MemoryBudget) -> None:
+        self._budget = budget
         self._read_state = read_state
         self._clock = clock
         self._summaries: dict[str, _Summary] = {}
@@ -95,6 +98,16 @@ class SummaryCache:
             summary.at_us = began_us
             if is_live:
                 self._round_work_us += self._clock.monotonic_us() - began_us
+            self._forget_what_is_too_much()
+
+    def _forget_what_is_too_much(self) -> None:
+        """All kept answers together take no more than one may."""
+        room = answer_bytes(self._budget.affordable_bytes())
+        for query, summary in reversed(list(self._summaries.items())):
+            if len(summary.answer) > room:
+                del self._summaries[query]
+            else:
+                room -= len(summary.answer)
 
     async def _join_round(self) -> None:
         if (begun := self._next_round) is None:

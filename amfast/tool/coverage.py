@@ -22,7 +22,7 @@ class CoverageWatch:
         self.has_lost = False
         self.of_history: coverage.Coverage | None = None
         """What all pages from the history cover. It is None if a node has not said that."""
-        self._has_taken = False
+        self._has_taken = self._was_cut = False
 
     @property
     def is_complete(self) -> bool:
@@ -39,6 +39,11 @@ class CoverageWatch:
             else:
                 self.of_history = None
             self._has_taken = True
+            if answer.get("isCut") and not (self._is_quiet or self._was_cut):
+                self._was_cut = True
+                self._call.warn(
+                    "Warning: the node is short of memory, so an event may list only some of its alerts\n"
+                )
             cluster = answer.get("cluster", {"asked": [], "unasked": []})
             self.has_others |= len(cluster["asked"]) + len(cluster["unasked"]) > 1
             for member in cluster["unasked"]:

@@ -774,6 +774,12 @@ components:
             rows: {type: integer, description: With `fold`. So many folds and other rows are listed.}
             heartbeats: {type: integer, description: So many heartbeats are left out.}
             unprocessed: {type: integer, description: It is not known yet what mutes so many alerts.}
+            omitted:
+              type: integer
+              description: >-
+                With `incidents`. Memory is too short to make rows for so many alerts, on any page. They count in all
+                numbers of alerts, also of folds, but not in those of groups or rows.
+            isCut: {type: boolean, description: Memory is short. The page has fewer groups or alerts than were asked for.}
             alerts: &alertCounts {$ref: '#/components/schemas/AlertCounts'}
             severities:
               type: array
@@ -1097,6 +1103,7 @@ components:
       properties:
         entries: {type: array, items: {$ref: '#/components/schemas/HistoryEntry'}}
         next: *next
+        isCut: {type: boolean, description: Memory is short. The page has fewer entries or alerts than were asked for.}
         cluster: &coverage {$ref: '#/components/schemas/Coverage'}
         coverage: &historyCoverage {$ref: '#/components/schemas/HistoryCoverage'}
     HistoryCoverage:

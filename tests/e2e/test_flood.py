@@ -1,12 +1,18 @@
 """A real node stays within its memory. The test watches it as the kernel would."""
 
+import json
+import re
 import threading
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager
+from http.client import HTTPConnection
 from pathlib import Path
 
 import pytest
 
-from tests.support.node_process import NodeProcess
+from amfast.web.route import Slots
+from tests.support.node_process import NOBODY, NodeProcess
+from tests.support.nodes import Nodes
 from tests.support.runaway_rule import flood, post
 from tests.support.sink import Sink
 from tests.support.waiting import wait_until
@@ -75,3 +81,62 @@ def test_a_flood_and_the_start_after_it_stay_within_the_limit_and_other_alerts_a
             assert_pages(node, pager, "Afterwards")
     finally:
         pager.close()
+
+
+INHIBITION = """
+inhibit_rules: [{source_matchers: [severity=critical], target_matchers: [alertname=Slow], equal: [alertname]}]
+"""
+EVERYTHING = "filter=alertname%3DSlow"
+COSTLY_QUERIES = {
+    "/api/v2/alerts/groups/summary": (
+        "incidents=true&fold=true",
+        "incidents=true&id={id}&limit=1&alerts=1000",
+    ),
+    "/api/v2/alerts/groups/fate": ("id={id}",),
+    "/api/v2/alerts/labels": ("name=path",),
+    "/api/v2/history": ("limit=1000&alerts=10000", "group={id}"),
+    "/api/v2/history/counts": ("group={id}",),
+    "/api/v2/explain": ("filter=alertname%3DUnknown",),
+}
+
+
+def begin_to_get(node, target):
+    connection = HTTPConnection(node.address)
+    connection.request("GET", target)
+    return connection
+
+
+def status_of(node, target):
+    with closing(begin_to_get(node, target)) as connection:
+        answer = connection.getresponse()
+        while answer.read(1 << 20):
+            pass
+        return answer.status
+
+
+def targets_of_all_routes(group_id):
+    with Nodes(NOBODY) as nodes:
+        routes = nodes.nodes[0].app._site.routes
+    for route in routes:
+        if route.method == "GET" and route.slots is not Slots.STREAM:
+            path = re.sub(r"[*:]\w+|\{\w+\}", "unknown", route.path)
+            for query in ("", EVERYTHING, *COSTLY_QUERIES.get(path, ())):
+                yield f"{path}?{query.format(id=group_id)}"
+
+
+@pytest.mark.parametrize("group_by", ["alertname", "path"])
+def test_people_who_ask_every_route_of_a_full_node_leave_it_within_the_limit(tmp_path, group_by):
+    config = CONFIG % (group_by, "http://127.0.0.1:1/") + INHIBITION
+    with (
+        NodeProcess(tmp_path, f"--memory.limit={LIMIT_MIB}MiB", config=config) as node,
+        within_the_limit(node),
+        ThreadPoolExecutor(3) as people,
+    ):
+        flood(node)
+        node.wait_logged("new alerts of a flood are refused")
+        with closing(begin_to_get(node, "/api/v2/alerts/groups/summary?limit=1")) as connection:
+            (group,) = json.load(connection.getresponse())["groups"]
+        with closing(begin_to_get(node, "/api/v2/alerts/groups")):  # This client reads nothing.
+            targets = list(targets_of_all_routes(group["id"]))
+            statuses = people.map(lambda target: status_of(node, target), targets)
+            assert [target for target, status in zip(targets, statuses, strict=True) if status >= 500] == []

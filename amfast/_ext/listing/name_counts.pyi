@@ -1,3 +1,4 @@
+from collections.abc import Sequence
 from typing import Self, final
 
 from amfast._ext.alerts.grouping import GroupRows
@@ -19,7 +20,10 @@ class NameCounts:
     """After :meth:`read`: the silences, active or not, that match the part's acknowledged alerts."""
 
     def __new__(cls, listing: Listing, states: AlertStates, counted: bytes) -> Self:
-        """``counted`` is :attr:`amfast._ext.listing.summary.SummaryWriter.counted`."""
+        """``counted`` is :attr:`amfast._ext.listing.summary.SummaryWriter.counted`.
+
+        An alert that was omitted there only adds to the numbers and labels of a kind that others have.
+        """
 
     def sort(self) -> bool:
         """Sort further alerts into their kinds. False if some remain."""
@@ -32,7 +36,7 @@ class NameCounts:
     ) -> (
         tuple[
             dict[str, tuple[int, list[tuple[str, int]]]],
-            dict[tuple[GroupRows, ...], tuple[list[int], dict[int, int]]],
+            dict[tuple[GroupRows, ...], tuple[Sequence[int], dict[int, int]]],
         ]
         | None
     ):

@@ -4,6 +4,8 @@
 ``queries/folds.py`` decides from these counts what folds. Each pair of a name and a severity is a *kind*, with a number.
 """
 
+from array import array
+
 cimport cython
 from libc.stdint cimport uint32_t, uint64_t
 from libc.stdlib cimport calloc, free, realloc
@@ -56,6 +58,7 @@ cdef class NameCounts:
     cdef Table table
     cdef Pool pool
     cdef bytes counted
+    cdef bint has_omitted
     cdef uint32_t at  # the next row to sort, and later the next row whose labels are counted
     cdef uint32_t* row_before
     cdef KindCounts* counts
@@ -73,6 +76,7 @@ cdef class NameCounts:
 
     def __cinit__(self, Listing listing not None, AlertStates states not None, bytes counted not None):
         self.listing, self.states, self.counted = listing, states, counted
+        self.has_omitted = bool(counted.translate(None, bytes(range(STATES + 1))))
         self.table = listing.table
         self.pool = listing.table.pool
         self.numbers, self.kinds, self.parts_by_spot = {}, [], {}
@@ -96,30 +100,35 @@ cdef class NameCounts:
         cdef uint32_t[CACHED_KINDS] cached_kinds
         cdef const char* counted = self.counted
         cdef uint32_t id, name_pair, severity_pair, slot
+        cdef uint32_t size = <uint32_t>len(self.counted), laps = 1 + self.has_omitted
         cdef uint64_t pairs
+        cdef bint is_omitted
         memset(cached_kinds, 0xFF, sizeof(cached_kinds))
         self.listing._refresh()
-        while self.at < len(self.counted):
+        # Omitted alerts make no kinds, so they come in a second lap, in which all kinds are known.
+        while self.at < laps * size:
             if self.listing.effort >= PORTION_EFFORT:
                 return False
-            id = self.at
+            is_omitted = self.at >= size
+            id = self.at - is_omitted * size
             self.at += 1
             self.listing.effort += ROW_EFFORT
-            if not (counted[id] and self._is_still_there(id)):
+            if not (counted[id] and (counted[id] > STATES) == is_omitted and self._is_still_there(id)):
                 continue
             name_pair, severity_pair = self.table.label(id, alertname), self.table.label(id, severity)
             pairs = <uint64_t>name_pair << 32 | severity_pair
             slot = (pairs * 0x9E3779B97F4A7C15ULL >> 32) % CACHED_KINDS
             if cached_kinds[slot] == NOTHING or cached_pairs[slot] != pairs:
-                cached_pairs[slot], cached_kinds[slot] = pairs, self._kind(name_pair, severity_pair)
-            self._add(id, cached_kinds[slot], counted[id] - 1)
+                cached_pairs[slot], cached_kinds[slot] = pairs, self._kind(name_pair, severity_pair, is_omitted)
+            if cached_kinds[slot] != NOTHING:
+                self._add(id, cached_kinds[slot], (counted[id] - 1) % STATES, is_omitted)
         return True
 
     cdef bint _is_still_there(self, uint32_t id) except -1:
         """An alert may have ended since it was counted, and another may have got its row."""
         return id < self.table.rows_size and self.table.rows[id].labels != NULL and self.listing._passes(id)
 
-    cdef uint32_t _kind(self, uint32_t name_pair, uint32_t severity_pair) except? 0xFFFFFFFF:
+    cdef uint32_t _kind(self, uint32_t name_pair, uint32_t severity_pair, bint is_omitted) except? 0xFFFFFFFF:
         cdef uint32_t size = <uint32_t>len(self.kinds)
         self.listing.effort += OBJECT_EFFORT
         texts = (
@@ -128,6 +137,8 @@ cdef class NameCounts:
         )
         if texts in self.numbers:
             return self.numbers[texts]
+        if is_omitted:
+            return NOTHING
         if size == self.counts_room:
             self.counts = <KindCounts*>resized(self.counts, (2 * size + 16) * sizeof(KindCounts))
             self.counts_room = 2 * size + 16
@@ -136,7 +147,7 @@ cdef class NameCounts:
         self.numbers[texts] = size
         return size
 
-    cdef int _add(self, uint32_t id, uint32_t kind, int state) except -1:
+    cdef int _add(self, uint32_t id, uint32_t kind, int state, bint is_omitted) except -1:
         cdef AlertState* alert = &self.states.rows[id]
         cdef bint is_firing = state == ACTIVE or state == ACKNOWLEDGED
         cdef KindPart* part = &self.counts[kind].parts[is_firing]
@@ -146,7 +157,7 @@ cdef class NameCounts:
             part.starts = alert.starts
         part.last_row = id
         part.size += 1
-        if self.last_part_of_spot[alert.spot] != 2 * kind + is_firing + 1:
+        if not is_omitted and self.last_part_of_spot[alert.spot] != 2 * kind + is_firing + 1:
             self.last_part_of_spot[alert.spot] = 2 * kind + is_firing + 1
             self.listing.effort += OBJECT_EFFORT
             spot = self.states.spots[alert.spot]
@@ -183,7 +194,7 @@ cdef class NameCounts:
                 continue
             row = &self.table.rows[id]
             self.listing.effort += 2 * ROW_EFFORT + row.labels_size // 2
-            if is_firing:
+            if is_firing and (<const char*>self.counted)[id] <= STATES:
                 self._add_hash(id, row)
             for i in range(row.labels_size):
                 pair = row.labels[i]
@@ -202,14 +213,14 @@ cdef class NameCounts:
         spot = self.states.spots[self.states.rows[id].spot]
         cdef tuple alerts = self.alerts_by_spot.get(spot)
         if alerts is None:
-            alerts = self.alerts_by_spot[spot] = ([], {})
+            alerts = self.alerts_by_spot[spot] = (array("Q"), {})
             self.listing.effort += OBJECT_EFFORT
         if (<const char*>self.counted)[id] - 1 == ACKNOWLEDGED:
             (<dict>alerts[1])[row_hash(self.pool, row)] = row.incident.began_us * 1000
             if row.silenced != NULL:
                 self.acknowledgements.update(<tuple>row.silenced)
         else:
-            (<list>alerts[0]).append(row_hash(self.pool, row))
+            alerts[0].append(row_hash(self.pool, row))
         return 0
 
     cdef inline void _bring_near(self, uint32_t id) noexcept:

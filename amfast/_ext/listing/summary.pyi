@@ -21,7 +21,12 @@ class SummaryWriter:
     """After :meth:`compare`: all values that its alerts have of the labels in ``names``."""
     left_out_count: int
     counted: bytearray
-    """For each row of the table, the number of the state under which its alert was counted, plus one; else 0."""
+    """For each row of the table, the number of the state under which its alert was counted, plus one; else 0.
+
+    The number of states is added to that if :meth:`keep_spots` has omitted the alert.
+    """
+    spots_size: int
+    """Spots have numbers below this. Several numbers may stand for the same groups."""
 
     def __new__(
         cls,
@@ -45,6 +50,17 @@ class SummaryWriter:
         The severity is the worst one, as an index into the list. The start is the oldest one, with its offset in
         seconds. Both are those of the active alerts, or of all if none is active. A group without alerts to show gives
         nothing.
+        """
+
+    def of_spot(
+        self, number: int
+    ) -> tuple[tuple[GroupRows, ...], tuple[tuple[int, ...], int, int, int]] | None:
+        """Return the groups of a spot, and what :meth:`of_group` does for its alerts. None if it has none to show."""
+
+    def keep_spots(self, is_kept: bytes) -> int:
+        """Have :meth:`find_spots` omit the spots whose byte is 0, and return the number of their alerts.
+
+        These still count in the totals and in their groups.
         """
 
     def find_spots(self) -> Collection[tuple[GroupRows, ...]] | None:

@@ -199,7 +199,7 @@ cdef class SummaryWriter:
     cdef uint32_t[SEVERITIES_MAX * STATES] totals
     cdef uint32_t counted_to  # the next row to count
     cdef Spot* spots
-    cdef uint32_t spots_size
+    cdef readonly uint32_t spots_size
     cdef uint32_t added_to  # the next spot to add up
     cdef Sections by_group  # finds the tally of each group
     cdef GroupTally* tallies
@@ -389,6 +389,28 @@ cdef class SummaryWriter:
             number = self.first_of_spot[spot]
             add_tally(&tally, &self.spots[number].tally, bool(group.muted_by), self.states.ranks)
         return facts_of(&tally)
+
+    def of_spot(self, uint32_t number):
+        if number >= self.spots_size:
+            raise IndexError(number)
+        facts = facts_of(&self.spots[number].tally)
+        return (self.states.spots[number], facts) if facts else None
+
+    def keep_spots(self, bytes is_kept not None):
+        cdef uint32_t number, id, omitted = 0
+        cdef char* counted = self.counted
+        cdef const char* kept = is_kept
+        if len(is_kept) != self.spots_size:
+            raise ValueError("each spot has one byte")
+        for number in range(self.spots_size):
+            if not kept[number]:
+                memset(&self.spots[number].tally, 0, sizeof(Tally))
+        for id in range(min(len(self.counted), self.states.size)):
+            number = self.states.rows[id].spot
+            if counted[id] and number < self.spots_size and not kept[number]:
+                counted[id] += STATES
+                omitted += 1
+        return omitted
 
     def find_spots(self):
         cdef Tally* tally

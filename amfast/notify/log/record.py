@@ -130,7 +130,7 @@ class Record(NamedTuple):
 
     def recovered_ns(self, hashes: Iterable[int]) -> dict[int, int]:
         """When the integration has last got each of these alerts as resolved, unless it has got it as firing since."""
-        closed = frozenset(hashes) - self.told
+        closed = frozenset(hashes).difference(self.left_out, self.pending, self.firing)
         last = dict.fromkeys(closed.intersection(self.resolved), self.at_ns)
         notes = self.resolved_ns, self.ended_ns, self.named_ns
         return latest(last, *[among(times_ns, closed) for times_ns in notes])

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Generator, Iterable, Mapping
 from functools import cached_property
+from itertools import chain, filterfalse
 
+from amfast._ext.containers.hash_table import HashTable
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.flush import FlushPipeline
 from amfast.dispatch.group import Group
@@ -87,10 +89,11 @@ class IntegrationReader:
         record = self._nflog.record_of(self._key(group_key))
         return bool(record.firing or (or_resolved and record.resolved))
 
-    def told_as_firing(self, group_key: str) -> frozenset[int]:
+    def told_as_firing(self, group_key: str) -> HashTable:
         """The alerts of a group of which its last word is that they fire."""
         record = self._nflog.record_of(self._key(group_key))
-        return record.told - record.owed if record.owed else record.told
+        told = chain(record.firing, record.left_out, record.pending)
+        return HashTable(filterfalse(record.owed.__contains__, told) if record.owed else told)
 
     def logged_ns(self, group_key: str) -> int:
         """When a group's last message was logged; 0 if the log has none."""

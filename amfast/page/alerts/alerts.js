@@ -258,7 +258,8 @@ export async function open(container, requestedAddress) {
       showRows(rowsOf(groups, typedAddress, selection, usual), added);
     }
     const hasMore = !columns && hasNextPage;
-    more.hidden = !hasMore || count === MOST;
+    const isAtMost = count === MOST || Boolean(summary.total.isCut);
+    more.hidden = !hasMore || isAtMost;
     remarks.update({
       summary,
       address: typedAddress,
@@ -267,7 +268,7 @@ export async function open(container, requestedAddress) {
       usual: usual ?? {},
       meaning,
       areHeartbeats,
-      isCut: hasMore && count === MOST,
+      isCut: hasMore && isAtMost,
     });
     rest?.setAttribute("data-left", String((summary.total.rows ?? summary.total.groups) - summary.groups.length));
     if (fit) {

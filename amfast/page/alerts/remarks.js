@@ -192,6 +192,9 @@ function explanations({ summary: { total }, states, groups, meaning, areHeartbea
     ...(meaning?.remarks ?? []),
     total.unprocessed &&
       `For ${alertCount(total.unprocessed)} the cluster is still checking silences and inhibitions. They count as active.`,
+    total.omitted &&
+      `The node is short of memory, so it has made no rows for ${alertCount(total.omitted)}. The numbers of alerts include them, and those of groups do not. Search to find them.`,
+    total.isCut && "The node is short of memory, so it lists fewer groups.",
     isCut && `These are the first ${withCommas(groups.length)} groups. Search to find the others.`,
   ];
   return [

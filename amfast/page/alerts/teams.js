@@ -149,6 +149,8 @@ function sumOfTotals(totals) {
     rows: totals.reduce((sum, { groups, rows = groups }) => sum + rows, 0),
     heartbeats: totals.reduce((sum, { heartbeats = 0 }) => sum + heartbeats, 0),
     unprocessed: totals[0].unprocessed,
+    omitted: totals.reduce((sum, { omitted = 0 }) => sum + omitted, 0),
+    isCut: totals.some(({ isCut }) => isCut),
     alerts: sumOfCounts(totals),
     severities: [...new Set(entries.map(({ severity }) => severity))].sort(bySeverity).map((severity) => ({
       severity,

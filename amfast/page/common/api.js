@@ -61,14 +61,15 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  */
 /**
  * A group with its worst alerts, and how many alerts each silence mutes, or each alert that inhibits others.
+ * With `isCut` it has fewer than were asked for, because the node is short of memory.
  *
- * @typedef {Group & { worst: Alert[], silencedBy: Record<string, number>, inhibitedBy: Record<string, number> }} OpenGroup
+ * @typedef {Group & { worst: Alert[], silencedBy: Record<string, number>, inhibitedBy: Record<string, number>, isCut?: boolean }} OpenGroup
  */
 /**
  * @typedef {object} Summary
  * @property {Group[]} groups
  * @property {string | null} next
- * @property {{ groups: number, rows?: number, alerts: Counts, severities: { severity: string, alerts: Counts }[], unprocessed?: number, heartbeats?: number }} total
+ * @property {{ groups: number, rows?: number, alerts: Counts, severities: { severity: string, alerts: Counts }[], unprocessed?: number, heartbeats?: number, omitted?: number, isCut?: boolean }} total
  */
 /**
  * @typedef {object} Alert
@@ -245,7 +246,7 @@ async function incidents(parameters) {
  *
  * @param {AlertSelection} selection
  * @param {{ limit: number, alerts: number, id?: string, isLive?: boolean }} page
- * @returns {Promise<{ groups: OpenGroup[], next: string | null }>}
+ * @returns {Promise<{ groups: OpenGroup[], next: string | null, total: Summary["total"] }>}
  */
 export function openGroups(selection, { limit, alerts, id, isLive }) {
   const extraParameters = { ...(id && { id }), limit, alerts, ...(isLive && { live: "true" }) };
@@ -261,7 +262,8 @@ export function openGroups(selection, { limit, alerts, id, isLive }) {
  * @returns {Promise<OpenGroup | undefined>}
  */
 export async function group(id, alerts, { isLive, ...selection } = {}) {
-  return (await openGroups(selection, { id, limit: 1, alerts, isLive })).groups[0];
+  const { groups, total } = await openGroups(selection, { id, limit: 1, alerts, isLive });
+  return total.isCut ? { ...groups[0], isCut: true } : groups[0];
 }
 
 /**
@@ -522,7 +524,7 @@ export async function explain(labels) {
  *
  * @param {{ group?: string, event?: string | string[], since?: string, limit: number, alerts: number }} extraParameters
  * @param {AlertSelection} [selection]
- * @returns {Promise<{ entries: Entry[], next: string | null, cluster?: Coverage, coverage?: { since: string, gaps: Gap[] } }>}
+ * @returns {Promise<{ entries: Entry[], next: string | null, isCut?: boolean, cluster?: Coverage, coverage?: { since: string, gaps: Gap[] } }>}
  */
 export function history(extraParameters, selection = {}) {
   return ask(`history?${query(selection, extraParameters)}`);

@@ -103,7 +103,8 @@ export async function missingFrom(group, address) {
   if (!linked || group.worst.some(({ fingerprint }) => fingerprint === linked)) {
     return undefined;
   }
-  const firesBeyondLoaded = group.worst.length >= LOADED && (await api.group(group.id, 1, { words: [linked] }));
+  const hasMore = group.worst.length >= LOADED || group.isCut;
+  const firesBeyondLoaded = hasMore && (await api.group(group.id, 1, { words: [linked] }));
   return firesBeyondLoaded ? undefined : linked;
 }
 

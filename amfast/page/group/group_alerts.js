@@ -215,7 +215,7 @@ export function alertList(id, initial, onEntered) {
     legend.textContent = states
       .map((state) => `${state[0].toUpperCase()}${state.slice(1)}: ${EXPLAINED[state]}.`)
       .join(" ");
-    more.hidden = alerts.length >= Math.min(total, MOST);
+    more.hidden = alerts.length >= Math.min(total, MOST) || Boolean(part?.isCut);
     more.textContent = total > MOST ? `Show ${withCommas(MOST)} of ${withCommas(total)}` : `Show all ${total}`;
     searchStatus.replaceChildren();
     if (isNarrow) {
@@ -224,6 +224,7 @@ export function alertList(id, initial, onEntered) {
       searchStatus.append(`${alertCount(total)} of ${withCommas(sumOf(group.alerts))}. `, offersSilence ? silence : "");
     }
     if (total > alerts.length) {
+      searchStatus.append(part?.isCut ? " The node is short of memory." : "");
       searchStatus.append(` These are the worst ${withCommas(alerts.length)}. Find others by their labels and texts.`);
     }
   }

@@ -113,6 +113,7 @@ export async function open(container, address) {
       counts.knownSince > counts.since &&
         `The shaded time before ${formatTime(new Date(counts.knownSince))} is not counted.`,
       gapsInWords(unrecorded),
+      listing.isCut && "The node is short of memory, so it lists fewer events and alerts.",
       ofNodes.next && `Only the latest ${marks.length} events of nodes are marked.`,
     ]
       .filter(Boolean)
@@ -130,8 +131,9 @@ export async function open(container, address) {
       (run) => line(run, (listing.cluster?.asked.length ?? 0) + unasked.length > 1),
     );
     emptyNote.hidden = listing.entries.length > 0 || listing.next !== null;
-    more.hidden = listing.next === null || limit === MOST;
-    cut.hidden = listing.next === null || limit < MOST;
+    const isAtMost = limit === MOST || Boolean(listing.isCut);
+    more.hidden = listing.next === null || isAtMost;
+    cut.hidden = listing.next === null || !isAtMost;
   }
 
   function showMore() {

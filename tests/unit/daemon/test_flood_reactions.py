@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import tracemalloc
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -10,9 +9,7 @@ from typing import Final
 
 import pytest
 
-from amfast.explain.forecast_room import ALERT_BYTES, LARGE_ALERTS, ForecastRoom, RoomClaim
 from tests.support.nodes import Nodes
-from tests.support.virtual import VirtualClock, run_virtual
 
 ALERTS: Final = 9000
 CONFIG: Final = """
@@ -52,44 +49,6 @@ def peak_bytes(work: Callable[[], object]) -> int:
 
 def test_to_explain_an_unknown_alert_reads_little_of_a_flood_in_the_history(nodes: Nodes) -> None:
     assert peak_bytes(lambda: nodes.explain("alertname=Refused", step_s=0.01)) < 9 << 20
-
-
-def test_explain_forecasts_a_large_group_only_if_it_fits_and_else_says_so(nodes: Nodes) -> None:
-    room = nodes.nodes[0].app._forecast_room
-    room.free_bytes = lambda: ALERTS * ALERT_BYTES
-    _, (about,) = nodes.explain("path=/7", step_s=0.01)
-    assert "this repeats at" in " ".join(about["sentences"])
-    room.free_bytes = lambda: ALERTS * ALERT_BYTES - 1
-    _, (about,) = nodes.explain("path=/7", step_s=0.01)
-    assert about["sentences"][0].startswith("page/webhook[0] was notified")
-    assert about["sentences"][1:] == [
-        "The node has not worked out what page gets next: memory is too short for so large a group."
-    ]
-
-
-def test_a_large_forecast_waits_for_the_request_before_it_and_a_small_one_does_not() -> None:
-    async def main(clock: VirtualClock) -> None:
-        room = ForecastRoom(lambda: 1 << 40)
-        began_s = {}
-
-        async def request(name: str, alerts: int) -> None:
-            with RoomClaim(room) as claim:
-                assert await claim.fits(alerts)
-                assert await claim.fits(alerts)
-                began_s[name] = round((clock.monotonic_us() - start_us) / 1e6)
-                await clock.sleep(10)
-
-        start_us = clock.monotonic_us()
-        await asyncio.gather(
-            request("first", LARGE_ALERTS), request("second", LARGE_ALERTS), request("small", 1)
-        )
-        assert began_s == {"first": 0, "second": 10, "small": 0}
-
-    run_virtual(main)
-
-
-def test_the_list_of_incidents_takes_little_for_each_alert_of_a_flood(nodes: Nodes) -> None:
-    assert peak_bytes(lambda: nodes.get("alerts/groups/summary?incidents=true")) < 260 * ALERTS
 
 
 def test_to_silence_a_flood_takes_little_for_each_alert_and_the_history_has_all(nodes: Nodes) -> None:

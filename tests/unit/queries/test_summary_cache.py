@@ -8,6 +8,7 @@ from random import Random
 
 import pytest
 
+from amfast.memory.budget import MemoryBudget
 from amfast.queries.summary_cache import SummaryCache
 from amfast.web.ports import AlertFilter, SummaryPage
 from tests.support.alert_side import AlertSide, post
@@ -32,7 +33,10 @@ def test_many_pages_in_a_storm_get_new_answers_soon_and_leave_the_node_most_of_i
     queries: int, cost_s: float
 ) -> None:
     async def main(clock: VirtualClock) -> None:
-        cache, rng = SummaryCache(clock.monotonic_us, clock), Random(1)  # The state changes all the time.
+        cache, rng = (
+            SummaryCache(clock.monotonic_us, clock, MemoryBudget(None, clock)),
+            Random(1),
+        )  # The state changes all the time.
         computed = []
 
         async def summarize(_passing: object, state: object) -> bytes:
