@@ -36,6 +36,9 @@ class ServerShared:
 
     @property
     def pads_lent(self) -> int: ...
+    def limit_reads(self, read_bytes: int) -> None:
+        """Have each read into the pad take at most so many bytes."""
+
     def lend_pad(self) -> bytearray | None:
         """Hand out the pad with its content until :meth:`take_back`. Returns None if too many are lent."""
 

@@ -35,6 +35,7 @@ cdef class ServerShared:
     cdef object _view
     cdef list _spare
     cdef Py_ssize_t _pad_bytes
+    cdef Py_ssize_t _read_bytes
     cdef Py_ssize_t _lent_max
     cdef object _request_type
     cdef object _handler
@@ -51,7 +52,7 @@ cdef class ServerShared:
         self.draining = False
         self.heads = heads
         self.pads_lent = 0
-        self._pad_bytes = pad_bytes
+        self._pad_bytes = self._read_bytes = pad_bytes
         self._lent_max = lent_max
         self._spare = []
         self._request_type = request_type
@@ -63,8 +64,12 @@ cdef class ServerShared:
 
     cdef int _renew(self) except -1:
         self.pad = self._spare.pop() if self._spare else bytearray(self._pad_bytes)
-        self._view = memoryview(self.pad)
+        self._view = memoryview(self.pad)[: self._read_bytes]
         return 0
+
+    def limit_reads(self, Py_ssize_t read_bytes):
+        self._read_bytes = min(max(read_bytes, 1), self._pad_bytes)
+        self._view = memoryview(self.pad)[: self._read_bytes]
 
     def lend_pad(self):
         cdef bytearray pad = self.pad
@@ -130,7 +135,7 @@ cdef class ConnectionIO:
                 owner.tune_reading()
         elif not self._scan(owner, nbytes):
             owner.tune_reading()
-        if nbytes == self._shared._pad_bytes and self.body_buffer is None:
+        if nbytes >= self._shared._read_bytes and self.body_buffer is None:
             owner.on_full_read()
 
     cdef bint _scan(self, owner, Py_ssize_t nbytes) except -1:

@@ -232,7 +232,7 @@ class ServerConnection(RequestReader):
             self._release(self._body_bytes)
         else:
             self._upload.break_off(refused_with.status, refused_with.body)
-            self._upload = None
+            self._forget_upload()
         self._body_bytes = 0
         if self._headers_done and (is_given_up or refused_with.status in _OWN_LIMITS):
             self._context.on_lost(self._unread_request(), refused_with.status)
@@ -346,7 +346,7 @@ class ServerConnection(RequestReader):
         if upload.is_complete:
             return upload.held_bytes
         upload.break_off(_BREAKS_OFF.status, _BREAKS_OFF.body)
-        self._upload = None
+        self._forget_upload()
         self._io.in_message = False
         self._io.ignores_input = self._refused = self._is_last = True
         return self._held_bytes

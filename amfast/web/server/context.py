@@ -17,6 +17,7 @@ from amfast.web.message import Handler, Response, WebRequest
 from amfast.web.server.answer_heads import AnswerHeads
 from amfast.web.server.settings import WebSettings
 from amfast.web.server.sockets import format_address
+from amfast.web.upload import Upload
 
 Screen: TypeAlias = Callable[[WebRequest, int], Response | Awaitable[object] | None]
 """Judges a request by its head, and by the bytes of its body that are held at most if it has to wait.
@@ -56,6 +57,7 @@ class ServerContext(ServerShared):
         "screen",
         "settings",
         "still_allows",
+        "uploads",
     )
 
     def __init__(
@@ -84,6 +86,7 @@ class ServerContext(ServerShared):
         self.connections: set[Open] = set()
         self.connected = Signal()
         self.bodies_bytes = 0
+        self.uploads: set[Upload] = set()
 
     def log_refusal(self, refusal: TlsError, address: Any) -> None:  # noqa: ANN401 - it depends on the family
         """Log a connection that was refused before its first request."""

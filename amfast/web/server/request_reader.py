@@ -378,8 +378,12 @@ class RequestReader(asyncio.BufferedProtocol):
             if isinstance(self._body, bytes):
                 self._body = bytearray(self._body)
             self._body += body
-        if self._is_screened and self._is_large and self._posts_alerts():
-            self._begin_upload()
+        # A body in chunks may turn out to be large, and there is no room to wait for that with many.
+        may_be_large = not self._announced_bytes and self._context.bodies_bytes > bounds.LARGE_BODY_BYTES
+        if (may_be_large or self._is_large) and self._posts_alerts():
+            self._screen()
+            if self._is_screened:
+                self._begin_upload()
 
     def on_message_complete(self) -> None:
         self._parser.set_dangerous_leniencies(lenient_optional_cr_before_lf=True)
@@ -390,7 +394,7 @@ class RequestReader(asyncio.BufferedProtocol):
         self._io.ignores_input = not self._keep_alive
         if self._upload is not None:
             self._upload.complete()
-            self._upload = None
+            self._forget_upload()
             return
         body = self._body if isinstance(self._body, bytes) else memoryview(self._body)
         request = WebRequest(
@@ -417,7 +421,21 @@ class RequestReader(asyncio.BufferedProtocol):
         request.upload = self._upload = Upload(self._on_wanted)
         self._upload.add(self._body)
         self._body = b""
+        self._context.uploads.add(self._upload)
+        self._share_pad()
         self._take(request)
+
+    def _forget_upload(self) -> None:
+        if self._upload is not None:
+            self._context.uploads.remove(self._upload)
+            self._upload = None
+            self._share_pad()
+
+    def _share_pad(self) -> None:
+        """Each upload holds one read, so reads get shorter as there are more. A connection's next may begin one too."""
+        self._context.limit_reads(
+            max(bounds.PAD_BYTES // max(len(self._context.uploads), 1), _ROOM_BYTES_MIN)
+        )
 
     def _on_wanted(self, released_bytes: int) -> None:
         self._release(released_bytes)

@@ -91,14 +91,15 @@ def test_a_post_beyond_the_limit_of_other_bodies_takes_little_memory_on_a_full_n
 
 
 @FRAMINGS
-def test_several_senders_post_at_once_to_a_full_node(node, framed):
+def test_many_senders_post_at_once_to_a_node_that_can_afford_nothing(node, framed):
     async def work():
         await node.start()
-        node._app._server._context.affordable_bytes = lambda: 15 << 20
-        bodies = [BODY.replace(b"Down", b"Down%d" % number) for number in range(5)]
+        node._app._server._context.affordable_bytes = lambda: 0
+        bodies = [BODY.replace(b"Down", b"Down%d" % number) for number in range(30)]
         wires = await asyncio.gather(*(node.connect(framed(body) + LAST) for body in bodies))
         assert {status for wire in wires for status in await statuses(wire)} == {200}
-        assert (len(node._app.store), held_bytes(node)) == (5 * COUNT, 0)
+        assert (len(node._app.store), held_bytes(node)) == (30 * COUNT, 0)
+        assert len(node._app._server._context.uploads) == 0
 
     node.run(work)
 

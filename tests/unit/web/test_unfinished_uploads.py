@@ -168,3 +168,20 @@ def test_alerts_beyond_a_limit_are_a_warning_if_their_sender_has_access(node, st
         assert "Refused alerts at a limit" in node.warnings()
 
     node.run(work)
+
+
+@pytest.mark.parametrize("extra", [(), ("Expect: 100-continue",)])
+def test_nothing_of_a_long_post_is_stored_without_the_right_password(node, extra):
+    body = b'[{"labels":{"a":"b"}},'.ljust(2 << 20) + b'{"labels":{"a":"c"}}]'
+
+    async def work():
+        await start_with_password(node)
+        for password, answer, alerts in ("wrong", b" 401 ", 0), ("secret", b" 200 ", 2):
+            wire = await node.connect(
+                head(f"Content-Length: {len(body)}", basic("ops", password), *extra) + body
+            )
+            await until(wire.has_ended)
+            assert answer in wire.read()
+            assert (len(node._app.store), node._app.store.unconfirmed.lost_posts()) == (alerts, None)
+
+    node.run(work)
