@@ -1,9 +1,14 @@
-"""Floods of several shapes against one node with a limit of memory, while other alerts have to be paged."""
+"""Floods of several shapes against one node with a limit of memory, while other alerts have to be paged.
+
+Meanwhile a person looks at the web UI, and at the end a second outage begins.
+"""
 
 from __future__ import annotations
 
 import argparse
 import asyncio
+import contextlib
+import http.client
 import json
 import signal
 import time
@@ -20,6 +25,9 @@ from sink import receiver
 PAGE_WAIT_S = 1
 FLOOD_SHARE = 0.75
 """The flood takes this part of the time. The rest shows whether the node recovers."""
+OUTAGE_ALERTS = 2_500
+LOOK_S = 3
+"""The person loads the first view of the web UI at this interval."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,7 +45,11 @@ SHAPES = {
     "many_groups": Shape(
         "a group for each, receiver down", Flood(400_000), group_by="url", is_receiver_down=True
     ),
-    "many_names": Shape("a name for each", Flood(400_000, has_many_names=True)),
+    "small_groups": Shape(
+        "2,000 groups, receiver down", Flood(400_000), group_by="instance", is_receiver_down=True
+    ),
+    "many_names": Shape("a name for each", Flood(400_000, alerts_per_name=1)),
+    "many_rules": Shape("a hundred names", Flood(400_000, alerts_per_name=4_000)),
     "huge": Shape("256 KiB of annotations each", Flood(2_000, dump_bytes=256 * 1024, batch=16)),
     "critical": Shape("all critical", Flood(400_000, severity="critical")),
     "restart": Shape(
@@ -55,12 +67,14 @@ def config_for(shape: Shape, url: str, flood_wait: str = "5s", flood_interval: s
         "group_interval": flood_interval,
     }
     bystanders = {"receiver": "pager", "group_by": ["alertname"], "group_wait": f"{PAGE_WAIT_S}s"}
+    outage = bystanders | {"receiver": "pagerduty", "matchers": ['job="pods"']}
     return json.dumps(
         {
-            "route": route | {"routes": [bystanders | {"matchers": ['job="database"']}]},
+            "route": route | {"routes": [bystanders | {"matchers": ['job="database"']}, outage]},
             "receivers": [
                 {"name": "flood", "webhook_configs": [{"url": flood_url}]},
                 {"name": "pager", "webhook_configs": [{"url": url}]},
+                {"name": "pagerduty", "pagerduty_configs": [{"url": url, "routing_key": "key"}]},
             ],
         }
     )
@@ -92,6 +106,36 @@ async def post_bystanders(node: Node, pager: Pager, seconds: int) -> None:
     await asyncio.sleep(PAGE_WAIT_S + GRACE_S)
 
 
+async def post_outage(container: Container, pager: Pager, after_s: float) -> None:
+    """Post the critical alerts of one rule, which make one page."""
+    await asyncio.sleep(after_s)
+    outage = Flood(OUTAGE_ALERTS, "critical", name=pager.expect(time.time() + PAGE_WAIT_S), job="pods")
+    await outage.send(container.node)
+
+
+def outage_held(node: Node) -> str:
+    with contextlib.suppress(OSError, ValueError, http.client.HTTPException):
+        return f"{len(json.loads(get(node, '/api/v2/alerts?filter=job%3Dpods'))):,}"
+    return "no answer"
+
+
+def look(node: Node, program: Program) -> None:
+    """Make the requests of the first view of a program's web UI."""
+    with contextlib.suppress(OSError, ValueError, http.client.HTTPException):
+        if program.kind != "amfast":
+            get(node, "/api/v2/alerts/groups?silenced=false&inhibited=false")
+            return
+        summary = json.loads(get(node, "/api/v2/alerts/groups/summary?incidents=true&limit=50&fold=true"))
+        ids = "".join(f"&group={row['id']}" for row in summary["groups"])
+        get(node, f"/api/v2/history/counts?since=24h&steps=24{ids}")
+
+
+async def keep_looking(container: Container, program: Program) -> None:
+    while True:
+        await asyncio.sleep(LOOK_S)
+        await asyncio.to_thread(look, container.node, program)
+
+
 async def measure(program: Program, shape: Shape, limit_mib: int, seconds: int) -> str:
     """The cells of a row."""
     pager = Pager()
@@ -104,11 +148,17 @@ async def measure(program: Program, shape: Shape, limit_mib: int, seconds: int) 
             ) as container:
                 await asyncio.to_thread(container.wait_for_start)
                 flooding = asyncio.create_task(flood.send(container.node, seconds * FLOOD_SHARE))
-                await post_bystanders(container.node, pager, seconds)
+                looking = asyncio.create_task(keep_looking(container, program))
+                await asyncio.gather(
+                    post_bystanders(container.node, pager, seconds),
+                    post_outage(container, pager, seconds * FLOOD_SHARE),
+                )
                 flooding.cancel()
+                looking.cancel()
+                of_outage = await asyncio.to_thread(outage_held, container.node)
                 held = await asyncio.to_thread(container.alerts_held)
     return (
-        f"{container.kills} | {pager.missed} of {pager.expected} | {pager.late} | {held} | "
+        f"{container.kills} | {pager.missed} of {pager.expected} | {pager.late} | {held} | {of_outage} | "
         f"{pager.flood_messages:,} | {container.peak_mib:.0f} MiB"
     )
 
@@ -123,9 +173,10 @@ def main() -> None:
     parser.add_argument("--seconds", type=int, default=28, help="how long other alerts are posted")
     flags = parser.parse_args()
     print(
-        f"| under {flags.limit} MiB | | kills | pages missed | late | alerts held | messages of the flood | peak |"
+        f"| under {flags.limit} MiB | | kills | pages missed | late | alerts held | of the outage | "
+        "messages of the flood | peak |"
     )
-    print("| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: |")
+    print("| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: |")
     for shape in (SHAPES[name] for name in flags.shapes):
         flood = replace(shape.flood, alerts=round(shape.flood.alerts * flags.scale))
         for program in (known[name] for name in flags.programs):

@@ -26,10 +26,13 @@ class Flood:
 
     alerts: int
     severity: str = "warning"
-    has_many_names: bool = False
+    alerts_per_name: int = 0
+    """With 0, all have one name."""
     dump_bytes: int = 0
     """The size of a further annotation, which is another in each alert."""
     batch: int = 250
+    name: str = "HighLatency"
+    job: str = "carts"
 
     def bodies(self) -> Iterator[bytes]:
         """The requests, each with the time at which it is asked for."""
@@ -39,7 +42,7 @@ class Flood:
             yield f"[{','.join(self._alert(number, times) for number in numbers)}]".encode()
 
     def _alert(self, number: int, times: str) -> str:
-        name = f"HighLatency{number}" if self.has_many_names else "HighLatency"
+        name = f"{self.name}{number // self.alerts_per_name}" if self.alerts_per_name else self.name
         dump = ""
         if self.dump_bytes:
             dump = f',"dump":"{random.Random(number).randbytes(self.dump_bytes // 2).hex()}"'
@@ -48,7 +51,7 @@ class Flood:
             f'{number % 89}.{number % 7} s for the last ten minutes",'
             f'"summary":"Cart {number:08d} answers late"{dump}}},{times},'
             '"generatorURL":"http://prometheus:9090/graph?g0.expr=latency",'
-            f'"labels":{{"alertname":"{name}","instance":"node-{number % 1999:04d}:8080","job":"carts",'
+            f'"labels":{{"alertname":"{name}","instance":"node-{number % 1999:04d}:8080","job":"{self.job}",'
             f'"namespace":"store","region":"eu","severity":"{self.severity}","url":"/carts/{number}/items"}}}}'
         )
 

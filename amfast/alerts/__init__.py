@@ -2,5 +2,5 @@
 
 Begin with ``store.py``, which stands in front of the compiled table and parser of ``_ext/alerts/``. ``incidents.py``
 looks up since when an alert has fired, ``recent.py`` knows the changes that have to reach the disk at once, and
-``admission.py`` decides which new alerts are taken.
+``memory/admission.py`` decides which new alerts are taken.
 """

@@ -10,6 +10,8 @@ fit this node's own. Otherwise a limit that is added to stop a runaway rule woul
 from __future__ import annotations
 
 import heapq
+from collections.abc import Iterator
+from contextlib import contextmanager
 
 from amfast._ext.alerts.table import StoredAlert, Table
 from amfast.runtime.clock import Clock
@@ -28,19 +30,26 @@ class AlertnameLimit:
     def __init__(self, table: Table, clock: Clock, alerts_max: int) -> None:
         self._clock = clock
         self._max = alerts_max
+        self._may_exceed = False
         self._alerts: dict[str, dict[int, StoredAlert]] = {}
         self._ends: dict[str, list[tuple[int, int]]] = {}
         table.on_shortened = self.end_earlier
 
-    def make_room(self, new: StoredAlert, name: str, *, may_exceed: bool) -> bool:
-        """Return whether another alert can be stored. If necessary, resolved ones are removed for it.
+    @contextmanager
+    def admitted_under(self, limit: int) -> Iterator[None]:
+        """Keep all alerts of a peer or an earlier process, if its limit was no higher. 0 stands for none."""
+        self._may_exceed = 0 < limit <= self._max
+        try:
+            yield
+        finally:
+            self._may_exceed = False
 
-        ``may_exceed`` is for an alert that a peer or an earlier process has admitted under no higher limit.
-        """
+    def make_room(self, new: StoredAlert, name: str) -> bool:
+        """Return whether another alert can be stored. If necessary, resolved ones are removed for it."""
         alerts = self._alerts.setdefault(name, {})
         while len(alerts) >= self._max:
             ended = self._ended(name)
-            if ended is None and may_exceed:
+            if ended is None and self._may_exceed:
                 break
             if ended is None:
                 return False

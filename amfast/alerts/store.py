@@ -5,7 +5,7 @@ from __future__ import annotations
 import logging
 from collections import deque
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
-from contextlib import AbstractContextManager, suppress
+from contextlib import AbstractContextManager, nullcontext, suppress
 from itertools import pairwise
 from typing import Final, cast
 
@@ -14,6 +14,7 @@ from amfast._ext.alerts.alert_rows import dump, restore
 from amfast._ext.alerts.grouping import Places
 from amfast._ext.alerts.table import StoredAlert, Table, Watcher
 from amfast._ext.runtime.allocator import give_back
+from amfast.alerts.alertname_limit import AlertnameLimit
 from amfast.alerts.incidents import Incidents
 from amfast.alerts.recent import RecentAlerts
 from amfast.alerts.senders import SenderFaults
@@ -100,8 +101,11 @@ class AlertStore:
         self.places = Places(self.table)
         self.recent = RecentAlerts(self.table)
         self.unconfirmed = UnconfirmedAlerts(clock)
+        self._name_limit = (
+            AlertnameLimit(self.table, clock, per_alertname_max) if per_alertname_max > 0 else None
+        )
         self.admission = Admission(
-            self.table, budget or MemoryBudget(None, clock), clock, log, per_alertname_max
+            self.table, budget or MemoryBudget(None, clock), clock, log, self._name_limit
         )
         self.incidents = Incidents(self.table, clock, budget or MemoryBudget(None, clock))
         self._per_alertname_max = per_alertname_max
@@ -239,7 +243,7 @@ class AlertStore:
 
     def admitted_under(self, limit: int) -> AbstractContextManager[None]:
         """Store alerts that a peer or an earlier process has admitted. ``limit`` is its limit per alertname."""
-        return self.admission.admitted_before(under_same_limit=0 < limit <= self.limit)
+        return nullcontext() if self._name_limit is None else self._name_limit.admitted_under(limit)
 
     def _put_off(self, steps: Iterator[None]) -> None:
         self._behind.append(steps)

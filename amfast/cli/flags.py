@@ -182,8 +182,8 @@ class Options:
         "memory.limit",
         "memory",
         "auto",
-        "How much memory the node may take, such as 256MiB. Near that, it refuses new alerts of a flood. With auto "
-        "it keeps within its cgroup and the machine; 0 turns this off. Alertmanager does not have this flag.",
+        "How much memory the node may take, such as 256MiB. Near that, it refuses new alerts of a flood. It also keeps "
+        "within its cgroup and the machine; 0 turns all that off. Alertmanager does not have this flag.",
     )
     dispatch_maintenance_interval_s: float = flag(
         "dispatch.maintenance-interval",

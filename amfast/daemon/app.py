@@ -47,7 +47,6 @@ from amfast.daemon.integration_changes import IntegrationChanges
 from amfast.daemon.log_audiences import audiences_of
 from amfast.daemon.loop_clock import local_offset_s
 from amfast.daemon.maintenance import Maintenance
-from amfast.daemon.memory_guard import MemoryGuard
 from amfast.daemon.muting import Muting
 from amfast.daemon.on_call import OnCall
 from amfast.daemon.own_alerts import Watchers
@@ -61,6 +60,7 @@ from amfast.explain import explainer
 from amfast.matching.matcher import Matcher
 from amfast.matching.search_thread import SearchThread
 from amfast.memory.budget import MemoryBudget
+from amfast.memory.guard import MemoryGuard
 from amfast.model.errors import AmfastError
 from amfast.model.group_name import GroupName
 from amfast.model.metric import Family, Measured, single
@@ -509,8 +509,8 @@ class App:
             log=parts.logger("configuration"),
             not_before_us=self._started_us + int(self._options.dispatch_start_delay_s * 1e6),
             run=self._environment.run,
-            gate=self._memory.gate,
-            spare_for_text=self._memory.spare_for_text,
+            group_costs=self._memory.groups,
+            budget=self._budget,
         )
 
     def _build_health(self, coordinator: Coordinator) -> Health:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import logging
-import sys
 from collections.abc import Awaitable, Callable, Generator, Iterator, Mapping, Sequence
 from functools import partial
 from typing import TypeVar
@@ -20,17 +19,17 @@ from amfast.daemon.config_changes import may_make_due
 from amfast.daemon.config_warnings import Findings, examine
 from amfast.daemon.former_groups import FormerGroups
 from amfast.daemon.log_audiences import audiences_of
-from amfast.daemon.memory_guard import counted_twice, receiver_costs
 from amfast.daemon.pipelines import PipelineBuilder
 from amfast.daemon.secret_files import SecretFiles
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.flush import Flush
-from amfast.dispatch.flush_gate import FlushGate
 from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route, build_routes
 from amfast.dispatch.route_cache import RouteCache
 from amfast.events import NodeChanged
 from amfast.history.reload_errors import IS_SAFE
+from amfast.memory.budget import MemoryBudget
+from amfast.memory.groups import GroupCosts
 from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.flush_alerts import Alerts
@@ -107,8 +106,8 @@ class LastingParts:
     """See :meth:`amfast.daemon.web_access.WebAccess.prepare`."""
     on_flushed: Callable[[Group, Flush, Alerts], Awaitable[None]] | None = None
     """See :attr:`amfast.dispatch.group.GroupContext.on_flushed`."""
-    gate: FlushGate | None = None
-    spare_for_text: Callable[[], int] = lambda: sys.maxsize
+    group_costs: GroupCosts | None = None
+    budget: MemoryBudget | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -357,7 +356,7 @@ class Coordinator:
         began_ns = self._parts.clock.now_ns()
         await self._secret_files.read_new(config)
         templates = await self._parts.run(partial(self._parts.load_templates, config))
-        templates.spare_bytes = self._parts.spare_for_text
+        templates.memory = self._parts.budget
         new = self._prepare(config, templates, *await self._parts.run(partial(self._build_indexes, config)))
         findings = await self._parts.run(partial(examine, config, new.root))
         enforce_access = self._parts.prepare_access(config)
@@ -455,7 +454,7 @@ class Coordinator:
             is_shared_copy=parts.store.unconfirmed.is_shared_copy,
             on_flushed=parts.on_flushed,
             muting=intervals.muting,
-            gate=parts.gate,
+            gate=None if parts.group_costs is None else parts.group_costs.gate,
         )
         await parts.record(new.config.event_recorder)
         self._reading = None
@@ -477,13 +476,13 @@ class Coordinator:
         self._warn_of_removed(previous, new)
         self.resolve_timeout_ns = new.config.global_.resolve_timeout_ns
         released_bytes = None
-        if parts.gate is not None:
-            parts.gate.costs = receiver_costs(new.config)
+        if parts.group_costs is not None:
+            parts.group_costs.follow(new.config)
             # Admission has kept room for a reload that makes the same groups again.
             if previous is None or previous.root.ways() != new.root.ways():
                 old_groups = (group for leaving in self._leaving for group in leaving.groups())
-                resumed, logged = min(len(timers or ()), len(parts.store)), self.nflog.count_entries()
-                released_bytes = deficit_bytes + counted_twice(parts.gate, old_groups, resumed, logged)
+                resumed = min(len(timers or ()), len(parts.store))
+                released_bytes = deficit_bytes + parts.group_costs.counted_twice(old_groups, resumed)
         await parts.store.place_all(released_bytes)
         await dispatcher.routed()
         for leaving in self._leaving:

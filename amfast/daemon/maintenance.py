@@ -14,7 +14,7 @@ from amfast.daemon import garbage
 from amfast.daemon.clock_watch import ClockWatch
 from amfast.daemon.config_file import ConfigFile
 from amfast.daemon.coordinator import Coordinator
-from amfast.daemon.memory_guard import MemoryGuard
+from amfast.memory.guard import MemoryGuard
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import NS
 from amfast.queries.mutes import Mutes

@@ -29,7 +29,7 @@ any         a reload or a stop                           HALTED, or INTERRUPTED 
 ==========  ===========================================  ========================================
 
 **A flood delays no other flush.** Flushes that are overdue take turns by route and name (``backlog.py``), and while
-memory is short, those of a flood wait for each other (``flush_gate.py``).
+memory is short, those of a flood wait for each other (``memory/flush_gate.py``).
 
 **Most flushes have no task.** On the *short way* a flush prepares within its timer, and its peer wait is one more
 timer. It gets a task only if it has something to send. Its states are the same as on the long way. On either way, a

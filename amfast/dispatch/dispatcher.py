@@ -13,7 +13,6 @@ from amfast._ext.alerts.grouping import GroupRows, Places
 from amfast._ext.alerts.table import StoredAlert
 from amfast._ext.containers.large import LargeDict
 from amfast.dispatch.flush import Flush, FlushPipeline, PagerTimers, RenderLabels
-from amfast.dispatch.flush_gate import FlushGate
 from amfast.dispatch.flush_timers import SPACING_US, Entry, FlushTimers
 from amfast.dispatch.group import Group, GroupContext, GroupRoute
 from amfast.dispatch.group_details import GroupDetails, recorded_route
@@ -25,6 +24,7 @@ from amfast.dispatch.route_cache import RouteCache, RoutedTo
 from amfast.events import AlertCreated, AlertGrouped, Event, Recording
 from amfast.matching.budget import Budget, OverBudgetError
 from amfast.matching.search_thread import SearchThread
+from amfast.memory.flush_gate import FlushGate
 from amfast.model.alert import Alert, make_alert
 from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName

@@ -14,7 +14,7 @@ from functools import partial
 from typing import Final
 from weakref import WeakKeyDictionary
 
-from amfast._ext.alerts.group_sizes import any_labels
+from amfast._ext.alerts.group_labels import any_labels
 from amfast._ext.alerts.grouping import GroupRows, Places
 from amfast._ext.alerts.snapshot import Snapshot, SnapshotAlerts
 from amfast._ext.alerts.table import StoredAlert
@@ -33,7 +33,6 @@ from amfast.dispatch.flush import (
     Staged,
     Unusual,
 )
-from amfast.dispatch.flush_gate import FlushGate
 from amfast.dispatch.flush_timers import SPACING_US, FlushTimers
 from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.group_schedule import GroupSchedule
@@ -52,6 +51,7 @@ from amfast.dispatch.group_timer import GroupTiming
 from amfast.dispatch.route import Route
 from amfast.dispatch.snapshots import snapshot_at_once, snapshot_between_requests
 from amfast.events import AlertResolved, GroupInfo, GroupMuted, Recording
+from amfast.memory.flush_gate import FlushGate
 from amfast.model.dataclass import dataclass
 from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName, id_of
@@ -739,8 +739,10 @@ class Group(GroupSchedule):
         self.has_failed = has_failed
         position = self._running.index(running)
         self._running = self._running[:position] + self._running[position + 1 :]
+        context = self._shared.context
+        if context.gate is not None and self in context.gate.passed and not self._running:
+            context.gate.release(self)
         if running.task is not None:
-            context = self._shared.context
             del context.flushing[running]
             if self.state in STOPPED and not context.flushing:
                 context.last_flush_ended.set()

@@ -1,4 +1,4 @@
-"""Says how much memory is free. ``memory_shares.py`` says who may have it once it is short."""
+"""Says how much memory is free, and lets brief work claim some of it."""
 
 from __future__ import annotations
 
@@ -6,12 +6,10 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Final
 
+from amfast.memory import CLAIM_S, LAST_LINE, LIMIT_HOLDS_S
 from amfast.memory.limit import Memory, MemoryLimit
 from amfast.runtime.clock import Clock
 
-LIMIT_HOLDS_US: Final = 1_000_000
-"""The limit, and what other processes take of it, are read again after this time."""
-LAST_LINE: Final = 0.05
 _NO_LIMIT: Final = MemoryLimit(1 << 62, 0, "")
 
 
@@ -19,15 +17,16 @@ class MemoryBudget:
     """The latest measurement of the node's memory. Without ``memory`` there is no limit, as in a replay."""
 
     def __init__(self, memory: Memory | None, clock: Clock) -> None:
-        self._memory = memory
+        self.memory = memory
         self._clock = clock
         self._limit_until_us: int | None = None
         self.limit = _NO_LIMIT
         self.own_bytes = 0
         self.free_bytes = _NO_LIMIT.capacity_bytes
         self.promised_bytes = 0
-        """What the flushes of the stored alerts and a reload will take."""
-        self._claimed_bytes = 0
+        """How much of the free memory the flushes of the stored alerts and a reload will take."""
+        self._claims: dict[object, tuple[int, int]] = {}
+        """The bytes of each claim, and the time until which they are set aside."""
 
     @property
     def has_limit(self) -> bool:
@@ -35,35 +34,32 @@ class MemoryBudget:
 
     def measure(self) -> None:
         """Bring the figures up to date."""
-        if self._memory is None:
+        if self.memory is None:
             return
         now_us = self._clock.monotonic_us()
         if self._limit_until_us is None or now_us >= self._limit_until_us:
-            self.limit = self._memory.limit() or _NO_LIMIT
-            self._limit_until_us = now_us + LIMIT_HOLDS_US
-        self.own_bytes = self._memory.own_bytes()
+            self.limit = self.memory.limit() or _NO_LIMIT
+            self._limit_until_us = now_us + LIMIT_HOLDS_S * 1_000_000
+        self.own_bytes = self.memory.own_bytes()
         self.free_bytes = self.limit.capacity_bytes - self.own_bytes
 
     def affordable_bytes(self) -> int:
         """How much one piece of work may take now: half of what is spare, so that the next one finds some too."""
         self.measure()
-        spare_bytes = self.free_bytes - self.promised_bytes - self._claimed_bytes - self.part(LAST_LINE)
-        return max(spare_bytes // 2, 0)
+        now_us = self._clock.monotonic_us()
+        claimed_bytes = sum(size for size, until_us in self._claims.values() if now_us < until_us)
+        return max(self.free_bytes - self.promised_bytes - claimed_bytes - self.part(LAST_LINE), 0) // 2
 
     @contextmanager
     def claim(self, wanted_bytes: int) -> Iterator[int]:
         """Set aside as many of the wanted bytes as are affordable, for work that pauses. Yields their number."""
-        granted_bytes = min(wanted_bytes, self.affordable_bytes())
-        self._claimed_bytes += granted_bytes
+        granted_bytes, claim = min(wanted_bytes, self.affordable_bytes()), object()
+        self._claims[claim] = granted_bytes, self._clock.monotonic_us() + CLAIM_S * 1_000_000
         try:
             yield granted_bytes
         finally:
-            self._claimed_bytes -= granted_bytes
-
-    def reusable_bytes(self) -> int:
-        """See :meth:`amfast.memory.limit.Memory.reusable_bytes`."""
-        return 0 if self._memory is None else self._memory.reusable_bytes(self.own_bytes)
+            del self._claims[claim]
 
     def part(self, fraction: float) -> int:
-        """A part of the capacity, in bytes."""
+        """A part of the limit, in bytes. What other processes take of the limit is left out."""
         return int(max(self.limit.capacity_bytes, self.own_bytes) * fraction)

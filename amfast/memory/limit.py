@@ -1,29 +1,38 @@
-"""Finds out how much memory the process may have, and how much of it the kernel counts as taken.
+"""Finds out how much memory the process has, and how much it may have.
 
-A limit may be that of the process's cgroup, of a cgroup above it, or of the machine. Other processes share each of
-them, so the one that counts is the one that leaves the least to this process. Only memory that the kernel cannot take
-back is counted: the cache of files is not.
+The limit is the lowest of its cgroups, ``--memory.limit`` and the machine's total memory. What else runs in the node's
+own container or unit counts against the limit of that, because the kernel would kill them together. Other neighbours,
+swap and the cache of files do not count.
 """
 
 from __future__ import annotations
 
+import mmap
+import re
 import sys
 from collections.abc import Iterator
 from pathlib import Path, PurePosixPath
 from typing import Final, Protocol
 
+from amfast.memory.estimates import OBJECT_BYTES
 from amfast.model.named_tuple import NamedTuple
 
 OF_CGROUP: Final = "its cgroup"
-_KIB: Final = 1024
-_BLOCK_BYTES: Final = 72
-"""The objects of groups and flushes have at least this size on average."""
-_OWN_FIELDS: Final = "RssAnon:", "RssShmem:", "VmPTE:"
-_V1_FIELDS: Final = "total_rss", "total_shmem"
-_V2_FIELDS: Final = "anon", "shmem", "sock", "kernel_stack", "pagetables", "slab_unreclaimable"
-_V2_LIMITS: Final = "memory.max", "memory.high"
+_USED: Final = {
+    "anon",
+    "shmem",
+    "sock",
+    "kernel_stack",
+    "pagetables",
+    "slab_unreclaimable",
+    "total_rss",
+    "total_shmem",
+}
+"""The fields of ``memory.stat`` that the kernel cannot take back. The last two are those of version 1."""
+_LIMITS: Final = "memory.max", "memory.high", "memory.limit_in_bytes"
 """Above ``memory.high`` the kernel kills nobody, but without swap it slows the process down to nearly a halt."""
-_NO_V1_LIMIT: Final = 1 << 62
+_NUMBER: Final = r"([0-9]{1,20})\b"
+_NONE_IN_VERSION_1: Final = 1 << 62
 """Version 1 shows a number near 2**63 for a cgroup without a limit."""
 
 
@@ -45,7 +54,7 @@ class Memory(Protocol):
     """The memory of the machine, as one process sees it."""
 
     def own_bytes(self) -> int:
-        """What this process takes now. Asking costs some microseconds."""
+        """What this process takes now; 0 if that cannot be measured. Asking costs some microseconds."""
         ...
 
     def reusable_bytes(self, own_bytes: int, /) -> int:
@@ -61,75 +70,74 @@ class Memory(Protocol):
 
 
 class KernelMemory:
-    """Reads ``/proc`` and the cgroup's files below ``root``. ``flag_bytes`` takes the place of the machine's memory."""
+    """Reads ``/proc`` and the cgroup's files below ``root``. It takes what it cannot read for absent."""
 
     def __init__(self, flag_bytes: int | None = None, root: Path = Path("/")) -> None:
-        self._flag_bytes = flag_bytes
-        self._root = root
-        self._status = root / "proc/self/status"
+        self._statm = root / "proc/self/statm"
         self._most_blocks = self._own_at_most_blocks = self._least_own_since = 0
-        self._cgroups = list(_cgroup_folders(root))
+        self._cgroups = dict(_cgroups(root))
+        machine_bytes = _numbers_in(root / "proc/meminfo").get("MemTotal:", 0) << 10
+        fixed = (
+            MemoryLimit(flag_bytes or 0, 0, "--memory.limit"),
+            MemoryLimit(machine_bytes, 0, "the machine"),
+        )
+        self._fixed_limits = [limit for limit in fixed if limit.limit_bytes]
 
     def own_bytes(self) -> int:
-        return _sum_of(_numbers_in(self._status), _OWN_FIELDS) * _KIB
+        # Of the resident pages, those of files are taken away. gVisor names none of those, which errs on the safe side.
+        pages = re.match(rf"\d+ {_NUMBER} {_NUMBER}", _text_of(self._statm))
+        return (int(pages[1]) - int(pages[2])) * mmap.PAGESIZE if pages else 0
 
     def reusable_bytes(self, own_bytes: int) -> int:
         blocks = sys.getallocatedblocks()
         self._least_own_since = min(self._least_own_since, own_bytes)
         returned_bytes = self._own_at_most_blocks - self._least_own_since
-        reusable_bytes = (self._most_blocks - blocks) * _BLOCK_BYTES - returned_bytes
+        reusable_bytes = (self._most_blocks - blocks) * OBJECT_BYTES - returned_bytes
         if reusable_bytes <= 0:
             self._most_blocks, self._own_at_most_blocks, self._least_own_since = blocks, own_bytes, own_bytes
         return max(reusable_bytes, 0)
 
     def limit(self) -> MemoryLimit | None:
-        return min(self._limits(self.own_bytes()), key=lambda limit: limit.capacity_bytes, default=None)
+        if not (own_bytes := self.own_bytes()):
+            return None
+        limits = (*self._cgroup_limits(own_bytes), *self._fixed_limits)
+        return min(limits, key=lambda limit: limit.capacity_bytes, default=None)
 
-    def _limits(self, own_bytes: int) -> Iterator[MemoryLimit]:
-        for folder in self._cgroups:
-            if (limit_and_use := _limit_and_use(folder)) is not None:
-                limit_bytes, used_bytes = limit_and_use
+    def _cgroup_limits(self, own_bytes: int) -> Iterator[MemoryLimit]:
+        for folder, is_own in self._cgroups.items():
+            texts = " ".join(_text_of(folder / name) for name in _LIMITS)
+            if not (limits := [int(number) for number in re.findall(rf"\b{_NUMBER}", texts)]):
+                continue
+            stat = _numbers_in(folder / "memory.stat")
+            # In version 1 a cgroup shows the limits of its parents too, even if those are not mounted.
+            limit_bytes = min(*limits, stat.get("hierarchical_memory_limit", _NONE_IN_VERSION_1))
+            if 0 < limit_bytes < _NONE_IN_VERSION_1:
+                used_bytes = sum(stat.get(name, 0) for name in _USED) if is_own else 0
                 yield MemoryLimit(limit_bytes, max(used_bytes - own_bytes, 0), OF_CGROUP)
-        if self._flag_bytes is not None:
-            yield MemoryLimit(self._flag_bytes, 0, "--memory.limit")
-        elif "MemAvailable:" in (machine := _numbers_in(self._root / "proc/meminfo")):
-            total_bytes = _sum_of(machine, ("MemTotal:", "SwapTotal:")) * _KIB
-            free_bytes = _sum_of(machine, ("MemAvailable:", "SwapFree:")) * _KIB
-            yield MemoryLimit(total_bytes, max(total_bytes - free_bytes - own_bytes, 0), "the machine")
 
 
-def _cgroup_folders(root: Path) -> Iterator[Path]:
-    """Yield the folders of the process's cgroup and of those above it, as far up as they are mounted."""
-    paths = {}
-    for line in _text_of(root / "proc/self/cgroup").splitlines():
-        _, controllers, path = line.split(":", 2)
-        if not controllers or "memory" in controllers.split(","):
-            paths["cgroup" if controllers else "cgroup2"] = PurePosixPath(path)
-    for line in _text_of(root / "proc/self/mountinfo").splitlines():
-        mount, _, system = line.partition(" - ")
-        kind, *_, options = system.split(" ")
+def _cgroups(root: Path) -> Iterator[tuple[Path, bool]]:
+    """Yield the folders of the process's cgroup and of those above it, each with whether it is the node's own.
+
+    The topmost is its own too: if that has a limit at all, it is that of a container.
+    """
+    memberships = re.findall(r"(?m)^\d+:([^:\n]*):(.*)", _text_of(root / "proc/self/cgroup"))
+    paths = {
+        "cgroup" if controllers else "cgroup2": PurePosixPath(path)
+        for controllers, path in memberships
+        if not controllers or "memory" in controllers.split(",")
+    }
+    mounts = re.findall(
+        r"(?m)^(?:\S+ ){3}(\S+) (\S+) .* - (cgroup2?) .* (\S+)$", _text_of(root / "proc/self/mountinfo")
+    )
+    for mounted_path, mount_point, kind, options in mounts:
         if kind not in paths or (kind == "cgroup" and "memory" not in options.split(",")):
             continue
-        mounted_path, mount_point = mount.split(" ")[3:5]
         # A container may see the host's name of its cgroup, although only that cgroup is mounted.
         is_below = paths[kind].is_relative_to(mounted_path) and ".." not in paths[kind].parts
-        below = paths[kind].relative_to(mounted_path) if is_below else PurePosixPath()
-        for path_below in (below, *below.parents):
-            yield root / mount_point.lstrip("/") / path_below
-
-
-def _limit_and_use(folder: Path) -> tuple[int, int] | None:
-    """The limit of a cgroup and what all its processes take, in bytes; None if it has no limit."""
-    stat_file = folder / "memory.stat"
-    limits = [int(text) for name in _V2_LIMITS if (text := _text_of(folder / name).strip()).isdecimal()]
-    if limits:
-        return min(limits), _sum_of(_numbers_in(stat_file), _V2_FIELDS)
-    # In version 1 a cgroup shows the limits of its parents too, even if those are not mounted.
-    if not (folder / "memory.limit_in_bytes").exists():
-        return None
-    stat = _numbers_in(stat_file)
-    limit_bytes = stat.get("hierarchical_memory_limit", _NO_V1_LIMIT)
-    return (limit_bytes, _sum_of(stat, _V1_FIELDS)) if limit_bytes < _NO_V1_LIMIT else None
+        own = paths[kind].relative_to(mounted_path) if is_below else PurePosixPath()
+        for path in (own, *own.parents):
+            yield root / mount_point.lstrip("/") / path, path == own or not path.parts
 
 
 def _text_of(file: Path) -> str:
@@ -142,9 +150,4 @@ def _text_of(file: Path) -> str:
 
 def _numbers_in(file: Path) -> dict[str, int]:
     """The lines of a file that begin with a name and a number."""
-    rows = (line.split()[:2] for line in _text_of(file).splitlines())
-    return {row[0]: int(row[-1]) for row in rows if row and row[-1].isdecimal()}
-
-
-def _sum_of(numbers: dict[str, int], names: tuple[str, ...]) -> int:
-    return sum(numbers.get(name, 0) for name in names)
+    return {name: int(number) for name, number in re.findall(rf"(?m)^(\S+)[ \t]+{_NUMBER}", _text_of(file))}

@@ -1,12 +1,7 @@
-"""Says who may have memory once it is short.
+"""Tells a flood from other alerts: an account may hold half of the reserve that the others have left.
 
-Far from its limit a node keeps no accounts. Near it, two parts ask before they take memory: ``memory/admission.py``
-for a new alert, and ``dispatch/flush_gate.py`` for a flush. Each has a line, which is a part of the capacity that has
-to stay free. While that much is free, everybody is served. Beyond its line each has a small reserve, which
-:class:`Shares` divides so that no flood can use it up.
-
-**An account may hold half of the reserve that the others have left.** So the first flood leaves half of the reserve,
-and a second one a quarter. An account that was large before the line was reached gets nothing more.
+So the first flood leaves half of the reserve, and a second one a quarter. An account that was large before it needed
+the reserve gets nothing of it.
 
 **Who an account stands for depends on the flood.** Most floods have one ``alertname``. But each alert of a flood may
 have a new name, or even new label names. So there are three levels, each with a reserve of its own:
@@ -20,11 +15,6 @@ flood. So a large account learns the labels that most of its alerts have, and an
 an account of its own.
 
 Critical alerts have their own accounts and reserves on each level, so no flood of warnings can touch them.
-
-An example with a capacity of 256 MiB, where the reserve of level 1 is 15 MiB. The rule SlowRequests has added 40 MiB
-when the line is reached, so its further alerts are refused. DiskFull then fires on 3,000 hosts. Its first six alerts
-are charged to level 2 or 3, and the others take 4 MiB of the 7.5 MiB that its account may hold. NodeDown could still
-take 5.5 MiB.
 """
 
 from __future__ import annotations
@@ -32,23 +22,12 @@ from __future__ import annotations
 from collections import Counter
 from enum import IntEnum
 from itertools import islice
-from typing import Final
 
+from amfast.memory import CRITICAL_FACTOR, FIRST_BYTES, FIRST_RESERVE, MEASURED_BYTES, RESERVE, SAMPLE_ALERTS
 from amfast.memory.budget import MemoryBudget
 from amfast.model.labels import Labels
 from amfast.model.named_tuple import NamedTuple
 from amfast.model.severity import is_critical
-
-FIRST_BYTES: Final = 8 << 10
-"""An account is judged on the next level until it holds this much, which is some six alerts."""
-CRITICAL_FACTOR: Final = 1.5
-"""The reserves of critical alerts are larger by this factor."""
-LARGE_BYTES: Final = 128 << 10
-"""An account of a name that holds this much begins to learn its usual labels."""
-SAMPLE_ALERTS: Final = 64
-"""The usual labels are worked out anew from each so many alerts."""
-_LABELS_MAX: Final = 32
-"""Only the first labels of an alert are sampled, as it may have thousands."""
 
 
 class Level(IntEnum):
@@ -57,14 +36,6 @@ class Level(IntEnum):
     NAME = 0
     LABEL_NAMES = 1
     NOTHING = 2
-
-
-class Reserves(NamedTuple):
-    """The reserve of each :class:`Level`, as a part of the capacity."""
-
-    name: float
-    label_names: float
-    nothing: float
 
 
 class _Accounts(NamedTuple):
@@ -95,7 +66,7 @@ class _UsualLabels:
         self._has_learned = False
 
     def learn(self, labels: Labels) -> None:
-        self._sample.update(islice(labels.items(), _LABELS_MAX))
+        self._sample.update(islice(labels.items(), SAMPLE_ALERTS))  # An alert may have thousands.
         self._sampled += 1
         if self._sampled < SAMPLE_ALERTS:
             return
@@ -107,11 +78,10 @@ class _UsualLabels:
 
 
 class Shares:
-    """Divides the reserves behind one line."""
+    """Divides the reserves among alerts, or among flushes."""
 
-    def __init__(self, budget: MemoryBudget, reserves: Reserves) -> None:
+    def __init__(self, budget: MemoryBudget) -> None:
         self._budget = budget
-        self._reserves = reserves
         self._held: Counter[int] = Counter()
         """The bytes that each account holds."""
         self._spent: Counter[tuple[Level, bool]] = Counter()
@@ -134,21 +104,24 @@ class Shares:
             self._last_accounts = accounts
         return self._last_accounts
 
-    def account_of(self, labels: Labels) -> int:
-        """A number that stands for an alert's account on the first level."""
-        return self._accounts_of(labels).name
+    def account_of(self, labels: Labels, level: Level | None) -> int:
+        """A number for an alert's account on a level, or else on that on which it is judged."""
+        accounts = self._accounts_of(labels)
+        return accounts[self._level_of(accounts) if level is None else level]
 
-    def _level_of(self, accounts: _Accounts, size: int) -> Level:
+    def _level_of(self, accounts: _Accounts) -> Level:
         for level in (Level.NAME, Level.LABEL_NAMES):
-            if self._held[accounts[level]] + size > FIRST_BYTES:
+            if self._held[accounts[level]] >= FIRST_BYTES:
                 return level
         return Level.NOTHING
 
     def refusing_level(self, labels: Labels, size: int) -> Level | None:
         """The level at which an alert cannot have so many bytes of a reserve; None if they are granted."""
         accounts = self._accounts_of(labels)
-        level = self._level_of(accounts, size)
-        reserve = self._reserves[level] * (CRITICAL_FACTOR if accounts.critical else 1)
+        level = self._level_of(accounts)
+        reserve = (RESERVE if level is Level.NAME else FIRST_RESERVE) * (
+            CRITICAL_FACTOR if accounts.critical else 1
+        )
         left = self._budget.part(reserve) - self._spent[level, accounts.critical]
         if self._held[accounts[level]] + size > left:
             return level
@@ -164,11 +137,11 @@ class Shares:
             self._book(earlier, -1)
             size, spent = size + earlier.size, spent + earlier.spent
         accounts = self._accounts_of(labels)
-        charge = self._charges[holder] = _Charge(accounts, size, self._level_of(accounts, size), spent)
+        charge = self._charges[holder] = _Charge(accounts, size, self._level_of(accounts), spent)
         self._book(charge, 1)
         # What the reserve admits says nothing of the flood: a second outage would make it unlearn its labels.
         name = _name_account(labels, critical=accounts.critical)
-        if self._held[name] > LARGE_BYTES and (not is_from_reserve or name == accounts.name):
+        if self._held[name] > MEASURED_BYTES and (not is_from_reserve or name == accounts.name):
             if name not in self._usual:
                 self._usual[name] = _UsualLabels()
             self._usual[name].learn(labels)

@@ -152,6 +152,10 @@ class Alerts(Protocol):
 
     def json(self) -> AlertsJson: ...
 
+    def text_bytes(self) -> int:
+        """How many bytes the labels, annotations and URLs have as JSON."""
+        ...
+
     def made_at(self, position: int, make: Make[T], /) -> T:
         """What ``make`` builds of one alert."""
         ...

@@ -10,7 +10,7 @@ from collections.abc import Generator, Sequence
 from heapq import heappush, heappushpop
 from typing import Final
 
-from amfast._ext.alerts.group_sizes import any_labels
+from amfast._ext.alerts.group_labels import any_labels
 from amfast._ext.containers.hash_table import HashTable
 from amfast._ext.listing.summary import SummaryWriter
 from amfast.model.severity import rank_of

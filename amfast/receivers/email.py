@@ -30,6 +30,8 @@ _TROUBLE_CHARS: Final = 2000
 class Email(Notifier[EmailConfig]):
     """Sends mails to the recipients of one entry of ``email_configs``."""
 
+    is_fitted = False
+
     def __init__(
         self, config: EmailConfig, index: int, mail: MailClient, templates: Renderer, pause: Pause
     ) -> None:

@@ -78,7 +78,7 @@ class FallbackTexts:
         try:
             return self._text(template, html=html, stop_at=chars_max)
         except TemplateError as error:
-            count = min(len(texts.data.alerts) // 2, _FEWER_ALERTS)
+            count = texts.affordable_alerts(min(len(texts.data.alerts) // 2, _FEWER_ALERTS))
             if not (error.is_over_limit and count):
                 raise
             text = texts.of_first(count).rendered(template, html=html, stop_at=chars_max)

@@ -16,7 +16,7 @@ from amfast.model.notification import Notification, receiver_seen
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, utf8_bytes
 from amfast.receivers.listing import Listings
-from amfast.receivers.message import WHOLE_BYTES_MAX, message
+from amfast.receivers.message import message
 from amfast.receivers.pager import Pager, check_accepted
 from amfast.receivers.requests import Request, address, json_body
 from amfast.receivers.texts import alerts_url, omitted
@@ -46,7 +46,8 @@ class Incidentio(Pager[IncidentioConfig]):
         built = fallback.texts.built
         metadata = _metadata(self.config, fallback)
         if built is None or (body := built.body) is None:
-            body = await self._message(fallback.texts.notification, metadata)
+            bytes_max = min(_BYTES, fallback.texts.affordable_chars)
+            body = await self._message(fallback.texts.notification, metadata, bytes_max)
             if built is not None:
                 built.body = body
         check_accepted(await self.ask(Request(url, bytes(body), config=http)))
@@ -63,25 +64,27 @@ class Incidentio(Pager[IncidentioConfig]):
         config = self.config
         return address(config.url) or self.secret_url(None, config.url_file, "url_file"), self._with_token()
 
-    async def _message(self, notification: Notification, metadata: Mapping[str, str]) -> bytes:
+    async def _message(
+        self, notification: Notification, metadata: Mapping[str, str], bytes_max: int
+    ) -> bytes:
         """Write the message with as many alerts as fit, but at least one. Its status is that of all alerts."""
         listings = Listings(notification)
         listing = listings.of_at_most(self.config.max_alerts)
         full_count = len(listing.alerts)
         while True:
             count = len(listing.alerts)
-            written = await message(notification, listing, _VERSION, self._pause)
-            if len(written) > WHOLE_BYTES_MAX and count > 1:
-                listing = listings.of_at_most(max(1, count * _BYTES // len(written)))
+            written = await message(notification, listing, _VERSION, self._pause, self._templates.memory)
+            if len(written) > 2 * bytes_max and count > 1:
+                listing = listings.of_at_most(max(1, count * bytes_max // len(written)))
                 continue
             body = bytes(written)
             if count < full_count:
                 body = _with_note(body, notification, count)
             if metadata:
                 body = b'%b,"metadata":%b}\n' % (body.removesuffix(b"}\n"), json_body(metadata).rstrip())
-            if len(body) <= _BYTES or count == 1:
+            if len(body) <= bytes_max or count == 1:
                 return body
-            listing = listings.of_at_most(max(1, count * _BYTES // len(body)))
+            listing = listings.of_at_most(max(1, count * bytes_max // len(body)))
 
     def _with_token(self) -> HttpConfig:
         """Return the HTTP settings with the token. Basic authentication and OAuth 2 take precedence over it."""

@@ -8,6 +8,7 @@ from typing import Final
 
 from amfast._ext.messages.webhook import after_alerts, before_alerts
 from amfast.client.body import Body, StreamedBody
+from amfast.memory.budget import MemoryBudget
 from amfast.model.flush_alerts import Alerts
 from amfast.model.news import MessageListing, in_order_of_need
 from amfast.model.notification import Notification, receiver_seen
@@ -15,10 +16,16 @@ from amfast.receivers.payload import Pause
 from amfast.runtime.slices import STEP_BYTES
 
 WHOLE_BYTES_MAX: Final = 1 << 20
-"""A larger message is never in memory whole. It is measured, and written again while it is sent."""
+"""A message that is larger, or lacks the memory, is never held whole. It is measured, and written again to be sent."""
 
 
-async def message(notification: Notification, listing: MessageListing, version: str, pause: Pause) -> Body:
+async def message(
+    notification: Notification,
+    listing: MessageListing,
+    version: str,
+    pause: Pause,
+    memory: MemoryBudget | None,
+) -> Body:
     """Return the message and a newline. It has the status of the whole group, whichever alerts it lists."""
     alerts = listing.alerts
     if notification.needs:
@@ -26,15 +33,18 @@ async def message(notification: Notification, listing: MessageListing, version: 
     before = before_alerts(receiver_seen(notification.receiver), bool(notification.group_alerts.firing))
     chunks = []
     length = 0
+    whole_bytes_max = WHOLE_BYTES_MAX
     writer = alerts.json()
     while True:
         is_done = writer.advance(STEP_BYTES)
         chunk = writer.take()
         length += len(chunk)
-        if length <= WHOLE_BYTES_MAX:
+        if length <= whole_bytes_max:
             chunks.append(chunk)
         if is_done:
             break
+        if memory is not None and length <= whole_bytes_max:
+            whole_bytes_max = min(whole_bytes_max, memory.affordable_bytes())
         await pause()
     if listing.common_of is not alerts:
         writer = listing.common_of.json()
@@ -42,7 +52,7 @@ async def message(notification: Notification, listing: MessageListing, version: 
             writer.take()
             await pause()
     after = after_alerts(writer, notification, len(alerts), version)
-    if length <= WHOLE_BYTES_MAX:
+    if length <= whole_bytes_max:
         return b"".join((before, *chunks, after))
     return StreamedBody(len(before) + length + len(after), partial(_written, before, alerts, after))
 

@@ -15,6 +15,7 @@ from amfast.config.headers import Header
 from amfast.config.kinds import Secret
 from amfast.config.receivers.common import IntegrationBlock
 from amfast.config.url import Url
+from amfast.memory.messages import claim_for_message
 from amfast.model.notification import Notification, NotifyError
 from amfast.receivers.built import built_of
 from amfast.receivers.foreign_text import Defuse, defuse_additions
@@ -32,6 +33,8 @@ class Notifier(ABC, Generic[C]):
 
     defuse: ClassVar[Defuse | None] = None
     """Makes foreign text harmless in the service's markup. Plain text needs none, and HTML templates escape it."""
+    is_fitted: ClassVar[bool] = True
+    """Whether the service has a limit to which its messages are cut."""
 
     def __init__(self, config: C, index: int, templates: Renderer, pause: Pause) -> None:
         self.config = config
@@ -59,7 +62,12 @@ class Notifier(ABC, Generic[C]):
         return ""
 
     async def _attempt(self, notification: Notification) -> None:
-        await self.send(self._texts_of(notification))
+        texts = self._texts_of(notification)
+        with claim_for_message(
+            self._templates.memory, notification.alerts, is_fitted=self.is_fitted
+        ) as affordable_chars:
+            texts.keep_within(affordable_chars)
+            await self.send(texts)
 
     def _texts_of(self, notification: Notification) -> Texts:
         data = self.data(notification)

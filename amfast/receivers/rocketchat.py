@@ -47,6 +47,7 @@ class Rocketchat(Chat[RocketchatConfig]):
 
     defuse = without_markdown
     needs_body = True
+    is_fitted = False
 
     async def page(self, fallback: FallbackTexts) -> None:
         url, http = self._endpoint

@@ -15,12 +15,11 @@ from amfast.model.news import Ranking, news_counted
 from amfast.model.notification import Notification, NotifyError
 from amfast.receivers.built import Built
 from amfast.receivers.foreign_text import Defuse
-from amfast.receivers.memory import BYTES_PER_CHAR
 from amfast.runtime.pausing import pause_point
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS
 from amfast.template import data as template_data
 from amfast.template import gotime
-from amfast.template.alert_lists import TemplateAlerts
+from amfast.template.alert_lists import FlushedAlerts, TemplateAlerts
 from amfast.template.errors import TemplateError
 from amfast.template.labels import KeyValues
 from amfast.template.meter import OUTPUT_MAX, OUTPUT_PER_BYTE, UNSTOPPED
@@ -29,10 +28,6 @@ from amfast.template.rendering import Renderer, brief, discreet
 
 _KEPT_CHARS_MAX: Final = 1 << 20
 """A longer text is not kept for a retry, because it would be in memory beside the body that is made of it."""
-_MEASURED_FROM_BYTES: Final = 64 << 10
-"""For alerts with less JSON than this, nobody asks how much memory is free."""
-_AFFORDABLE_CHARS_MIN: Final = 1_000_000
-"""A message may have so many characters however short the memory is, or its receiver would hear nothing."""
 
 
 def alerts_url(external_url: str, receiver: str) -> str:
@@ -77,6 +72,7 @@ class Texts:
         self.templates = templates
         self.fixed = templates.fixed
         self._group_hash = ""
+        self.affordable_chars = UNSTOPPED
         self._is_about_all = len(data.alerts.unabridged or data.alerts) >= len(notification.group_alerts)
 
     @property
@@ -102,26 +98,43 @@ class Texts:
         """The address at which the web UI lists the receiver's alerts."""
         return alerts_url(self.data.external_url, self.data.receiver)
 
-    def make_room_for_all(self) -> None:
-        """Let the limits of templates grow with the text of the alerts, for a message that has no limit of its own.
+    def keep_within(self, affordable_chars: int) -> None:
+        """Have a text that the memory cannot hold fail as too long, so that its caller lists fewer alerts.
 
-        They shrink if the node lacks the memory for so long a text. The message then lists fewer alerts.
+        One alert is always affordable.
         """
+        self.affordable_chars = affordable_chars
+        if len(self.data.alerts) > 1 and affordable_chars < UNSTOPPED:
+            self.data.output_max = min(OUTPUT_MAX, affordable_chars)
+            if isinstance(source := self.data.alerts.source, FlushedAlerts):
+                source.kept_bytes = min(source.kept_bytes, affordable_chars)
+
+    def affordable_alerts(self, most: int) -> int:
+        """Return how many alerts to try, up to ``most``, when a text of all was too long."""
+        if self.data.output_max >= OUTPUT_MAX:
+            return most
+        alerts = self.notification.alerts
+        return min(
+            most, max(self.data.output_max * len(alerts) // (OUTPUT_PER_BYTE * alerts.text_bytes()), 1)
+        )
+
+    def make_room_for_all(self) -> None:
+        """Let the limits of templates grow with the text of the alerts, for a message that has no limit of its own."""
         json_bytes = 0
         writer = self.notification.alerts.json()
         while not writer.advance(STEP_BYTES):
             json_bytes += len(writer.take())
             pause_point()
-        self.data.more_output = OUTPUT_PER_BYTE * json_bytes
-        if json_bytes > _MEASURED_FROM_BYTES:
-            affordable = max(self.templates.spare_bytes() // BYTES_PER_CHAR, _AFFORDABLE_CHARS_MIN)
-            self.data.more_output = min(self.data.more_output, affordable - OUTPUT_MAX)
+        affordable_chars = self.affordable_chars if len(self.data.alerts) > 1 else UNSTOPPED
+        self.data.output_max = min(OUTPUT_MAX + OUTPUT_PER_BYTE * json_bytes, affordable_chars)
         self.data.steps_max = template_data.steps_for(len(self.data.alerts)) + json_bytes
 
     def of_first(self, count: int, more_route_labels: Labels | None = None) -> Texts:
         """Return the texts for at most ``count`` of the alerts, those that matter most first."""
         listed = self.data.alerts.abridged(self._ranking, count)
         data = replace(self.data, alerts=listed, steps_max=template_data.steps_for(len(listed)))
+        if count == 1:
+            data.output_max = max(data.output_max, OUTPUT_MAX)
         if more_route_labels:
             data.route_labels = KeyValues({**data.route_labels, **more_route_labels})
         return Texts(self.templates, data, self.notification, self.defuse)
@@ -174,6 +187,10 @@ class Texts:
         clock_reads = templates.clock_reads
         try:
             text = (templates.html if html else templates.text)(template, self.data, stop_at)
+        except TemplateError as error:
+            if error.overflow is not None and self.data.output_max < OUTPUT_MAX:
+                error.args = ("memory is short, so the message lists fewer alerts",)
+            raise
         finally:
             if templates.clock_reads != clock_reads:
                 self.notification.built = None  # A retry has to tell its own time.

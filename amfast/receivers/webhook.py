@@ -16,6 +16,7 @@ from amfast.config.http import HttpConfig
 from amfast.config.receivers.webhook import WebhookConfig
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.url import url_problem
+from amfast.memory.messages import claim_for_message
 from amfast.model.lazy_regex import lazy_regex
 from amfast.model.news import MessageListing, uncut
 from amfast.model.notification import Notification, NotifyError
@@ -106,15 +107,19 @@ class Webhook:
 
     async def _body(self, notification: Notification) -> Body:
         config = self._config
+        memory = self._templates.memory
         if config.payload is not None:
-            return await in_steps(steps_of(lambda: self._fitting_payload(notification)), self._pause)
+            with claim_for_message(memory, notification.alerts, is_fitted=False) as chars_max:
+                return await in_steps(
+                    steps_of(lambda: self._fitting_payload(notification, chars_max)), self._pause
+                )
         listing = uncut(notification)
         if 0 < config.max_alerts < len(notification.alerts):
             ranking = steps_of(lambda: Listings(notification).of_at_most(config.max_alerts))
             listing = await in_steps(ranking, self._pause)
-        return await message(notification, listing, _VERSION, self._pause)
+        return await message(notification, listing, _VERSION, self._pause, memory)
 
-    def _fitting_payload(self, notification: Notification) -> bytes:
+    def _fitting_payload(self, notification: Notification, affordable_chars: int) -> bytes:
         """Render the payload, with half the alerts for as long as they are too many for the limits of templates."""
         listings = Listings(notification)
         listing = listings.of_at_most(self._config.max_alerts)
@@ -128,6 +133,7 @@ class Webhook:
             else:
                 data.alerts.unabridged = configured
             texts = Texts(self._templates, data, notification)
+            texts.keep_within(affordable_chars)
             texts.make_room_for_all()
             fallback = FallbackTexts(texts, is_for_people=False, raises_over_limit=count > 1)
             try:
@@ -154,7 +160,7 @@ class Webhook:
         if is_blank and isinstance(payload, str) and TEMPLATE_MARK in payload:
             raise NotifyError("payload: the template renders nothing", retry=False)
         # Several long texts, or aliases to one, could otherwise fill the memory.
-        return gojson.body(value, 2 * OUTPUT_MAX + fallback.texts.data.more_output)
+        return gojson.body(value, OUTPUT_MAX + fallback.texts.data.output_max)
 
     @property
     def _url_key(self) -> str:

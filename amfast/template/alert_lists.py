@@ -82,13 +82,14 @@ class AlertSource(dict[int, TemplateAlert]):
 class FlushedAlerts(AlertSource):
     """The alerts of a flush. As a dict it has only those that were read lately."""
 
-    __slots__ = ("_alerts", "_known", "_notification", "_room", "prepare")
+    __slots__ = ("_alerts", "_held_bytes", "_known", "_notification", "kept_bytes", "prepare")
 
     def __init__(self, alerts: FlushAlerts, notification: Notification, known: KnownAlerts) -> None:
         self._alerts = alerts
         self._notification = notification
         self._known = known
-        self._room = _KEPT_BYTES
+        self._held_bytes = 0
+        self.kept_bytes = _KEPT_BYTES
         self.prepare: Callable[[TemplateAlert], None] | None = None
         """This may change each object before a template sees it."""
 
@@ -101,10 +102,10 @@ class FlushedAlerts(AlertSource):
             self.prepare(alert)
         if (meter := running()) is not None:
             meter.until_check -= _STEPS_TO_MAKE
-        if self._room < 0:
+        if self._held_bytes > self.kept_bytes:
             self.clear()
-            self._room = _KEPT_BYTES
-        self._room -= _OBJECT_BYTES + sum(map(len, alert.annotations.values()))
+            self._held_bytes = 0
+        self._held_bytes += _OBJECT_BYTES + sum(map(len, alert.annotations.values()))
         self[position] = alert
         return alert
 

@@ -35,8 +35,8 @@ class Data:
     """If this is true, ``route_labels`` are already rendered. Otherwise they are templates."""
     steps_max: int = field(default=0, compare=False, repr=False)
     """A rendering of this data may take so many steps, or ``meter.STEPS_MAX`` if this is 0."""
-    more_output: int = field(default=0, compare=False, repr=False)
-    """A rendering of this data may give so many characters beyond ``meter.OUTPUT_MAX``."""
+    output_max: int = field(default=meter.OUTPUT_MAX, compare=False, repr=False)
+    """A rendering of this data may give so many characters."""
     mark: object = field(default_factory=object, init=False, compare=False, repr=False)
     """This object identifies the data, so that a template can reuse its last output for it."""
 

@@ -112,7 +112,9 @@ def spend(steps: int) -> None:
 def function_room() -> int:
     """Return how many characters a function may give in the rendering under way."""
     meter: Meter | None = running()
-    return max(0 if meter is None else meter.size_max, _FUNCTION_ROOM_MIN)
+    if meter is None:
+        return _FUNCTION_ROOM_MIN
+    return min(max(meter.size_max, _FUNCTION_ROOM_MIN), meter.output_max)
 
 
 def in_pieces(convert: Callable[[str], str], text: str) -> str:

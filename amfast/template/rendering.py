@@ -5,12 +5,12 @@ from __future__ import annotations
 import difflib
 import hashlib
 import re
-import sys
 from collections.abc import Callable, Sequence
 from functools import cached_property
 from typing import Final
 
 from amfast.config.template_marks import TEMPLATE_MARK
+from amfast.memory.budget import MemoryBudget
 from amfast.model.errors import drop_frames
 from amfast.template import builtin, functions, gotime, quoting, templates, values
 from amfast.template.data import Data
@@ -69,8 +69,8 @@ class Renderer:
         The ``built_in`` ones come first. If there are no others, they are parsed when the first text is rendered.
         """
         self.now = now
-        self.spare_bytes: Callable[[], int] = lambda: sys.maxsize
-        """Measures how much memory a long text may take."""
+        self.memory: MemoryBudget | None = None
+        """Large messages claim their memory here."""
         self.fixed: dict[str, str] = {"": ""}
         """This caches the output of texts that do not depend on the data, as many default ones do not."""
         self._sources = (*built_in, *sources)

@@ -180,8 +180,8 @@ class Templates:
         main = prepared.main
         run = RenderRun(prepared.definitions, data, mark)
         meter = self._meter
-        output_max = OUTPUT_MAX + getattr(data, "more_output", 0)
-        outer = meter.enter(run.output, min(stop_at, output_max), getattr(data, "steps_max", 0))
+        output_max = getattr(data, "output_max", OUTPUT_MAX)
+        outer = meter.enter(run.output, stop_at, output_max, getattr(data, "steps_max", 0))
         try:
             main[type(data)](run, data)
             if meter.until_check < 0 or length_from(run.output, 0) > meter.size_max:

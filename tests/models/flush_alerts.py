@@ -119,6 +119,9 @@ class PlainAlerts:
     def at(self, positions: Sequence[int]) -> PlainAlerts:
         return PlainAlerts(tuple(self.alerts[position] for position in positions), self.now_ns)
 
+    def text_bytes(self) -> int:
+        return sum(len(json.dumps([one.labels, one.annotations, one.generator_url])) for one in self.alerts)
+
     def made_at(self, position: int, make: Make[T]) -> T:
         one = self.alerts[position]
         return make(

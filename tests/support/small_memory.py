@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from itertools import islice
 
 import pytest
 
-from amfast._ext.alerts.group_sizes import text_bytes
 from amfast.daemon.app import App
 from amfast.memory.limit import MemoryLimit
 from amfast.sim.contract import node as contract_node
@@ -24,6 +24,7 @@ class SmallMachines:
         """The most that any process has had at a measurement."""
         self.attempt_bytes = 0
         """What a connection to a receiver takes."""
+        self.can_measure = True
         self.has_guard = True
         """Whether the next process knows its limit."""
 
@@ -34,13 +35,20 @@ class SmallMachines:
             )
             return memory.app
 
-        # This memory has no history and no gossip, for which a real node keeps so much free.
-        monkeypatch.setattr("amfast.dispatch.flush_gate.LARGE_MARGIN_BYTES", 0)
         monkeypatch.setattr(contract_node, "App", with_memory)
 
     @property
     def would_have_killed(self) -> bool:
         return self.peak_bytes > self.limit_bytes
+
+
+def _text_bytes(rows) -> int:
+    """The size of a group's texts as JSON, by a sample of its alerts."""
+    sample = [stored.fields() for stored in islice(rows.stored(), 0, None, len(rows) // 50 + 1)]
+    pairs = [pair for labels, annotations, *_ in sample for pair in (*labels.items(), *annotations.items())]
+    return (
+        sum(len(name) + len(value) + len('"":""') for name, value in pairs) * len(rows) // max(len(sample), 1)
+    )
 
 
 class _Memory:
@@ -53,7 +61,7 @@ class _Memory:
             return AT_REST_BYTES
         own = AT_REST_BYTES + 600 * (self.app.store.table.held + self.app.nflog.count_entries())
         for group in self.app.groups():
-            own += 1000 + text_bytes(group.rows) + 600 * group.rows.has_flushed
+            own += 1000 + _text_bytes(group.rows) + 600 * group.rows.has_flushed
             own += group.is_flushing * (4500 + 100 * len(group.rows))
         if (coordinator := self.app._coordinator) is not None:
             own += self._machines.attempt_bytes * coordinator._parts.context.outbox.traffic.under_way
@@ -63,5 +71,7 @@ class _Memory:
     def reusable_bytes(self, _own_bytes: int) -> int:
         return 0
 
-    def limit(self) -> MemoryLimit:
-        return MemoryLimit(self._machines.limit_bytes, 0, "its cgroup")
+    def limit(self) -> MemoryLimit | None:
+        return (
+            MemoryLimit(self._machines.limit_bytes, 0, "its cgroup") if self._machines.can_measure else None
+        )

@@ -31,6 +31,8 @@ ALLOWED = {
     "events": ("model", "matching"),
     "config": LEAVES,
     "memory": (*LEAVES, "alerts.alertname_limit"),
+    "memory.groups": (*READER, "notify.log", "queries"),
+    "memory.guard": (*READER, "notify.log", "queries"),
     "web": (*STATION, "history.query", "oncall"),
     "alerts": STATION,
     "dispatch": STATION,

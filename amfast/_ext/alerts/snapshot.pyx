@@ -601,6 +601,20 @@ cdef class SnapshotAlerts:
     def json(self):
         return SnapshotJson(self)
 
+    def text_bytes(self):
+        cdef Pool pool = self.snapshot.table.pool
+        cdef Seen* all_seen = self._seen_with_texts()
+        cdef Seen* seen
+        cdef size_t total = 0
+        cdef uint32_t i, pair
+        for i in range(self.size):
+            seen = &all_seen[self._index(i)]
+            if seen.url != NOTHING:
+                total += pool.pairs[seen.url].json_size
+            for pair in range(seen.first, seen.first + seen.labels_size + seen.notes_size):
+                total += pool.pairs[self.snapshot.pairs[pair]].json_size
+        return total
+
     def made_at(self, uint32_t i, make):
         if i >= self.size:
             raise IndexError(i)

@@ -23,6 +23,8 @@ class RenderBudget:
     size: int
     size_max: int
     """The number of characters beyond which the rendering is stopped."""
+    output_max: int
+    """The number of characters that it may have, even if it is stopped earlier."""
     scope: Any
     """What the functions of templates need to know of the rendering. The renderer sets it."""
     varying_uses: int
@@ -31,7 +33,7 @@ class RenderBudget:
     def __init__(self, steps_max: int, check_interval: int) -> None:
         """``steps_max`` is the budget of one rendering, and ``check_interval`` the steps between two checks."""
 
-    def enter(self, output: list[str], size_max: int, steps_max: int) -> _Outer | None:
+    def enter(self, output: list[str], stop_at: int, output_max: int, steps_max: int) -> _Outer | None:
         """Begin a rendering, with the usual steps if ``steps_max`` is 0. A nested one shares those of the outer one."""
 
     def leave(self, outer: _Outer | None) -> None:

@@ -47,7 +47,7 @@ def running():
 
 cdef class RenderBudget:
     cdef public long long until_check, in_reserve, varying_uses
-    cdef public Py_ssize_t parts_counted, size, size_max
+    cdef public Py_ssize_t parts_counted, size, size_max, output_max
     cdef public int depth
     cdef public list output
     cdef public object scope
@@ -56,7 +56,7 @@ cdef class RenderBudget:
     def __init__(self, long long steps_max, long long check_interval):
         self.steps_max, self.check_interval = steps_max, check_interval
 
-    def enter(self, list output not None, Py_ssize_t size_max, long long steps_max):
+    def enter(self, list output not None, Py_ssize_t stop_at, Py_ssize_t output_max, long long steps_max):
         global budget_in_use
         outer = None
         if self.output is None:
@@ -65,8 +65,9 @@ cdef class RenderBudget:
             self.depth = 0
             budget_in_use = self
         else:
-            outer = self.output, self.parts_counted, self.size, self.size_max, self.depth
-        self.output, self.parts_counted, self.size, self.size_max = output, 0, 0, size_max
+            outer = self.output, self.parts_counted, self.size, self.size_max, self.output_max, self.depth
+        self.output, self.parts_counted, self.size = output, 0, 0
+        self.size_max, self.output_max = min(stop_at, output_max), output_max
         return outer
 
     def leave(self, outer):
@@ -74,10 +75,10 @@ cdef class RenderBudget:
         if outer is None:
             self.output = budget_in_use = None
         else:
-            self.output, self.parts_counted, self.size, self.size_max, self.depth = outer
+            self.output, self.parts_counted, self.size, self.size_max, self.output_max, self.depth = outer
 
     def set_aside(self):
-        text = self.output, self.parts_counted, self.size, self.size_max, self.depth
+        text = self.output, self.parts_counted, self.size, self.size_max, self.output_max, self.depth
         state = text, self.scope, self.until_check, self.in_reserve
         self.leave(None)
         self.scope = None

@@ -82,8 +82,8 @@ class Content:
     def _of_all(self) -> tuple[int, bytes]:
         """Render the message with all alerts that its templates can take, and return their number with it."""
         parts = self._parts(self._fallback)
-        if self.errors and self._total > SHORTENED_ALERTS:
-            return SHORTENED_ALERTS, self._of_first(SHORTENED_ALERTS)
+        if self.errors and self._total > (count := self._texts.affordable_alerts(SHORTENED_ALERTS)):
+            return count, self._of_first(count)
         return self._total, self._encoded(parts) if parts else self._truncated(DEFAULT_BYTES_MAX)
 
     def _of_first(self, count: int) -> bytes:

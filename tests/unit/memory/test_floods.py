@@ -5,6 +5,8 @@ import logging
 
 import pytest
 
+from amfast.memory.flush_gate import FlushGate
+from amfast.memory.groups import GroupCosts
 from amfast.mute.inhibition import TARGETS_WHEN_SHORT
 from tests.support.nodes import Nodes
 from tests.support.small_memory import MIB, SmallMachines
@@ -354,15 +356,62 @@ def test_a_node_that_is_beyond_all_lines_keeps_its_alerts_at_a_reload_and_takes_
         assert [len(message.firing) for message in messages(nodes, "page")] == [100]
 
 
-def test_many_routes_that_take_the_same_alerts_cause_no_early_refusal_and_all_hear_of_them(machines):
+def test_ten_routes_that_take_the_same_alerts_all_hear_at_once_of_what_the_node_has_taken(machines):
     machines.limit_bytes = 64 * MIB
     routes = [{"matchers": [f"path!={route}"], "continue": True} for route in range(10)]
     receivers = [{"name": "chat", "webhook_configs": [{"url": "http://chat/"}]}]
     config = json.dumps({"route": {"receiver": "chat", "routes": routes}, "receivers": receivers})
     with Nodes(config, 1, "chat") as nodes:
         flood(nodes, numbers=range(9000))
-        nodes.pass_s(45)
-        assert [len(message.firing) for message in messages(nodes, "chat")] == [9000] * 10
+        nodes.pass_s(31)
+        assert len(held(nodes)) > 6500
+        assert [len(message.firing) for message in messages(nodes, "chat")] == [len(held(nodes))] * 10
+
+
+@pytest.mark.parametrize("group_by", ["alertname", "host"])
+def test_a_large_outage_is_paged_on_time_although_no_estimate_of_it_fits(machines, group_by):
+    machines.limit_bytes = 96 * MIB
+    with started(group_by) as nodes:
+        nodes.receivers["chat"].mode = "hangs"
+        flood(
+            nodes, lambda number: slow(number) | {"host": f"{number % 500}"}, range(100_000), ends_in_s=1000
+        )
+        nodes.pass_s(10)
+        machines.limit_bytes = machines.peak_bytes + 2 * MIB
+        nodes.pass_s(3)
+        pod = {"alertname": "PodDown", "team": "db", "severity": "critical"}
+        flood(nodes, lambda number: pod | {"pod": f"{number}"}, range(2000))
+        nodes.pass_s(5.5)
+        assert [len(message.firing) for message in messages(nodes, "page")] == [2000]
+
+
+@pytest.mark.parametrize("groups", [5, 400], ids=["large", "small"])
+def test_another_alert_in_a_group_of_the_flood_does_not_wait_with_it(machines, groups):
+    machines.limit_bytes = 48 * MIB
+    with with_pager_and_dead_chat("service") as nodes:
+        nodes.receivers["chat"].mode = "refuses"
+        flood(nodes, lambda number: slow(number) | {"service": f"{number % groups}"}, range(50_000))
+        nodes.post({"alertname": "Down", "service": f"{groups - 1}"})
+        nodes.pass_s(6)
+        assert len(held(nodes)) < 50_000
+        assert any(f'"{groups - 1}"' in message.group for message in messages(nodes, "page"))
+
+
+def test_far_from_the_limit_the_guard_looks_at_no_group(machines, monkeypatch):
+    machines.limit_bytes = 8000 * MIB
+    monkeypatch.delattr(GroupCosts, "survey")
+    monkeypatch.delattr(FlushGate, "lets_begin")
+    with started("path") as nodes:
+        flood(nodes, numbers=range(3000))
+        nodes.pass_s(20)
+        assert len(messages(nodes, "chat")) == 3000
+
+
+def test_a_guard_that_cannot_measure_says_that_it_is_off(machines, caplog):
+    machines.can_measure = False
+    with started() as nodes:
+        assert "The memory guard is off" in caplog.text
+        assert_others_are_paged(nodes)
 
 
 def test_a_log_that_does_not_fit_is_read_in_part_and_other_receivers_keep_their_entries(machines):
@@ -441,9 +490,8 @@ def test_a_large_group_of_a_second_outage_passes_the_large_groups_of_a_flood(mac
         assert [len(message.firing) for message in messages(nodes, "page") if "Down" in message.group] == [40]
 
 
-def test_the_floods_name_in_another_namespace_does_not_wait_behind_it(machines, monkeypatch):
+def test_the_floods_name_in_another_namespace_does_not_wait_behind_it(machines):
     machines.limit_bytes = 48 * MIB
-    monkeypatch.setattr("amfast.dispatch.flush_gate.FLOOD_GROUPS", 500)
     with with_pager_and_dead_chat("...") as nodes:
         nodes.receivers["chat"].mode = "refuses"
         flood(nodes, lambda number: slow(number) | {"namespace": "shop"}, ends_in_s=1000)

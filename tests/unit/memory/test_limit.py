@@ -1,5 +1,7 @@
 """The node finds its limit in the kernel's files, which these tests write themselves."""
 
+from mmap import PAGESIZE
+
 import pytest
 
 from amfast.cli.values import parse_memory_limit
@@ -9,8 +11,8 @@ from amfast.model.errors import AmfastError
 MIB = 1 << 20
 OWN = 63 * MIB
 MACHINE = {
-    "proc/self/status": "Name:\tamfast 2\nRssAnon:\t 40960 kB\nRssFile:\t 30000 kB\nRssShmem:\t 23552 kB\nGroups:\n",
-    "proc/meminfo": f"MemTotal: {8 << 20} kB\nMemFree: 1000 kB\nMemAvailable: {6 << 20} kB\nSwapTotal: 0 kB\n",
+    "proc/self/statm": f"90000 {(OWN + 30 * MIB) // PAGESIZE} {30 * MIB // PAGESIZE} 700 0 40000 0\n",
+    "proc/meminfo": f"MemTotal: {8 << 20} kB\nMemFree: 1000 kB\nMemAvailable: {6 << 20} kB\nSwapTotal: 900000 kB\n",
 }
 V2_MOUNT = "30 25 0:26 / /sys/fs/cgroup rw,nosuid shared:4 - cgroup2 cgroup2 rw,nsdelegate\n"
 V2_STAT = (
@@ -32,7 +34,7 @@ def container(root, limit=str(256 * MIB)):
     )
 
 
-def test_the_process_counts_its_heap_and_its_shared_memory_but_no_files(tmp_path):
+def test_the_process_counts_its_heap_but_no_files(tmp_path):
     assert KernelMemory(root=machine(tmp_path, {})).own_bytes() == OWN
 
 
@@ -48,16 +50,16 @@ def test_a_limit_that_changes_is_read_anew(tmp_path):
 
 
 @pytest.mark.parametrize("file", ["memory.max", "memory.high"])
-def test_the_limit_of_a_parent_counts_if_it_leaves_less(tmp_path, file):
+def test_the_limit_of_a_parent_counts_if_it_is_lower_and_its_other_units_do_not(tmp_path, file):
     files = {
         "proc/self/cgroup": "0::/system.slice/amfast.service\n",
         "proc/self/mountinfo": V2_MOUNT,
         "sys/fs/cgroup/system.slice/amfast.service/memory.max": str(512 * MIB),
         "sys/fs/cgroup/system.slice/amfast.service/memory.stat": f"anon {OWN}\n",
-        f"sys/fs/cgroup/system.slice/{file}": str(1024 * MIB),
-        "sys/fs/cgroup/system.slice/memory.stat": f"anon {700 * MIB + OWN}\n",
+        f"sys/fs/cgroup/system.slice/{file}": str(400 * MIB),
+        "sys/fs/cgroup/system.slice/memory.stat": f"anon {300 * MIB + OWN}\n",
     }
-    assert KernelMemory(root=machine(tmp_path, files)).limit() == (1024 * MIB, 700 * MIB, "its cgroup")
+    assert KernelMemory(root=machine(tmp_path, files)).limit() == (400 * MIB, 0, "its cgroup")
 
 
 @pytest.mark.parametrize(
@@ -80,19 +82,57 @@ def test_version_1_is_found_on_a_host_and_in_a_container(tmp_path, mounted, fold
     assert KernelMemory(root=machine(tmp_path, files)).limit() == (256 * MIB, 10 * MIB, "its cgroup")
 
 
-def test_without_a_cgroup_the_node_may_have_what_the_machine_has_left(tmp_path):
-    limit = KernelMemory(root=machine(tmp_path, {})).limit()
-    assert (limit.source, limit.capacity_bytes) == ("the machine", 6 * 1024 * MIB + OWN)
+def test_a_container_with_several_units_counts_them_all(tmp_path):
+    (container(tmp_path) / "proc/self/cgroup").write_text("0::/system.slice/amfast.service\n")
+    assert KernelMemory(root=tmp_path).limit() == (256 * MIB, 31 * MIB, "its cgroup")
 
 
-def test_the_flag_takes_the_place_of_the_machine_but_cannot_outbid_the_kernel(tmp_path):
-    assert KernelMemory(20_000 * MIB, machine(tmp_path, {})).limit() == (20_000 * MIB, 0, "--memory.limit")
+def test_without_a_cgroup_the_limit_is_all_of_the_machine_whatever_its_neighbours_and_its_swap(tmp_path):
+    assert KernelMemory(root=machine(tmp_path, {})).limit() == (8192 * MIB, 0, "the machine")
+
+
+def test_the_flag_counts_only_if_it_is_the_lowest(tmp_path):
+    assert KernelMemory(20_000 * MIB, machine(tmp_path, {})).limit().source == "the machine"
     assert KernelMemory(128 * MIB, container(tmp_path)).limit().source == "--memory.limit"
     assert KernelMemory(512 * MIB, container(tmp_path)).limit().source == "its cgroup"
 
 
-def test_a_system_without_these_files_has_no_limit(tmp_path):
-    assert KernelMemory(root=tmp_path).limit() is None
+def test_under_gvisor_the_node_measures_itself_and_finds_the_limit_of_its_container(tmp_path):
+    files = {
+        "proc/self/statm": f"90000 {OWN // PAGESIZE} 0 0 0 0 0\n",
+        "proc/self/cgroup": "4:memory:/\n",
+        "proc/self/mountinfo": "40 36 0:36 / /sys/fs/cgroup/memory rw - cgroup none rw,memory\n",
+        "sys/fs/cgroup/memory/memory.limit_in_bytes": f"{128 * MIB}\n",
+    }
+    memory = KernelMemory(root=machine(tmp_path, files))
+    assert (memory.own_bytes(), memory.limit()) == (OWN, (128 * MIB, 0, "its cgroup"))
+
+
+@pytest.mark.parametrize("statm", ["", "0 0 0 0 0 0 0\n"])
+def test_a_node_that_cannot_measure_itself_has_no_limit_even_with_the_flag(tmp_path, statm):
+    assert KernelMemory(128 * MIB, machine(tmp_path, {"proc/self/statm": statm})).limit() is None
+    assert KernelMemory(128 * MIB, tmp_path / "nothing").limit() is None
+
+
+@pytest.mark.parametrize(
+    "text",
+    ["", "\n\n", "0", "a:b", "a b - cgroup2", "- - -", "² ³ ⁴", "anon ²", "9" * 5000, "\0"],
+    ids=range(10),
+)
+@pytest.mark.parametrize(
+    "file",
+    [
+        *MACHINE,
+        "proc/self/cgroup",
+        "proc/self/mountinfo",
+        "sys/fs/cgroup/memory.max",
+        "sys/fs/cgroup/memory.stat",
+    ],
+)
+def test_nothing_that_the_kernel_shows_stops_a_start(tmp_path, file, text):
+    (container(tmp_path) / file).write_text(text)
+    limit = KernelMemory(root=tmp_path).limit()
+    assert limit is None or limit.limit_bytes in (256 * MIB, 8192 * MIB)
 
 
 def test_the_files_of_this_kernel_can_be_read():

@@ -198,7 +198,7 @@ def test_a_long_text_with_repeated_keys_stays_a_text() -> None:
 def test_a_payload_beyond_the_limits_lists_fewer_alerts_and_counts_all(
     payload: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(templates, "OUTPUT_MAX", 1 << 20)
+    monkeypatch.setattr("amfast.receivers.texts.OUTPUT_MAX", 1 << 20)
     monkeypatch.setattr("amfast.receivers.texts.OUTPUT_PER_BYTE", 0)
     counts = {"count": "{{ len .Alerts }}", "omitted": "{{ .RouteLabels.amfast_omitted }}"}
     body, made = sent("webhook", {"url": URL, "payload": PAYLOADS[payload] | counts}, 3000)

@@ -1,0 +1,26 @@
+"""What things take before they exist. ``tests/unit/memory/test_estimates.py`` holds each against measured memory."""
+
+from __future__ import annotations
+
+from typing import Final
+
+GROUP_BYTES: Final = 1200
+"""A new group. A reload takes as much again, because it makes the new ones before it frees the old ones."""
+ENTRY_BYTES: Final = 650
+"""An entry of the notification log with a few alerts, or the names that a group makes at its first flush."""
+LABEL_COPIES: Final = 4
+"""Either takes so many more bytes for each character of the group's labels."""
+WAITING_BYTES: Final = 8000
+"""A flush of a few alerts, for each integration that is down."""
+ALERT_BYTES: Final = 950
+"""An alert's part of a flush that retries while its group changes. One that succeeds at once takes half."""
+ATTEMPT_BYTES: Final = 68_000
+"""A connection with TLS."""
+BYTES_PER_CHAR: Final = 20
+"""A character of a text with an emoji: in pieces, joined and encoded, in both parts of a mail."""
+MESSAGE_BYTES: Final = 8 << 20
+"""The largest message that is fitted to the limit of a service."""
+OBJECT_BYTES: Final = 72
+"""An object of a group or a flush, on average and at least."""
+COST_FACTOR: Final = 16
+"""An alert with its group and a flush, as a multiple of the alert alone."""
