@@ -19,7 +19,7 @@ from amfast.history.extent import Extent, coverage_of, extent_in
 from amfast.history.own_views import Trace, own_views
 from amfast.history.query import CLUSTER_ID_MIN, IDS_A_TIME, HistoryQuery, Position
 from amfast.history.reload_errors import IS_SAFE
-from amfast.history.selection import WEIGHT_MAX, Selected
+from amfast.history.selection import BYTES_PER_WEIGHT, WEIGHT_MAX, Selected
 from amfast.history.sent_annotations import SENT, as_sent
 from amfast.history.sightings import Sightings, Wanted, is_seen_by_many, reach_ns, wanted_for
 from amfast.model.entry_kinds import CHANGES, NOTIFICATIONS, TRAITS
@@ -97,7 +97,9 @@ class _Page:
         self._now_ns = now_ns
         self._extents: dict[str, Extent] | None = None
         self._is_alone = is_alone
-        self._question = question
+        self._alerts_max = size_max // BYTES_PER_WEIGHT if size_max < PAGE_BYTES_MAX else sys.maxsize
+        """More alerts could not be on the page, and would take memory until that is found out."""
+        self._question = replace(question, alerts=min(question.alerts, self._alerts_max))
         self._nodes = nodes
         self._own_node = nodes[0]
         self._details: dict[tuple[int, int], str] = {}
@@ -114,6 +116,7 @@ class _Page:
                 return [], None
         lines, following = yield from self._lines(before)
         shown = self._fitting(lines)
+        del lines[len(shown) + 1 :]
         while not (yield from self._describe(shown)) and len(shown) > 1:
             shown = shown[: len(shown) // 2]
         written: list[bytes] = []
@@ -227,7 +230,8 @@ class _Page:
         alerts = 0
         for count, line in enumerate(lines[: self._question.limit]):
             alerts += min(len(line.entry.alerts), self._question.alerts)
-            if count and alerts > self._question.page_alerts:
+            self.is_full |= alerts >= self._alerts_max
+            if count and alerts > min(self._question.page_alerts, self._alerts_max):
                 return lines[:count]
         return lines[: self._question.limit]
 

@@ -33,7 +33,7 @@ from amfast.model.named_tuple import NamedTuple
 
 WEIGHT_MAX: Final = 20_000
 """A selection ends with the entry that brings it to this many alerts, of which each counts like 128 bytes of text."""
-_BYTES_PER_WEIGHT: Final = 128
+BYTES_PER_WEIGHT: Final = 128
 _SHARED_TIES: Final = 1 << 100
 """Ties from this number on stand for an event, and lower ones for an entry of one node."""
 _TEST: Final = f'"reason":"{TEST_REASON}"'
@@ -186,7 +186,7 @@ class HistorySelection:
         if SENT in fields:
             fields[SENT] = only_of(fields[SENT], shown)
             size = len(json.dumps(fields))
-        weight = len(shown) + size // _BYTES_PER_WEIGHT
+        weight = len(shown) + size // BYTES_PER_WEIGHT
         return Selected(position, entry.number, entry.kind, fields, shown, _states(entry, shown), weight)
 
 

@@ -778,7 +778,7 @@ components:
               type: integer
               description: >-
                 With `incidents`. Memory is too short to make rows for so many alerts, on any page. They count in all
-                numbers of alerts, also of folds, but not in those of groups or rows.
+                numbers of alerts, also of folds, but not in those of groups or rows, nor in what `receivers` lack.
             isCut: {type: boolean, description: Memory is short. The page has fewer groups or alerts than were asked for.}
             alerts: &alertCounts {$ref: '#/components/schemas/AlertCounts'}
             severities:

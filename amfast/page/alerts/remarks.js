@@ -193,7 +193,7 @@ function explanations({ summary: { total }, states, groups, meaning, areHeartbea
     total.unprocessed &&
       `For ${alertCount(total.unprocessed)} the cluster is still checking silences and inhibitions. They count as active.`,
     total.omitted &&
-      `The node is short of memory, so it has made no rows for ${alertCount(total.omitted)}. The numbers of alerts include them, and those of groups do not. Search to find them.`,
+      `The node is short of memory, so rows may be missing for ${alertCount(total.omitted)}. The numbers of alerts include them, and those of groups do not. Search to find them.`,
     total.isCut && "The node is short of memory, so it lists fewer groups.",
     isCut && `These are the first ${withCommas(groups.length)} groups. Search to find the others.`,
   ];

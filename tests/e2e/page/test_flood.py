@@ -21,4 +21,4 @@ def test_the_list_says_how_many_alerts_a_full_node_has_made_no_rows_for(tmp_path
     with NodeProcess(tmp_path, "--memory.limit=100MiB", config=config) as node:
         flood(node)
         remarks = visitor.open(node.url).locator(".remarks")
-        expect(remarks).to_contain_text("The node is short of memory, so it has made no rows for")
+        expect(remarks).to_contain_text("The node is short of memory, so rows may be missing for")

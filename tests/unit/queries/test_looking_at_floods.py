@@ -102,10 +102,13 @@ class TestOneGroup:
         self, one_group: Nodes, afford: Callable[[int], None], affordable: int
     ) -> None:
         afford(affordable)
-        page = one_group.get("history?event=fired&alerts=10000")
+        pages = []
+        _, peak = left_and_peak_bytes(lambda: pages.append(one_group.get("history?limit=1000&alerts=10000")))
+        assert peak < affordable + (6 << 20)  # The selection of entries has a bound of its own.
+        (page,) = pages
         assert page["isCut"]
         assert 0 < sum(len(entry["alerts"]) for entry in page["entries"]) < 10_000
-        assert one_group.get(f"history?event=fired&after={page['next']}")["entries"]
+        assert one_group.get(f"history?after={page['next']}")["entries"]
         assert "isCut" not in one_group.get("history?event=fired")
 
     def test_a_forecast_takes_what_is_claimed_for_it_and_is_left_out_if_that_is_refused(
