@@ -121,6 +121,7 @@ class Inhibitor:
         self._known: LargeDict[int, tuple[Targets, ...]] = LargeDict()
         """The targets that each alert belongs to, by its key."""
         self._looked_up = 0
+        self._was_memory_short = False
         self._leaving: list[LargeDict[Any, Any]] = []
         """These caches are no longer needed, and wait to be emptied."""
         self.on_changed: Callable[[Collection[int]], object] = len
@@ -374,8 +375,8 @@ class Inhibitor:
             key = label_key(labels)
         target_sets = self._known.get(key)
         if target_sets is None:
-            # A row keeps the verdict itself, and a list would otherwise leave a hundred bytes for each of its alerts.
-            find = self._keep_targets if row is None else self._targets_of
+            # A row keeps its verdict. Its targets only speed up the next one, at a hundred bytes for each alert.
+            find = self._targets_of if row is not None and self._was_memory_short else self._keep_targets
             target_sets = find(labels, key, self._sides.of_target(labels, budget))
         if not target_sets:
             return None
@@ -491,9 +492,11 @@ class Inhibitor:
         return target_sets
 
     def _targets_of(self, labels: Labels, key: int, sides: Sides) -> tuple[Targets, ...]:
-        if self._looked_up % TARGETS_WHEN_SHORT == 0 and self._has_many_targets() and self.is_memory_short():
-            self.forgotten += 1
-            self._forget_targets()
+        if self._looked_up % TARGETS_WHEN_SHORT == 0:
+            self._was_memory_short = self.is_memory_short()
+            if self._was_memory_short and self._has_many_targets():
+                self.forgotten += 1
+                self._forget_targets()
         self._looked_up += 1
         as_target = sides.as_target
         if key > _OLD_KEYS // 2:

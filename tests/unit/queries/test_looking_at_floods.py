@@ -35,6 +35,7 @@ PLENTY: Final = 1 << 40
 def flooded(folder: Path, group_by: str, alerts: int) -> Iterator[Nodes]:
     """Two other alerts come in the middle of the flood."""
     with Nodes(CONFIG % group_by).with_histories(folder) as nodes:
+        nodes.nodes[0].app._queries.mutes.inhibitor.is_memory_short = lambda: True
         for first in range(0, alerts, 1000):
             paths = range(first, first + 1000)
             flood = [
@@ -125,7 +126,7 @@ class TestOneGroup:
         assert sentences()[1:] == [
             "The node has not worked out what page gets next: memory is too short for so large a group."
         ]
-        assert one_group.nodes[0].app._budget._claimed_bytes == 0
+        assert not one_group.nodes[0].app._budget._claims
 
 
 class TestManyGroups:
