@@ -345,9 +345,10 @@ class App:
     def _replicate(self, peer: Peer) -> None:
         """Have the notification log and the silences gossiped."""
         nflog, silences = self._nflog, self._silences
+        # Silences come first in a state, so that a peer sees what they take before it fills its memory with the log.
+        silences.on_change = peer.add_state("sil", silences, is_urgent=True)
         nflog.on_change = peer.add_state("nfl", nflog, flooded=nflog)
         nflog.on_hurry = peer.hurry
-        silences.on_change = peer.add_state("sil", silences, is_urgent=True)
 
     async def start_dry(
         self, config: Config, adapt: Callable[[LastingParts], LastingParts], *, has_files: bool = False

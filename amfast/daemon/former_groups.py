@@ -14,13 +14,14 @@ from __future__ import annotations
 
 import logging
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from typing import Final
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.alerts.table import StoredAlert
 from amfast._ext.codec.pb import EntryFields
+from amfast._ext.containers.hash_table import HashTable
 from amfast.alerts.store import AlertStore
 from amfast.config.receivers.common import block_of
 from amfast.daemon.former_flush import FormerGroup
@@ -187,15 +188,18 @@ class FormerGroups:
         return was_to_close and self._audiences.sender_for(key[1:]) is None
 
     async def _examine(self) -> None:
-        """Make the groups for those suspects whose alerts go elsewhere now."""
-        sought: dict[Key, Hashes] = {}
+        """Make the groups for those suspects whose alerts go elsewhere now.
+
+        The entries of a larger peer may list far more alerts than this node holds, so only one is a set at a time.
+        """
+        sought: dict[Key, None] = {}
         for keys in batches(list(self._suspects)):
             for key in keys:
                 sender = self._audiences.sender_for(key[1:])
                 # Those that are stranded hold their alerts, in case their audience is put back.
                 may_close = sender.stamp.send_resolved if sender else key in self._stranded
-                if may_close and (told := _open_in(self._nflog.record_of(key))):
-                    sought[key] = told
+                if may_close and _open_in(self._nflog.record_of(key)):
+                    sought[key] = None
                 else:
                     self._acquit(key)
             await self._clock.pause()
@@ -203,8 +207,9 @@ class FormerGroups:
         if not sought:
             return
         self._search_us = self._clock.monotonic_us() + _SEARCH_SPACING_US
-        by_hash = await self._search(frozenset[int]().union(*sought.values()))
-        for key, told in sought.items():
+        by_hash = await self._search(sought)
+        for key in sought:
+            told = _open_in(self._nflog.record_of(key))
             alerts = [by_hash[hashed] for hashed in told if hashed in by_hash]
             is_complete = len(alerts) == len(told) or self._clock.monotonic_us() >= self._suspects[key]
             if is_complete:
@@ -215,7 +220,7 @@ class FormerGroups:
                 self._make(key, told, alerts, is_complete=is_complete)
             await self._clock.pause()
 
-    async def _acquit_present(self, sought: dict[Key, Hashes]) -> None:
+    async def _acquit_present(self, sought: dict[Key, None]) -> None:
         """Most suspects are the records of groups that are still there, which needs no search."""
         by_group = defaultdict(list)
         for key in sought:
@@ -223,21 +228,32 @@ class FormerGroups:
         for groups in batches(self._dispatcher.groups() if sought else ()):
             for group in groups:
                 for key in by_group.pop((group.key, group.rows.receiver), ()):
-                    if any(
-                        alert_hash(each.labels) in sought[key] for each in group.rows.stored()[:STEP_ITEMS]
-                    ):
+                    told = _open_in(self._nflog.record_of(key))
+                    if any(alert_hash(each.labels) in told for each in group.rows.stored()[:STEP_ITEMS]):
                         del sought[key]
                         self._acquit(key)
             await self._clock.pause()
 
-    async def _search(self, hashes: Hashes) -> dict[int, StoredAlert]:
+    async def _search(self, keys: Iterable[Key]) -> dict[int, StoredAlert]:
+        """Find the stored alerts that are open in some records."""
+        stored, hashes = HashTable(), HashTable()
+        for alerts in self._all_stored():
+            stored.update([alert_hash(each.labels) for each in alerts])
+            await self._clock.pause()
+        for key in keys:
+            hashes.update(filter(stored.__contains__, _open_in(self._nflog.record_of(key))))
+            await self._clock.pause()
         by_hash: dict[int, StoredAlert] = {}
-        start = -1
-        while start:
-            start, alerts = self._store.table.having([], max(start, 0), STEP_ITEMS)
+        for alerts in self._all_stored() if hashes else ():
             by_hash |= {hashed: each for each in alerts if (hashed := alert_hash(each.labels)) in hashes}
             await self._clock.pause()
         return by_hash
+
+    def _all_stored(self) -> Iterator[Sequence[StoredAlert]]:
+        start = -1
+        while start:
+            start, alerts = self._store.table.having([], max(start, 0), STEP_ITEMS)
+            yield alerts
 
     async def _is_routed_to(self, key: Key, alerts: Iterable[StoredAlert]) -> bool:
         """Whether the present routes take one of the alerts to a record, whose own group then sees to it."""

@@ -112,6 +112,7 @@ class LogRoom:
         return is_taken
 
     def _spare_bytes(self, budget: MemoryBudget) -> int:
-        """What is promised to flushes counts as spare, because the entries of the node's own groups are part of it."""
+        """Half of what is promised counts as spare, because the entries of the node's own groups are part of it."""
         budget.measure()
-        return budget.free_bytes - max(budget.part(LOG_LINE), self.left_for_alerts_bytes)
+        left_bytes = budget.part(LOG_LINE) + budget.promised_bytes // 2
+        return budget.free_bytes - max(left_bytes, self.left_for_alerts_bytes)

@@ -24,8 +24,8 @@ from amfast.storage.disk import MACHINE, WAIT_MAX_S, Disk
 from amfast.storage.frames import frame, frames_of
 
 HEADER: Final = b"amfast journal 2\n"
-FRAME_BYTES_MAX: Final = 16 << 20
-"""One frame holds at most this many bytes of records."""
+FRAME_BYTES_MAX: Final = 1 << 20
+"""One frame holds at most this many bytes of records, or a single longer one. Writing it takes two copies."""
 PENDING_BYTES_MAX: Final = 64 << 20
 """At most this many bytes of records wait for the disk. Further ones are left to the next snapshot."""
 
