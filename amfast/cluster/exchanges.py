@@ -131,7 +131,11 @@ class Exchanges:
     ) -> StreamMessage:
         """Return the peer's reply. If it is long, it has no state: that has gone to ``take``, or was passed over."""
         with closing(self._node.long_message(take or _passing_over)) as long:
-            reply = await self._network.exchange(ip, port, request, timeout_s, long)
+            try:
+                reply = await self._network.exchange(ip, port, request, timeout_s, long)
+            except OSError:
+                await long.salvage()
+                raise
             if take is not None:
                 await long.finish()
             return reply

@@ -108,6 +108,11 @@ class LongMessage:
             await self._step()
         return self._taken
 
+    async def salvage(self) -> None:
+        """After the peer has gone or timed out, pass on what has come of its message."""
+        while self._chunks and self._taken is None:
+            await self._step()
+
     def close(self) -> None:
         """Drop what is left, and end the cycle of references through the steps."""
         self._steps = None

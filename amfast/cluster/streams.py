@@ -139,7 +139,11 @@ class Acceptor:
         """Take a long message. The peer of a push/pull waits for its answer, so that comes before the merging ends."""
         try:
             with closing(self._streams.node.long_message(self._taking)) as long:
-                message = await long.receive(self._reader, rest)
+                try:
+                    message = await long.receive(self._reader, rest)
+                except OSError:
+                    await long.salvage()
+                    return
                 if message.kind == "push_pull":
                     self._give(self._answered(message))
                 taken = await long.finish()
@@ -147,8 +151,6 @@ class Acceptor:
                     self._give(self._answered(taken or message))
         except RemoteError as error:
             self.on_answer(self._refused(error))
-        except OSError:
-            pass  # The peer is gone, and its whole records may have been merged.
         finally:
             self._rest = None
             if self._is_closed:

@@ -2,6 +2,7 @@
 
 import json
 import socket
+from functools import partial
 
 import pytest
 
@@ -151,7 +152,11 @@ def test_a_port_that_nobody_has_asked_for_closes_when_the_node_gets_protection(n
         assert await node.status("GET /api/v2/alerts") == 401
 
 
-@pytest.mark.parametrize("way", [Sockets.exchange, Sockets.ask, Sockets.deliver])
+@pytest.mark.parametrize(
+    "way",
+    [partial(Sockets.exchange, long=None), partial(Sockets.ask, long=None), Sockets.deliver],
+    ids=["exchange", "ask", "deliver"],
+)
 def test_a_node_whose_port_has_closed_calls_no_former_member(node, port, way):
     @node.with_rules({}, **gossip(port))
     async def _():

@@ -432,6 +432,22 @@ def test_a_state_counts_against_the_limits_until_it_is_merged_even_if_its_peer_l
     virtual_cluster(body)
 
 
+def test_the_beginning_of_a_long_state_is_merged_if_its_peer_is_cut_off():
+    async def body(wire, start):
+        node, other = await start(1), await start(2)
+        records = [record(str(number), 1000) for number in range(500)]
+        state = encode_full_state([("sil", b"".join(records))])
+        request = other.peer._core.push_pull_head(False, len(state)) + state
+        stream = node.peer.accept()
+        assert stream.feed(request[:100_000]) is stream.feed(request[100_000:-1]) is None
+        stream.close()
+        await wire.clock.sleep(1)
+        assert node.sil.seen >= set(records[:350])
+        assert node.peer._streams.open == 0
+
+    virtual_cluster(body)
+
+
 def test_each_stream_message_gets_the_answer_of_the_reference():
     async def body(_wire, start):
         node, other = await start(1), await start(2)
