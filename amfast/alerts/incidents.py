@@ -7,7 +7,7 @@ from typing import Final
 from amfast._ext.alerts import incidents
 from amfast._ext.alerts.table import StoredAlert, Table
 from amfast.memory.budget import MemoryBudget
-from amfast.memory.log_room import ENTRY_BYTES
+from amfast.memory.estimates import ENTRY_BYTES
 from amfast.model.incident import QUIET_S, Incident
 from amfast.model.timestamp import NS
 from amfast.runtime.clock import Clock

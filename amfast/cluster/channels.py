@@ -143,7 +143,7 @@ class Channel:
         self.state = state
         self._flooded = flooded
         self.ordinary = _Rotation(flooded.marshalling_ordinary if flooded else state.marshalling)
-        self.flood = _Rotation(flooded.marshalling_flood if flooded else lambda: iter(()))
+        self.flood = _Rotation(flooded.marshalling_flood) if flooded else None
         head_bytes = len(encode_part(key, bytes(GOSSIP_BYTES_MAX))) - GOSSIP_BYTES_MAX
         self.record_bytes_max = GOSSIP_BYTES_MAX - head_bytes
         """Data of up to this length makes a Part that gossip carries."""
@@ -285,25 +285,30 @@ class Channels:
         parts: dict[str, list[bytes]] = {}
         for key, channel in self.by_key.items():
             parts[key] = yield from channel.ordinary.gathering(room)
-        by_length = sorted(parts, key=lambda key: _length(parts[key]))
-        for parts_after, key in zip(reversed(range(len(parts))), by_length, strict=True):
-            self._make_fit(key, self.by_key[key].ordinary, parts[key], room // (parts_after + 1))
-            room -= _length(parts[key])
+        lengths = {key: sum(map(len, pieces)) for key, pieces in parts.items()}
+        for parts_left, key in zip(
+            range(len(parts), 0, -1), sorted(parts, key=lengths.__getitem__), strict=True
+        ):
+            if lengths[key] > room // parts_left:
+                lengths[key] = self._cut(key, self.by_key[key].ordinary, parts[key], room // parts_left)
+            room -= lengths[key]
         state = []
         for key, channel in self.by_key.items():
-            flood = yield from channel.flood.gathering(room)
-            self._make_fit(key, channel.flood, flood, room)
-            room -= _length(flood)
-            pieces = parts[key] + flood
-            state += [full_state_head(key, _length(pieces)), *pieces]
-        self.full_state.count_sent(_length(state))
+            flood = [] if channel.flood is None else (yield from channel.flood.gathering(room))
+            length = sum(map(len, flood))
+            if channel.flood is not None and length > room:
+                length = self._cut(key, channel.flood, flood, room)
+            room -= length
+            state += [full_state_head(key, lengths[key] + length), *parts[key], *flood]
+        self.full_state.count_sent(sum(map(len, state)))
         return state
 
-    def _make_fit(self, key: str, rotation: _Rotation, pieces: list[bytes], room: int) -> None:
-        if _length(pieces) > room:
-            rotation.cut(pieces, room)
-            attrs = {"key": key, "sent": _length(pieces)}
-            self._log.warning("state is too large to be sent to a peer at once", extra={"attrs": attrs})
+    def _cut(self, key: str, rotation: _Rotation, pieces: list[bytes], room: int) -> int:
+        """Return the length of the pieces that are left."""
+        rotation.cut(pieces, room)
+        attrs = {"key": key, "sent": _length(pieces)}
+        self._log.warning("state is too large to be sent to a peer at once", extra={"attrs": attrs})
+        return _length(pieces)
 
     def receive_update(self, part: bytes) -> None:
         """Merge a user message, whether it came by UDP or by TCP. Errors are logged."""

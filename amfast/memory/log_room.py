@@ -13,16 +13,12 @@ from typing import Final, TypeAlias
 
 from amfast._ext.codec.log_records import LogRecord
 from amfast._ext.codec.pb import EntryFields
+from amfast.memory import FEW_ENTRIES, FLOOD_LINE
 from amfast.memory.budget import MemoryBudget
+from amfast.memory.estimates import ENTRY_BYTES
 
-ENTRY_BYTES: Final = 650
-"""An entry with a few alerts takes this much."""
 HASH_BYTES: Final = 70
-"""Each alert that it lists takes this much, and three times as much while the entry is merged."""
-FEW_ENTRIES: Final = 2000
-"""Each receiver may have so many entries, however short the memory is."""
-LOG_LINE: Final = 0.16
-"""Further entries leave this part of the capacity free."""
+"""Each alert that an entry lists takes this much, and three times as much while the entry is merged."""
 _FEW_BYTES: Final = FEW_ENTRIES * (ENTRY_BYTES + HASH_BYTES)
 _ENCODED_HASH_BYTES: Final = 9
 _Key: TypeAlias = tuple[bytes, str, str, int]
@@ -114,5 +110,5 @@ class LogRoom:
     def _spare_bytes(self, budget: MemoryBudget) -> int:
         """Half of what is promised counts as spare, because the entries of the node's own groups are part of it."""
         budget.measure()
-        left_bytes = budget.part(LOG_LINE) + budget.promised_bytes // 2
+        left_bytes = budget.part(FLOOD_LINE) + budget.promised_bytes // 2
         return budget.free_bytes - max(left_bytes, self.left_for_alerts_bytes)

@@ -26,8 +26,9 @@ from amfast.cluster.peer import Peer
 from amfast.cluster.requests import RequestError
 from amfast.daemon.loop_clock import LoopClock
 from amfast.memory.budget import MemoryBudget
+from amfast.memory.estimates import ENTRY_BYTES
 from amfast.memory.limit import MemoryLimit
-from amfast.memory.log_room import ENTRY_BYTES, HASH_BYTES
+from amfast.memory.log_room import HASH_BYTES
 from amfast.notify.log.nflog import NotificationLog
 from tests.unit.cluster.virtual_cluster import Records, record
 
