@@ -39,7 +39,7 @@ FIRST_BYTES: Final = 8 << 10     # The first alerts of a name have this much, wh
 SAMPLE_ALERTS: Final = 64        # A flood's usual labels are worked out from each so many alerts.
 
 # What is little
-SMALL_GROUP_ALERTS: Final = 350  # A larger group is promised its flush, and never waits.
+SMALL_GROUP_ALERTS: Final = 350  # A larger group never waits for its flush.
 FEW_FLUSHES: Final = 200         # Each route may always have so many under way.
 FEW_ENTRIES: Final = 2000        # Each receiver may always have so many in the notification log.
 FEW_CHARS: Final = 32 << 10      # A text may always be so long.

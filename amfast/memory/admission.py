@@ -31,14 +31,16 @@ from amfast.runtime.clock import Clock
 
 
 class Needs(NamedTuple):
-    """What the groups will take besides the memory that they have. The first two are promised to them."""
+    """What the groups will take besides the memory that they have."""
 
     lasting_bytes: int = 0
-    """What first flushes leave behind, and a reload."""
+    """What first flushes leave behind, and a reload. This is promised."""
+    alerts_bytes: int = 0
+    """The alerts' parts of the flushes. This is promised too."""
     large_bytes: int = 0
-    """The flushes of all large groups."""
+    """How much of that is for large groups, which do not ask the gate."""
     small_bytes: int = 0
-    """The flushes of all small groups, which can take turns."""
+    """The flushes of all small groups at once."""
 
 
 class Groups(Protocol):
@@ -119,18 +121,20 @@ class Admission:
         if self._calm_bytes() < 0 and self._unsurveyed_bytes > budget.part(MARGIN) * self._is_watching:
             self._survey()
         needs = self._needs
-        # Large flushes seldom take their estimate, and may then go down to HELD_LINE.
-        large_bytes = max(needs.large_bytes - budget.part(FLOOD_LINE - HELD_LINE), 0)
-        promised_bytes = needs.lasting_bytes + large_bytes + self._unsurveyed_bytes
+        # Flushes seldom take their estimate, and may then go down to HELD_LINE.
+        alerts_bytes = max(needs.alerts_bytes - budget.part(FLOOD_LINE - HELD_LINE), 0)
+        promised_bytes = needs.lasting_bytes + alerts_bytes + self._unsurveyed_bytes
         reusable_bytes = budget.memory.reusable_bytes(budget.own_bytes) if budget.memory else 0
         # Only Python's objects can reuse that memory, so HELD_LINE has to be free without it.
         usable_bytes = budget.free_bytes + min(
             reusable_bytes, promised_bytes + budget.part(FLOOD_LINE - HELD_LINE)
         )
         self._spare_bytes = usable_bytes - promised_bytes - budget.part(FLOOD_LINE)
-        budget.promised_bytes = max(promised_bytes - reusable_bytes, 0)
+        budget.promised_bytes = max(alerts_bytes - reusable_bytes, 0)
         if self.groups is not None:
-            self.groups.gate.room_bytes = self._spare_bytes + needs.lasting_bytes
+            self.groups.gate.room_bytes = (
+                self._spare_bytes + needs.lasting_bytes + max(alerts_bytes - needs.large_bytes, 0)
+            )
             self.groups.gate.is_open = (
                 needs.small_bytes + budget.part(WATCH_LINE - FLOOD_LINE) < self._spare_bytes
             )
@@ -141,13 +145,14 @@ class Admission:
 
     def _calm_bytes(self) -> int:
         """By how much the memory is above ``WATCH_LINE``, even if all groups flush at once."""
-        budget = self._budget
-        return budget.free_bytes - sum(self._needs) - self._unsurveyed_bytes - budget.part(WATCH_LINE)
+        budget, needs = self._budget, self._needs
+        needed_bytes = needs.lasting_bytes + needs.alerts_bytes + needs.small_bytes + self._unsurveyed_bytes
+        return budget.free_bytes - needed_bytes - budget.part(WATCH_LINE)
 
     def _survey(self) -> None:
         needs = None if self.groups is None else self.groups.survey(len(self._table))
         # At a start, the alerts of the last process have a margin, so that those which it had room for fit again.
-        self._needs = needs or Needs(large_bytes=len(self._table) * ALERT_BYTES - self._budget.part(MARGIN))
+        self._needs = needs or Needs(alerts_bytes=len(self._table) * ALERT_BYTES - self._budget.part(MARGIN))
         self._unsurveyed_bytes = 0
 
     def _watch(self, is_watching: bool) -> None:

@@ -24,7 +24,7 @@ class MemoryBudget:
         self.own_bytes = 0
         self.free_bytes = _NO_LIMIT.capacity_bytes
         self.promised_bytes = 0
-        """How much of the free memory the flushes of the stored alerts and a reload will take."""
+        """How much of the free memory the flushes of the stored alerts will take."""
         self._claims: dict[object, tuple[int, int]] = {}
         """The bytes of each claim, and the time until which they are set aside."""
 

@@ -103,8 +103,8 @@ class FlushGate:
         """Charge a flush to the first of its alerts that may have it, or else return the queue in which it waits."""
         shares, has_turn, queue = self._shares, self._has_turn(group), None
         size = self.flush_bytes(group.rows.receiver, len(group.rows))
-        # Admission charges half a flush too, so what it has let in from the reserve is flushed at once.
-        share_bytes = size // 2
+        # Admission charges as much for a new group, so what it has let in from the reserve is flushed at once.
+        share_bytes = self.flush_bytes(group.rows.receiver, 1) // 2
         for labels in (stored.labels for stored in group.rows.stored() if size):
             level = shares.refusing_level(labels, share_bytes)
             queue = group.route, shares.account_of(labels, level)

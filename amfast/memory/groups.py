@@ -42,7 +42,7 @@ class GroupCosts:
         if (dispatcher := self._queries.dispatcher) is None:
             return None
         self._coming.clear()
-        lasting_bytes = large_bytes = small_bytes = 0
+        lasting_bytes = large_bytes = small_bytes = in_small_groups = 0
         for group in dispatcher.groups():
             rows = group.rows
             lasting_bytes += GROUP_BYTES + (
@@ -51,11 +51,15 @@ class GroupCosts:
             size = self.gate.flush_bytes(rows.receiver, len(rows))
             if len(rows) <= SMALL_GROUP_ALERTS:
                 small_bytes += size
+                in_small_groups += len(rows) if size else 0
             else:
                 large_bytes += size // 2 if group.is_flushing else size  # A measurement shows the other half.
-        # An alert may be in the groups of ten routes, of whose receivers no more than two are expected to fail.
-        large_bytes = min(large_bytes, alerts * ALERT_BYTES + large_bytes // 2)
-        return Needs(lasting_bytes, large_bytes, small_bytes)
+        # An alert may be in the groups of ten routes. Of large ones, no more than two are expected to fail. Small ones
+        # can take turns, so there it is paid for once.
+        once_bytes = alerts * ALERT_BYTES
+        large_bytes = min(large_bytes, once_bytes + large_bytes // 2)
+        alerts_bytes = max(large_bytes, min(large_bytes + in_small_groups * ALERT_BYTES, once_bytes))
+        return Needs(lasting_bytes, alerts_bytes, large_bytes, small_bytes)
 
     def _notified(self, receiver: str, values: tuple[str, ...]) -> int:
         """The bytes that a group keeps of its first flush: its names, and a log entry for each integration."""

@@ -385,16 +385,16 @@ def test_a_large_outage_is_paged_on_time_although_no_estimate_of_it_fits(machine
         assert [len(message.firing) for message in messages(nodes, "page")] == [2000]
 
 
-@pytest.mark.parametrize("groups", [5, 400], ids=["large", "small"])
+@pytest.mark.parametrize("groups", [5, 220], ids=["large", "small"])
 def test_another_alert_in_a_group_of_the_flood_does_not_wait_with_it(machines, groups):
     machines.limit_bytes = 48 * MIB
     with with_pager_and_dead_chat("service") as nodes:
         nodes.receivers["chat"].mode = "refuses"
         flood(nodes, lambda number: slow(number) | {"service": f"{number % groups}"}, range(50_000))
-        nodes.post({"alertname": "Down", "service": f"{groups - 1}"})
+        nodes.post(*({"alertname": "Down", "service": f"{service}"} for service in range(groups)))
         nodes.pass_s(6)
         assert len(held(nodes)) < 50_000
-        assert any(f'"{groups - 1}"' in message.group for message in messages(nodes, "page"))
+        assert len(messages(nodes, "page")) == groups
 
 
 def test_far_from_the_limit_the_guard_looks_at_no_group(machines, monkeypatch):
