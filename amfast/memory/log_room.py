@@ -57,7 +57,9 @@ class LogRoom:
     def keep_within(self, budget: MemoryBudget) -> None:
         if budget.has_limit:
             self._budget = budget
-            self.left_for_alerts_bytes = budget.affordable_bytes()
+            # An entry is at most a third of what its alert and its group take.
+            spare_bytes = 2 * budget.affordable_bytes()
+            self.left_for_alerts_bytes = budget.free_bytes - spare_bytes // 3
 
     def note_forgotten(self, receiver: str, hashes: int) -> None:
         self.sizes[receiver] -= ENTRY_BYTES + hashes * HASH_BYTES
