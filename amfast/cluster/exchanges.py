@@ -13,8 +13,9 @@ from amfast.cluster.channels import BACKLOG_WAIT_S, Channel
 from amfast.cluster.errors import describe, warn_of_size
 from amfast.cluster.long_messages import ArrivingState, Take, taking_whole
 from amfast.cluster.network import Network
-from amfast.cluster.node import ALWAYS_BYTES, STATE_COPIES, GossipNode
+from amfast.cluster.node import ALWAYS_BYTES, GossipNode
 from amfast.cluster.roster import LiveMember
+from amfast.memory.estimates import STATE_COPIES
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_BYTES
 

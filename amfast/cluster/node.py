@@ -20,7 +20,9 @@ from amfast.cluster.long_messages import LongMessage, Take
 from amfast.cluster.peers import FAILED_MAX, PeerTable
 from amfast.cluster.roster import Roster
 from amfast.cluster.strangers import LABEL_HINT, is_looking_for_another
+from amfast.memory import LEAST_BYTES
 from amfast.memory.budget import MemoryBudget
+from amfast.memory.estimates import STATE_COPIES
 from amfast.model.metric import Histogram
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import RunInThread, in_steps
@@ -33,9 +35,7 @@ PING_BUCKETS = (0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5)
 LARGE_BYTES = 256 << 10
 """Only a longer message is compressed, by a thread. LZW takes longer than sending the bytes of a shorter one."""
 
-STATE_COPIES = 3
-"""A state that is sent, or an answer that is read, takes so many times its size: in pieces, joined and encrypted."""
-ALWAYS_BYTES = 4 * LARGE_BYTES
+ALWAYS_BYTES = LEAST_BYTES // 2
 """So much of either is always affordable."""
 
 _SAMPLES = 8

@@ -44,13 +44,14 @@ from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.search_thread import SearchThread
 from amfast.memory.budget import MemoryBudget
+from amfast.memory.estimates import FORECAST_ALERT_BYTES
+from amfast.memory.requests import room_bytes
 from amfast.model.alert import NEVER_NS
 from amfast.model.cluster_health import Flood
 from amfast.model.dataclass import dataclass
 from amfast.model.group_name import id_of
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, label_key, make_labels
-from amfast.model.request_room import room_bytes
 from amfast.model.silence import Silence
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
@@ -67,8 +68,6 @@ from amfast.runtime.slices import STEP_ITEMS
 FORECAST_ALERTS_MAX: Final = 30_000
 """An alert with silences of its own needs another forecast of its whole group. Once such further forecasts have gone
 through this many alerts, a request explains no more."""
-FORECAST_ALERT_BYTES: Final = 500
-"""A forecast runs the flushes of a whole group, and takes so much for each of its alerts."""
 SUPPOSED_SILENCES_MAX: Final = 3_000
 """At another time, each route of an alert has a forecast that reads the alert's silences. This limits their sum."""
 

@@ -7,7 +7,8 @@ Three things take memory, and each gives way in a manner of its own:
 * **Flushes** last for as long as their receiver is down. Those of a flood of small groups take turns
   (``flush_gate.py``). All others begin on time.
 * **Work** is brief: a message, an answer, a peer's state. It may take half of what is spare, and does less if it
-  needs more (``budget.py``). A message lists fewer alerts, down to the count and the worst one.
+  needs more (``budget.py``). A message lists fewer alerts, down to the count and the worst one (``messages.py``), and
+  so does an answer (``requests.py``). The log leaves out a flood's entries that a peer brings (``log_room.py``).
 
 A *line* is a part of the limit that is free, after what is promised. Above ``WATCH_LINE`` the node keeps no accounts.
 Below it, each new alert is charged to an *account*, which is usually its ``alertname``. Below ``FLOOD_LINE``, **an
@@ -42,7 +43,9 @@ SAMPLE_ALERTS: Final = 64        # A flood's usual labels are worked out from ea
 SMALL_GROUP_ALERTS: Final = 350  # A larger group never waits for its flush.
 FEW_FLUSHES: Final = 200         # Each route may always have so many under way.
 FEW_ENTRIES: Final = 2000        # Each receiver may always have so many in the notification log.
+FEW_TARGETS: Final = 5000        # The inhibition rules may always remember so many verdicts.
 FEW_CHARS: Final = 32 << 10      # A text may always be so long.
+LEAST_BYTES: Final = 2 << 20     # A request may always take so much, so that a full node still answers.
 
 # Times
 MEASURED_BYTES: Final = 256 << 10  # While accounts are kept, memory is measured after so much of new alerts.

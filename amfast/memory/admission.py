@@ -169,9 +169,9 @@ class Admission:
 
     def look_again(self) -> None:
         """Measure, and near the limit see what has become of the groups."""
-        if self._calm_bytes() < 0:
-            self._survey()
-        if self._is_watching or len(self._table):
+        if self._budget.has_limit:
+            if self._calm_bytes() < 0:
+                self._survey()
             self._measure()
 
     def is_short(self) -> bool:

@@ -1,4 +1,4 @@
-"""What things take before they exist. ``tests/unit/memory/test_estimates.py`` holds each against measured memory."""
+"""What things take before they exist. Tests hold each against measured memory: search them for its name."""
 
 from __future__ import annotations
 
@@ -10,6 +10,8 @@ ENTRY_BYTES: Final = 650
 """An entry of the notification log with a few alerts, or the names that a group makes at its first flush."""
 LABEL_COPIES: Final = 4
 """Either takes so many more bytes for each character of the group's labels."""
+HASH_BYTES: Final = 70
+"""An alert that an entry lists. While the entry is merged, it takes three times as much."""
 WAITING_BYTES: Final = 8000
 """A flush of a few alerts, for each integration that is down."""
 ALERT_BYTES: Final = 950
@@ -20,6 +22,14 @@ BYTES_PER_CHAR: Final = 20
 """A character of a text with an emoji: in pieces, joined and encoded, in both parts of a mail."""
 MESSAGE_BYTES: Final = 8 << 20
 """The largest message that is fitted to the limit of a service."""
+ANSWER_COPIES: Final = 6
+"""An answer of the API that is not streamed, as a multiple of its size."""
+STATE_COPIES: Final = 3
+"""A state for a peer, likewise."""
+SPOT_BYTES: Final = 2000
+"""A row of the web UI while it is made (``queries/worst_spots.py``)."""
+FORECAST_ALERT_BYTES: Final = 500
+"""An alert's part of the flushes that explain runs to forecast its group."""
 OBJECT_BYTES: Final = 72
 """An object of a group or a flush, on average and at least."""
 COST_FACTOR: Final = 16

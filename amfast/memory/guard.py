@@ -65,7 +65,7 @@ class MemoryGuard:
 
     def poll(self) -> None:
         """Measure, because the limit, other processes and the flushes change without a word."""
-        if self._budget.has_limit:
+        if self._store.table.held:
             self._store.admission.look_again()
 
     def lacks_room_for_attempts(self, began_us: Sequence[int]) -> bool:

@@ -15,10 +15,8 @@ from amfast._ext.codec.log_records import LogRecord
 from amfast._ext.codec.pb import EntryFields
 from amfast.memory import FEW_ENTRIES, FLOOD_LINE
 from amfast.memory.budget import MemoryBudget
-from amfast.memory.estimates import ENTRY_BYTES
+from amfast.memory.estimates import ENTRY_BYTES, HASH_BYTES
 
-HASH_BYTES: Final = 70
-"""Each alert that an entry lists takes this much, and three times as much while the entry is merged."""
 _FEW_BYTES: Final = FEW_ENTRIES * (ENTRY_BYTES + HASH_BYTES)
 _ENCODED_HASH_BYTES: Final = 9
 _Key: TypeAlias = tuple[bytes, str, str, int]

@@ -25,6 +25,7 @@ from amfast.config.types import InhibitRule
 from amfast.matching.budget import Budget, OverBudgetError
 from amfast.matching.matcher_index import MatcherIndex
 from amfast.matching.search_thread import FLUSH_WAIT_US, SearchThread, wait_until
+from amfast.memory import FEW_TARGETS
 from amfast.model.alert import NEVER_NS
 from amfast.model.flush_alerts import Alerts, Cohort
 from amfast.model.labels import Labels, label_key, label_values
@@ -48,8 +49,6 @@ COMPARED_MAX: Final = 16
 """When a source has ended, the one that ends last is looked for among so many that agree in the equal labels."""
 REMEMBERED_MAX: Final = 200_000
 """The rules of so many label sets are remembered. Beyond it they are worked out anew, which is slower but bounded."""
-TARGETS_WHEN_SHORT: Final = 5000
-"""While memory is short, no more targets with different equal labels are remembered. Each takes 800 bytes."""
 
 _OLD_KEYS: Final = 1 << 65
 """Keys have 64 bits and a sign. With this added, a key stands for its alert as one that began before the start."""
@@ -492,7 +491,7 @@ class Inhibitor:
         return target_sets
 
     def _targets_of(self, labels: Labels, key: int, sides: Sides) -> tuple[Targets, ...]:
-        if self._looked_up % TARGETS_WHEN_SHORT == 0:
+        if self._looked_up % FEW_TARGETS == 0:
             self._was_memory_short = self.is_memory_short()
             if self._was_memory_short and self._has_many_targets():
                 self.forgotten += 1
@@ -506,7 +505,7 @@ class Inhibitor:
         return tuple([self._equals[number].targets_like(labels, side) for number, side in as_target])
 
     def _has_many_targets(self) -> bool:
-        return sum(len(equal.targets) for equal in self._equals) >= TARGETS_WHEN_SHORT
+        return sum(len(equal.targets) for equal in self._equals) >= FEW_TARGETS
 
     def _firing(self, sources: InhibitionSources, now_ns: int) -> InhibitionSource | None:
         """Find the source that ends last. Those that are found to have ended are forgotten."""

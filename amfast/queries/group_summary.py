@@ -19,9 +19,10 @@ from amfast._ext.messages.message import json_labels, json_text
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.group import Group
 from amfast.memory.budget import MemoryBudget
+from amfast.memory.estimates import SPOT_BYTES
+from amfast.memory.requests import answer_bytes, room_bytes
 from amfast.model.json_text import encode_for_html
 from amfast.model.named_tuple import NamedTuple
-from amfast.model.request_room import answer_bytes, room_bytes
 from amfast.model.severity import rank_of
 from amfast.model.silence import NO_COMMENT, Silence
 from amfast.model.timestamp import Time, format_ms
@@ -30,7 +31,7 @@ from amfast.queries.folds import Fold, folded, labels_of, may_fold
 from amfast.queries.group_delivery import ActiveAlerts, GroupDeliveries
 from amfast.queries.incident_rows import IncidentRow, incident_rows
 from amfast.queries.incident_stories import IncidentStage, Stories
-from amfast.queries.worst_spots import SPOT_BYTES, keep_worst_spots
+from amfast.queries.worst_spots import keep_worst_spots
 from amfast.runtime.slices import STEP_ITEMS, emptying
 from amfast.web.ports import STATES, AlertFilter, GroupSortKey, SummaryPage
 

@@ -9,8 +9,8 @@ from typing import Final
 
 from amfast._ext.listing.alert_states import Passing
 from amfast.memory.budget import MemoryBudget
+from amfast.memory.requests import answer_bytes
 from amfast.model.dataclass import dataclass
-from amfast.model.request_room import answer_bytes
 from amfast.runtime.clock import Clock
 
 SUMMARIES_KEPT: Final = 32

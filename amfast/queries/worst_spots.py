@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Generator, Sequence
 from heapq import heappush, heappushpop
-from typing import Final
 
 from amfast._ext.alerts.group_labels import any_labels
 from amfast._ext.containers.hash_table import HashTable
@@ -16,9 +15,6 @@ from amfast._ext.listing.summary import SummaryWriter
 from amfast.model.severity import rank_of
 from amfast.queries.folds import FOLDED_FROM
 from amfast.runtime.slices import batches
-
-SPOT_BYTES: Final = 2000
-"""What a spot takes while it becomes a row, and part of a fold."""
 
 
 def keep_worst_spots(

@@ -16,8 +16,8 @@ from amfast._ext.codec.pb import EntryFields, decode_entries, record_batches
 from amfast._ext.containers.large import LargeDict, large_list
 from amfast._ext.http.request_timer import TimedFunction
 from amfast.dispatch.flush import Flush
-from amfast.memory.estimates import ENTRY_BYTES
-from amfast.memory.log_room import HASH_BYTES, LogRoom, is_finished
+from amfast.memory.estimates import ENTRY_BYTES, HASH_BYTES
+from amfast.memory.log_room import LogRoom, is_finished
 from amfast.model.metric import Family, Histogram, single
 from amfast.notify.log import formats
 from amfast.notify.log.audiences import Audiences, unparked

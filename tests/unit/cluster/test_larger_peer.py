@@ -20,15 +20,14 @@ from amfast._ext.codec.pb import (
 )
 from amfast._ext.gossip.stream import wrap_stream
 from amfast._ext.gossip.swim import StreamReader
-from amfast.cluster.node import ALWAYS_BYTES, STATE_COPIES
+from amfast.cluster.node import ALWAYS_BYTES
 from amfast.cluster.options import ClusterOptions
 from amfast.cluster.peer import Peer
 from amfast.cluster.requests import RequestError
 from amfast.daemon.loop_clock import LoopClock
 from amfast.memory.budget import MemoryBudget
-from amfast.memory.estimates import ENTRY_BYTES
+from amfast.memory.estimates import ENTRY_BYTES, HASH_BYTES, STATE_COPIES
 from amfast.memory.limit import MemoryLimit
-from amfast.memory.log_room import HASH_BYTES
 from amfast.notify.log.nflog import NotificationLog
 from tests.unit.cluster.virtual_cluster import Records, record
 

@@ -5,9 +5,9 @@ import logging
 
 import pytest
 
+from amfast.memory import FEW_TARGETS
 from amfast.memory.flush_gate import FlushGate
 from amfast.memory.groups import GroupCosts
-from amfast.mute.inhibition import TARGETS_WHEN_SHORT
 from tests.support.nodes import Nodes
 from tests.support.small_memory import MIB, SmallMachines
 
@@ -325,9 +325,9 @@ def test_the_inhibition_rules_remember_few_targets_of_a_flood_and_still_inhibit(
         nodes.post({"alertname": "Down", "team": "db", "path": "/7"})
         flood(nodes, numbers=range(40_000))
         nodes.pass_s(10)
-        assert len(messages(nodes, "chat")[0].firing) == len(held(nodes)) - 1 > 2 * TARGETS_WHEN_SHORT
+        assert len(messages(nodes, "chat")[0].firing) == len(held(nodes)) - 1 > 2 * FEW_TARGETS
         (equal,) = nodes.nodes[0].app._queries.mutes.inhibitor._equals
-        assert len(equal.targets) <= TARGETS_WHEN_SHORT
+        assert len(equal.targets) <= FEW_TARGETS
 
 
 def test_the_floods_name_is_still_paged_for_another_team(machines):

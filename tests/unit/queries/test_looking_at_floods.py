@@ -12,11 +12,11 @@ from typing import Final
 
 import pytest
 
-from amfast.explain.explainer import FORECAST_ALERT_BYTES
+from amfast.memory import LEAST_BYTES
 from amfast.memory.budget import MemoryBudget
-from amfast.model.request_room import ANSWER_COPIES, LEAST_BYTES, answer_bytes
+from amfast.memory.estimates import ANSWER_COPIES, FORECAST_ALERT_BYTES, SPOT_BYTES
+from amfast.memory.requests import answer_bytes
 from amfast.queries.open_lists import OpenLists
-from amfast.queries.worst_spots import SPOT_BYTES
 from tests.support.nodes import Nodes
 from tests.support.virtual import VirtualClock, run_virtual
 

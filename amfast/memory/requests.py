@@ -2,12 +2,8 @@
 
 from __future__ import annotations
 
-from typing import Final
-
-LEAST_BYTES: Final = 2 << 20
-"""A request may always take this much, so that a full node still answers."""
-ANSWER_COPIES: Final = 6
-"""An answer that is not streamed takes so many times its size until it is sent."""
+from amfast.memory import LEAST_BYTES
+from amfast.memory.estimates import ANSWER_COPIES
 
 
 def room_bytes(granted_bytes: int) -> int:
