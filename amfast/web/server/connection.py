@@ -49,6 +49,7 @@ class ServerConnection(RequestReader):
     __slots__ = (
         "_admitted_by",
         "_answering",
+        "_awaited",
         "_ending",
         "_is_last",
         "_reading",
@@ -68,6 +69,8 @@ class ServerConnection(RequestReader):
         self._waiting: deque[WebRequest | Response] = deque()
         """These requests and refusals are answered after the current response."""
         self._answering: Answering | None = None
+        self._awaited: WebRequest | None = None
+        """The request whose answer that is."""
         self._screening: asyncio.Future[object] | None = None
         """No more of a body is read until this check of its head is done."""
         self._stream: ResponseStream | None = None
@@ -120,7 +123,9 @@ class ServerConnection(RequestReader):
         self._waiting.clear()
         self._stop_stream()
         self._sent()
-        if self._answering is not None:
+        # Alerts are stored even if their sender has left, as while its password is checked.
+        brings_alerts = self._awaited is not None and self._context.posts_alerts(self._awaited)
+        if self._answering is not None and not brings_alerts:
             # A task that is cancelled before its first step would never release its slot in the request limit.
             asyncio.get_running_loop().call_soon(self._answering.cancel)
         if self._screening is not None:
@@ -274,11 +279,12 @@ class ServerConnection(RequestReader):
             self._write(request, result)
             return
         request.body = bytes(request.body)
+        self._awaited = request
         self._answering = answering = asyncio.ensure_future(result)
         answering.add_done_callback(lambda done: self._answered(request, done))
 
     def _answered(self, request: WebRequest, answering: Answering) -> None:
-        self._answering = None
+        self._answering = self._awaited = None
         if answering.cancelled():
             response = refusal(503)
         elif (error := answering.exception()) is not None:

@@ -104,7 +104,7 @@ _GONE: Final = _Gone()
 class TlsConnection(ServerConnection):
     """A connection after its handshake."""
 
-    __slots__ = ("_accepted", "_address", "_is_made", "_listener", "demands")
+    __slots__ = ("_accepted", "_address", "_is_made", "_listener", "_tls", "demands")
 
     def __init__(self, listener: TlsListener, accepted: socket.socket, address: Any) -> None:  # noqa: ANN401
         super().__init__(listener.context)
@@ -118,7 +118,8 @@ class TlsConnection(ServerConnection):
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._is_made = True
         super().connection_made(transport)
-        connection = transport.get_extra_info("ssl_object")
+        connection: ssl.SSLObject = transport.get_extra_info("ssl_object")
+        self._tls = connection
         self._io.client = WebClient(ip_of(self._address), person_in(connection), self.demands.verify_names)
         if not self._listener.takes(connection):
             self._context.log_refusal(_WRONG_NAME, self._address)
@@ -140,9 +141,27 @@ class TlsConnection(ServerConnection):
             super().check(now_us)
 
     def connection_lost(self, exc: Exception | None) -> None:
-        super().connection_lost(exc)
         # uvloop's transport refers back to this object for ever, and holds a buffer of 256 KiB.
         self._transport = _GONE
+        try:
+            self._read_rest()
+        finally:
+            super().connection_lost(exc)
+
+    def _read_rest(self) -> None:
+        """Take in what has arrived of the request that is being read.
+
+        uvloop reads ahead while reading is paused, and ends the connection at the socket's end without passing that on.
+        """
+        with suppress(ssl.SSLError):  # No whole record is left.
+            while self._io.in_message and not self._io.ignores_input:
+                room = self._io.get_buffer(-1)
+                data = self._tls.read(len(room))
+                if not data:
+                    return
+                room[: len(data)] = data
+                del room  # A buffer cannot grow while there is a view of it.
+                self._io.buffer_updated(len(data))
 
     def abandon(self) -> None:
         """Clean up after a failed handshake, after which nobody calls :meth:`connection_lost`."""
