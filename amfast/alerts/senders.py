@@ -29,11 +29,11 @@ _LATE_REPORTS_MIN: Final = 3
 _FIRINGS_MAX: Final = 1000
 _NAME_CHARS_MAX: Final = 80
 _REASON_CHARS_MAX: Final = 250
-_WHY_LOST: Final = {
-    400: "the request broke off, perhaps at its sender's timeout",
-    408: "the request came too slowly",
-    413: "the request is too large",
-    503: "too many bodies are in memory at once",
+_HOW_LOST: Final = {
+    400: "broke off, perhaps at its sender's timeout",
+    408: "was refused with status 408, as it came too slowly",
+    413: "was refused with status 413, as it is too large",
+    503: "was refused with status 503, as too many bodies are in memory at once",
 }
 _HOST: Final = lazy_regex(r"\w+://(?:[^/]*@)?([^/?#]+)")
 
@@ -131,10 +131,13 @@ class SenderFaults:
         self._invalid.note(sender, sentence, err=reason)
 
     def note_lost(self, address: str, status: int) -> None:
-        """Note that a post from an IP address was not taken, and the status with which it was refused."""
-        sender, reason = address or "a local process", _WHY_LOST[status]
-        sentence = f"alerts from {sender} were refused with status {status}: {reason}"
-        self._over_limit.note(sender, sentence, status=status, err=reason)
+        """Note that a post from an IP address was not taken, and its status, which is 400 if it broke off."""
+        sender, how = address or "a local process", _HOW_LOST[status]
+        sentence = (
+            f"a post of alerts from {sender} {how}: "
+            "while posts are lost, the resolutions of alerts that run out are held back"
+        )
+        self._over_limit.note(sender, sentence, err=f"the post {how}")
 
     def note_untimely(self, alert: StoredAlert, starts_s: int, ends_s: int) -> None:
         """Judge a report that starts in the future, has ended, or has come after the end of the one before."""

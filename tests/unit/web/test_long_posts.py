@@ -150,6 +150,9 @@ def test_a_post_that_is_not_taken_to_its_end_is_lost(node, framed, how):
             assert (await statuses(wire))[-1] == {"stalls": 408, "too large": 413, "no room": 503}[how]
         await until(node._app.store.unconfirmed.lost_posts)
         assert "Refused alerts at a limit" in node.warnings()
+        (warning,) = node._app.store.senders.warnings()
+        assert ("broke off" in warning, "status" in warning) == (how == "breaks off", how != "breaks off")
+        assert "resolutions of alerts that run out are held back" in warning
         await until(lambda: not held_bytes(node))
 
     node.run(work)
