@@ -35,7 +35,6 @@ class Restoring:
     async def restore(self, folder: DataFolder, config: Config, tasks: Tasks) -> Restored:
         """Read the saved alerts, and compare them with the notification log as it is now."""
         restored = await folder.restore_alerts()
-        self._nflog.room.left_for_alerts_bytes = 0
         self._store.unconfirmed.note_start(restored.pauses)
         if restored.saved_at_ns and not restored.has_incidents:
             self._store.incidents.assume_starts()

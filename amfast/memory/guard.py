@@ -14,6 +14,7 @@ from amfast.memory.budget import MemoryBudget
 from amfast.memory.estimates import ATTEMPT_BYTES
 from amfast.memory.flush_gate import FlushGate
 from amfast.memory.groups import GroupCosts
+from amfast.memory.own_groups import OwnGroups
 from amfast.model.cluster_health import Flood
 from amfast.model.metric import Family, single
 from amfast.notify.log.nflog import NotificationLog
@@ -42,7 +43,7 @@ class MemoryGuard:
         self.groups = store.admission.groups = GroupCosts(self.gate, queries, nflog, clock)
         self._is_short = asyncio.Event()
         store.admission.on_short = self._is_short.set
-        nflog.room.keep_within(budget)
+        nflog.room.keep_within(budget, OwnGroups(queries).count_alerts)
 
     def begin(self, tasks: Tasks) -> None:
         """Say what the limit is, and begin to remove resolved alerts when memory is short."""

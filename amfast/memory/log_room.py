@@ -2,18 +2,20 @@
 
 An entry outlives its group by two repeat intervals. A flood with a group for each alert can so leave more entries than
 fit, and so can a member or an earlier process that had more memory. Only receivers with a large log are concerned.
-Doing without an entry can cost a duplicate of the flood's message, but never the notification of a firing alert.
+
+The entries of the node's own groups are taken, as admission has promised their memory. Others get half of what is spare
+above ``WATCH_LINE``. Doing without one can cost a duplicate, but never the notification of a firing alert.
 """
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Callable
+from collections import Counter, deque
+from collections.abc import Callable, Iterator
 from typing import Final, TypeAlias
 
 from amfast._ext.codec.log_records import LogRecord
 from amfast._ext.codec.pb import EntryFields
-from amfast.memory import FEW_ENTRIES, FLOOD_LINE
+from amfast.memory import FEW_ENTRIES, FLOOD_LINE, WATCH_LINE
 from amfast.memory.budget import MemoryBudget
 from amfast.memory.estimates import ENTRY_BYTES, HASH_BYTES
 
@@ -33,47 +35,57 @@ class LogRoom:
 
     def __init__(self) -> None:
         self._budget: MemoryBudget | None = None
-        self.left_for_alerts_bytes = 0
-        """At a start the log comes first, and leaves this much free. Set it to 0 when the alerts are read."""
+        self._count_alerts: Callable[[bytes], int] = lambda _group_key: 0
+        self._left_for_alerts_bytes = 0
+        """At a start the saved log comes before the alerts, and leaves this much free."""
         self.sizes: Counter[str] = Counter()
         """The bytes by receiver."""
-        self._refused = 0
-        self.full: dict[str, int] = {}
-        """The receivers for which not even a small entry has found room, with the entries passed over since."""
+        self.refused = 0
+        self._on_trial: deque[tuple[_Key, int]] = deque()
+        """The latest single updates that found no room, with their sizes. Their alerts may be about to come."""
+        self._on_trial_bytes = 0
 
-    @property
-    def refused(self) -> int:
-        return self._refused + sum(self.full.values())
-
-    def still_full(self) -> dict[str, int]:
-        """Renew ``full``. Their new entries are not decoded, as a peer with a million would not wait for that."""
-        if self._budget is not None and self._spare_bytes(self._budget) >= ENTRY_BYTES:
-            self._refused = self.refused
-            self.full.clear()
-        return self.full
-
-    def keep_within(self, budget: MemoryBudget) -> None:
+    def keep_within(self, budget: MemoryBudget, count_alerts: Callable[[bytes], int]) -> None:
+        """``count_alerts`` says how many alerts the node has in the group of a key."""
         if budget.has_limit:
-            self._budget = budget
-            # An entry is at most a third of what its alert and its group take.
-            spare_bytes = 2 * budget.affordable_bytes()
-            self.left_for_alerts_bytes = budget.free_bytes - spare_bytes // 3
+            self._budget, self._count_alerts = budget, count_alerts
+            # The last process had the entries of others, and its own are at most a third of what else it had.
+            others_bytes = max(self._others_bytes(budget), 0)
+            own_bytes = (2 * budget.affordable_bytes() - others_bytes) // 3
+            self._left_for_alerts_bytes = budget.free_bytes - others_bytes - own_bytes
 
     def note_forgotten(self, receiver: str, hashes: int) -> None:
         self.sizes[receiver] -= ENTRY_BYTES + hashes * HASH_BYTES
-        self._refused += self.full.pop(receiver, 0)
         if self.sizes[receiver] <= 0:
             del self.sizes[receiver]
 
     def crowded(self) -> set[str]:
-        """The receivers that have more than a few entries."""
-        return {receiver for receiver, size in self.sizes.items() if size > _FEW_BYTES}
+        """The receivers that have no room for another among their few entries."""
+        return {name for name, size in self.sizes.items() if size + ENTRY_BYTES + HASH_BYTES > _FEW_BYTES}
+
+    def sieve(self) -> Callable[[bytes, str], bool] | None:
+        """What says of a new entry that it need not be decoded, as a peer with a million would not wait for that."""
+        if self._budget is None or not self.refused or self._others_bytes(self._budget) > 2 * ENTRY_BYTES:
+            return None
+        crowded = self.crowded()
+
+        def is_refused(group_key: bytes, receiver: str) -> bool:
+            if receiver not in crowded or self._count_alerts(group_key):
+                return False
+            self.refused += 1
+            return True
+
+        return is_refused
 
     def admitted(
-        self, entries: list[EntryFields], stored: Callable[[_Key], LogRecord | None]
+        self,
+        entries: list[EntryFields],
+        stored: Callable[[_Key], LogRecord | None],
+        *,
+        are_saved: bool = False,
     ) -> list[EntryFields]:
         """Leave out the entries that find no room. The others have to be stored at once."""
-        if self._budget is None:
+        if (budget := self._budget) is None:
             return entries
         admitted = []
         added: dict[str, int] = {}
@@ -87,28 +99,52 @@ class LogRoom:
                 and self.sizes[entry.receiver] + added.get(entry.receiver, 0) + size > _FEW_BYTES
             ):
                 if spare_bytes is None:
-                    spare_bytes = self._spare_bytes(self._budget)
-                if size > spare_bytes:
-                    self._refused += 1
-                    if spare_bytes < ENTRY_BYTES and self.sizes[entry.receiver] + ENTRY_BYTES > _FEW_BYTES:
-                        self.full.setdefault(entry.receiver, 0)
+                    spare_bytes = self._saved_bytes(budget) if are_saved else self._others_bytes(budget)
+                if size <= spare_bytes or self._is_needed(entry, size + sum(added.values()), size, budget):
+                    spare_bytes -= size
+                elif len(entries) == 1 and old is None and size < _FEW_BYTES and not are_saved:
+                    self._on_trial.append((entry[:4], size))
+                    self._on_trial_bytes += size
+                else:
+                    self.refused += 1
                     continue
-                spare_bytes -= size
             added[entry.receiver] = added.get(entry.receiver, 0) + size
             admitted.append(entry)
         return admitted
+
+    def unclaimed(self) -> Iterator[_Key]:
+        """Yield the keys of the entries on trial that have to make way, because no alert has come for them."""
+        while self._on_trial_bytes > _FEW_BYTES:
+            key, size = self._on_trial.popleft()
+            self._on_trial_bytes -= size
+            if not self._count_alerts(key[0]):
+                self.refused += 1
+                yield key
 
     def takes_records(self, size: int) -> bool:
         """Whether long records of this size may even be decoded."""
         if self._budget is None:
             return True
         needed_bytes = 3 * HASH_BYTES * size // _ENCODED_HASH_BYTES
-        is_taken = needed_bytes <= max(self._spare_bytes(self._budget), self._budget.affordable_bytes())
-        self._refused += not is_taken
+        is_taken = needed_bytes <= max(self._budget.affordable_bytes(), self._own_bytes(self._budget))
+        self.refused += not is_taken
         return is_taken
 
-    def _spare_bytes(self, budget: MemoryBudget) -> int:
-        """Half of what is promised counts as spare, because the entries of the node's own groups are part of it."""
+    def _is_needed(self, entry: EntryFields, total_bytes: int, size: int, budget: MemoryBudget) -> bool:
+        """Whether an entry is of an own group. If it lists far more alerts than that has, it must also fit."""
+        alerts = self._count_alerts(entry.group_key)
+        is_promised = size < 2 * ENTRY_BYTES + alerts * HASH_BYTES
+        return alerts > 0 and (is_promised or total_bytes <= self._own_bytes(budget))
+
+    def _own_bytes(self, budget: MemoryBudget) -> int:
+        """The room for own groups. Half of what is promised counts, because their entries are part of it."""
+        return budget.free_bytes - budget.part(FLOOD_LINE) - budget.promised_bytes // 2
+
+    def _saved_bytes(self, budget: MemoryBudget) -> int:
         budget.measure()
-        left_bytes = budget.part(FLOOD_LINE) + budget.promised_bytes // 2
-        return budget.free_bytes - max(left_bytes, self.left_for_alerts_bytes)
+        return min(self._own_bytes(budget), budget.free_bytes - self._left_for_alerts_bytes)
+
+    def _others_bytes(self, budget: MemoryBudget) -> int:
+        """The room for other groups: until the log is as large as what remains spare above ``WATCH_LINE``."""
+        budget.measure()
+        return (budget.free_bytes - budget.promised_bytes - budget.part(WATCH_LINE) - self.sizes.total()) // 2

@@ -33,6 +33,7 @@ ALLOWED = {
     "memory": (*LEAVES, "alerts.alertname_limit"),
     "memory.groups": (*READER, "notify.log", "queries"),
     "memory.guard": (*READER, "notify.log", "queries"),
+    "memory.own_groups": ("dispatch.route", "queries"),
     "web": (*STATION, "history.query", "oncall"),
     "alerts": STATION,
     "dispatch": STATION,

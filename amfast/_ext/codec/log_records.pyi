@@ -1,5 +1,6 @@
 """Stored entries of the notification log, and the filter for records that are stored already."""
 
+from collections.abc import Callable
 from typing import Self, final
 
 from amfast._ext.codec.pb import EntryFields
@@ -26,9 +27,9 @@ class LogRecord:
 def without_known(
     data: bytes,
     known: LargeDict[tuple[bytes, str, str, int], LogRecord],
-    refused: dict[str, int] | None = None,
+    is_refused: Callable[[bytes, str], bool] | None = None,
 ) -> bytes:
     """The delimited records in ``data``, except those that ``known`` has with the same bytes.
 
-    Records with new keys are left out too if their receiver is in ``refused``, which counts them.
+    Of several records, those with new keys are left out too if ``is_refused`` says so of their group and receiver.
     """

@@ -68,7 +68,7 @@ cdef tuple _names_in(Reader receiver):
     return None if receiver.at < receiver.end else (name, integration, idx)
 
 
-def without_known(bytes data not None, LargeDict known not None, dict refused=None):
+def without_known(bytes data not None, LargeDict known not None, is_refused=None):
     cdef Reader reader = reader_of(data), record, receiver
     cdef Reader last = reader_of(b"")
     cdef const unsigned char* start
@@ -98,9 +98,7 @@ def without_known(bytes data not None, LargeDict known not None, dict refused=No
             stored = logged.record
             if len(stored) != reader.at - start or memcmp(<const char*>stored, start, len(stored)) != 0:
                 continue
-        elif refused and names[0] in refused:
-            refused[names[0]] += 1
-        else:
+        elif is_refused is None or reader.at - start == len(data) or not is_refused(group_key, names[0]):
             continue
         rest += unknown[:start - unknown]
         unknown = reader.at

@@ -471,13 +471,17 @@ class NotificationLog:
 
         Raises ValueError, with nothing merged, for data that does not decode.
         """
-        unknown = without_known(data, self._logged, self.room.full and self.room.still_full())
+        unknown = without_known(data, self._logged, self.room.sieve())
         if not unknown:
             return 0
         entries = decode_entries(unknown)
         if self.audiences is not None:
             entries = list(map(self.audiences.filed, entries))
-        return self._take(self.room.admitted(entries, self._logged.get))
+        changed = self._take(self.room.admitted(entries, self._logged.get))
+        for key in self.room.unclaimed():
+            if self._logged.get(key) is not None:
+                self._forget_entry(key)
+        return changed
 
     def _take(self, entries: Iterable[EntryFields]) -> int:
         """Take over the entries that are newer than the stored ones; returns how many."""
@@ -515,7 +519,7 @@ class NotificationLog:
                 saved, entries = entries, list(map(self.audiences.adopted, entries))
                 for old, new in zip(saved, entries, strict=True):
                     self._note_if_parked(old[:4], new[:4])
-            for shared in self.room.admitted(entries, self._logged.get):
+            for shared in self.room.admitted(entries, self._logged.get, are_saved=True):
                 key = shared[:4]
                 self._store(key, revealed(shared), self._logged.get(key), shared)
 

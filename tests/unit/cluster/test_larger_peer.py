@@ -70,7 +70,7 @@ def count_of(receiver, data):
 
 
 @asynccontextmanager
-async def member(limit_mib=None, peers=()):
+async def member(limit_mib=None, peers=(), alerts_per_group=0):
     clock = LoopClock()
     budget = MemoryBudget(limit_mib and Traced(limit_mib), clock)
     budget.measure()
@@ -79,8 +79,7 @@ async def member(limit_mib=None, peers=()):
         options, clock=clock, log=logging.getLogger("test"), random=random.Random(limit_mib), budget=budget
     )
     log, silences = NotificationLog(clock=clock, retention_ns=FAR_NS), Records()
-    log.room.keep_within(budget)
-    log.room.left_for_alerts_bytes = 0
+    log.room.keep_within(budget, lambda _group_key: alerts_per_group)
     await peer.start()
     peer.add_state("nfl", log, flooded=log)
     peer.add_state("sil", silences)
@@ -165,9 +164,8 @@ def test_an_update_that_spans_several_records_is_taken_whole_or_passed_over(limi
 
 def test_a_member_that_is_short_sends_all_that_is_ordinary_each_time_and_its_flood_in_turns():
     async def main():
-        async with member(8) as (peer, log, silences):
-            log.merge(entries("chat", 8000) + entries("pager", 100))
-            log.merge(entries("chat", 20_000))
+        async with member(8, alerts_per_group=1) as (peer, log, silences):
+            log.merge(entries("chat", 9000) + entries("pager", 100))
             silences.seen = SILENCES
             flood = set()
             for _ in range(3):
