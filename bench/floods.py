@@ -36,6 +36,8 @@ class Shape:
     flood: Flood
     group_by: str = "alertname"
     is_receiver_down: bool = False
+    has_pagers: bool = False
+    """The flood goes to PagerDuty and Opsgenie too, whose messages are made from templates."""
     is_before_start: bool = False
     """The flood goes to an earlier process without a limit, and the measured one starts on its data folder."""
 
@@ -47,6 +49,13 @@ SHAPES = {
     ),
     "small_groups": Shape(
         "2,000 groups, receiver down", Flood(400_000), group_by="instance", is_receiver_down=True
+    ),
+    "large_groups": Shape(
+        "200 groups, three services down",
+        Flood(400_000, instances=200),
+        group_by="instance",
+        is_receiver_down=True,
+        has_pagers=True,
     ),
     "many_names": Shape("a name for each", Flood(400_000, alerts_per_name=1)),
     "many_rules": Shape("a hundred names", Flood(400_000, alerts_per_name=4_000)),
@@ -67,12 +76,17 @@ def config_for(shape: Shape, url: str, flood_wait: str = "5s", flood_interval: s
         "group_interval": flood_interval,
     }
     bystanders = {"receiver": "pager", "group_by": ["alertname"], "group_wait": f"{PAGE_WAIT_S}s"}
+    pagers = {
+        "pagerduty_configs": [{"url": flood_url, "routing_key": "key"}],
+        "opsgenie_configs": [{"api_url": flood_url, "api_key": "key"}],
+    }
     outage = bystanders | {"receiver": "pagerduty", "matchers": ['job="pods"']}
     return json.dumps(
         {
             "route": route | {"routes": [bystanders | {"matchers": ['job="database"']}, outage]},
             "receivers": [
-                {"name": "flood", "webhook_configs": [{"url": flood_url}]},
+                {"name": "flood", "webhook_configs": [{"url": flood_url}]}
+                | (pagers if shape.has_pagers else {}),
                 {"name": "pager", "webhook_configs": [{"url": url}]},
                 {"name": "pagerduty", "pagerduty_configs": [{"url": url, "routing_key": "key"}]},
             ],

@@ -31,6 +31,7 @@ class Flood:
     dump_bytes: int = 0
     """The size of a further annotation, which is another in each alert."""
     batch: int = 250
+    instances: int = 1999
     name: str = "HighLatency"
     job: str = "carts"
 
@@ -51,7 +52,7 @@ class Flood:
             f'{number % 89}.{number % 7} s for the last ten minutes",'
             f'"summary":"Cart {number:08d} answers late"{dump}}},{times},'
             '"generatorURL":"http://prometheus:9090/graph?g0.expr=latency",'
-            f'"labels":{{"alertname":"{name}","instance":"node-{number % 1999:04d}:8080","job":"{self.job}",'
+            f'"labels":{{"alertname":"{name}","instance":"node-{number % self.instances:04d}:8080","job":"{self.job}",'
             f'"namespace":"store","region":"eu","severity":"{self.severity}","url":"/carts/{number}/items"}}}}'
         )
 

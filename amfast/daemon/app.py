@@ -511,7 +511,7 @@ class App:
             not_before_us=self._started_us + int(self._options.dispatch_start_delay_s * 1e6),
             run=self._environment.run,
             group_costs=self._memory.groups,
-            budget=self._budget,
+            message_turns=self._memory.message_turns,
         )
 
     def _build_health(self, coordinator: Coordinator) -> Health:

@@ -28,8 +28,8 @@ from amfast.dispatch.route import Route, build_routes
 from amfast.dispatch.route_cache import RouteCache
 from amfast.events import NodeChanged
 from amfast.history.reload_errors import IS_SAFE
-from amfast.memory.budget import MemoryBudget
 from amfast.memory.groups import GroupCosts
+from amfast.memory.messages import MessageTurns
 from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.flush_alerts import Alerts
@@ -107,7 +107,7 @@ class LastingParts:
     on_flushed: Callable[[Group, Flush, Alerts], Awaitable[None]] | None = None
     """See :attr:`amfast.dispatch.group.GroupContext.on_flushed`."""
     group_costs: GroupCosts | None = None
-    budget: MemoryBudget | None = None
+    message_turns: MessageTurns | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -356,7 +356,7 @@ class Coordinator:
         began_ns = self._parts.clock.now_ns()
         await self._secret_files.read_new(config)
         templates = await self._parts.run(partial(self._parts.load_templates, config))
-        templates.memory = self._parts.budget
+        templates.turns = self._parts.message_turns
         new = self._prepare(config, templates, *await self._parts.run(partial(self._build_indexes, config)))
         findings = await self._parts.run(partial(examine, config, new.root))
         enforce_access = self._parts.prepare_access(config)

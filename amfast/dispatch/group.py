@@ -169,6 +169,10 @@ class Group(GroupSchedule):
         return bool(self._running)
 
     @property
+    def is_delivering(self) -> bool:
+        return self.state is GroupState.DELIVERING
+
+    @property
     def has_flushed(self) -> bool:
         return self._flushes > 0
 

@@ -8,7 +8,8 @@ Three things take memory, and each gives way in a manner of its own:
   (``flush_gate.py``). All others begin on time.
 * **Work** is brief: a message, an answer, a peer's state. It may take half of what is spare, and does less if it
   needs more (``budget.py``). A message lists fewer alerts, down to the count and the worst one (``messages.py``), and
-  so does an answer (``requests.py``). The log leaves out a flood's entries that a peer brings (``log_room.py``).
+  so does an answer (``requests.py``). The log takes the entries of the node's own groups, and others only well
+  above ``WATCH_LINE`` (``log_room.py``).
 
 A *line* is a part of the limit that is free, after what is promised. Above ``WATCH_LINE`` the node keeps no accounts.
 Below it, each new alert is charged to an *account*, which is usually its ``alertname``. Below ``FLOOD_LINE``, **an
@@ -19,7 +20,8 @@ further alerts are refused. DiskFull then fires on 3,000 hosts, and takes 4 of t
 still take 8 MiB, and critical alerts have a reserve of their own.
 
 The node measures what it has (``limit.py``), and estimates only what it will need (``estimates.py``, ``groups.py``).
-``guard.py`` connects the parts. These are all their thresholds:
+A flush seldom takes its estimate, so what is promised to flushes may reach down to ``HELD_LINE``. ``guard.py`` connects
+the parts. The estimates are measured prices; these are the thresholds, which were chosen:
 """
 
 from typing import Final
@@ -28,7 +30,7 @@ from typing import Final
 # Lines
 WATCH_LINE: Final = 0.35         # Accounts are kept, so that they show in time whose alerts fill the node.
 FLOOD_LINE: Final = 0.20         # New alerts of a flood are refused, and its flushes take turns.
-HELD_LINE: Final = 0.12          # A flood's stored alerts cannot grow or get new groups, and connections are few.
+HELD_LINE: Final = 0.12          # A flood's stored alerts cannot grow. Messages and connections are the least.
 LAST_LINE: Final = 0.05          # Work does the least that it can.
 MARGIN: Final = 0.02             # A small step beside a line, as by which critical alerts are refused later.
 
@@ -44,7 +46,8 @@ SMALL_GROUP_ALERTS: Final = 350  # A larger group never waits for its flush.
 FEW_FLUSHES: Final = 200         # Each route may always have so many under way.
 FEW_ENTRIES: Final = 2000        # Each receiver may always have so many in the notification log.
 FEW_TARGETS: Final = 5000        # The inhibition rules may always remember so many verdicts.
-FEW_CHARS: Final = 32 << 10      # A text may always be so long.
+FEW_CHARS: Final = 32 << 10      # A message about alerts with no more text is made unasked.
+LEAST_CHARS: Final = 4 << 10     # A text of a larger one may always be so long, or list one alert.
 LEAST_BYTES: Final = 2 << 20     # A request may always take so much, so that a full node still answers.
 
 # Times

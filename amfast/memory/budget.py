@@ -43,12 +43,12 @@ class MemoryBudget:
         self.own_bytes = self.memory.own_bytes()
         self.free_bytes = self.limit.capacity_bytes - self.own_bytes
 
-    def affordable_bytes(self) -> int:
-        """How much one piece of work may take now: half of what is spare, so that the next one finds some too."""
+    def affordable_bytes(self, line: float = LAST_LINE) -> int:
+        """What work may take now: half of what is spare above a line. The next one finds some too."""
         self.measure()
         now_us = self._clock.monotonic_us()
         claimed_bytes = sum(size for size, until_us in self._claims.values() if now_us < until_us)
-        return max(self.free_bytes - self.promised_bytes - claimed_bytes - self.part(LAST_LINE), 0) // 2
+        return max(self.free_bytes - self.promised_bytes - claimed_bytes - self.part(line), 0) // 2
 
     @contextmanager
     def claim(self, wanted_bytes: int) -> Iterator[int]:

@@ -15,7 +15,10 @@ HASH_BYTES: Final = 70
 WAITING_BYTES: Final = 8000
 """A flush of a few alerts, for each integration that is down."""
 ALERT_BYTES: Final = 950
-"""An alert's part of a flush that retries while its group changes. One that succeeds at once takes half."""
+"""An alert's part of a flush that retries while its group changes. One that succeeds at once takes half.
+
+Each further integration that fails takes half as much again.
+"""
 ATTEMPT_BYTES: Final = 68_000
 """A connection with TLS."""
 BYTES_PER_CHAR: Final = 20

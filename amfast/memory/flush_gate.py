@@ -38,6 +38,9 @@ class GatedGroup(Protocol):
     def is_flushing(self) -> bool: ...
 
     @property
+    def is_delivering(self) -> bool: ...
+
+    @property
     def is_halted(self) -> bool: ...
 
     def on_due(self, due_us: int, /) -> None: ...
@@ -54,10 +57,9 @@ class FlushGate:
         self.integrations: Mapping[str, int] = {}
         """By receiver, the number of integrations that a flush may wait for."""
         self.passed: dict[GatedGroup, int] = {}
-        """The estimates of the flushes that have asked and not ended.
-
-        They count although a measurement may show them too, as a flush takes most of its memory after the peer wait.
-        """
+        """What is set aside for each flush that has asked and not ended."""
+        self._young: dict[GatedGroup, bool] = {}
+        """Those that a measurement may not show yet, each with whether it has been seen delivering."""
         self._passed_bytes = 0
         self._passed_on_route: Counter[Hashable] = Counter()
         self._shares = Shares(budget)
@@ -68,8 +70,9 @@ class FlushGate:
 
     def flush_bytes(self, receiver: str, alerts: int) -> int:
         """What a flush takes at most, without its messages."""
-        integrations = self.integrations.get(receiver, 0)
-        return integrations and integrations * WAITING_BYTES + alerts * ALERT_BYTES
+        if not (integrations := self.integrations.get(receiver)):
+            return 0
+        return integrations * WAITING_BYTES + alerts * ALERT_BYTES * (1 + integrations) // 2
 
     def is_waiting(self, group: GatedGroup) -> bool:
         return group in self._queue_of
@@ -110,15 +113,31 @@ class FlushGate:
             queue = group.route, shares.account_of(labels, level)
             if has_turn or (level is None and queue not in self._queues):
                 shares.charge(group, labels, share_bytes, is_from_reserve=not has_turn)
-                self.passed[group] = size
+                self.passed[group], self._young[group] = size, False
                 self._passed_bytes += size
                 self._passed_on_route[group.route] += 1
                 return None
         return queue
 
+    def settle(self) -> None:
+        """Leave it to the measurement to count the flushes that have been delivering since the last call.
+
+        Only what they grow by when the next flush takes over stays set aside.
+        """
+        for group, was_delivering in list(self._young.items()):
+            if was_delivering:
+                del self._young[group]
+                of_alerts = self.passed[group] - self.flush_bytes(group.rows.receiver, 0)
+                growth_bytes = (WAITING_BYTES + max(of_alerts, 0)) // 2
+                self._passed_bytes += growth_bytes - self.passed[group]
+                self.passed[group] = growth_bytes
+            else:
+                self._young[group] = group.is_delivering
+
     def release(self, group: GatedGroup) -> None:
         """Note that the last flush of a group in ``passed`` has ended."""
         self._passed_bytes -= self.passed.pop(group)
+        self._young.pop(group, None)
         self._shares.release(group)
         self._passed_on_route[group.route] -= 1
         if not self.passed:

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable
 
 from amfast.config.types import Config
 from amfast.dispatch.group import Group
+from amfast.dispatch.route import Route
 from amfast.matching.budget import Budget, OverBudgetError
 from amfast.memory import SMALL_GROUP_ALERTS
 from amfast.memory.admission import Needs
@@ -42,7 +44,8 @@ class GroupCosts:
         if (dispatcher := self._queries.dispatcher) is None:
             return None
         self._coming.clear()
-        lasting_bytes = large_bytes = small_bytes = in_small_groups = 0
+        lasting_bytes = small_bytes = in_small_groups = 0
+        large_by_route: Counter[Route] = Counter()
         for group in dispatcher.groups():
             rows = group.rows
             lasting_bytes += GROUP_BYTES + (
@@ -53,12 +56,14 @@ class GroupCosts:
                 small_bytes += size
                 in_small_groups += len(rows) if size else 0
             else:
-                large_bytes += size // 2 if group.is_flushing else size  # A measurement shows the other half.
-        # An alert may be in the groups of ten routes. Of large ones, no more than two are expected to fail. Small ones
-        # can take turns, so there it is paid for once.
-        once_bytes = alerts * ALERT_BYTES
-        large_bytes = min(large_bytes, once_bytes + large_bytes // 2)
-        alerts_bytes = max(large_bytes, min(large_bytes + in_small_groups * ALERT_BYTES, once_bytes))
+                # Of a flush that is under way, a measurement shows half.
+                large_by_route[group.route] += size // 2 if group.is_flushing else size
+        # An alert may be in the groups of ten routes. Of those with large groups, no more than two are expected to
+        # fail. Small groups can take turns, so there an alert is paid for once.
+        large_bytes = (large_by_route.total() + sum(size for _, size in large_by_route.most_common(2))) // 2
+        alerts_bytes = max(
+            large_bytes, min(large_bytes + in_small_groups * ALERT_BYTES, alerts * ALERT_BYTES)
+        )
         return Needs(lasting_bytes, alerts_bytes, large_bytes, small_bytes)
 
     def _notified(self, receiver: str, values: tuple[str, ...]) -> int:
@@ -86,8 +91,8 @@ class GroupCosts:
                 self._coming.add(name)
                 lasting_bytes = 2 * GROUP_BYTES + self._notified(receiver, values)
                 size += max(lasting_bytes, self.gate.flush_bytes(receiver, 1) // 2)
-            elif self.gate.integrations.get(receiver):
-                size += ALERT_BYTES
+            else:
+                size += self.gate.flush_bytes(receiver, 1) - self.gate.flush_bytes(receiver, 0)
         return size
 
     def agree_to_refusal(self, labels: Labels, ends_ns: int) -> bool:

@@ -14,6 +14,7 @@ from amfast.memory.budget import MemoryBudget
 from amfast.memory.estimates import ATTEMPT_BYTES
 from amfast.memory.flush_gate import FlushGate
 from amfast.memory.groups import GroupCosts
+from amfast.memory.messages import MessageTurns
 from amfast.memory.own_groups import OwnGroups
 from amfast.model.cluster_health import Flood
 from amfast.model.metric import Family, single
@@ -41,6 +42,7 @@ class MemoryGuard:
         self._clock = clock
         self.gate = FlushGate(budget, clock)
         self.groups = store.admission.groups = GroupCosts(self.gate, queries, nflog, clock)
+        self.message_turns = MessageTurns(budget)
         self._is_short = asyncio.Event()
         store.admission.on_short = self._is_short.set
         nflog.room.keep_within(budget, OwnGroups(queries).count_alerts)
@@ -67,6 +69,7 @@ class MemoryGuard:
     def poll(self) -> None:
         """Measure, because the limit, other processes and the flushes change without a word."""
         if self._store.table.held:
+            self.gate.settle()
             self._store.admission.look_again()
 
     def lacks_room_for_attempts(self, began_us: Sequence[int]) -> bool:

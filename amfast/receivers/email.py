@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from contextlib import nullcontext
 from typing import Final
 
 from amfast.config.kinds import Secret
@@ -135,7 +136,8 @@ class _Draft:
         mails = self._texts.built.mails if self._texts.built else None
         if mails and form not in mails:
             mails.clear()  # One mail at most is held.
-        message, self.errors = await in_steps(steps_of(lambda: once(mails, form, write)), self._pause)
+        async with self._texts.turn or nullcontext():
+            message, self.errors = await in_steps(steps_of(lambda: once(mails, form, write)), self._pause)
         self._size = min(len(message), form.size_max or len(message))
         return message
 

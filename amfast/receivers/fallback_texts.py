@@ -78,9 +78,15 @@ class FallbackTexts:
         try:
             return self._text(template, html=html, stop_at=chars_max)
         except TemplateError as error:
-            count = texts.affordable_alerts(min(len(texts.data.alerts) // 2, _FEWER_ALERTS))
+            count = min(len(texts.data.alerts) // 2, _FEWER_ALERTS)
             if not (error.is_over_limit and count):
                 raise
+            count = texts.affordable_alerts(
+                count,
+                lambda fewer: texts.of_first(fewer).as_far_as_it_goes(template, html=html, stop_at=chars_max)[
+                    1:
+                ],
+            )
             text = texts.of_first(count).rendered(template, html=html, stop_at=chars_max)
             self.note(brief(error))
         return text + note(texts.left_out(count), texts.alerts_url)

@@ -46,7 +46,8 @@ class Incidentio(Pager[IncidentioConfig]):
         built = fallback.texts.built
         metadata = _metadata(self.config, fallback)
         if built is None or (body := built.body) is None:
-            bytes_max = min(_BYTES, fallback.texts.affordable_chars)
+            turn = fallback.texts.turn
+            bytes_max = _BYTES if turn is None else min(_BYTES, turn.affordable_chars)
             body = await self._message(fallback.texts.notification, metadata, bytes_max)
             if built is not None:
                 built.body = body
@@ -73,7 +74,7 @@ class Incidentio(Pager[IncidentioConfig]):
         full_count = len(listing.alerts)
         while True:
             count = len(listing.alerts)
-            written = await message(notification, listing, _VERSION, self._pause, self._templates.memory)
+            written = await message(notification, listing, _VERSION, self._pause, self._templates.turns)
             if len(written) > 2 * bytes_max and count > 1:
                 listing = listings.of_at_most(max(1, count * bytes_max // len(written)))
                 continue

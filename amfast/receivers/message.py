@@ -8,7 +8,8 @@ from typing import Final
 
 from amfast._ext.messages.webhook import after_alerts, before_alerts
 from amfast.client.body import Body, StreamedBody
-from amfast.memory.budget import MemoryBudget
+from amfast.memory import HELD_LINE
+from amfast.memory.messages import MessageTurns
 from amfast.model.flush_alerts import Alerts
 from amfast.model.news import MessageListing, in_order_of_need
 from amfast.model.notification import Notification, receiver_seen
@@ -24,7 +25,7 @@ async def message(
     listing: MessageListing,
     version: str,
     pause: Pause,
-    memory: MemoryBudget | None,
+    turns: MessageTurns | None,
 ) -> Body:
     """Return the message and a newline. It has the status of the whole group, whichever alerts it lists."""
     alerts = listing.alerts
@@ -43,8 +44,8 @@ async def message(
             chunks.append(chunk)
         if is_done:
             break
-        if memory is not None and length <= whole_bytes_max:
-            whole_bytes_max = min(whole_bytes_max, memory.affordable_bytes())
+        if turns is not None and length <= whole_bytes_max:
+            whole_bytes_max = min(whole_bytes_max, turns.budget.affordable_bytes(HELD_LINE))
         await pause()
     if listing.common_of is not alerts:
         writer = listing.common_of.json()

@@ -6,7 +6,7 @@ import contextlib
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Iterator
 from dataclasses import fields, is_dataclass
-from functools import cache
+from functools import cache, partial
 from typing import Any, ClassVar, Generic, TypeVar
 
 from amfast.client.redaction import parts_of, without
@@ -15,7 +15,7 @@ from amfast.config.headers import Header
 from amfast.config.kinds import Secret
 from amfast.config.receivers.common import IntegrationBlock
 from amfast.config.url import Url
-from amfast.memory.messages import claim_for_message
+from amfast.memory.messages import MessageTurn
 from amfast.model.notification import Notification, NotifyError
 from amfast.receivers.built import built_of
 from amfast.receivers.foreign_text import Defuse, defuse_additions
@@ -50,8 +50,13 @@ class Notifier(ABC, Generic[C]):
 
     async def notify(self, notification: Notification) -> None:
         """Make one attempt. Raises NotifyError."""
+        turns = self._templates.turns
+        turn = None if turns is None else turns.turn_for(self, notification.alerts, is_fitted=self.is_fitted)
         try:
-            await with_pauses(self._attempt(notification), self._pause)
+            if turn is None:
+                await with_pauses(self._attempt(notification), self._pause)
+            else:
+                await self._attempt_in_turn(notification, turn)
         except NotifyError as error:
             raise error.reworded(hidden(str(error), self.secrets() | notification.secrets)) from None
         if notification.trouble:
@@ -62,12 +67,16 @@ class Notifier(ABC, Generic[C]):
         return ""
 
     async def _attempt(self, notification: Notification) -> None:
-        texts = self._texts_of(notification)
-        with claim_for_message(
-            self._templates.memory, notification.alerts, is_fitted=self.is_fitted
-        ) as affordable_chars:
-            texts.keep_within(affordable_chars)
+        await self.send(self._texts_of(notification))
+
+    async def _attempt_in_turn(self, notification: Notification, turn: MessageTurn) -> None:
+        async def attempt() -> None:
+            texts = self._texts_of(notification)
+            texts.keep_within(turn)
             await self.send(texts)
+
+        async with turn:
+            await with_pauses(attempt(), partial(turn.pause, self._pause), turn.end)
 
     def _texts_of(self, notification: Notification) -> Texts:
         data = self.data(notification)

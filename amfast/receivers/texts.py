@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import hashlib
+from collections.abc import Callable, Iterable
 from copy import copy
 from dataclasses import replace
 from functools import cached_property
 from typing import Final
 
 from amfast._ext.template.escape import query_escaped
+from amfast.memory import LEAST_CHARS
+from amfast.memory.messages import MessageTurn
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.news import Ranking, news_counted
@@ -28,6 +31,7 @@ from amfast.template.rendering import Renderer, brief, discreet
 
 _KEPT_CHARS_MAX: Final = 1 << 20
 """A longer text is not kept for a retry, because it would be in memory beside the body that is made of it."""
+SHORT_OF_MEMORY: Final = "memory is short, so the message lists fewer alerts"
 
 
 def alerts_url(external_url: str, receiver: str) -> str:
@@ -72,7 +76,7 @@ class Texts:
         self.templates = templates
         self.fixed = templates.fixed
         self._group_hash = ""
-        self.affordable_chars = UNSTOPPED
+        self.turn: MessageTurn | None = None
         self._is_about_all = len(data.alerts.unabridged or data.alerts) >= len(notification.group_alerts)
 
     @property
@@ -98,25 +102,23 @@ class Texts:
         """The address at which the web UI lists the receiver's alerts."""
         return alerts_url(self.data.external_url, self.data.receiver)
 
-    def keep_within(self, affordable_chars: int) -> None:
+    def keep_within(self, turn: MessageTurn) -> None:
         """Have a text that the memory cannot hold fail as too long, so that its caller lists fewer alerts.
 
         One alert is always affordable.
         """
-        self.affordable_chars = affordable_chars
-        if len(self.data.alerts) > 1 and affordable_chars < UNSTOPPED:
-            self.data.output_max = min(OUTPUT_MAX, affordable_chars)
-            if isinstance(source := self.data.alerts.source, FlushedAlerts):
-                source.kept_bytes = min(source.kept_bytes, affordable_chars)
+        self.turn = turn
+        if len(self.data.alerts) > 1:
+            self.data.output_max = min(OUTPUT_MAX, turn.affordable_chars)
+        if isinstance(source := self.data.alerts.source, FlushedAlerts):
+            source.kept_bytes = min(source.kept_bytes, turn.affordable_chars)
+            turn.on_end = source.clear
 
-    def affordable_alerts(self, most: int) -> int:
-        """Return how many alerts to try, up to ``most``, when a text of all was too long."""
-        if self.data.output_max >= OUTPUT_MAX:
-            return most
-        alerts = self.notification.alerts
-        return min(
-            most, max(self.data.output_max * len(alerts) // (OUTPUT_PER_BYTE * alerts.text_bytes()), 1)
-        )
+    def affordable_alerts(self, most: int, errors_with: Callable[[int], Iterable[str]]) -> int:
+        """Return how many alerts to list, up to ``most``. ``errors_with`` renders so many, and gives the errors."""
+        while most > 1 and self.data.output_max < OUTPUT_MAX and SHORT_OF_MEMORY in errors_with(most):
+            most = max(most // 3, 1)
+        return most
 
     def make_room_for_all(self) -> None:
         """Let the limits of templates grow with the text of the alerts, for a message that has no limit of its own."""
@@ -125,7 +127,9 @@ class Texts:
         while not writer.advance(STEP_BYTES):
             json_bytes += len(writer.take())
             pause_point()
-        affordable_chars = self.affordable_chars if len(self.data.alerts) > 1 else UNSTOPPED
+        affordable_chars = (
+            self.turn.affordable_chars if self.turn and len(self.data.alerts) > 1 else UNSTOPPED
+        )
         self.data.output_max = min(OUTPUT_MAX + OUTPUT_PER_BYTE * json_bytes, affordable_chars)
         self.data.steps_max = template_data.steps_for(len(self.data.alerts)) + json_bytes
 
@@ -171,7 +175,7 @@ class Texts:
         known = self.built.texts.get(key)
         if isinstance(known, TemplateError):
             raise copy(known)
-        if known is not None:
+        if known is not None and len(known) <= self.data.output_max:
             return known
         try:
             text = self._render(template, html, stop_at)
@@ -189,7 +193,11 @@ class Texts:
             text = (templates.html if html else templates.text)(template, self.data, stop_at)
         except TemplateError as error:
             if error.overflow is not None and self.data.output_max < OUTPUT_MAX:
-                error.args = ("memory is short, so the message lists fewer alerts",)
+                error.args, error.written, error.overflow = (
+                    (SHORT_OF_MEMORY,),
+                    error.written[:LEAST_CHARS],
+                    "",
+                )
             raise
         finally:
             if templates.clock_reads != clock_reads:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from contextlib import nullcontext
 from dataclasses import replace
 from typing import Any, Final
 
@@ -16,7 +17,7 @@ from amfast.config.http import HttpConfig
 from amfast.config.receivers.webhook import WebhookConfig
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.url import url_problem
-from amfast.memory.messages import claim_for_message
+from amfast.memory.messages import MessageTurn
 from amfast.model.lazy_regex import lazy_regex
 from amfast.model.news import MessageListing, uncut
 from amfast.model.notification import Notification, NotifyError
@@ -107,19 +108,20 @@ class Webhook:
 
     async def _body(self, notification: Notification) -> Body:
         config = self._config
-        memory = self._templates.memory
+        turns = self._templates.turns
         if config.payload is not None:
-            with claim_for_message(memory, notification.alerts, is_fitted=False) as chars_max:
+            turn = None if turns is None else turns.turn_for(self, notification.alerts, is_fitted=False)
+            async with turn or nullcontext():
                 return await in_steps(
-                    steps_of(lambda: self._fitting_payload(notification, chars_max)), self._pause
+                    steps_of(lambda: self._fitting_payload(notification, turn)), self._pause
                 )
         listing = uncut(notification)
         if 0 < config.max_alerts < len(notification.alerts):
             ranking = steps_of(lambda: Listings(notification).of_at_most(config.max_alerts))
             listing = await in_steps(ranking, self._pause)
-        return await message(notification, listing, _VERSION, self._pause, memory)
+        return await message(notification, listing, _VERSION, self._pause, turns)
 
-    def _fitting_payload(self, notification: Notification, affordable_chars: int) -> bytes:
+    def _fitting_payload(self, notification: Notification, turn: MessageTurn | None) -> bytes:
         """Render the payload, with half the alerts for as long as they are too many for the limits of templates."""
         listings = Listings(notification)
         listing = listings.of_at_most(self._config.max_alerts)
@@ -133,7 +135,8 @@ class Webhook:
             else:
                 data.alerts.unabridged = configured
             texts = Texts(self._templates, data, notification)
-            texts.keep_within(affordable_chars)
+            if turn is not None:
+                texts.keep_within(turn)
             texts.make_room_for_all()
             fallback = FallbackTexts(texts, is_for_people=False, raises_over_limit=count > 1)
             try:

@@ -81,9 +81,14 @@ def steps_of(work: Callable[[], T]) -> Generator[None, None, T]:
 
 @types.coroutine
 def with_pauses(
-    coroutine: Coroutine[Any, Any, T], pause: Callable[[], Awaitable[None]]
+    coroutine: Coroutine[Any, Any, T],
+    pause: Callable[[], Awaitable[None]],
+    on_wait: Callable[[], None] | None = None,
 ) -> Generator[Any, Any, T]:
-    """Await a coroutine, and await ``pause`` at each pause point of the functions that it calls."""
+    """Await a coroutine, and await ``pause`` at each pause point of the functions that it calls.
+
+    ``on_wait`` is called whenever the coroutine itself waits for something.
+    """
     steps = steps_of(partial(_advanced, coroutine.send, None))
     while True:
         try:
@@ -99,6 +104,8 @@ def with_pauses(
             has_ended, outcome = end.value
         if has_ended:
             return cast("T", outcome)
+        if on_wait is not None:
+            on_wait()
         try:
             steps = steps_of(partial(_advanced, coroutine.send, (yield outcome)))
         except BaseException as error:  # noqa: BLE001 - it is raised again in the coroutine

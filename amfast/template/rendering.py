@@ -10,7 +10,7 @@ from functools import cached_property
 from typing import Final
 
 from amfast.config.template_marks import TEMPLATE_MARK
-from amfast.memory.budget import MemoryBudget
+from amfast.memory.messages import MessageTurns
 from amfast.model.errors import drop_frames
 from amfast.template import builtin, functions, gotime, quoting, templates, values
 from amfast.template.data import Data
@@ -69,8 +69,8 @@ class Renderer:
         The ``built_in`` ones come first. If there are no others, they are parsed when the first text is rendered.
         """
         self.now = now
-        self.memory: MemoryBudget | None = None
-        """Large messages claim their memory here."""
+        self.turns: MessageTurns | None = None
+        """Large messages take their turn and their memory here."""
         self.fixed: dict[str, str] = {"": ""}
         """This caches the output of texts that do not depend on the data, as many default ones do not."""
         self._sources = (*built_in, *sources)

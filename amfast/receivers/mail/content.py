@@ -82,9 +82,16 @@ class Content:
     def _of_all(self) -> tuple[int, bytes]:
         """Render the message with all alerts that its templates can take, and return their number with it."""
         parts = self._parts(self._fallback)
-        if self.errors and self._total > (count := self._texts.affordable_alerts(SHORTENED_ALERTS)):
-            return count, self._of_first(count)
+        if self.errors:
+            count = self._texts.affordable_alerts(min(self._total, SHORTENED_ALERTS), self._errors_with)
+            if count < self._total:
+                return count, self._of_first(count)
         return self._total, self._encoded(parts) if parts else self._truncated(DEFAULT_BYTES_MAX)
+
+    def _errors_with(self, count: int) -> list[str]:
+        fallback = FallbackTexts(self._texts_of_first(count))
+        self._parts(fallback)
+        return fallback.errors
 
     def _of_first(self, count: int) -> bytes:
         """Render some alerts. The note about the others comes first, because mail programs clip long mails."""

@@ -28,9 +28,12 @@ FAILED_FLUSHES = "alertmanager_notifications_failed_total"
 
 
 class Measured(NodeProcess):
-    def __init__(self, folder, group_by, url=DOWN, wait="1h", interval="1h", **http_config):
+    def __init__(self, folder, group_by, url=DOWN, wait="1h", interval="1h", hooks=1, **http_config):
         route = {"receiver": "chat", "group_by": [group_by], "group_wait": wait, "group_interval": interval}
-        receiver = {"name": "chat", "webhook_configs": [{"url": url, "http_config": http_config}]}
+        receiver = {
+            "name": "chat",
+            "webhook_configs": [{"url": f"{url}{hook}", "http_config": http_config} for hook in range(hooks)],
+        }
         config = json.dumps({"route": route, "receivers": [receiver]})
         super().__init__(folder, "--memory.limit=0", "--history.size=0", config=config)
 
@@ -119,15 +122,16 @@ def test_an_alerts_part_of_a_flush_that_succeeds(tmp_path, unflushed_bytes):
     assert_covers(estimates.ALERT_BYTES / 2, added / 60_000)
 
 
-def test_an_alerts_part_of_a_flush_that_retries_while_its_group_changes(tmp_path, unflushed_bytes):
-    with Measured(tmp_path, "alertname", wait="2s", interval="3s") as node:
+@pytest.mark.parametrize("hooks", [1, 4])
+def test_an_alerts_part_of_a_flush_that_retries_while_its_group_changes(tmp_path, unflushed_bytes, hooks):
+    with Measured(tmp_path, "alertname", wait="2s", interval="3s", hooks=hooks) as node:
         node.post(range(60_000))
         for number in range(3):
             attempts = node.metric(FAILED_FLUSHES)
             node.post(range(number, number + 1), endsAt="2001-01-01T00:00:00Z")
             wait_until(lambda before=attempts: node.metric(FAILED_FLUSHES) > before)
         added = node.peak_bytes() - unflushed_bytes("alertname", 60_000)
-    assert_covers(estimates.ALERT_BYTES, added / 60_000)
+    assert_covers(estimates.ALERT_BYTES * (1 + hooks) / 2, added / 60_000)
 
 
 def test_a_connection_with_tls(tmp_path):

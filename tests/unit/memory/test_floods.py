@@ -397,6 +397,17 @@ def test_another_alert_in_a_group_of_the_flood_does_not_wait_with_it(machines, g
         assert len(messages(nodes, "page")) == groups
 
 
+def test_flushes_that_wait_for_a_dead_chat_count_as_measured_and_hold_up_no_other_while_memory_is_free(
+    machines,
+):
+    machines.limit_bytes = 48 * MIB
+    with with_pager_and_dead_chat("...") as nodes:
+        nodes.receivers["chat"].mode = "refuses"
+        flood(nodes, lambda number: {"alertname": f"Rule{number % 20}", "host": f"{number}"}, range(1800))
+        nodes.pass_s(15)
+        assert len(messages(nodes, "page")) == 1800
+
+
 def test_far_from_the_limit_the_guard_looks_at_no_group(machines, monkeypatch):
     machines.limit_bytes = 8000 * MIB
     monkeypatch.delattr(GroupCosts, "survey")
