@@ -5,7 +5,7 @@ stands open while all groups could flush at once. Otherwise a small group waits 
 
 * its flush does not fit above ``FLOOD_LINE``, beside those that are under way;
 * all its alerts are part of a flood: their accounts have had their share of the reserve, or have groups that wait;
-* its route has ``FEW_FLUSHES`` under way.
+* its route has ``FEW_FLUSHES`` under way, or as many alerts in groups of its size.
 
 It is flushed as soon as others have ended, with the alerts as they are then.
 """
@@ -100,7 +100,7 @@ class FlushGate:
         return self._passed_bytes + self.flush_bytes(group.rows.receiver, len(group.rows)) <= self.room_bytes
 
     def _has_turn(self, group: GatedGroup) -> bool:
-        return self._fits(group) or self._passed_on_route[group.route] < FEW_FLUSHES
+        return self._fits(group) or self._passed_on_route[group.route] * len(group.rows) < FEW_FLUSHES
 
     def _pass_or_queue(self, group: GatedGroup) -> Hashable | None:
         """Charge a flush to the first of its alerts that may have it, or else return the queue in which it waits."""

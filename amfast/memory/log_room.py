@@ -15,7 +15,7 @@ from typing import Final, TypeAlias
 
 from amfast._ext.codec.log_records import LogRecord
 from amfast._ext.codec.pb import EntryFields
-from amfast.memory import FEW_ENTRIES, FLOOD_LINE, WATCH_LINE
+from amfast.memory import FEW_ENTRIES, FLOOD_LINE, MARGIN, WATCH_LINE
 from amfast.memory.budget import MemoryBudget
 from amfast.memory.estimates import ENTRY_BYTES, HASH_BYTES
 
@@ -43,7 +43,7 @@ class LogRoom:
         self.refused = 0
         self._on_trial: deque[tuple[_Key, int]] = deque()
         """The latest single updates that found no room, with their sizes. Their alerts may be about to come."""
-        self._on_trial_bytes = 0
+        self.on_trial_bytes = 0
 
     def keep_within(self, budget: MemoryBudget, count_alerts: Callable[[bytes], int]) -> None:
         """``count_alerts`` says how many alerts the node has in the group of a key."""
@@ -65,7 +65,7 @@ class LogRoom:
 
     def sieve(self) -> Callable[[bytes, str], bool] | None:
         """What says of a new entry that it need not be decoded, as a peer with a million would not wait for that."""
-        if self._budget is None or not self.refused or self._others_bytes(self._budget) > 2 * ENTRY_BYTES:
+        if self._budget is None or self._others_bytes(self._budget) > 2 * ENTRY_BYTES:
             return None
         crowded = self.crowded()
 
@@ -87,6 +87,8 @@ class LogRoom:
         """Leave out the entries that find no room. The others have to be stored at once."""
         if (budget := self._budget) is None:
             return entries
+        if len(entries) == 1 and self.sizes.total() < MARGIN * budget.free_bytes:
+            return entries  # Far from the limit, gossip pays for no measurement.
         admitted = []
         added: dict[str, int] = {}
         spare_bytes = None
@@ -104,7 +106,7 @@ class LogRoom:
                     spare_bytes -= size
                 elif len(entries) == 1 and old is None and size < _FEW_BYTES and not are_saved:
                     self._on_trial.append((entry[:4], size))
-                    self._on_trial_bytes += size
+                    self.on_trial_bytes += size
                 else:
                     self.refused += 1
                     continue
@@ -114,9 +116,9 @@ class LogRoom:
 
     def unclaimed(self) -> Iterator[_Key]:
         """Yield the keys of the entries on trial that have to make way, because no alert has come for them."""
-        while self._on_trial_bytes > _FEW_BYTES:
+        while self.on_trial_bytes > _FEW_BYTES:
             key, size = self._on_trial.popleft()
-            self._on_trial_bytes -= size
+            self.on_trial_bytes -= size
             if not self._count_alerts(key[0]):
                 self.refused += 1
                 yield key

@@ -471,14 +471,14 @@ class NotificationLog:
 
         Raises ValueError, with nothing merged, for data that does not decode.
         """
-        unknown = without_known(data, self._logged, self.room.sieve())
+        unknown = without_known(data, self._logged, self.room.sieve() if self.room.refused else None)
         if not unknown:
             return 0
         entries = decode_entries(unknown)
         if self.audiences is not None:
             entries = list(map(self.audiences.filed, entries))
         changed = self._take(self.room.admitted(entries, self._logged.get))
-        for key in self.room.unclaimed():
+        for key in self.room.unclaimed() if self.room.on_trial_bytes else ():
             if self._logged.get(key) is not None:
                 self._forget_entry(key)
         return changed

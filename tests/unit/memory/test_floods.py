@@ -450,7 +450,7 @@ def test_a_flood_whose_alerts_come_and_go_leaves_no_log_that_fills_the_node(mach
         assert nodes.nodes[0].app.nflog.count_entries() < 15_000
 
 
-@pytest.mark.parametrize(("limit_mib", "is_whole"), [(1000, True), (64, False)])
+@pytest.mark.parametrize(("limit_mib", "is_whole"), [(1000, True), (96, False)])
 def test_a_payload_lists_all_alerts_if_it_can_and_takes_no_room_from_them(machines, limit_mib, is_whole):
     machines.limit_bytes = limit_mib * MIB
     payload = {"alerts": "{{ .Alerts | toJson }}", "groupKey": "all", "notification_reason": "new"}
