@@ -15,7 +15,7 @@ from amfast.config.load import load
 from amfast.config.types import Config
 from amfast.history.worker import Worker
 from amfast.matching.matcher import MatcherMode
-from amfast.memory.limit import Memory
+from amfast.memory.limit import KernelMemory
 from amfast.model.dataclass import dataclass
 from amfast.receivers.mail.client import MailClient
 from amfast.runtime.disk_threads import IN_THREAD
@@ -57,7 +57,7 @@ class Environment:
     """This function starts the thread for the history's database, which needs real files. None disables the history."""
     may_block: bool = False
     """Whether a flush holds the event loop for a long search. Virtual time would not wait for a thread."""
-    memory: Memory | None = None
+    memory: KernelMemory | None = None
     """The node keeps within the limit of this. With None it knows no limit, so that a replay is the same anywhere."""
     protect_loop: Callable[[], None] = lambda: None
     """The node calls this once it has read the files without which it cannot start (``runtime/named_files.py``)."""

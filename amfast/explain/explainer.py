@@ -43,9 +43,8 @@ from amfast.explain.wording import ARRIVAL_NS, UNANSWERED
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.search_thread import SearchThread
-from amfast.memory.budget import MemoryBudget
+from amfast.memory.budget import MemoryBudget, room_bytes
 from amfast.memory.estimates import FORECAST_ALERT_BYTES
-from amfast.memory.requests import room_bytes
 from amfast.model.alert import NEVER_NS
 from amfast.model.cluster_health import Flood
 from amfast.model.dataclass import dataclass

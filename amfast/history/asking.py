@@ -13,9 +13,8 @@ from amfast.history.extent import coverage_of, extent_in
 from amfast.history.history import History
 from amfast.history.lookups import Measure, request_for
 from amfast.history.query import Counting, HistoryQuery, NoHistory
-from amfast.memory.budget import MemoryBudget
+from amfast.memory.budget import MemoryBudget, answer_bytes
 from amfast.memory.estimates import ANSWER_COPIES
-from amfast.memory.requests import answer_bytes
 from amfast.model.members import NONSENSE, NOT_UNDERSTOOD, Members, Unasked, coverage
 from amfast.model.span import Span
 

@@ -120,28 +120,27 @@ class Admission:
         self._taken_bytes, self._measured_at_bytes = 0, table.parsed_bytes
         if self._calm_bytes() < 0 and self._unsurveyed_bytes > budget.part(MARGIN) * self._is_watching:
             self._survey()
-        needs = self._needs
-        # Flushes seldom take their estimate, and may then go down to HELD_LINE.
-        alerts_bytes = max(needs.alerts_bytes - budget.part(FLOOD_LINE - HELD_LINE), 0)
-        promised_bytes = needs.lasting_bytes + alerts_bytes + self._unsurveyed_bytes
-        reusable_bytes = budget.memory.reusable_bytes(budget.own_bytes) if budget.memory else 0
-        # Only Python's objects can reuse that memory, so HELD_LINE has to be free without it.
-        usable_bytes = budget.free_bytes + min(
-            reusable_bytes, promised_bytes + budget.part(FLOOD_LINE - HELD_LINE)
-        )
-        self._spare_bytes = usable_bytes - promised_bytes - budget.part(FLOOD_LINE)
-        budget.promised_bytes = max(alerts_bytes - reusable_bytes, 0)
-        if self.groups is not None:
-            self.groups.gate.room_bytes = (
-                self._spare_bytes + needs.lasting_bytes + max(alerts_bytes - needs.large_bytes, 0)
-            )
-            self.groups.gate.is_open = (
-                needs.small_bytes + budget.part(WATCH_LINE - FLOOD_LINE) < self._spare_bytes
-            )
+        self._divide()
         if self._spare_bytes < budget.part(MARGIN):
             self.on_short()
         # The accounts are closed only above the line at which they were opened, or they would be lost in a dip.
         self._watch(self._spare_bytes < budget.part(WATCH_LINE - FLOOD_LINE + MARGIN * self._is_watching))
+
+    def _divide(self) -> None:
+        """Work out what of the free memory is spare for new alerts, for work, and for the flushes at the gate."""
+        budget, needs, dip_bytes = self._budget, self._needs, self._budget.part(FLOOD_LINE - HELD_LINE)
+        alerts_bytes = max(needs.alerts_bytes - dip_bytes, 0)
+        promised_bytes = needs.lasting_bytes + alerts_bytes + self._unsurveyed_bytes
+        # Only Python's objects can reuse what it has kept, so HELD_LINE has to be free without that.
+        reusable_bytes = budget.memory.reusable_bytes(budget.own_bytes) if budget.memory else 0
+        usable_bytes = budget.free_bytes + min(reusable_bytes, promised_bytes + dip_bytes)
+        spare_bytes = self._spare_bytes = usable_bytes - promised_bytes - budget.part(FLOOD_LINE)
+        budget.promised_bytes = max(alerts_bytes - reusable_bytes, 0)
+        if self.groups is not None:
+            # Small groups may use all that is promised, except to the flushes of large ones.
+            gate = self.groups.gate
+            gate.room_bytes = spare_bytes + needs.lasting_bytes + max(alerts_bytes - needs.large_bytes, 0)
+            gate.is_open = needs.small_bytes + budget.part(WATCH_LINE - FLOOD_LINE) < spare_bytes
 
     def _calm_bytes(self) -> int:
         """By how much the memory is above ``WATCH_LINE``, even if all groups flush at once."""

@@ -6,17 +6,28 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Final
 
-from amfast.memory import CLAIM_S, LAST_LINE, LIMIT_HOLDS_S
-from amfast.memory.limit import Memory, MemoryLimit
+from amfast.memory import CLAIM_S, LAST_LINE, LEAST_BYTES, LIMIT_HOLDS_S
+from amfast.memory.estimates import ANSWER_COPIES
+from amfast.memory.limit import KernelMemory, MemoryLimit
 from amfast.runtime.clock import Clock
 
 _NO_LIMIT: Final = MemoryLimit(1 << 62, 0, "")
 
 
+def room_bytes(granted_bytes: int) -> int:
+    """What a request of the API may hold with a claim that was granted so much."""
+    return max(granted_bytes, LEAST_BYTES)
+
+
+def answer_bytes(granted_bytes: int) -> int:
+    """The size at which its answer has to end, unless that is streamed."""
+    return room_bytes(granted_bytes) // ANSWER_COPIES
+
+
 class MemoryBudget:
     """The latest measurement of the node's memory. Without ``memory`` there is no limit, as in a replay."""
 
-    def __init__(self, memory: Memory | None, clock: Clock) -> None:
+    def __init__(self, memory: KernelMemory | None, clock: Clock) -> None:
         self.memory = memory
         self._clock = clock
         self._limit_until_us: int | None = None

@@ -12,7 +12,7 @@ import re
 import sys
 from collections.abc import Iterator
 from pathlib import Path, PurePosixPath
-from typing import Final, Protocol
+from typing import Final
 
 from amfast.memory.estimates import OBJECT_BYTES
 from amfast.model.named_tuple import NamedTuple
@@ -50,25 +50,6 @@ class MemoryLimit(NamedTuple):
         return self.limit_bytes - self.others_bytes
 
 
-class Memory(Protocol):
-    """The memory of the machine, as one process sees it."""
-
-    def own_bytes(self) -> int:
-        """What this process takes now; 0 if that cannot be measured. Asking costs some microseconds."""
-        ...
-
-    def reusable_bytes(self, own_bytes: int, /) -> int:
-        """A low estimate of how much of ``own_bytes`` is free for Python's objects.
-
-        Python returns memory only in whole arenas, and after a flood a few objects are left in each.
-        """
-        ...
-
-    def limit(self) -> MemoryLimit | None:
-        """The limit that leaves this process the least; None if none is known. Asking reads several files."""
-        ...
-
-
 class KernelMemory:
     """Reads ``/proc`` and the cgroup's files below ``root``. It takes what it cannot read for absent."""
 
@@ -84,11 +65,13 @@ class KernelMemory:
         self._fixed_limits = [limit for limit in fixed if limit.limit_bytes]
 
     def own_bytes(self) -> int:
+        """What this process takes now; 0 if that cannot be measured. Asking costs some microseconds."""
         # Of the resident pages, those of files are taken away. gVisor names none of those, which errs on the safe side.
         pages = re.match(rf"\d+ {_NUMBER} {_NUMBER}", _text_of(self._statm))
         return (int(pages[1]) - int(pages[2])) * mmap.PAGESIZE if pages else 0
 
     def reusable_bytes(self, own_bytes: int) -> int:
+        """A low estimate of how much of ``own_bytes`` is free for objects, as Python returns only whole arenas."""
         blocks = sys.getallocatedblocks()
         self._least_own_since = min(self._least_own_since, own_bytes)
         returned_bytes = self._own_at_most_blocks - self._least_own_since
@@ -98,6 +81,7 @@ class KernelMemory:
         return max(reusable_bytes, 0)
 
     def limit(self) -> MemoryLimit | None:
+        """The limit that leaves this process the least; None if none is known. Asking reads several files."""
         if not (own_bytes := self.own_bytes()):
             return None
         limits = (*self._cgroup_limits(own_bytes), *self._fixed_limits)

@@ -9,8 +9,8 @@ above ``WATCH_LINE``. Doing without one can cost a duplicate, but never the noti
 
 from __future__ import annotations
 
-from collections import Counter, deque
-from collections.abc import Callable, Iterator
+from collections import Counter
+from collections.abc import Callable
 from typing import Final, TypeAlias
 
 from amfast._ext.codec.log_records import LogRecord
@@ -41,9 +41,6 @@ class LogRoom:
         self.sizes: Counter[str] = Counter()
         """The bytes by receiver."""
         self.refused = 0
-        self._on_trial: deque[tuple[_Key, int]] = deque()
-        """The latest single updates that found no room, with their sizes. Their alerts may be about to come."""
-        self.on_trial_bytes = 0
 
     def keep_within(self, budget: MemoryBudget, count_alerts: Callable[[bytes], int]) -> None:
         """``count_alerts`` says how many alerts the node has in the group of a key."""
@@ -104,24 +101,12 @@ class LogRoom:
                     spare_bytes = self._saved_bytes(budget) if are_saved else self._others_bytes(budget)
                 if size <= spare_bytes or self._is_needed(entry, size + sum(added.values()), size, budget):
                     spare_bytes -= size
-                elif len(entries) == 1 and old is None and size < _FEW_BYTES and not are_saved:
-                    self._on_trial.append((entry[:4], size))
-                    self.on_trial_bytes += size
                 else:
                     self.refused += 1
                     continue
             added[entry.receiver] = added.get(entry.receiver, 0) + size
             admitted.append(entry)
         return admitted
-
-    def unclaimed(self) -> Iterator[_Key]:
-        """Yield the keys of the entries on trial that have to make way, because no alert has come for them."""
-        while self.on_trial_bytes > _FEW_BYTES:
-            key, size = self._on_trial.popleft()
-            self.on_trial_bytes -= size
-            if not self._count_alerts(key[0]):
-                self.refused += 1
-                yield key
 
     def takes_records(self, size: int) -> bool:
         """Whether long records of this size may even be decoded."""

@@ -18,9 +18,8 @@ from amfast._ext.listing.worst_alerts import WorstAlerts
 from amfast._ext.messages.message import json_labels, json_text
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.group import Group
-from amfast.memory.budget import MemoryBudget
+from amfast.memory.budget import MemoryBudget, answer_bytes, room_bytes
 from amfast.memory.estimates import SPOT_BYTES
-from amfast.memory.requests import answer_bytes, room_bytes
 from amfast.model.json_text import encode_for_html
 from amfast.model.named_tuple import NamedTuple
 from amfast.model.severity import rank_of

@@ -7,8 +7,7 @@ import zlib
 from collections import deque
 from collections.abc import Callable, Generator, Iterator
 
-from amfast.memory.budget import MemoryBudget
-from amfast.memory.requests import room_bytes
+from amfast.memory.budget import MemoryBudget, room_bytes
 from amfast.runtime.clock import Clock
 from amfast.web.message import Part
 

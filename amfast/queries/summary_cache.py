@@ -8,8 +8,7 @@ from dataclasses import field
 from typing import Final
 
 from amfast._ext.listing.alert_states import Passing
-from amfast.memory.budget import MemoryBudget
-from amfast.memory.requests import answer_bytes
+from amfast.memory.budget import MemoryBudget, answer_bytes
 from amfast.model.dataclass import dataclass
 from amfast.runtime.clock import Clock
 

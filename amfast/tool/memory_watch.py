@@ -13,7 +13,7 @@ import threading
 import time
 from typing import Final
 
-from amfast.memory.limit import OF_CGROUP, Memory
+from amfast.memory.limit import OF_CGROUP, KernelMemory
 
 SMALL_BYTES: Final = 32 << 20
 """A command that needs less than this always runs, as do `cluster` and `silence add`. A node needs more."""
@@ -22,14 +22,14 @@ SHARE: Final = 2 / 3
 _POLL_S: Final = 0.02
 
 
-def watch_memory(memory: Memory, name: str) -> None:
+def watch_memory(memory: KernelMemory, name: str) -> None:
     """Begin to watch, if the tool's cgroup has a limit and a process that may be a node."""
     limit = memory.limit()
     if limit is not None and limit.source == OF_CGROUP and limit.others_bytes > SMALL_BYTES:
         threading.Thread(target=_watch, args=(memory, name), daemon=True).start()
 
 
-def _watch(memory: Memory, name: str) -> None:
+def _watch(memory: KernelMemory, name: str) -> None:
     most_bytes = SMALL_BYTES
     while True:
         time.sleep(_POLL_S)

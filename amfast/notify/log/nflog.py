@@ -477,11 +477,7 @@ class NotificationLog:
         entries = decode_entries(unknown)
         if self.audiences is not None:
             entries = list(map(self.audiences.filed, entries))
-        changed = self._take(self.room.admitted(entries, self._logged.get))
-        for key in self.room.unclaimed() if self.room.on_trial_bytes else ():
-            if self._logged.get(key) is not None:
-                self._forget_entry(key)
-        return changed
+        return self._take(self.room.admitted(entries, self._logged.get))
 
     def _take(self, entries: Iterable[EntryFields]) -> int:
         """Take over the entries that are newer than the stored ones; returns how many."""

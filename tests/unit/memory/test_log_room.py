@@ -77,18 +77,6 @@ def test_a_full_node_does_without_an_entry_that_lists_far_more_than_its_group_ha
         assert not log.peek(key("/1"))
 
 
-def test_an_entry_that_comes_just_before_its_alert_stays_and_those_without_alerts_make_way():
-    with Nodes(CONFIG, 1, "chat") as nodes:
-        log = log_after_a_peers_flood(nodes)
-        before = log.count_entries()
-        gossip(nodes, entry("/early"))
-        nodes.post({"alertname": "Down", "path": "/early"})
-        for number in range(5000):
-            gossip(nodes, entry(f"/never/{number}"))
-        assert log.peek(key("/early"))
-        assert log.count_entries() < before + 2100
-
-
 def test_a_full_node_with_a_peers_flood_in_its_log_repeats_nothing_after_a_restart(machines):
     machines.limit_bytes = 40 * MIB
     with Nodes(CONFIG, 1, "chat") as nodes:

@@ -13,9 +13,8 @@ from typing import Final
 import pytest
 
 from amfast.memory import LEAST_BYTES
-from amfast.memory.budget import MemoryBudget
+from amfast.memory.budget import MemoryBudget, answer_bytes
 from amfast.memory.estimates import ANSWER_COPIES, FORECAST_ALERT_BYTES, SPOT_BYTES
-from amfast.memory.requests import answer_bytes
 from amfast.queries.open_lists import OpenLists
 from tests.support.nodes import Nodes
 from tests.support.virtual import VirtualClock, run_virtual
