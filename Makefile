@@ -4,11 +4,11 @@ VENV_PYTHON := .venv/bin/python
 # Cython keeps the C that it has made, for `make wheel` and for a return to another branch.
 export CYTHON_CACHE_DIR := $(CURDIR)/build/cython
 
-.PHONY: setup setup-tests build lint types page lowest newest bytecode test-bytecode check test test-rest test-all durations cluster docs bench soak guest wheel dist constraints clean
+.PHONY: setup setup-tests build lint types page newest bytecode test-bytecode check test test-rest test-all durations cluster docs bench soak guest wheel dist constraints clean
 
 setup: .venv/ready
 
-.venv/ready: scripts/setup pyproject.toml constraints.txt
+.venv/ready: scripts/setup .python-version pyproject.toml constraints.txt
 	scripts/setup
 	touch $@
 
@@ -35,10 +35,6 @@ scripts/page/node_modules/ready: scripts/page/package-lock.json | setup-tests
 	npm --prefix scripts/page ci --silent --no-audit --no-fund
 	touch $@
 
-# What uses libraries, with the lowest versions that pyproject.toml allows.
-lowest: build
-	scripts/lowest
-
 # The quick tests with the newest Python and libraries, or `make newest ARGS='tests/unit/web'`.
 newest: setup-tests build
 	scripts/newest $(or $(ARGS),-n 4 --dist loadfile --no-loadscope-reorder --tier=quick)
@@ -64,8 +60,7 @@ test: setup-tests lint bytecode
 
 check: test
 
-test-rest: setup-tests bytecode
-	$(SIDE_BY_SIDE) lowest page
+test-rest: setup-tests bytecode page
 	$(PYTEST) --tier=rest
 
 test-all: test
@@ -108,7 +103,7 @@ PACKED := $(shell find amfast packaging -type f -not -name '*.pyc' -not -name '*
 dist/sha256sums.txt: $(PACKED) setup.py pyproject.toml constraints.txt scripts/dist scripts/wheels | setup
 	scripts/dist
 
-# For the Python of .venv, or `make wheel PYTHONS='python3.12 python3.13'`.
+# For the Python of .venv, or `make wheel PYTHONS='python3.14 python3.15'`.
 wheel: setup
 	scripts/wheels $(PYTHONS)
 

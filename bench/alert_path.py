@@ -60,7 +60,7 @@ def start_bare(machine: Machine) -> list[Node]:
     program = machine.folder / "http_echo"
     port = free_port()
     source = Path(__file__).with_name("http_echo.c")
-    subprocess.run([compiler, "-O2", "-o", program, source], check=True, timeout=60)
+    subprocess.run([compiler, "-std=gnu23", "-O2", "-o", program, source], check=True, timeout=60)
     pid = machine.start([str(program), str(port)], SERVER_CORE)
     wait_for(lambda: not machine.runs(pid) or listens(port), 10.0)
     return [Node(BARE, pid, port, 0)]

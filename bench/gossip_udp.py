@@ -43,7 +43,7 @@ class Bench:
         self.program = str(machine.folder / "load")
         source = Path(__file__).with_name("gossip_load.c")
         compiler = shutil.which("cc") or "gcc"
-        subprocess.run([compiler, "-O2", "-o", self.program, str(source)], check=True)
+        subprocess.run([compiler, "-std=gnu23", "-O2", "-o", self.program, str(source)], check=True)
         echo_port = free_port()
         self.under_test: dict[str, tuple[int, int, str]] = {
             "system calls": (

@@ -18,7 +18,9 @@ jobs:
     steps:
     - uses: actions/checkout@v7
       with: {fetch-depth: 0, persist-credentials: false}
-    - run: AMFAST_BUILD=none pipx run --spec "$(grep ^build== constraints.txt)" build --sdist
+    - uses: actions/setup-python@v6
+      with: {python-version-file: .python-version}
+    - run: AMFAST_BUILD=none pipx run --python python --spec "$(grep ^build== constraints.txt)" build --sdist
     - uses: actions/upload-artifact@v7
       with: {name: sources, path: dist/, if-no-files-found: error}
 
@@ -26,7 +28,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        python: [cp311, cp312, cp313, cp314, cp315]
+        python: [cp314, cp315]
         machine: [x86_64, aarch64]
     runs-on: ${{ matrix.machine == 'aarch64' && 'ubuntu-24.04-arm' || 'ubuntu-24.04' }}
     steps:
@@ -50,7 +52,7 @@ jobs:
     - uses: mamba-org/setup-micromamba@v3
       with: {micromamba-version: 2.9.0-0}
     - name: Make the archive and the Debian package
-      run: scripts/dist dist/amfast-*-cp313-*x86_64.whl
+      run: scripts/dist dist/amfast-*-cp314-*x86_64.whl
     - name: Install the Debian package, and see its service answer
       run: |
         sudo apt-get install --yes ./dist/*.deb

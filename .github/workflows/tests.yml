@@ -25,7 +25,9 @@ jobs:
     - uses: actions/checkout@v7
       with: {fetch-depth: 0, persist-credentials: false}
     - uses: actions/setup-go@v7
-      with: {go-version: 1.26.8, cache: false}
+      with: {go-version: 1.27.5, cache: false}
+    - uses: actions/setup-node@v6
+      with: {node-version: 26}
     - uses: mamba-org/setup-micromamba@v3
       with: {micromamba-version: 2.9.0-0}
     - run: git config --global --add safe.directory "$PWD" && .ci/run

@@ -304,7 +304,9 @@ def decode_report(data: bytes) -> Report:
         appended: list[Any] = [
             *map(_appended_texts, values[_FIRST_FIELDS : _FIRST_FIELDS + _APPENDED_FIELDS])
         ]
-        appended += map(_appended_rows, values[_FIRST_FIELDS + _APPENDED_FIELDS :], _ROW_READERS)
+        appended += map(
+            _appended_rows, values[_FIRST_FIELDS + _APPENDED_FIELDS :], _ROW_READERS, strict=False
+        )
         return Report(
             version,
             config_hash,
@@ -318,7 +320,7 @@ def decode_report(data: bytes) -> Report:
             tuple((name, why) for name, why in (_row(row, str, str) for row in unshared)),
             *appended,
         )
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise ValueError(_UNREADABLE) from None
 
 

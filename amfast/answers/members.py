@@ -12,8 +12,6 @@ from amfast.cluster.peer import Peer
 from amfast.cluster.questions import (
     BYTES,
     OTHER_PROGRAM,
-    Answered,
-    Asked,
     Form,
     Question,
     Refusal,
@@ -43,7 +41,9 @@ _PRIVATE: Final = (
 _OTHER_PROGRAM: Final = f"{OTHER_PROGRAM}, of which only notifications are known"
 
 
-def private(kind: str, request: Form[Asked], answer: Form[Answered]) -> Question[Asked, Answered]:
+def private[Asked, Answered](
+    kind: str, request: Form[Asked], answer: Form[Answered]
+) -> Question[Asked, Answered]:
     """Declare a question whose answer goes into a response of the API, and so needs the same protection."""
     return Question(kind, TIMEOUT_S, request, answer, Topic.RECORDS)
 
@@ -100,7 +100,7 @@ class ClusterMembers:
         answers, unasked = await self.ask_each(private(kind, BYTES, BYTES), requests)
         return {**answers, **{member.node: member for member in unasked}}
 
-    async def ask_each(
+    async def ask_each[Asked, Answered](
         self, question: Question[Asked, Answered], requests: Mapping[str, Asked]
     ) -> tuple[dict[str, Answered], list[Unasked]]:
         """Send each node its request, side by side. Returns the answers, and the nodes that have given none."""
@@ -120,13 +120,15 @@ class ClusterMembers:
         await asyncio.gather(*(ask(node) for node in requests if node in members))
         return {node: answers[node] for node in requests if node in answers}, unasked
 
-    def serve(
+    def serve[Asked, Answered](
         self, question: Question[Asked, Answered], answer: Callable[[Asked], Awaitable[Answered]]
     ) -> None:
         """Answer a question of the other members."""
         self._peer.questions.serve(question, partial(self._answer, answer))
 
-    async def _answer(self, answer: Callable[[Asked], Awaitable[Answered]], request: Asked) -> Answered:
+    async def _answer[Asked, Answered](
+        self, answer: Callable[[Asked], Awaitable[Answered]], request: Asked
+    ) -> Answered:
         try:
             return await answer(request)
         except NoHistory as error:

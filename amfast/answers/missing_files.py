@@ -160,5 +160,5 @@ def _flaw(path: str, *, may_be_empty: bool) -> str:
         with file.open("rb") as opened:
             is_usable = may_be_empty or bool(opened.read(_READ_BYTES).strip())
             return "" if is_usable else "is empty"
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return "is missing or cannot be read"

@@ -39,7 +39,7 @@ def signed_assertion(config: OAuth2, key: str, *, now_s: int, number: str) -> st
     algorithm = config.signature_algorithm or "RS256"
     try:
         private = serialization.load_pem_private_key(key.encode(), None)
-    except (ValueError, TypeError, UnsupportedAlgorithm):
+    except ValueError, TypeError, UnsupportedAlgorithm:
         private = None
     if not isinstance(private, rsa.RSAPrivateKey):
         raise HttpError(
@@ -73,7 +73,7 @@ def _json(value: object) -> bytes:
         return json.dumps(
             value, sort_keys=True, separators=(",", ":"), allow_nan=False, default=dict
         ).encode()
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         raise HttpError("the claims cannot be written as JSON", retry=False, suspect="oauth2") from None
 
 

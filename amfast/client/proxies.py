@@ -10,7 +10,7 @@ import ipaddress
 import re
 from collections.abc import Mapping
 from functools import lru_cache
-from typing import Final, TypeAlias
+from typing import Final
 from urllib.parse import urlsplit
 
 from amfast.client.errors import HttpError
@@ -26,7 +26,7 @@ _WITH_HOST = lazy_regex(r"([A-Za-z][A-Za-z0-9+\-.]*)://[^/?#]")
 _CIDR = lazy_regex(r"[0-9a-f.:]+/[0-9]{1,3}", re.ASCII)
 _HOST_PORT = lazy_regex(r"(?:\[([^\[\]]*)\]|([^:\[\]]*)):([^:\[\]]*)")
 
-Address: TypeAlias = "ipaddress.IPv4Address | ipaddress.IPv6Address"
+type Address = "ipaddress.IPv4Address | ipaddress.IPv6Address"
 
 
 def proxy_for(config: HttpConfig, url: str, environment: Mapping[str, str]) -> str | None:

@@ -114,7 +114,9 @@ def _find(text: str, forms: Iterable[str]) -> Iterator[Span]:
         prefix = needle if is_address else needle[:_START_CHARS]
         start = text.find(prefix)
         while start >= 0:
-            end = start + sum(takewhile(bool, map(eq, needle, text[start : start + len(needle)])))
+            end = start + sum(
+                takewhile(bool, map(eq, needle, text[start : start + len(needle)], strict=False))
+            )
             if not (_WORD.fullmatch(needle) and (_is_in_word(text, start) or _is_in_word(text, end))):
                 yield start, end
             start = text.find(prefix, end)

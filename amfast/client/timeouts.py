@@ -23,7 +23,7 @@ class Timeouts:
         self.due_s = math.inf
         """The time at which the timer fires."""
         self.loop: asyncio.AbstractEventLoop | None = None
-        """The event loop of the timer, while that is set. Python 3.11 makes a system call to find the running loop."""
+        """The event loop of the timer, while that is set."""
         self._timer: asyncio.TimerHandle | None = None
 
     def close(self) -> None:

@@ -247,7 +247,7 @@ def token_of(answer: Answer, secrets: tuple[str, ...]) -> tuple[str, int]:
     refused = answer.status // 100 != 2  # noqa: PLR2004 - the 2xx answers
     try:
         reply = _read(answer)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         if not refused:
             raise HttpError(
                 "no token: the answer of the token server cannot be read", suspect="oauth2"

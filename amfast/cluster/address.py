@@ -33,7 +33,7 @@ def parse_ip(host: str) -> bytes | None:
     for family in (socket.AF_INET, socket.AF_INET6):
         try:
             return shortest(socket.inet_pton(family, host))
-        except (OSError, ValueError):
+        except OSError, ValueError:
             continue
     return None
 

@@ -60,7 +60,7 @@ class Exchanges:
         """Return whether a node with this name is at an address."""
         try:
             reply = await self._exchange(ip, port, self._node.core.ping_request(name, 0), timeout_s)
-        except (OSError, RemoteError):
+        except OSError, RemoteError:
             return False
         return reply.kind == "ack"
 

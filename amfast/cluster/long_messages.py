@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 from collections import deque
 from collections.abc import Callable, Generator, Iterator
-from typing import Final, TypeAlias
+from typing import Final
 
 from amfast._ext.gossip.swim import StreamMessage, StreamReader
 from amfast.memory.budget import MemoryBudget
@@ -63,7 +63,7 @@ class ArrivingState:
         return number
 
 
-Take: TypeAlias = Callable[[StreamMessage, ArrivingState], Generator[None, None, StreamMessage]]
+type Take = Callable[[StreamMessage, ArrivingState], Generator[None, None, StreamMessage]]
 """This deals with a long message in steps. It returns the message, with its state if that is needed whole."""
 
 

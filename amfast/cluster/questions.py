@@ -16,17 +16,13 @@ import struct
 from collections.abc import Awaitable, Callable
 from enum import Enum, StrEnum, auto
 from functools import partial
-from typing import Any, Final, Generic, TypeVar
+from typing import Any, Final
 
 from amfast.cluster.requests import RefusedError, RequestError, Requests, understands_requests
 from amfast.cluster.roster import LiveMember, Roster
 from amfast.model.dataclass import dataclass
 from amfast.model.members import NONSENSE, NOT_UNDERSTOOD
 from amfast.model.named_tuple import NamedTuple
-
-T = TypeVar("T")
-Asked = TypeVar("Asked")
-Answered = TypeVar("Answered")
 
 OTHER_PROGRAM: Final = "it is Alertmanager or an older amfast"
 _UNREADABLE: Final = (*NONSENSE, struct.error)
@@ -58,7 +54,7 @@ class Refusal(StrEnum):
 
 
 @dataclass(frozen=True)
-class Form(Generic[T]):
+class Form[T]:
     """How a value travels. ``read`` gets foreign bytes, and may raise whatever reading another shape raises."""
 
     write: Callable[[T], bytes]
@@ -69,13 +65,13 @@ NOTHING: Final[Form[None]] = Form(lambda _: b"", lambda _: None)
 BYTES: Final[Form[bytes]] = Form(bytes, bytes)
 
 
-def as_json(read: Callable[[Any], T], plain: Callable[[T], object] = lambda value: value) -> Form[T]:
+def as_json[T](read: Callable[[Any], T], plain: Callable[[T], object] = lambda value: value) -> Form[T]:
     """The form of a value that travels as JSON."""
     return Form(lambda value: json.dumps(plain(value)).encode(), lambda data: read(json.loads(data)))
 
 
 @dataclass(frozen=True)
-class Question(Generic[Asked, Answered]):
+class Question[Asked, Answered]:
     """A kind of request. Its name and its forms are part of the protocol (docs/development/gossip.md)."""
 
     kind: str
@@ -107,13 +103,13 @@ class Questions:
         self.refusal: Callable[[Topic, LiveMember], str] = lambda _topic, _member: "it is starting"
         """Says why a member gets no answer, or gives an empty text. It is set once the node has a configuration."""
 
-    def serve(
+    def serve[Asked, Answered](
         self, question: Question[Asked, Answered], answer: Callable[[Asked], Awaitable[Answered]]
     ) -> None:
         """Answer a question from now on. ``answer`` raises RequestError to refuse."""
         self._requests.handle(question.kind, partial(self._answer, question, answer))
 
-    async def ask(
+    async def ask[Asked, Answered](
         self, question: Question[Asked, Answered], name: str, request: Asked
     ) -> Answered | Unanswered:
         """Ask the member with a name."""
@@ -131,7 +127,7 @@ class Questions:
         except _UNREADABLE:
             return Unanswered(NOT_UNDERSTOOD)
 
-    async def ask_all(
+    async def ask_all[Asked, Answered](
         self, question: Question[Asked, Answered], request: Asked
     ) -> dict[str, Answered | Unanswered]:
         """Ask all other live members side by side. The answers are filed by their names."""
@@ -142,7 +138,7 @@ class Questions:
 
         return dict(await asyncio.gather(*(ask(member.name) for member in self._roster.others())))
 
-    async def _answer(
+    async def _answer[Asked, Answered](
         self,
         question: Question[Asked, Answered],
         answer: Callable[[Asked], Awaitable[Answered]],

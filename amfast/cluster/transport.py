@@ -51,7 +51,7 @@ class Sockets:
 
     def _bind_both(self, ip: bytes, port: int) -> int:
         self._tcp = bound_socket(socket.SOCK_STREAM, ip, port)
-        port = self._tcp.getsockname()[1]
+        port = int(self._tcp.getsockname()[1])
         self._udp = bound_socket(socket.SOCK_DGRAM, ip, port)
         self._tcp.listen(socket.SOMAXCONN)
         with suppress(OSError):  # A smaller buffer is slower, but works.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from types import MappingProxyType
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from amfast.config.cursor import pairs
 from amfast.config.emit import Key, Tree, natural_order
@@ -37,14 +37,11 @@ from amfast.matching.matcher import (
 )
 from amfast.matching.slips import slip_in_matcher, slip_in_syntax
 
-T = TypeVar("T")
-B = TypeVar("B", bound=Block)
-
 Pairs = tuple[tuple[str, str], ...]
 """A map of texts, in the order of the file."""
 
 
-class ListOf(Kind[tuple[T, ...]]):
+class ListOf[T](Kind[tuple[T, ...]]):
     """A list of values of one kind."""
 
     def __init__(self, item: Kind[T]) -> None:
@@ -70,7 +67,7 @@ class ListOf(Kind[tuple[T, ...]]):
         return self._item.shapes()
 
 
-def items(cursor: YamlCursor, kind: Kind[T]) -> list[tuple[YamlCursor, T]]:
+def items[T](cursor: YamlCursor, kind: Kind[T]) -> list[tuple[YamlCursor, T]]:
     """The items of a list, each with its cursor."""
     if not isinstance(cursor.node, Sequence):
         single = isinstance(cursor.node, Scalar) and isinstance(kind, Text)
@@ -102,7 +99,7 @@ class _NullableTexts(Kind["tuple[str, ...] | None"]):
         return {"type": "array", "items": TEXT.json_schema()}
 
 
-class MapOf(Kind[tuple[tuple[str, T], ...]]):
+class MapOf[T](Kind[tuple[tuple[str, T], ...]]):
     """A map from names to values of one kind, in the order of the file."""
 
     def __init__(self, item: Kind[T]) -> None:
@@ -244,7 +241,7 @@ def _matcher_of(node: Node) -> Matcher | None:
         return None
 
 
-class BlockOf(Kind[B]):
+class BlockOf[B: Block](Kind[B]):
     """A mapping with known keys. A function returns its class, because a block may contain blocks of its own kind.
 
     With ``based``, relative file names below it start from the folder of the configuration file.
@@ -277,7 +274,7 @@ class BlockOf(Kind[B]):
         return (shape_of(self._block()),)
 
 
-class ValueBlockOf(BlockOf[B]):
+class ValueBlockOf[B: Block](BlockOf[B]):
     """A block that is not printed if it is empty, and that a null empties."""
 
     null_is_absent = False

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import ssl
 from collections.abc import Callable, Mapping
-from typing import Final, TypeAlias
+from typing import Final
 
 from amfast.config import openssl
 from amfast.config.server_tls import ANY, ASKED, IF_GIVEN, Pair, Pem, ServerTls
 from amfast.model.errors import AmfastError
 from amfast.runtime.tls import PemError, server_context, show, speak, trust
 
-Texts: TypeAlias = Mapping[Pem, bytes]
+type Texts = Mapping[Pem, bytes]
 """The contents of certificates and keys."""
 
 VERSIONS: Final = {

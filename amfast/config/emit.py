@@ -5,16 +5,14 @@ from __future__ import annotations
 import decimal
 from collections.abc import Callable, Iterable
 from functools import cached_property
-from typing import Final, TypeAlias, TypeVar
+from typing import Final
 
 import yaml
 
 from amfast.config.scalars import reads_as_text
 
-T = TypeVar("T")
-
-Key: TypeAlias = "str | float | bool | None"
-Tree: TypeAlias = "Key | list[Tree] | Flow | dict[Key, Tree] | dict[str, Tree]"
+type Key = "str | float | bool | None"
+type Tree = "Key | list[Tree] | Flow | dict[Key, Tree] | dict[str, Tree]"
 """A value to print. Texts are quoted if necessary, other values are not."""
 
 _WIDTH: Final = 80
@@ -109,7 +107,7 @@ def _float(value: float) -> str:
     return f"{decimal.Decimal(repr(value)).normalize():f}"
 
 
-def natural_order(pairs: Iterable[tuple[Key, T]]) -> list[tuple[Key, T]]:
+def natural_order[T](pairs: Iterable[tuple[Key, T]]) -> list[tuple[Key, T]]:
     """Sort pairs as yaml.v2 sorts the keys of a map.
 
     Null comes first, then numbers, then texts. In texts, runs of digits count by their value, and letters come after

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Final, TypeVar
+from typing import Final
 
 from amfast.config.containers import BlockOf, ListOf
 from amfast.config.emit import Flow, FlowText, Tree
@@ -12,8 +12,6 @@ from amfast.config.schema import Block, BlockShape, JsonSchema, Kind, YamlCursor
 from amfast.model.dataclass import dataclass
 from amfast.model.interval import Location, Range, TimeInterval, ZoneError, find_location
 from amfast.model.lazy_regex import lazy_regex
-
-T = TypeVar("T")
 
 _NUMBER = lazy_regex(r"[-+]?[0-9]{1,18}")
 _TIME = lazy_regex(r"([01][0-9]|2[0-3]):([0-5][0-9])|24:00")
@@ -129,7 +127,7 @@ class _DayRange(_RangeKind):
         return None
 
 
-class _ListOrUnset(Kind["tuple[T, ...] | None"]):
+class _ListOrUnset[T](Kind["tuple[T, ...] | None"]):
     """A list.
 
     A null differs from an empty list. With ``flow`` it is printed in one line, and only if it is not empty.

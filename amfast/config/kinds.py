@@ -5,7 +5,7 @@ from __future__ import annotations
 import posixpath
 from collections.abc import Callable, Iterable
 from dataclasses import field
-from typing import Any, ClassVar, Final, TypeVar
+from typing import Any, ClassVar, Final
 
 from amfast.config.emit import Tree
 from amfast.config.nodes import Scalar
@@ -20,9 +20,6 @@ from amfast.model.duration import (
     parse_duration,
     parse_go_duration,
 )
-
-B = TypeVar("B", bool, "bool | None")
-D = TypeVar("D", int, "int | None")
 
 SECRET_TEXT: Final = "<secret>"  # noqa: S105 - what is shown in place of one
 _INT_END: Final = 1 << 63
@@ -189,7 +186,7 @@ class _Secret(Kind["Secret | None"]):
         return {"type": _SCALAR_TYPES}
 
 
-class _Bool(Kind[B]):
+class _Bool[B: (bool, bool | None)](Kind[B]):
     title = "true or false"
 
     def read(self, cursor: YamlCursor) -> B:
@@ -265,7 +262,7 @@ def _number(cursor: YamlCursor) -> float | None:
     return None
 
 
-class _Duration(Kind[D]):
+class _Duration[D: (int, int | None)](Kind[D]):
     """A duration in Prometheus' notation, in nanoseconds."""
 
     title = "duration"

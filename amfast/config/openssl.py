@@ -55,7 +55,7 @@ def _library(key: str) -> ctypes.CDLL:
     try:
         library = ctypes.CDLL(getattr(_ssl, "__file__", None))
         library.SSL_CTX_ctrl  # noqa: B018 - to see whether it is there
-    except (OSError, AttributeError):
+    except OSError, AttributeError:
         raise AmfastError(
             f"{key}: the OpenSSL inside this Python cannot be reached; the Python of a Linux distribution can do this"
         ) from None

@@ -10,7 +10,7 @@ from __future__ import annotations
 import inspect
 from collections.abc import Callable, Iterable
 from dataclasses import field, fields, replace
-from typing import Any, ClassVar, Final, Generic, Self, TypeVar
+from typing import Any, ClassVar, Final, Self
 
 from amfast.config import unknown_keys
 from amfast.config.cursor import ConfigWalk, YamlCursor, describe, is_null, join_path, pairs
@@ -37,15 +37,13 @@ __all__ = [
     "show_rows",
 ]
 
-T = TypeVar("T")
-B = TypeVar("B", bound="Block")
 
 JsonSchema = dict[str, Any]
 
 _ROW: Final = "row"
 
 
-class Kind(Generic[T]):
+class Kind[T]:
     """The type of a value, with how it is read and printed. ``zero`` is the value of an explicit null."""
 
     null_is_absent: ClassVar[bool] = False
@@ -285,7 +283,7 @@ def is_set(value: object) -> bool:
     return value is not None and value not in ("", 0, ())
 
 
-def read_block(block_class: type[B], cursor: YamlCursor) -> B:
+def read_block[B: "Block"](block_class: type[B], cursor: YamlCursor) -> B:
     """Read a mapping as a block. If a value has an error, errors that may only follow from it are not reported."""
     problems_before = len(cursor.walk.problems)
     values, cursor = read_rows(cursor, rows_of(block_class))

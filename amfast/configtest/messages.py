@@ -196,7 +196,7 @@ def _lacking_addressee(config: IntegrationConfig, url: str, body: bytes | None) 
         return "routing_key" if url.endswith("/") else ""
     try:
         message = json.loads(body or b"")
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return ""
     has_token = getattr(config, "app_token", None) or getattr(config, "app_token_file", None)
     # The hook of an app has its own channel, but a token may post to any.
@@ -262,7 +262,7 @@ def _texts_of(body: str) -> list[str]:
     """The values in JSON or in a form, without their escapes."""
     try:
         return list(_strings(json.loads(body)))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return [value for _, value in parse_qsl(body)]
 
 

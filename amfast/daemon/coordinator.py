@@ -6,7 +6,6 @@ import asyncio
 import logging
 from collections.abc import Awaitable, Callable, Generator, Iterator, Mapping, Sequence
 from functools import partial
-from typing import TypeVar
 
 from amfast._ext.alerts.table import StoredAlert
 from amfast.alerts.store import AlertStore
@@ -69,10 +68,8 @@ from amfast.runtime.work_queue import WorkQueue
 from amfast.template import data as seen
 from amfast.template.rendering import Renderer, brief
 
-T = TypeVar("T")
 
-
-async def _at_once(work: Callable[[], T], /) -> T:
+async def _at_once[T](work: Callable[[], T], /) -> T:
     return work()
 
 

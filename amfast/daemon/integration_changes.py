@@ -78,7 +78,7 @@ class IntegrationChanges:
     async def _answer(self, _request: bytes) -> bytes:
         return "\n".join(self._lines).encode()
 
-    def _compare(self, lines: Sequence[str], *, is_own: bool) -> Generator[None, None, None]:
+    def _compare(self, lines: Sequence[str], *, is_own: bool) -> Generator[None]:
         """Note for each integration when it got its settings, and whether it had them at another index before.
 
         A slot is the beginning of a line: the digest of receiver and kind, and the index. An integration that a member

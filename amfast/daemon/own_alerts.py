@@ -160,7 +160,7 @@ def decode_sightings(data: bytes) -> dict[str, HeartbeatSighting]:
     """Read an answer: by name a JSON array, to which later versions may append. Raises ValueError."""
     try:
         sightings = {name: HeartbeatSighting(*row[:5]) for name, row in json.loads(data).items()}
-    except (AttributeError, KeyError, TypeError, RecursionError):
+    except AttributeError, KeyError, TypeError, RecursionError:
         raise ValueError("the answer has another form") from None
     for age_us, is_missing, listened_us, digest, fires_for_us in sightings.values():
         are_ages = (age_us is None or _is_age(age_us)) and _is_age(listened_us) and _is_age(fires_for_us)

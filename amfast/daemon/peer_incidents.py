@@ -142,7 +142,7 @@ class PeerIncidents:
             try:
                 await self._tell_resolved(name)
                 earlier += await self._fetch(name)
-            except (RequestError, ValueError):
+            except RequestError, ValueError:
                 if due[name] > 1:
                     self._unasked.setdefault(name, due[name] - 1)
         return earlier

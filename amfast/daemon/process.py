@@ -15,6 +15,8 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
+from uvloop import new_event_loop
+
 from amfast._ext.runtime.allocator import keep_freed
 from amfast.cli.flags import Options
 from amfast.daemon import garbage, preload
@@ -26,11 +28,6 @@ from amfast.logs import log_unhandled
 from amfast.memory.limit import KernelMemory
 from amfast.runtime.named_files import NAMED_FILES
 from amfast.runtime.tasks import Tasks
-
-try:
-    from uvloop import new_event_loop
-except ImportError:  # Not every platform has uvloop.
-    from asyncio import new_event_loop  # type: ignore[assignment]
 
 FREED_BYTES_KEPT: Final = 4 << 20
 

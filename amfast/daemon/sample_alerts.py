@@ -45,7 +45,7 @@ def listed(content: bytes) -> bytes:
     content = content.removeprefix(BOM_UTF8)
     try:
         document = json.loads(content)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return content  # The parser of alerts reports the error.
     if not isinstance(document, dict):
         return content

@@ -9,15 +9,12 @@ new name for each alert.
 from __future__ import annotations
 
 from collections import deque
-from typing import Generic, TypeVar
 
 from amfast.model.labels import Labels
 from amfast.model.severity import is_critical
 
-T = TypeVar("T")
 
-
-class Backlog(Generic[T]):
+class Backlog[T]:
     """Gives its items back lane by lane, and within a lane in their order."""
 
     def __init__(self) -> None:

@@ -10,7 +10,7 @@ import sys
 from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from amfast.history import lookups
 from amfast.history.counting import times_of_catching_up
@@ -29,9 +29,8 @@ from amfast.model.named_tuple import NamedTuple
 from amfast.model.span import Span
 from amfast.model.timestamp import Time, format_ms
 
-T = TypeVar("T")
 Replies = Mapping[str, bytes | Unasked]
-Asking = Generator[Mapping[str, bytes], Replies, T]
+type Asking[T] = Generator[Mapping[str, bytes], Replies, T]
 
 PAGE_BYTES_MAX: Final = 8 << 20
 """A page ends when it has this many bytes. If one entry's alerts have more, it shows only some of them."""
@@ -149,7 +148,9 @@ class _Page:
             self._extents = yield from self._ask(dict.fromkeys(self._nodes, lookups.Measure()), extent_in)
         return self._extents
 
-    def _ask(self, by_node: Mapping[str, lookups.Lookup], read: Callable[[bytes], T]) -> Asking[dict[str, T]]:
+    def _ask[T](
+        self, by_node: Mapping[str, lookups.Lookup], read: Callable[[bytes], T]
+    ) -> Asking[dict[str, T]]:
         replies = yield {node: lookups.request_for(lookup) for node, lookup in by_node.items()}
         answers = {}
         unasked = []
@@ -272,7 +273,7 @@ class _Page:
         return True
 
     def _entry_json(self, node: str, entry: Selected) -> bytes:
-        fields = {
+        fields: dict[str, Any] = {
             "id": str(entry.number if self._is_alone else entry.position.entry_id),
             "at": format_ms(Time(entry.position.at_ns)),
             "event": entry.kind,

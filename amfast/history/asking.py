@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Mapping
 from functools import partial
-from typing import Final, TypeVar
+from typing import Final
 
 from amfast.history.answers import PAGE_BYTES_MAX, Asking, Replies, answering
 from amfast.history.counting import counts_in, merged, times_of_catching_up, turns_within
@@ -17,8 +17,6 @@ from amfast.memory.budget import MemoryBudget, answer_bytes
 from amfast.memory.estimates import ANSWER_COPIES
 from amfast.model.members import NONSENSE, NOT_UNDERSTOOD, Members, Unasked, coverage
 from amfast.model.span import Span
-
-T = TypeVar("T")
 
 KIND: Final = "history"
 """Members send the look-ups as requests of this kind."""
@@ -89,7 +87,7 @@ class ClusterHistory:
                 asking.cancel()
 
 
-def _read(replies: Replies, read: Callable[[bytes], T], unasked: list[Unasked]) -> dict[str, T]:
+def _read[T](replies: Replies, read: Callable[[bytes], T], unasked: list[Unasked]) -> dict[str, T]:
     """Return the replies that can be read, and add the other nodes to ``unasked``."""
     answers = {}
     for node, reply in replies.items():

@@ -312,7 +312,7 @@ def merged(question: Counting, counts: Sequence[HistoryCounts], covered_ns: int 
     for node_counts in counts:
         for noise in node_counts.noisiest:
             highest = noises.get(noise.alertname, noise)
-            noises[noise.alertname] = Noise(noise.alertname, *map(max, noise[1:], highest[1:]))
+            noises[noise.alertname] = Noise(noise.alertname, *map(max, noise[1:], highest[1:], strict=False))
     return {
         "since": format_ms(Time(question.since_ns)),
         "until": format_ms(Time(question.until_ns)),

@@ -10,7 +10,7 @@ from bisect import bisect_left
 from collections.abc import Awaitable, Callable, Generator, Iterator
 from functools import partial
 from operator import itemgetter
-from typing import Final, TypeVar
+from typing import Final
 
 from amfast._ext.messages.changes import ChangeFinder
 from amfast.events import (
@@ -40,8 +40,6 @@ from amfast.model.timestamp import NS, Time, format_ms
 from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import Rounds
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, RunInThread, batches, emptying, in_steps
-
-T = TypeVar("T")
 
 FILE: Final = "history.db"
 LOOK_S: Final = 1.0
@@ -299,7 +297,7 @@ class History:
     def now_ns(self) -> int:
         return self._now_ns()
 
-    async def in_thread(self, work: Callable[[], T], given_up: threading.Event | None = None) -> T:
+    async def in_thread[T](self, work: Callable[[], T], given_up: threading.Event | None = None) -> T:
         """Do a part of an answer in the history's thread. Raises NoHistory if the history is not available.
 
         When the wait ends, work that has not begun is left out, and ``given_up`` tells other work to stop.
@@ -450,7 +448,7 @@ class History:
             missing = {"from": since, "to": format_ms(Time(until_ns or self._now_ns()))}
         self.keep(NodeChanged("damaged", {"error": why, "missing": missing}))
 
-    async def _patiently(self, writing: Awaitable[T]) -> T:
+    async def _patiently[T](self, writing: Awaitable[T]) -> T:
         """Wait for the disk however long it takes, and log it if the disk hangs."""
         # Queries that came first may have the thread until they time out, which is not the fault of the disk.
         patience_s = 2 * WAIT_MAX_S if self._queries else WAIT_MAX_S
@@ -536,7 +534,7 @@ class History:
             yield single(f"amfast_history_{name}", kind, text, float(value))
 
 
-def _unless(given_up: threading.Event, work: Callable[[], T]) -> T:
+def _unless[T](given_up: threading.Event, work: Callable[[], T]) -> T:
     if given_up.is_set():
         raise NoHistory(_SLOW)
     return work()

@@ -40,7 +40,7 @@ class InheritedEnds:
         )
         self._seen |= hashes
         older = only(resolved, hashes)
-        return list(map(_end_of, older.hashes, older))
+        return list(map(_end_of, older.hashes, older, strict=False))
 
 
 def _end_of(alert_hash: int, alert: Alert) -> Changes:

@@ -72,7 +72,7 @@ class EntriesRow(NamedTuple):
     def entries(self, text: bytes | None = None) -> list[HistoryEntry]:
         try:
             return entries(self.number, self.changes, self.about, text or self.text())
-        except (StopIteration, IndexError):
+        except StopIteration, IndexError:
             raise ValueError("a row is damaged: its columns do not fit each other") from None
 
 

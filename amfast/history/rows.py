@@ -153,7 +153,7 @@ def ends_by_cause(scanned: Changes) -> list[tuple[str, bytes, bytes]]:
     A sender resolves an alert by reporting an end that has come. Otherwise the end comes because no report follows.
     """
     ends_ns = numbers(scanned.ended_at)
-    leads_ns = list(map(sub, ends_ns, numbers(scanned.reported_at)))
+    leads_ns = list(map(sub, ends_ns, numbers(scanned.reported_at), strict=False))
     if leads_ns and (details := _ended_by(min(leads_ns))) == _ended_by(max(leads_ns)):
         return [(details, scanned.ended, scanned.ended_at)]
     by_cause: dict[str, tuple[array[int], array[int]]] = {}

@@ -7,11 +7,9 @@ import contextlib
 import queue
 import threading
 from collections.abc import Awaitable, Callable
-from typing import Any, TypeVar
+from typing import Any
 
 from amfast.runtime.disk_threads import answer
-
-T = TypeVar("T")
 
 
 class Worker:
@@ -25,7 +23,7 @@ class Worker:
         # The event loop's own threads are avoided, because the end of the process would wait for them.
         threading.Thread(target=self._work, name=name, daemon=True).start()
 
-    def __call__(self, work: Callable[[], T], /) -> Awaitable[T]:
+    def __call__[T](self, work: Callable[[], T], /) -> Awaitable[T]:
         """Return the result of the work, which is done even if the caller is cancelled."""
         done: asyncio.Future[T] = self._loop.create_future()
         self._jobs.put((done, work))

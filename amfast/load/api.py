@@ -30,7 +30,7 @@ async def ask(
         return json.loads(body or b"[]")
     except OSError as error:
         raise AmfastError(f"cannot reach {target}: {error.strerror or error}") from None
-    except (http.client.HTTPException, json.JSONDecodeError, UnicodeError):
+    except http.client.HTTPException, json.JSONDecodeError, UnicodeError:
         raise AmfastError(f"{target} does not answer as an Alertmanager over plain HTTP") from None
 
 

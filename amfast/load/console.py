@@ -8,11 +8,9 @@ import signal
 import sys
 from collections.abc import Callable, Coroutine
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from amfast.model.errors import AmfastError
-
-_T = TypeVar("_T")
 
 
 def make_folder(path: Path) -> None:
@@ -42,7 +40,7 @@ def on_signals(stop: Callable[[], None], *, second_kills: bool = True) -> None:
             loop.add_signal_handler(number, first if second_kills else stop)
 
 
-def in_loop(work: Coroutine[Any, Any, _T]) -> _T:
+def in_loop[T](work: Coroutine[Any, Any, T]) -> T:
     factory: Callable[[], asyncio.AbstractEventLoop] | None = None
     with contextlib.suppress(ImportError):
         import uvloop  # noqa: PLC0415 - not every platform has it

@@ -67,7 +67,7 @@ async def check_nobody_is_paged(targets: Sequence[Target], timeout_s: float, url
                 await _check_peers(target, cluster.get("peers") or [], names, timeout_s)
     except AmfastError as error:
         raise AmfastError(f"{error}. {_ADVICE}") from None
-    except (LookupError, TypeError, AttributeError, yaml.YAMLError):
+    except LookupError, TypeError, AttributeError, yaml.YAMLError:
         shown = ", ".join(map(str, targets))
         raise AmfastError(f"cannot read the configuration in the status of {shown}. {_ADVICE}") from None
 

@@ -201,7 +201,7 @@ def _is_ready(target: Target) -> bool:
     try:
         with opener.open(f"http://{target}/-/ready", timeout=1):
             return True
-    except (OSError, urllib.error.URLError):
+    except OSError, urllib.error.URLError:
         return False
 
 

@@ -7,7 +7,7 @@ pattern. The index only proposes candidates. Whether a candidate matches is alwa
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Sequence
-from typing import Final, Generic, TypeVar
+from typing import Final
 
 from amfast.matching.budget import QUICK_STEPS, Budget, OverBudgetError
 from amfast.matching.matcher import Matcher, MatchType
@@ -15,8 +15,6 @@ from amfast.matching.pattern_set import PatternSet
 from amfast.matching.regex import Pattern, PatternError, literals_of
 from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
-
-T = TypeVar("T", bound=Hashable)
 
 Pair = tuple[str, str]
 """The name and the value of a label."""
@@ -89,7 +87,7 @@ def may_match(pattern: Pattern, value: str) -> bool:
 
 
 @dataclass(frozen=True, slots=True)
-class Selection(Generic[T]):
+class Selection[T: Hashable]:
     """The items that are known to match some labels, and those that take long to decide."""
 
     labels: Labels
@@ -112,7 +110,7 @@ def _bucket_max(usable: Needs, chosen: tuple[Key, ...]) -> int:
     return PATTERN_BUCKET_MAX if has_other_pattern and len(chosen) == 1 else BUCKET_MAX
 
 
-class _Node(Generic[T]):
+class _Node[T: Hashable]:
     """Items by the keys that they need. A bucket is a tuple of a few items, or a node of its own."""
 
     __slots__ = ("always", "buckets", "items", "path", "patterns")
@@ -182,7 +180,7 @@ class _Node(Generic[T]):
                         bucket.collect(candidates, labels, budget)
 
 
-class MatcherIndex(Generic[T]):
+class MatcherIndex[T: Hashable]:
     """Items with lists of matchers. A look-up's cost grows with the labels and near matches, not with the items."""
 
     def __init__(self, load: Callable[[T], MatcherSets] | None = None) -> None:

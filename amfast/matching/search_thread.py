@@ -12,15 +12,13 @@ from collections.abc import Callable, Hashable
 from concurrent.futures import Future
 from dataclasses import field
 from functools import partial
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from amfast.matching.budget import Budget, OverBudgetError
 from amfast.model.dataclass import dataclass
 from amfast.runtime.clock import Clock
 from amfast.runtime.gate import Gate
 from amfast.runtime.tasks import attempt
-
-T = TypeVar("T")
 
 FLUSH_WAIT_US: Final = 10_000_000
 """A flush waits this long for searches. Then it notifies of the alerts that are not known to be muted."""
@@ -53,20 +51,20 @@ class SearchThread:
         self._jobs: dict[Hashable, _Job] = {}
         """The first job is running."""
 
-    async def within_budget_or_apart(self, match: Callable[[Budget | None], T]) -> T:
+    async def within_budget_or_apart[T](self, match: Callable[[Budget | None], T]) -> T:
         """Match at once if that is quick, and otherwise in the thread. What is matched must not change meanwhile."""
         try:
             return match(Budget())
         except OverBudgetError:
             return await self.run(partial(match, None))
 
-    async def run(self, search: Callable[[], T]) -> T:
+    async def run[T](self, search: Callable[[], T]) -> T:
         """Give what a search returns or raises."""
         results: list[T] = []
         await self.run_until(None, object(), search, results.append)
         return results[0]
 
-    async def run_until(
+    async def run_until[T](
         self, deadline_us: int | None, key: Hashable, search: Callable[[], T], keep: Callable[[T], object]
     ) -> bool:
         """Have ``keep`` called with the result of a search, and return whether that happened before a monotonic time.

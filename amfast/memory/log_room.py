@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable
-from typing import Final, TypeAlias
+from typing import Final
 
 from amfast._ext.codec.log_records import LogRecord
 from amfast._ext.codec.pb import EntryFields
@@ -21,7 +21,7 @@ from amfast.memory.estimates import ENTRY_BYTES, HASH_BYTES
 
 _FEW_BYTES: Final = FEW_ENTRIES * (ENTRY_BYTES + HASH_BYTES)
 _ENCODED_HASH_BYTES: Final = 9
-_Key: TypeAlias = tuple[bytes, str, str, int]
+type _Key = tuple[bytes, str, str, int]
 
 
 def is_finished(entry: EntryFields) -> bool:

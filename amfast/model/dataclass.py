@@ -13,27 +13,26 @@ from collections.abc import Callable
 from dataclasses import MISSING, FrozenInstanceError, field, fields
 from functools import partial
 from types import FunctionType
-from typing import Any, Final, NoReturn, TypeVar, dataclass_transform, overload
+from typing import Any, Final, NoReturn, dataclass_transform, overload
 
 __all__ = ["dataclass"]
 
-T = TypeVar("T")
 
 _FROM_FACTORY: Final = object()
 """The default of a parameter whose field has a ``default_factory``."""
 
 
 @overload
-def dataclass(cls: type[T], /) -> type[T]: ...
+def dataclass[T](cls: type[T], /) -> type[T]: ...
 @overload
-def dataclass(**options: bool) -> Callable[[type[T]], type[T]]: ...
+def dataclass[T](**options: bool) -> Callable[[type[T]], type[T]]: ...
 @dataclass_transform(field_specifiers=(field,))
-def dataclass(cls: type[T] | None = None, /, **options: bool) -> type[T] | Callable[[type[T]], type[T]]:
+def dataclass[T](cls: type[T] | None = None, /, **options: bool) -> type[T] | Callable[[type[T]], type[T]]:
     """Make a dataclass, with the options of the standard decorator. ``InitVar`` is not supported."""
     return partial(_make, **options) if cls is None else _make(cls)
 
 
-def _make(cls: type[T], /, **options: bool) -> type[T]:
+def _make[T](cls: type[T], /, **options: bool) -> type[T]:
     if not options.get("slots") or options.keys() & {"init", "order", "unsafe_hash"}:
         return dataclasses.dataclass(**options)(cls)
     cls.__doc__ = cls.__doc__ or cls.__name__  # The library would make one up with inspect, which is slow.

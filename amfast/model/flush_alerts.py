@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Container, Iterator, Sequence
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 from amfast.model.alert import Alert
 from amfast.model.labels import Labels
-
-T = TypeVar("T")
 
 
 class AlertsJson(Protocol):
@@ -36,7 +34,7 @@ class AlertsJson(Protocol):
 
 Moment = tuple[int, int]
 """Nanoseconds since 1970, and the offset in seconds with which it was written."""
-Make = Callable[[dict[str, str], dict[str, str], Moment, Moment | None, str, int], T]
+type Make[T] = Callable[[dict[str, str], dict[str, str], Moment, Moment | None, str, int], T]
 """Builds an object from an alert's labels, annotations, start, end (None while it fires), URL and
 fingerprint.
 """
@@ -156,7 +154,7 @@ class Alerts(Protocol):
         """How many bytes the labels, annotations and URLs have as JSON."""
         ...
 
-    def made_at(self, position: int, make: Make[T], /) -> T:
+    def made_at[T](self, position: int, make: Make[T], /) -> T:
         """What ``make`` builds of one alert."""
         ...
 

@@ -47,7 +47,7 @@ def find_location(name: str) -> Location:
         raise ZoneError(f"not a time zone: {name[:40]!r}")
     try:
         return Location(name, zoneinfo.ZoneInfo(name))
-    except (LookupError, ValueError, OSError):
+    except LookupError, ValueError, OSError:
         raise ZoneError(
             f"unknown time zone {name[:40]!r} (write it like Europe/Paris, UTC or Local)"
         ) from None

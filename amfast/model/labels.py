@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from functools import lru_cache
 from itertools import repeat
-from typing import Final, TypeAlias
+from typing import Final
 
 from amfast.model.goquote import quote
 
-Labels: TypeAlias = Mapping[str, str]
+type Labels = Mapping[str, str]
 """A label set whose iteration order is the byte order of the names (which is the order of code points)."""
 
 _EMPTY_VALUES: Final = repeat("")
@@ -27,7 +27,7 @@ def label_key(labels: Labels) -> int:
 
 def label_values(labels: Labels, names: tuple[str, ...]) -> tuple[str, ...]:
     """The values of the named labels. A missing label has the empty value."""
-    return tuple(map(labels.get, names, _EMPTY_VALUES))
+    return tuple(map(labels.get, names, _EMPTY_VALUES, strict=False))
 
 
 def format_labels(labels: Labels) -> str:

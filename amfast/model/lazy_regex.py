@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 import re
-from typing import AnyStr, Generic, cast
+from typing import AnyStr, cast
 
 
-def lazy_regex(pattern: AnyStr, flags: int = 0) -> re.Pattern[AnyStr]:
+def lazy_regex[AnyStr: (bytes, str)](pattern: AnyStr, flags: int = 0) -> re.Pattern[AnyStr]:
     """Like ``re.compile``, but at the first use. Call the result's own methods: ``re.sub`` and the like refuse it."""
     return cast("re.Pattern[AnyStr]", _LazyRegex(pattern, flags))
 
 
-class _LazyRegex(Generic[AnyStr]):
+class _LazyRegex[AnyStr: (bytes, str)]:
     def __init__(self, pattern: AnyStr, flags: int) -> None:
         self.pattern: AnyStr = pattern
         self._flags = flags

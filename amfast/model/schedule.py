@@ -204,7 +204,7 @@ def _zone(name: str) -> dt.tzinfo:
     for spelling in spellings:
         try:
             return zoneinfo.ZoneInfo(spelling)
-        except (LookupError, ValueError, OSError):
+        except LookupError, ValueError, OSError:
             continue
     raise ScheduleError(
         f"unknown time zone {name!r}: write it like Europe/Berlin or UTC", ErrorCode.BAD_TIME_ZONE

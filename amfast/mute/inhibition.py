@@ -306,7 +306,7 @@ class Inhibitor:
                     del sources[key]
         return False
 
-    def _forget_confirmed(self) -> Generator[None, None, None]:
+    def _forget_confirmed(self) -> Generator[None]:
         for equal in self._equals:
             for values, sources in list(equal.ran_out.items()):
                 for batch in batches(list(sources.items())):
@@ -529,7 +529,7 @@ class Inhibitor:
         """Forget sources that have ended; the result is False if there are more than one call handles."""
         return self._ends.expire(self._clock.now_ns(), self._forget)
 
-    def collect_garbage(self) -> Generator[None, None, None]:
+    def collect_garbage(self) -> Generator[None]:
         """Forget sources that have ended and label sets that nobody asks about, in steps."""
         self.forgotten += 1
         for cache in self._forget_targets():
@@ -555,7 +555,7 @@ class Inhibitor:
             equal.targets = LargeDict()
         return leaving
 
-    def let_go(self) -> Generator[None, None, None]:
+    def let_go(self) -> Generator[None]:
         """Forget everything, in steps, when other rules are in force."""
         self._undecided.clear()
         self._from_disk.clear()

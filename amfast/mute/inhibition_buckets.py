@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections import OrderedDict
 from collections.abc import Callable, Collection, Iterator
-from typing import Final, Generic, Protocol, TypeVar
+from typing import Final, Protocol
 
 from amfast._ext.containers.bits import bits_of, with_bits
 from amfast._ext.containers.hash_table import HashTable
@@ -145,10 +145,7 @@ class _Sided(Protocol):
     def side(self) -> Side: ...
 
 
-T = TypeVar("T", bound=_Sided)
-
-
-class InhibitionBucket(Generic[T]):
+class InhibitionBucket[T: _Sided]:
     """Everything that agrees in the equal labels, by the rules on whose sides it is."""
 
     __slots__ = ("_by_rule", "_rules", "by_side")
@@ -236,7 +233,7 @@ class Equal:
         """Where a target with these labels belongs."""
         return self._like(self.targets, Targets, labels, side)
 
-    def _like(
+    def _like[T: _Sided](
         self,
         buckets: LargeDict[Values, InhibitionBucket[T]],
         make: Callable[[Equal, Values, Side], T],

@@ -6,7 +6,7 @@ from array import array
 from collections import defaultdict
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Sequence
 from functools import partial
-from typing import Final, TypeVar
+from typing import Final
 
 from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
 from amfast._ext.containers.large import LargeDict
@@ -23,8 +23,6 @@ from amfast.mute.inhibition import Inhibitor, Verdict
 from amfast.mute.silences import Silences
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS
-
-T = TypeVar("T")
 
 REMEMBERED_MAX: Final = 100_000
 """For this many alerts the node remembers what muted them last."""
@@ -98,7 +96,7 @@ class _Searches:
     def deadline_us(self) -> int:
         return self._clock.monotonic_us() + FLUSH_WAIT_US
 
-    async def answer(
+    async def answer[T](
         self,
         match: Callable[..., T],
         search: Callable[[Labels, int, int], Awaitable[tuple[T, bool]]],

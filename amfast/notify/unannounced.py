@@ -38,7 +38,7 @@ class Departures:
         self._before = read()
         self._by_cause: dict[Hindrance, list[int]] = defaultdict(list)
 
-    def sorting_out(self, alerts: Alerts, now_ns: int) -> Generator[None, None, None]:
+    def sorting_out(self, alerts: Alerts, now_ns: int) -> Generator[None]:
         """Find the causes, in steps. ``alerts`` are all of the flush, also the muted."""
         resolved = frozenset(alerts.resolved)
         if all(announced.send_resolved and announced.hashes >= resolved for announced in self._before):

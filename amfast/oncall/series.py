@@ -62,7 +62,7 @@ class Series:
         """By id, the annotations that each window had when it was last seen."""
         self._unreadable: set[str] = set()
 
-    def check(self) -> Generator[None, None, None]:
+    def check(self) -> Generator[None]:
         """Bring all series up to date, in steps. That is no work unless a window has changed or begun."""
         changes = self._silences.kinds.window_changes
         now_ns = self._clock.now_ns()

@@ -109,7 +109,7 @@ class SeriesEdits:
             return posted
         try:
             self.check_scope(posted.origin, grants)
-        except (OutOfScopeError, SilenceNotFound):
+        except OutOfScopeError, SilenceNotFound:
             annotations = {
                 name: text
                 for name, text in posted.annotations.items()

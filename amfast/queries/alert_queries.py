@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Generator, Iterator, Sequence
 from contextlib import closing
 from functools import cache, lru_cache, partial
-from typing import Final, TypeVar, cast
+from typing import Final, cast
 
 from amfast._ext.alerts.table_version import firing_checksum
 from amfast._ext.containers.large import large_list
@@ -36,8 +36,6 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS, batches
 from amfast.web.message import Part
 from amfast.web.ports import AlertFilter, LabelsAsked, SummaryPage
-
-T = TypeVar("T")
 
 CONDITIONS_REMEMBERED: Final = 16
 """This many filter conditions are cached for dashboards. Each takes a byte for every alert and label pair."""
@@ -160,7 +158,7 @@ class AlertQueries:
         listing.set_groups(group_rows)
         yield from _portions(query, listing, listing.in_groups)
 
-    def _mark_muted_groups(self) -> Generator[None, None, None]:
+    def _mark_muted_groups(self) -> Generator[None]:
         """Note which time intervals mute each group now, because its last flush may be long ago or yet to come."""
         if self.dispatcher is None:
             return
@@ -323,7 +321,7 @@ class AlertQueries:
 
         return await self._worked_out(selection, steps)
 
-    async def _worked_out(
+    async def _worked_out[T](
         self, selection: AlertFilter, begin: Callable[[_Query], Generator[object, None, T]]
     ) -> T:
         """Run the steps of a query. They begin again after a reload, and after a search for a filter."""
@@ -418,7 +416,7 @@ def _search_for(error: UndecidedError) -> Callable[[], Awaitable[None]]:
     return partial(test.search, value)
 
 
-def _without_text(work: Generator[None, None, T]) -> Generator[bytes, None, T]:
+def _without_text[T](work: Generator[None, None, T]) -> Generator[bytes, None, T]:
     """Run steps within a streamed answer, as empty portions, and return their result."""
     while True:
         try:

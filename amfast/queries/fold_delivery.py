@@ -74,7 +74,7 @@ class FoldDelivery:
 
     def add(
         self, rows: Iterable[IncidentRow], by_spot: Mapping[tuple[GroupRows, ...], SpotAlerts]
-    ) -> Generator[None, None, None]:
+    ) -> Generator[None]:
         """Count rows, in steps. ``by_spot`` has the fold's alerts."""
         work = 0
         for row in rows:

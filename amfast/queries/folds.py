@@ -153,7 +153,7 @@ def _add_to_folds(alike: _AlikeRows, folds: Mapping[int, Fold], replaced: set[Gr
         replaced.update([row.group for row in alike.rows])
 
 
-def _read(fold: Fold, counts: NameCounts, stories: Stories) -> Generator[None, None, None]:
+def _read(fold: Fold, counts: NameCounts, stories: Stories) -> Generator[None]:
     """Go through the alerts of a fold, for their labels and for who has got them."""
     while (alerts := counts.read(fold.kind, bool(fold.firing))) is None:
         yield

@@ -78,7 +78,7 @@ def incident_rows(
     return rows
 
 
-def _merge_into_wider_rows(rows: dict[Group, IncidentRow]) -> Generator[None, None, None]:
+def _merge_into_wider_rows(rows: dict[Group, IncidentRow]) -> Generator[None]:
     for looked_at, row in enumerate(list(rows.values()), 1):
         if looked_at % STEP_ITEMS == 0:
             yield
@@ -86,7 +86,7 @@ def _merge_into_wider_rows(rows: dict[Group, IncidentRow]) -> Generator[None, No
             wider.spots.update(rows.pop(row.group).spots)
 
 
-def _mark_parts(rows: Mapping[Group, IncidentRow]) -> Generator[None, None, None]:
+def _mark_parts(rows: Mapping[Group, IncidentRow]) -> Generator[None]:
     all_spots = ((row.group, of_spot) for row in rows.values() for of_spot in row.spots.values())
     for looked_at, (chosen, of_spot) in enumerate(all_spots, 1):
         if looked_at % STEP_ITEMS == 0:

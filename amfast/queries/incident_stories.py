@@ -202,9 +202,7 @@ class Stories:
                 return by_spot, False
         return by_spot, True
 
-    def _add_portion(
-        self, story: _ReceiverStory, by_group: Mapping[Group, _RowAlerts]
-    ) -> Generator[None, None, None]:
+    def _add_portion(self, story: _ReceiverStory, by_group: Mapping[Group, _RowAlerts]) -> Generator[None]:
         got = _Got(set(), set(), set())
         for group, alerts in by_group.items():
             yield from self._add(story, group, alerts, got)
@@ -221,9 +219,7 @@ class Stories:
                 of_group.oldest_lacking = min(oldest, of_group.oldest_lacking or oldest)
             yield
 
-    def _add(
-        self, story: _ReceiverStory, group: Group, alerts: _RowAlerts, got: _Got
-    ) -> Generator[None, None, None]:
+    def _add(self, story: _ReceiverStory, group: Group, alerts: _RowAlerts, got: _Got) -> Generator[None]:
         receiver = story.receiver
         began_ns = alerts.active | alerts.acknowledged if alerts.acknowledged else alerts.active
         of_group = story.groups[group]
@@ -266,7 +262,7 @@ class Stories:
 
     def _add_fallback(
         self, story: _ReceiverStory, group: Group, began_ns: Mapping[int, int]
-    ) -> Generator[None, None, None]:
+    ) -> Generator[None]:
         for stand_in in story.receiver.stand_ins:
             for receipt in stand_in.receipts(group.key, began_ns):
                 message = receipt.message

@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping
 from contextlib import closing
 from dataclasses import replace
 from functools import cached_property, partial
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 from amfast.client.errors import HttpError
 from amfast.client.tls import make_context
@@ -28,8 +28,6 @@ if TYPE_CHECKING:
 
 _WAIT_S: Final = 60
 """A server that issues credentials may take this long."""
-
-T = TypeVar("T")
 
 
 def check_can_sign() -> None:
@@ -64,7 +62,7 @@ class Aws:
         """Drop the cached settings and credentials, because they may have been replaced."""
         self._library = None
 
-    async def _ask(self, question: Callable[[_Library], T]) -> T:
+    async def _ask[T](self, question: Callable[[_Library], T]) -> T:
         """Call botocore, in a thread if it may have to read files or contact servers."""
         if self._library is not None and self._library.has_credentials:
             return self._answer(question)
@@ -72,11 +70,12 @@ class Aws:
             if self._in_thread is not None and not self._in_thread.done():
                 await asyncio.wait([self._in_thread])
             # The process can end without this thread, so a server that hangs holds up no stop.
-            call = self._in_thread = asyncio.ensure_future(IN_THREAD(partial(self._answer, question)))
+            call = asyncio.ensure_future(IN_THREAD(lambda: self._answer(question)))
+            self._in_thread = call
             call.add_done_callback(asyncio.Future.exception)  # A retry reports what nobody has waited for.
             return await asyncio.shield(call)
 
-    def _answer(self, question: Callable[[_Library], T]) -> T:
+    def _answer[T](self, question: Callable[[_Library], T]) -> T:
         from botocore.exceptions import BotoCoreError, ClientError  # noqa: PLC0415 - 13 MB for the few with AWS
 
         try:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Hashable
 from dataclasses import field
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 
 from amfast.model.dataclass import dataclass
 
@@ -14,8 +14,6 @@ if TYPE_CHECKING:
     from amfast.receivers.mail.client import Format
     from amfast.template.errors import TemplateError
 
-K = TypeVar("K")
-T = TypeVar("T")
 
 _FEW_ALERTS: Final = 200
 """The message of a smaller group is quickly built again, and thousands of such messages may wait at once."""
@@ -44,7 +42,7 @@ def built_of(notification: Notification) -> Built | None:
     return notification.built if isinstance(notification.built, Built) else None
 
 
-def once(kept: dict[K, T] | None, key: K, build: Callable[[], T]) -> T:
+def once[K, T](kept: dict[K, T] | None, key: K, build: Callable[[], T]) -> T:
     """Return what an earlier attempt has kept under a key, or build it now."""
     if kept is None:
         return build()

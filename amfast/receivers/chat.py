@@ -7,7 +7,7 @@ from bisect import bisect_right
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import replace
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from amfast.config.kinds import Secret
 from amfast.config.receivers.common import HttpIntegration, IntegrationBlock, value_of
@@ -32,10 +32,8 @@ _SURE_BYTES: Final = 1000
 """A notice that was refused is sent once more at this size."""
 _UNSAFE_IN_LINK: Final = lazy_regex(r"(?P<spared>^\w+://[^/\s]*)|[^A-Za-z0-9/:?#&=%+,;._-]")
 
-C = TypeVar("C", bound=HttpIntegration)
 
-
-class Chat(Pager[C]):
+class Chat[C: HttpIntegration](Pager[C]):
     """A pager that also sends notices."""
 
     async def send(self, texts: Texts) -> None:

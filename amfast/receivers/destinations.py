@@ -8,7 +8,7 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Final, TypeVar
+from typing import Final
 
 from amfast.config.http import HttpConfig
 from amfast.config.integration_digests import address_templates, login_digest, service_digest
@@ -30,8 +30,6 @@ from amfast.receivers.slack import is_edit
 from amfast.template.data import data_of
 from amfast.template.errors import TemplateError
 from amfast.template.rendering import Renderer
-
-T = TypeVar("T")
 
 _DIGEST_BYTES: Final = 8
 _TEMPLATED_HOST: Final = lazy_regex(r"(?:\w+://)?[^/]*\{\{")
@@ -150,7 +148,7 @@ def _texts(key: str, value: object) -> Iterator[str]:
         yield str(value)
 
 
-def _rendered(
+def _rendered[T](
     make: Callable[[Sequence[str]], T],
     texts: Sequence[str],
     templates: Renderer,

@@ -147,7 +147,7 @@ def _parsed_document(text: str) -> dict[str, Any] | None:
     try:
         document = json.loads(text)
         json_body(document)  # JSON that could be parsed may be nested too deeply to be written.
-    except (ValueError, RecursionError, NotifyError):
+    except ValueError, RecursionError, NotifyError:
         return None
     return document if isinstance(document, dict) else None
 

@@ -34,7 +34,7 @@ def issue_in(reply: Any) -> Issue:  # noqa: ANN401 - any JSON value
     """Read an issue as Jira describes it. Raises NotifyError."""
     try:
         return Issue(str(reply["key"]), reply["fields"]["status"]["statusCategory"]["key"] == "done")
-    except (LookupError, TypeError):
+    except LookupError, TypeError:
         raise NotifyError(
             "the issue that Jira found has no key or no status", retry=True, suspect="other_service"
         ) from None
@@ -89,7 +89,7 @@ def matches(config: JiraConfig, texts: Texts, reply: Mapping[str, Any]) -> bool:
         return not is_done
     try:
         resolved_ns = datetime.fromisoformat(state.get("resolutiondate")).timestamp() * 1e9
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         # An open issue has no date, and neither have closed ones in some workflows.
         return True
     return resolved_ns >= texts.now.ns - minutes * _NS_PER_MINUTE

@@ -7,7 +7,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Iterable, Iterator
 from dataclasses import fields, is_dataclass
 from functools import cache, partial
-from typing import Any, ClassVar, Generic, TypeVar
+from typing import Any, ClassVar
 
 from amfast.client.redaction import parts_of, without
 from amfast.config.files import read_secret
@@ -25,10 +25,8 @@ from amfast.runtime.pausing import with_pauses
 from amfast.template import data as template_data
 from amfast.template.rendering import Renderer
 
-C = TypeVar("C", bound=IntegrationBlock)
 
-
-class Notifier(ABC, Generic[C]):
+class Notifier[C: IntegrationBlock](ABC):
     """One integration of one receiver. No error that it raises shows a secret of its configuration."""
 
     defuse: ClassVar[Defuse | None] = None

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from abc import abstractmethod
 from collections.abc import Callable, Collection, Iterator, Mapping
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from amfast.client.answers import Answer
 from amfast.config.receivers.common import HttpIntegration
@@ -20,10 +20,8 @@ from amfast.receivers.texts import Texts
 
 _WEB_PAGE: Final = lazy_regex(rb"\s*<(?:!doctype html|html)", re.IGNORECASE)
 
-C = TypeVar("C", bound=HttpIntegration)
 
-
-class Pager(Sender[C]):
+class Pager[C: HttpIntegration](Sender[C]):
     """A sender that delivers what it can when a template fails or the service refuses a message."""
 
     async def send(self, texts: Texts) -> None:

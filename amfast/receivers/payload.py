@@ -93,7 +93,7 @@ def json_object(answer: Answer) -> Mapping[str, Any]:
     """Return the JSON object in an answer, or an empty mapping if there is none."""
     try:
         reply = json.loads(answer.body)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return {}
     return reply if isinstance(reply, dict) else {}
 
@@ -136,7 +136,7 @@ def _epoch_s(date: str) -> float:
     """Return a date of HTTP in seconds since 1970, or 0 if it is malformed. Without a zone it is in UTC."""
     try:
         time = parsedate_to_datetime(date)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return 0.0
     return time.replace(tzinfo=time.tzinfo or UTC).timestamp()
 

@@ -7,7 +7,7 @@ import hmac
 import re
 from abc import abstractmethod
 from collections.abc import Collection, Mapping, Sequence
-from typing import ClassVar, Final, TypeVar
+from typing import ClassVar, Final
 
 from amfast.client.answers import Answer
 from amfast.config.receivers.common import default
@@ -40,8 +40,6 @@ _SEPARATED: Final = lazy_regex(r"[^\s,]+")
 _USER: Final = lazy_regex(r"[\w.@+-]{1,64}", re.ASCII)
 _NO_TEXT: Final = "The text of this message was refused. The alerts are on the page of the Alertmanager."
 
-C = TypeVar("C", bound=RobotConfig)
-
 
 class RobotRefusal(NamedTuple):
     """What some codes of a service mean, or any code if none is given.
@@ -72,7 +70,7 @@ WRONG_TEXT: Final = "check title and message"
 TOO_OFTEN: Final = "something else may use the same bot; fewer labels in group_by make fewer messages"
 
 
-class Robot(Chat[C]):
+class Robot[C: RobotConfig](Chat[C]):
     """Posts to one group. An attempt is one request, because the services allow few."""
 
     defuse = without_markdown

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from abc import abstractmethod
-from typing import ClassVar, Final, TypeVar
+from typing import ClassVar, Final
 
 from amfast.client.answers import Answer, with_late_body
 from amfast.client.dial_metrics import CALLER
@@ -23,10 +23,8 @@ from amfast.template.rendering import Renderer
 
 _NS_PER_S: Final = 1e9
 
-C = TypeVar("C", bound=HttpIntegration)
 
-
-class Sender(Notifier[C]):
+class Sender[C: HttpIntegration](Notifier[C]):
     """An integration whose ``send`` makes requests over HTTP."""
 
     needs_body: ClassVar[bool] = False
@@ -77,7 +75,7 @@ class Sender(Notifier[C]):
         return url
 
 
-class Messenger(Sender[C]):
+class Messenger[C: HttpIntegration](Sender[C]):
     """An integration that makes one request for a notification, and takes any 2xx for success."""
 
     @abstractmethod

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from abc import abstractmethod
 from functools import partial
-from typing import ClassVar, Final, TypeVar
+from typing import ClassVar, Final
 
 from amfast.client.answers import Answer
 from amfast.config.receivers.msteams import MsteamsConfig
@@ -28,10 +28,8 @@ _BYTES_SURE: Final = MsteamsConfig.notice_bytes
 _FAILED: Final = b"Webhook message delivery failed"
 _STATUS: Final = lazy_regex(rb"returned HTTP error ([45]\d\d)")
 
-C = TypeVar("C", MsteamsConfig, Msteamsv2Config)
 
-
-class Teams(Chat[C]):
+class Teams[C: (MsteamsConfig, Msteamsv2Config)](Chat[C]):
     """Posts cards to one channel."""
 
     defuse = without_markdown

@@ -338,6 +338,6 @@ def _spec(spec: MatcherSpec) -> Tree:
     """Return the message for a matcher of a silence. A silence from a peer may have an invalid matcher."""
     try:
         return _matcher(Matcher(MatchType(spec.type), spec.name, spec.pattern))
-    except (MatcherError, ValueError):
+    except MatcherError, ValueError:
         type_name = _MATCHER_TYPES.get(spec.type, _NO_TYPE)  # type: ignore[call-overload]
         return {"type": type_name, "name": spec.name, "pattern": spec.pattern}

@@ -10,7 +10,7 @@ from contextlib import ExitStack, suppress
 from dataclasses import field, replace
 from itertools import groupby
 from operator import attrgetter
-from typing import Any, Final, Self, TypeVar
+from typing import Any, Final, Self
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.codec.pb import encode_silence
@@ -47,7 +47,6 @@ from amfast.virtual.defects import listening
 from amfast.virtual.disk import VirtualDisk, VirtualFiles
 from amfast.virtual.loop import START_NS, ProcessClock, VirtualLoop, VirtualProcess, WallClock
 
-T = TypeVar("T")
 _BEFORE_END_NS: Final = NS // 1000
 """A silence is expired this much before its end, as one that has run out can no longer be expired."""
 
@@ -305,7 +304,7 @@ class DryNode:
 
     # What the caller does
 
-    def call(self, work: Coroutine[Any, Any, T]) -> T:
+    def call[T](self, work: Coroutine[Any, Any, T]) -> T:
         """Have the node do something now."""
         return self._loop.run_until_complete(self._process.spawn(work))
 
@@ -432,7 +431,7 @@ def _sending_nothing(config: Config) -> Config:
     return replace(config, tracing=None, located_templates=())
 
 
-async def _at_once(work: Callable[[], T], /) -> T:
+async def _at_once[T](work: Callable[[], T], /) -> T:
     return work()
 
 

@@ -11,7 +11,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import islice, permutations
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from amfast.config.integration_digests import audience_digest
 from amfast.config.kinds import SECRET_TEXT, Secret
@@ -21,7 +21,6 @@ from amfast.config.types import Config, IntegrationConfig, named
 from amfast.model.named_tuple import NamedTuple
 from amfast.replay.settings import is_printed_as
 
-B = TypeVar("B")
 PRESENT_ONLY: Final = " of the present file"
 """This follows the name of a removed integration if another one has moved to its position."""
 _GUESSES_MAX: Final = 8
@@ -161,7 +160,7 @@ def _places(config: Config) -> _Places:
     return dict(places)
 
 
-def _filled(printed: B, written: B) -> B:
+def _filled[B](printed: B, written: B) -> B:
     """A block that a node has printed, with those values of another that it would print alike."""
     block: Any = printed
     values = {}

@@ -65,7 +65,7 @@ def _reading() -> Iterator[None]:
         yield
     except ConfigError as error:
         raise UnreadableError(str(error).partition("\n")[0]) from None
-    except (yaml.YAMLError, AttributeError, KeyError, TypeError, ValueError, RecursionError):
+    except yaml.YAMLError, AttributeError, KeyError, TypeError, ValueError, RecursionError:
         raise UnreadableError("it does not have the form of a configuration") from None
 
 

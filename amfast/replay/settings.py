@@ -184,7 +184,7 @@ def is_printed_as(key: str, printed: Tree, written: Tree) -> bool:
     """Whether a node would print a value so. It puts its own folder, which is not known, before names of files."""
     if isinstance(printed, dict) and isinstance(written, dict):
         return list(printed) == list(written) and all(
-            map(is_printed_as, map(str, printed), printed.values(), written.values())
+            map(is_printed_as, map(str, printed), printed.values(), written.values(), strict=False)
         )
     if isinstance(printed, list) and isinstance(written, list):
         return len(printed) == len(written) and all(

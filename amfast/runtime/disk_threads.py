@@ -7,9 +7,7 @@ import contextlib
 from _thread import allocate_lock, start_new_thread
 from collections.abc import Awaitable, Callable
 from functools import partial
-from typing import Any, Final, TypeVar
-
-T = TypeVar("T")
+from typing import Any, Final
 
 _Report = Callable[[Any, Exception | None], None]
 """It gets what the work has returned, or what it has raised."""
@@ -21,7 +19,7 @@ class DiskThreads:
     def __init__(self) -> None:
         self._idle: list[_Worker] = []
 
-    def __call__(self, work: Callable[[], T], /) -> Awaitable[T]:
+    def __call__[T](self, work: Callable[[], T], /) -> Awaitable[T]:
         """Return the result of the work, which is done even if the caller is cancelled."""
         loop = asyncio.get_running_loop()
         if getattr(loop, "is_virtual", False):  # Its time would run on while a thread works.

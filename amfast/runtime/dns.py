@@ -14,7 +14,7 @@ from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
 from threading import Thread
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from amfast.runtime.host_names import ascii_if_international
 
@@ -31,10 +31,10 @@ _SLOW_KEPT_S: Final = 30.0
 _HOSTS: Final = Path("/etc/hosts")
 _RESOLVER: Final = Path("/etc/resolv.conf")
 
-Found: TypeAlias = list[tuple[Any, ...]]
+type Found = list[tuple[Any, ...]]
 """A result has the form that :func:`socket.getaddrinfo` returns, with port 0."""
-_Question: TypeAlias = tuple[asyncio.AbstractEventLoop, str]
-_Refusal: TypeAlias = tuple[int, str]
+type _Question = tuple[asyncio.AbstractEventLoop, str]
+type _Refusal = tuple[int, str]
 """A failure is kept as number and text, because the exception would form a cycle with the waiting tasks."""
 
 _under_way: Final[dict[_Question, asyncio.Future[Found | _Refusal]]] = {}

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Generator, Hashable
-from typing import Final, Generic, TypeVar
+from typing import Final
 
 from amfast._ext.containers.large import LargeDict, large_list
 from amfast.runtime.clock import Clock
@@ -12,10 +12,8 @@ from amfast.runtime.slices import batches, emptying
 SURE_AFTER_US: Final = 3600 * 1_000_000
 """A clock that starts with a wrong time is expected to be corrected within this time."""
 
-K = TypeVar("K", bound=Hashable)
 
-
-class Expiry(Generic[K]):
+class Expiry[K: Hashable]:
     """Finds the keys that have been expired at every check for an hour of monotonic time."""
 
     def __init__(self, clock: Clock) -> None:

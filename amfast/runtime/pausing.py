@@ -12,11 +12,9 @@ import threading
 import types
 from collections.abc import Awaitable, Callable, Coroutine, Generator
 from functools import partial
-from typing import Any, Final, TypeVar, cast
+from typing import Any, Final, cast
 
 from greenlet import getcurrent, greenlet
-
-T = TypeVar("T")
 
 _PAUSED: Final = object()
 
@@ -54,7 +52,7 @@ def pause_point() -> None:
         cast("greenlet", current.parent).switch(_PAUSED)
 
 
-def steps_of(work: Callable[[], T]) -> Generator[None, None, T]:
+def steps_of[T](work: Callable[[], T]) -> Generator[None, None, T]:
     """Run a function, and yield at each of its pause points. What is thrown into the generator is raised there."""
     stack, _spare.stack = _spare.stack or _Stack(), None
     stack.work.append(work)
@@ -80,7 +78,7 @@ def steps_of(work: Callable[[], T]) -> Generator[None, None, T]:
 
 
 @types.coroutine
-def with_pauses(
+def with_pauses[T](
     coroutine: Coroutine[Any, Any, T],
     pause: Callable[[], Awaitable[None]],
     on_wait: Callable[[], None] | None = None,

@@ -5,11 +5,9 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Awaitable, Callable, Generator, Iterable, Iterator
 from itertools import islice
-from typing import Any, Final, Protocol, TypeVar, cast
+from typing import Any, Final, Protocol, cast
 
 from amfast._ext.containers.large import LargeDict
-
-T = TypeVar("T")
 
 STEP_ITEMS: Final = 100
 """Long work handles this many alerts, groups or silences between two pauses.
@@ -23,7 +21,7 @@ STEP_BYTES: Final = 64 << 10
 class RunInThread(Protocol):
     """Runs a function off the event loop and returns its result, as ``asyncio.to_thread`` does."""
 
-    def __call__(self, work: Callable[[], T], /) -> Awaitable[T]: ...
+    def __call__[T](self, work: Callable[[], T], /) -> Awaitable[T]: ...
 
 
 def exhaust(work: Iterator[None]) -> None:
@@ -32,7 +30,7 @@ def exhaust(work: Iterator[None]) -> None:
         pass
 
 
-def completed(work: Generator[None, None, T]) -> T:
+def completed[T](work: Generator[None, None, T]) -> T:
     """Run all steps without a pause, and return the result."""
     while True:
         try:
@@ -41,7 +39,7 @@ def completed(work: Generator[None, None, T]) -> T:
             return cast("T", end.value)
 
 
-async def in_steps(work: Generator[None, None, T], pause: Callable[[], Awaitable[None]]) -> T:
+async def in_steps[T](work: Generator[None, None, T], pause: Callable[[], Awaitable[None]]) -> T:
     """Run the work with a pause after each step, and return its result."""
     while True:
         try:
@@ -51,7 +49,7 @@ async def in_steps(work: Generator[None, None, T], pause: Callable[[], Awaitable
         await pause()
 
 
-def batches(items: Iterable[T]) -> Iterator[list[T]]:
+def batches[T](items: Iterable[T]) -> Iterator[list[T]]:
     """Yield the items of any iterable in lists, one for each step."""
     remaining = iter(items)
     while batch := list(islice(remaining, STEP_ITEMS)):
@@ -60,7 +58,7 @@ def batches(items: Iterable[T]) -> Iterator[list[T]]:
 
 def emptying(
     container: LargeDict[Any, Any] | dict[Any, Any] | list[Any] | deque[Any],
-) -> Generator[None, None, None]:
+) -> Generator[None]:
     """Empty a container in steps, because freeing many objects at once blocks the event loop too."""
     if isinstance(container, LargeDict):
         for part in container.parts:

@@ -7,15 +7,13 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Coroutine
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import Rounds
 
 PAUSE_S: Final = 1.0
 """Work that has failed is restarted after this time."""
-
-T = TypeVar("T")
 
 
 class Tasks:
@@ -62,7 +60,7 @@ class Tasks:
 
         return self.keep(repeat)
 
-    async def finish(self, work: Coroutine[Any, Any, T]) -> T:
+    async def finish[T](self, work: Coroutine[Any, Any, T]) -> T:
         """Run a coroutine to its end even if the caller is cancelled.
 
         Only then is a failure logged instead of raised.
@@ -86,7 +84,7 @@ class Tasks:
         self.cancel_soon()
         await asyncio.gather(*self._running, return_exceptions=True)
 
-    def _hold(self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
+    def _hold[T](self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
         task = asyncio.get_running_loop().create_task(work)
         self._running[task] = None
         task.add_done_callback(self._let_go)

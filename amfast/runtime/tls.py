@@ -1,7 +1,7 @@
 """Makes all TLS contexts, for clients and servers, so that a certificate is valid everywhere or nowhere.
 
 The contexts accept what Go's ``crypto/tls`` accepts. Every listed certificate is trusted, also an intermediate
-authority or a server's own. Certificates need none of the extensions that Python 3.13 requires, and keys and cipher
+authority or a server's own. Certificates need none of the extensions that Python requires, and keys and cipher
 suites may be as old as Go allows. Where OpenSSL checks a certificate more strictly than Go, the check stays, and
 ``tls_errors.py`` has the remedy.
 """
@@ -33,8 +33,6 @@ _SUITES: Final = "ECDH+AESGCM:ECDH+CHACHA20:ECDH+AES:DHE+AES:!aNULL:!eNULL:!aDSS
 """These suites apply up to TLS 1.2. Those of TLS 1.3 are always enabled."""
 _CERTIFICATE: Final = lazy_regex(rb"-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", re.DOTALL)
 _KEY: Final = b"PRIVATE KEY-----"
-_LEGACY_SERVER_CONNECT: Final = 0x4
-"""This option of OpenSSL has a name in ``ssl`` only since Python 3.12."""
 
 
 class PemError(AmfastError):
@@ -49,7 +47,7 @@ def client_context() -> ssl.SSLContext:
     """Return a context for outgoing connections. It trusts nobody until :func:`trust` is called."""
     context = _context(ssl.PROTOCOL_TLS_CLIENT)
     # As for Go, a server need not know the safe renegotiation of RFC 5746. Any renegotiation is refused.
-    context.options |= _LEGACY_SERVER_CONNECT
+    context.options |= ssl.OP_LEGACY_SERVER_CONNECT
     return context
 
 
@@ -135,7 +133,7 @@ def _usable_until_s(der: bytes) -> float:
     try:
         reader.load_verify_locations(cadata=der)
         ends = [ssl.cert_time_to_seconds(str(fields["notAfter"])) for fields in reader.get_ca_certs()]
-    except (ssl.SSLError, ValueError):
+    except ssl.SSLError, ValueError:
         return 0
     return min(ends, default=inf)
 

@@ -91,7 +91,7 @@ def _taken_lines(path: Path, file: BinaryIO, take: Callable[[ShadowEvent], None]
     for number, line in enumerate(_lines(path, file), 2):
         try:
             take(json.loads(line))
-        except (ValueError, KeyError, TypeError, AttributeError):
+        except ValueError, KeyError, TypeError, AttributeError:
             raise AmfastError(f"{path}: line {number} is damaged. Name another --file") from None
         yield line
 

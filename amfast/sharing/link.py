@@ -289,7 +289,7 @@ class Link:
         asked_us = self._context.clock.monotonic_us()
         try:
             await self._merge(unpack(await self._ask(pack((RENEW,), records)))[1], asked_us)
-        except (RequestError, MessageError):
+        except RequestError, MessageError:
             self._scan_instead()
             raise
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Final, TypeVar
+from typing import Final
 
 from amfast._ext.sharing.records import MessageError, unpack
 from amfast.cluster.requests import BODY_BYTES_MAX
@@ -56,17 +56,14 @@ class Leftover(NamedTuple):
     size: int
 
 
-Head = TypeVar("Head", ReadPosition, PullHead, Leftover)
-
-
-def head_of(shape: type[Head], numbers: list[int]) -> Head:
+def head_of[Head: (ReadPosition, PullHead, Leftover)](shape: type[Head], numbers: list[int]) -> Head:
     """Return the numbers of a head by name. Raises MessageError."""
     if len(numbers) != len(shape._fields):
         raise MessageError("the head has the wrong length")
     return shape(*numbers)
 
 
-def read(shape: type[Head], message: bytes) -> tuple[Head, bytes]:
+def read[Head: (ReadPosition, PullHead, Leftover)](shape: type[Head], message: bytes) -> tuple[Head, bytes]:
     """Return the head and the body of an answer. Raises MessageError."""
     numbers, body = unpack(message)
     return head_of(shape, numbers), body

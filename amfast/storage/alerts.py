@@ -18,7 +18,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import field
 from functools import partial
 from pathlib import Path
-from typing import BinaryIO, Final, TypeAlias
+from typing import BinaryIO, Final
 
 from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
@@ -49,7 +49,7 @@ JOINED_BYTES: Final = 256 << 10
 _OF_GROUPS: Final = (b"G", b"O", b"D", b"N")
 """A flood has thousands of frames of these kinds. A group without its timer is flushed at once, which loses nothing."""
 
-_StoredKey: TypeAlias = tuple[bytes, str, str, int]
+type _StoredKey = tuple[bytes, str, str, int]
 """A key that ``notify/log/log_keys.py`` has built. This file only writes it as JSON and reads it back."""
 
 

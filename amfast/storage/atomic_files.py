@@ -177,7 +177,7 @@ def used_by(folder: Path) -> str:
         inode = f":{folder.stat().st_ino}"
         locks = [line.split() for line in Path("/proc/locks").read_text().splitlines()]
         (pid,) = {int(lock[4]) for lock in locks if lock[1] == "FLOCK" and lock[5].endswith(inode)}
-    except (OSError, ValueError, IndexError):
+    except OSError, ValueError, IndexError:
         return "another process"
     return f"process {pid}" if pid > 0 else "a process in another container"
 

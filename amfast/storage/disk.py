@@ -13,18 +13,17 @@ import sys
 from collections.abc import Awaitable, Callable
 from pathlib import Path
 from stat import S_ISDIR
-from typing import BinaryIO, Final, Literal, Protocol, TypeVar
+from typing import BinaryIO, Final, Literal, Protocol
 
 from amfast.runtime.private_files import closed_bits, give_to_folder_owner, new_mode, take_away
 
-T = TypeVar("T")
 log = logging.getLogger("amfast.storage")
 
 WAIT_MAX_S: Final = 10.0
 """A disk that takes longer than this counts as hanging."""
 
 
-async def in_time(work: Awaitable[T]) -> T:
+async def in_time[T](work: Awaitable[T]) -> T:
     """Return the result of the work. Raises TimeoutError if it takes too long, but does not stop the work."""
     return await asyncio.wait_for(asyncio.shield(work), WAIT_MAX_S)
 
@@ -100,7 +99,7 @@ class MachineDisk:
     def reclaim(self, size: int, /) -> bool:
         return self._reclaim(size)
 
-    def _with_room(self, operation: Callable[[], T]) -> T:
+    def _with_room[T](self, operation: Callable[[], T]) -> T:
         while True:
             try:
                 return operation()

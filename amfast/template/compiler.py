@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
-from typing import Final
+from typing import Final, cast
 
 from amfast.template import nodes
 from amfast.template.access import FieldFault
@@ -67,8 +67,7 @@ class _Body(Expressions):
         namespace["__builtins__"] = {}
         exec(compile(source, "<template>", "exec"), namespace)  # noqa: S102 - nothing of the template is in it
         # The namespace is the function's globals, so the two would form a cycle.
-        function: Callable[..., None] = namespace.pop("execute")
-        return function
+        return cast("Callable[..., None]", namespace.pop("execute"))
 
     def _emit(self, line: str) -> None:
         self._emit_texts()

@@ -56,7 +56,7 @@ def _expand(pattern: str) -> Iterator[str]:
 def _entries(folder: str) -> list[str]:
     try:
         return sorted(os.listdir(folder), key=os.fsencode)  # noqa: PTH208 - text is what comes out
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return []
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from functools import lru_cache
-from typing import Final, TypeVar
+from typing import Final
 
 import re2
 
@@ -14,8 +14,6 @@ from amfast.template.meter import function_room, pause
 from amfast.template.quoting import bytes_of, can_backquote, quote, text_of, valid, whole
 from amfast.template.re2_patterns import compiled
 from amfast.template.values import FunctionError, LimitError, TooLongError
-
-T = TypeVar("T")
 
 PATTERN_MAX: Final = 4096
 """A pattern may have this many characters. RE2 compiles in quadratic time, minutes for a mebibyte."""
@@ -58,7 +56,7 @@ work: Final = _effort.take
 """This returns the steps that the last call took beyond those charged for the lengths of its arguments."""
 
 
-def _remembered(function: Callable[..., tuple[T, int]]) -> Callable[..., T]:
+def _remembered[T](function: Callable[..., tuple[T, int]]) -> Callable[..., T]:
     """Cache a function that gives a result and its steps, as templates ask the same of the labels of every alert.
 
     Only short arguments are kept. A result from the cache costs the same steps, so the limits do not depend on it.

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import lru_cache
 from itertools import accumulate
-from typing import Final, Self, TypeAlias
+from typing import Final, Self
 
 from amfast._ext.template.render_budget import RenderRun, length_from
 from amfast.model.named_tuple import NamedTuple
@@ -65,7 +65,7 @@ class _Prepared(NamedTuple):
     """This is true if a name may mean another template here than in other texts."""
 
 
-_Cache: TypeAlias = dict[str, _Prepared]
+type _Cache = dict[str, _Prepared]
 """Prepared templates by their text."""
 
 

@@ -65,7 +65,7 @@ def load(name: str) -> Zone:
         raise FunctionError(f"unknown time zone {name}")
     try:
         rules = zoneinfo.ZoneInfo(name)
-    except (zoneinfo.ZoneInfoNotFoundError, ValueError, OSError):
+    except zoneinfo.ZoneInfoNotFoundError, ValueError, OSError:
         raise FunctionError(f"unknown time zone {name}") from None
     return Zone(name, lambda seconds: _by_rules(rules, seconds))
 

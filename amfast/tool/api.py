@@ -258,7 +258,7 @@ class Api:
     def _decoded(self, answer: _Answer) -> Any:  # noqa: ANN401 - JSON
         try:
             return json.loads(answer.content) if answer.content.strip() else None
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             raise self._stranger() from None
 
     def _stranger(self) -> AmfastError:
@@ -329,7 +329,7 @@ class Api:
             while size <= bytes_max and (part := answer.read1(_CHUNK_BYTES)):
                 take(part)
                 size += len(part)
-                if not answer.isclosed():  # Python 3.12 and newer close it with the last byte
+                if not answer.isclosed():  # The last byte closes it.
                     wire.settimeout(self._left_s())
         is_cut = size > bytes_max
         if answer.length and not is_cut:
@@ -409,7 +409,7 @@ def _readable(content: bytes) -> str:
     """
     try:
         message = json.loads(content)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return ""
     text = message.get("message") if isinstance(message, dict) else message
     return text if isinstance(text, str) else ""

@@ -26,7 +26,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import fields, replace
 from importlib import import_module
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from amfast import __version__
 from amfast.cli.declare import Command, flags_of, words_of
@@ -54,10 +54,9 @@ EXPAND_ENV: Final = (
     "Replace ${NAME} in secrets by that variable of the environment, as a node with this flag does."
 )
 """The help of ``--config.expand-env``, for the commands that need the values."""
-Options = TypeVar("Options")
 
 
-def command(
+def command[Options](
     name: str, about: str, options: type[Options], run: Callable[[Options, Call], int | None]
 ) -> Command:
     """A command whose flags are the fields of a dataclass.

@@ -24,7 +24,7 @@ def read() -> dict[str, str]:
         path = Path(os.path.expandvars(name))
         try:
             content = path.read_bytes()
-        except (FileNotFoundError, NotADirectoryError):
+        except FileNotFoundError, NotADirectoryError:
             continue
         except OSError as error:
             raise AmfastError(f"could not load config file: {path}: {error.strerror or error}") from None

@@ -25,7 +25,7 @@ def unpacked(data: bytes, name: str) -> bytes:
     try:
         with gzip.open(io.BytesIO(data)) as file:
             text = file.read(BYTES_MAX + 1)
-    except (OSError, EOFError, zlib.error):
+    except OSError, EOFError, zlib.error:
         raise ConfigError(f"cannot read the configuration file {name}: its gzip data are damaged") from None
     if len(text) > BYTES_MAX:
         return text  # The loader refuses it by its length, which a replacement might shorten.

@@ -67,7 +67,7 @@ def _user() -> str:
         import pwd  # noqa: PLC0415 - only this needs it, and Windows has none
 
         return pwd.getpwuid(os.getuid()).pw_name
-    except (ImportError, KeyError):
+    except ImportError, KeyError:
         return os.environ.get("USER") or os.environ.get("USERNAME", "")
 
 

@@ -95,7 +95,7 @@ def _is_of_ended_series(window: dict[str, Any], call: Call) -> bool:
             return False
         stored = call.api.get(f"/silence/{quote(window['id'], safe='')}")
         return stored["status"]["state"] == "expired" and not series.goes_on(window["id"], call)
-    except (ApiError, KeyError, TypeError):
+    except ApiError, KeyError, TypeError:
         return False
 
 
@@ -123,7 +123,7 @@ def _has_passed_since(window: dict[str, Any]) -> bool:
     try:
         has_passed = parse_rfc3339(window["endsAt"]).ns <= times.now().ns
         return has_passed and window["status"]["state"] != "expired"
-    except (KeyError, TypeError, ValueError):
+    except KeyError, TypeError, ValueError:
         return False
 
 

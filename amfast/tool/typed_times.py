@@ -104,7 +104,7 @@ def parse_time(
         )
     except AmfastError:
         raise
-    except (ValueError, OverflowError, OSError):
+    except ValueError, OverflowError, OSError:
         raise _refusal(text, "is no time: the calendar has no such day or hour") from None
     if not ZERO_NS <= moment.ns < _END_NS:
         raise _refusal(text, "is too far away: a time lies between the years 1 and 9999")
@@ -249,7 +249,7 @@ def _zone(parts: re.Match[str], default: tzinfo | None) -> tuple[tzinfo | None, 
 
     try:
         return zoneinfo.ZoneInfo(name), ""
-    except (zoneinfo.ZoneInfoNotFoundError, ValueError, OSError):
+    except zoneinfo.ZoneInfoNotFoundError, ValueError, OSError:
         raise _unknown_zone(parts) from None
 
 

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 from random import Random
-from typing import BinaryIO, Literal, TypeVar
+from typing import BinaryIO, Literal
 
 from amfast.virtual.loop import VirtualProcess
 
@@ -19,7 +19,6 @@ Loss = Literal["nothing", "unsynced", "everything"]
 _BUSY_S_MAX = 0.005
 _ZEROS_MAX = 64
 _FREE_BYTES = 1 << 40
-_T = TypeVar("_T")
 
 
 class Gone(asyncio.CancelledError):
@@ -204,11 +203,11 @@ class VirtualDisk:
 
     # The replacement for ``asyncio.to_thread``
 
-    async def run(self, work: Callable[[], _T], /) -> _T:
+    async def run[T](self, work: Callable[[], T], /) -> T:
         """Do the work after a moment, also if nobody waits for it any more."""
         return await asyncio.shield(self._process.spawn(self._take_time(work)))
 
-    async def _take_time(self, work: Callable[[], _T]) -> _T:
+    async def _take_time[T](self, work: Callable[[], T]) -> T:
         await asyncio.sleep(self._random.random() * _BUSY_S_MAX)
         outcome = work()
         await asyncio.sleep(self._random.random() * _BUSY_S_MAX)

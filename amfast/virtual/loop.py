@@ -6,14 +6,11 @@ import asyncio
 import contextvars
 import selectors
 from collections.abc import Callable, Coroutine, Iterable
-from typing import Any, TypeVar, TypeVarTuple
+from typing import Any
 from weakref import WeakSet
 
 START_NS = 1_800_000_000_000_000_000
 """The wall time at the start: an arbitrary date."""
-
-_T = TypeVar("_T")
-_Args = TypeVarTuple("_Args")
 
 
 class _Jumping(selectors.SelectSelector):
@@ -51,12 +48,12 @@ class VirtualLoop(asyncio.SelectorEventLoop):
     def time(self) -> float:
         return self._jumping.now_s
 
-    def run_in_executor(
-        self, _executor: object, func: Callable[[*_Args], _T], *args: *_Args
-    ) -> asyncio.Future[_T]:
+    def run_in_executor[T, *Args](
+        self, _executor: object, func: Callable[[*Args], T], *args: *Args
+    ) -> asyncio.Future[T]:
         """Do the work on the loop. Virtual time would run on while a thread works, by a span that depends on luck."""
 
-        async def work() -> _T:
+        async def work() -> T:
             return func(*args)
 
         return self.create_task(work())
@@ -107,11 +104,11 @@ class VirtualProcess:
         self._context = contextvars.Context()
         self._context.run(_PROCESS.set, self)
 
-    def spawn(self, work: Coroutine[Any, Any, _T]) -> asyncio.Task[_T]:
+    def spawn[T](self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
         """Start a task of this process."""
         return self._loop.create_task(work, context=self._context)
 
-    def run(self, call: Callable[..., _T], *args: object) -> _T:
+    def run[T](self, call: Callable[..., T], *args: object) -> T:
         """Call a function from outside. The tasks and timers that it starts belong to this process."""
         return self._context.run(call, *args)
 

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import sys
 import zlib
 from collections.abc import Awaitable, Callable, Iterator, Mapping
+from compression import zstd
 from functools import lru_cache
-from importlib import import_module
 from typing import Final, Protocol
 
 from amfast.runtime.slices import STEP_BYTES
@@ -42,8 +41,6 @@ def coding_for(accept_encoding: str) -> str:
     best, coding = max((weights.get(name, 0.0), name) for name in _PACKERS)
     if best <= 0 or best < weights.get("identity", 0.0):
         return ""
-    if coding == "zstd" and _ZSTD_PACKER is None:
-        return "gzip" if weights.get("gzip", 0.0) > 0 else ""
     return coding
 
 
@@ -115,23 +112,7 @@ def _gzip() -> _Packer:
 
 
 def _zstd() -> _Packer:
-    packer = _ZSTD_PACKER
-    assert packer is not None  # noqa: S101 - coding_for has checked it
-    return packer(_ZSTD_LEVEL)
-
-
-def _load_zstd() -> Callable[[int], _Packer] | None:
-    """Load zstd, which some builds of Python lack."""
-    try:
-        module_name = "compression.zstd" if sys.version_info >= (3, 14) else "backports.zstd"
-        library = import_module(module_name)
-    except ImportError:
-        return None
-    packer: Callable[[int], _Packer] = library.ZstdCompressor
-    return packer
-
-
-_ZSTD_PACKER: Final = _load_zstd()
+    return zstd.ZstdCompressor(_ZSTD_LEVEL)
 
 
 _PACKERS: Final[Mapping[str, Callable[[], _Packer]]] = {"gzip": _gzip, "zstd": _zstd}

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
 from http import HTTPStatus
-from typing import TypeAlias
 from urllib.parse import unquote_to_bytes
 
 from amfast._ext.http.http_message import RequestFields, ResponseFields
@@ -12,8 +11,8 @@ from amfast.model.named_tuple import NamedTuple
 from amfast.model.permission import ALL_GRANTS, Grants
 from amfast.web.upload import Upload
 
-Headers: TypeAlias = Sequence[tuple[str, str]]
-Part: TypeAlias = bytes | Callable[[], Awaitable[None]]
+type Headers = Sequence[tuple[str, str]]
+type Part = bytes | Callable[[], Awaitable[None]]
 """A piece of a long answer, or a function to await before the next piece is made."""
 
 TEXT_HEADERS: Headers = (("Content-Type", "text/plain; charset=utf-8"), ("X-Content-Type-Options", "nosniff"))
@@ -103,7 +102,7 @@ class Response(ResponseFields):
         self.on_sent = call if first is None else both
 
 
-Handler: TypeAlias = Callable[[WebRequest], Response | Awaitable[Response]]
+type Handler = Callable[[WebRequest], Response | Awaitable[Response]]
 """A response is written at once. An awaitable runs as a task while the connection waits."""
 
 

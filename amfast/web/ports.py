@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import field
-from typing import Final, Literal, Protocol, TypeAlias
+from typing import Final, Literal, Protocol
 
 from amfast._ext.alerts.alert_parser import PostedAlerts
 from amfast.history.query import Counting, HistoryQuery
@@ -67,7 +67,7 @@ class AlertSink(Protocol):
         ...
 
 
-ReceiverFilter: TypeAlias = Callable[[Collection[str]], bool]
+type ReceiverFilter = Callable[[Collection[str]], bool]
 """The filter returns whether any of the named receivers is selected."""
 
 

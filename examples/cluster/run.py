@@ -117,7 +117,7 @@ def _is_ready(node: Node) -> bool:
     try:
         with urllib.request.urlopen(node.url + "/-/ready", timeout=1) as answer:
             return bool(answer.status == 200)
-    except (OSError, urllib.error.URLError):
+    except OSError, urllib.error.URLError:
         return False
 
 

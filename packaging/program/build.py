@@ -66,7 +66,7 @@ class Bundle:
         self.add_namespaces()
 
     def add_namespaces(self) -> None:
-        """Add an empty module for each folder of modules that has none, such as ``backports``."""
+        """Add an empty module for each folder of modules that has none, as namespace packages do."""
         for name in list(self.modules):
             module = name
             while (module := module.rpartition(".")[0]) and module not in self.modules:
@@ -93,7 +93,7 @@ class Bundle:
 
 
 def module_of(name: str) -> str:
-    """``yaml._yaml`` for ``yaml/_yaml.cpython-313-x86_64-linux-gnu.so``."""
+    """``yaml._yaml`` for ``yaml/_yaml.cpython-314-x86_64-linux-gnu.so``."""
     folder, _, file = name.rpartition("/")
     parts = [*folder.split("/"), file.partition(".")[0]] if folder else [file.partition(".")[0]]
     return ".".join(parts).removesuffix(".__init__")
@@ -157,6 +157,7 @@ def link(out: Path) -> None:
         (Path(folder) / "frozen.h").write_text("".join(frozen_header()))
         run(
             tool("gcc"),
+            "-std=gnu23",
             "-O2",
             "-flto=auto",  # takes minutes, and makes everything a tenth faster
             f"-I{folder}",

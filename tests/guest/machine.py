@@ -6,7 +6,7 @@ import shutil
 import subprocess
 import time
 from pathlib import Path
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from tests.support.programs import Program
 from tests.support.waiting import eventually
@@ -25,10 +25,9 @@ PATIENCE_S = 600.0
 _KERNEL_ARGUMENTS = "root=/dev/vda console=ttyS0 quiet net.ifnames=0 mitigations=off no_timer_check"
 _VOLUME_BYTES = 1 << 30
 _POLL_S = 2.0
-T = TypeVar("T")
 
 
-def patiently(poll: Callable[[], T], what: str) -> T:
+def patiently[T](poll: Callable[[], T], what: str) -> T:
     """Like `eventually`, for longer, and with pauses that leave the processor to the emulator."""
 
     def poll_after_pause() -> T:

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import gzip
-import sys
 from collections.abc import Callable, Iterator
+from compression import zstd
 
 import pytest
 
@@ -12,11 +12,6 @@ from amfast.web.compression import CACHED_BYTES_MAX
 from tests.support.alert_side import body_of
 from tests.support.alerts import alert
 from tests.support.web import Answer, RealClock, ServerThread, StandIns, ask, make_site
-
-if sys.version_info >= (3, 14):
-    from compression import zstd
-else:
-    from backports import zstd
 
 UNPACK: dict[str, Callable[[bytes], bytes]] = {"gzip": gzip.decompress, "zstd": zstd.decompress}
 LISTS = ["/api/v2/alerts", "/api/v2/alerts/groups"]

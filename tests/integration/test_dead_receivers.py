@@ -77,7 +77,7 @@ class DeadServer:
                 await reader.readuntil(b"}\n")
                 if self.how == "fails":
                     writer.write(b"HTTP/1.1 500 no\r\nContent-Length: 0\r\n\r\n")
-        except (asyncio.IncompleteReadError, asyncio.CancelledError, ConnectionError):
+        except asyncio.IncompleteReadError, asyncio.CancelledError, ConnectionError:
             pass
         finally:
             writer.close()
@@ -149,7 +149,7 @@ class Hung(RecordingServer):
             while how == 2:
                 writer.write(bytes(10_000))
                 await writer.drain()
-        except (OSError, asyncio.CancelledError):
+        except OSError, asyncio.CancelledError:
             pass
         finally:
             writer.close()

@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 from collections.abc import Container, Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import TypeVar
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.model.alert import Alert
@@ -15,8 +14,6 @@ from amfast.model.timestamp import ZERO, format_nano
 from amfast.template.gojson import escaped
 
 _encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), check_circular=False).encode
-
-T = TypeVar("T")
 
 
 def encode_json(value: object) -> bytes:
@@ -122,7 +119,7 @@ class PlainAlerts:
     def text_bytes(self) -> int:
         return sum(len(json.dumps([one.labels, one.annotations, one.generator_url])) for one in self.alerts)
 
-    def made_at(self, position: int, make: Make[T]) -> T:
+    def made_at[T](self, position: int, make: Make[T]) -> T:
         one = self.alerts[position]
         return make(
             dict(one.labels),

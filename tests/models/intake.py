@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from amfast.model.alert import Alert
 from amfast.model.goquote import quote
@@ -17,7 +17,7 @@ from amfast.web.api import json_in
 from amfast.web.api.uri import is_request_uri
 from amfast.web.errors import body_unreadable, required, wrong_format
 
-NameCheck: TypeAlias = Callable[[str], bool]
+type NameCheck = Callable[[str], bool]
 """Whether a text may be the name of a label (docs/development/alertmanager/configuration.md, Matchers)."""
 
 _FIELDS: Final = {

@@ -51,7 +51,7 @@ CAN_BE_LINKED = """
 import os, sys, sysconfig
 facts = sysconfig.get_config_vars()
 library = f"{facts['LIBPL']}/libpython{facts['LDVERSION']}.a"
-if sys.version_info >= (3, 11) and os.path.exists(library) and sys.base_prefix != "/usr":
+if sys.version_info >= (3, 14) and os.path.exists(library) and sys.base_prefix != "/usr":
     print(sys.executable, sysconfig.get_path("include"), facts["EXT_SUFFIX"], sep="\\n")
 """
 

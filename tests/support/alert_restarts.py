@@ -7,7 +7,6 @@ import logging
 import random
 from collections.abc import Callable, Mapping
 from pathlib import Path
-from typing import TypeVar
 
 from amfast._ext.alerts.table import ALL_MARKS
 from amfast.client.http import Answer
@@ -33,7 +32,6 @@ from tests.support.alert_side import make_store, post
 from tests.support.flushes import muters
 from tests.support.virtual import VirtualClock
 
-T = TypeVar("T")
 LOG = logging.getLogger("test")
 
 CONFIG = """
@@ -43,7 +41,7 @@ inhibit_rules: [{source_matchers: [s=critical], target_matchers: [s=warning], eq
 """
 
 
-async def at_once(work: Callable[[], T]) -> T:
+async def at_once[T](work: Callable[[], T]) -> T:
     """Run a thread's work in the event loop, so that virtual time waits for it."""
     return work()
 

@@ -69,7 +69,7 @@ class FriendlyMail(RecordingServer):
                     writer.write(b"354 go on\r\n")
                     self.seen.append({"body": (await reader.readuntil(b"\r\n.\r\n")).decode()})
                 writer.write(b"250 yes\r\n")
-        except (asyncio.IncompleteReadError, OSError):
+        except asyncio.IncompleteReadError, OSError:
             writer.close()
 
 

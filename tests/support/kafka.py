@@ -49,7 +49,7 @@ class Broker:
                 answer = self._answer(_Reader(await reader.readexactly(size)))
                 if answer is not None:
                     writer.write(struct.pack(">i", len(answer)) + answer)
-        except (asyncio.IncompleteReadError, OSError):
+        except asyncio.IncompleteReadError, OSError:
             pass
         finally:
             self._writers.discard(writer)

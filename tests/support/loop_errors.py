@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import asyncio
 import logging
-import traceback
 from collections.abc import Iterator
 
 import pytest
@@ -16,16 +14,7 @@ class _Errors(logging.Handler):
         self.found: list[str] = []
 
     def emit(self, record: logging.LogRecord) -> None:
-        if not (record.exc_info and _is_of_python(record.exc_info[1])):
-            self.found.append(self.format(record))
-
-
-def _is_of_python(error: BaseException | None) -> bool:
-    """Python 3.11's servers make an error of a task that is cancelled, and its transports may end twice."""
-    frames = traceback.extract_tb(error.__traceback__) if error is not None else []
-    return isinstance(error, asyncio.CancelledError) or (
-        bool(frames) and frames[-1].name == "_call_connection_lost"
-    )
+        self.found.append(self.format(record))
 
 
 @pytest.fixture(autouse=True)

@@ -9,7 +9,7 @@ from collections.abc import Callable, Coroutine, Mapping
 from contextlib import ExitStack
 from pathlib import Path
 from random import Random
-from typing import Any, Final, Self, TypeVar
+from typing import Any, Final, Self
 from unittest.mock import patch
 
 from amfast.matching.matcher import MatcherMode, parse_matcher
@@ -31,7 +31,6 @@ from tests.support.calm_probes import CalmProbes
 SETTLED_S: Final = 30
 _DISK_POLLS: Final = "amfast.history.history.ROOM_S", "amfast.storage.snapshot.LOOK_S"
 """Nobody fills these disks or removes their files, so the nodes look only once a minute."""
-T = TypeVar("T")
 
 
 class _Ticking(WallClock):
@@ -265,7 +264,7 @@ class Nodes:
 
         return self._within(node, ask(), 0.001)
 
-    def _within(self, node: int, work: Coroutine[Any, Any, T], step_s: float = 0) -> T:
+    def _within[T](self, node: int, work: Coroutine[Any, Any, T], step_s: float = 0) -> T:
         """Have a node do something. Time passes meanwhile only in steps of ``step_s``."""
         process = self.nodes[node].process
         assert process is not None

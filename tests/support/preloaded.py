@@ -12,6 +12,6 @@ def library_of(source: Path, folder: Path) -> Path:
     library = folder / f"{source.stem}.so"
     if not library.exists():
         compiler = shutil.which("cc") or "gcc"
-        command = [compiler, "-O2", "-shared", "-fPIC", "-o", str(library), str(source), "-ldl"]
+        command = [compiler, "-std=gnu23", "-O2", "-shared", "-fPIC", "-o", str(library), str(source), "-ldl"]
         subprocess.run(command, check=True)
     return library

@@ -10,7 +10,7 @@ import subprocess
 import sys
 import threading
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 import pytest
 
@@ -141,9 +141,6 @@ class Program:
             self.kill()
 
 
-P = TypeVar("P", bound=Program)
-
-
 class Programs:
     """Every process of one test, so that none outlives it."""
 
@@ -154,7 +151,7 @@ class Programs:
     def start(self, name: str, command: Sequence[str], folder: Path | None = None) -> Program:
         return self.keep(Program(name, command, folder or self.folder / name))
 
-    def keep(self, program: P) -> P:
+    def keep[P: Program](self, program: P) -> P:
         self._all.append(program)
         return program
 

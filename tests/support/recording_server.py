@@ -43,7 +43,7 @@ class RecordingServer:
                 first = b""
             while True:
                 first = await self._request(first, reader, writer)
-        except (asyncio.IncompleteReadError, OSError):
+        except asyncio.IncompleteReadError, OSError:
             pass
         finally:
             writer.close()

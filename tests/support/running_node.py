@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Callable, Iterable
 from contextlib import AsyncExitStack, suppress
 from pathlib import Path
 from random import Random
-from typing import Any, TypeVar
+from typing import Any
 
 import pytest
 
@@ -23,7 +23,6 @@ from tests.support.web import Answer, parse_answer, request_bytes
 
 NOBODY = "route: {receiver: nobody, group_wait: 1h}\nreceivers: [{name: nobody}]"
 _IDLE_S = 0.001
-T = TypeVar("T")
 
 
 class _Selector(selectors.DefaultSelector):
@@ -135,7 +134,7 @@ class RunningNode:
         self._loop.selector.jumps_until_s = self.now_s + seconds
         await asyncio.sleep(seconds)
 
-    async def hurried(self, work: Awaitable[T]) -> T:
+    async def hurried[T](self, work: Awaitable[T]) -> T:
         """Let time pass quickly during some work, but not so quickly that threads are taken to hang."""
         task = asyncio.ensure_future(work)
         while not task.done():

@@ -13,11 +13,11 @@ from dataclasses import dataclass, field, replace
 from functools import cache
 from itertools import combinations
 from random import Random
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 import re2
 
-Labels: TypeAlias = Mapping[str, str]
+type Labels = Mapping[str, str]
 
 HOSTS: Final = {
     "DB-Prod-1": ("(?i)db-prod-.*", "DB-.*-[0-9]", r"(?i)\w+-PROD-\d", "(?i:db)-Prod-1|web"),
@@ -67,7 +67,7 @@ class Matcher(NamedTuple):
         return bool(is_hit) != self.operator.startswith("!")
 
 
-Matchers: TypeAlias = tuple[Matcher, ...]
+type Matchers = tuple[Matcher, ...]
 
 
 def match(matchers: Matchers, labels: Labels) -> bool:
@@ -159,7 +159,7 @@ class Reload:
     rules: tuple[Rule, ...]
 
 
-Change: TypeAlias = Post | Silence | Expire | Outage | Reload
+type Change = Post | Silence | Expire | Outage | Reload
 
 
 class Step(NamedTuple):

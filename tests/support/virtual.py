@@ -6,13 +6,11 @@ import asyncio
 import selectors
 from collections.abc import Awaitable, Callable, Coroutine, Sized
 from itertools import pairwise
-from typing import Any, TypeVar
+from typing import Any
 from weakref import WeakSet
 
 from amfast.virtual.loop import START_NS, unretrieved
 from amfast.virtual.loop import VirtualLoop as SimulatorLoop
-
-T = TypeVar("T")
 
 START_S = 1_000_000.0
 """Monotonic time at the loop's start. With 0, a missing term or a wrong sign would show nothing."""
@@ -110,7 +108,7 @@ async def most_in_a_turn(things: Sized, work: Awaitable[object]) -> int:
     return max(after - before for before, after in pairwise([*sizes, len(things)]))
 
 
-def run_virtual(main: Callable[[VirtualClock], Coroutine[Any, Any, T]]) -> T:
+def run_virtual[T](main: Callable[[VirtualClock], Coroutine[Any, Any, T]]) -> T:
     """Run a coroutine function to its end on a virtual clock of its own.
 
     What then still runs is cancelled. An unhandled error is raised.

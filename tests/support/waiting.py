@@ -5,12 +5,10 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Callable
-from typing import TypeVar
 
 PATIENCE_S = 60.0
 _LOOK_S = 0.005
 _PAUSE_MAX_S = 0.1
-T = TypeVar("T")
 
 
 def _pause(began_s: float) -> None:
@@ -34,7 +32,7 @@ async def until(is_so: Callable[[], object], what: str = "it did not come about"
         await asyncio.sleep(_LOOK_S)
 
 
-def eventually(look: Callable[[], T], what: str, within_s: float = PATIENCE_S) -> T:
+def eventually[T](look: Callable[[], T], what: str, within_s: float = PATIENCE_S) -> T:
     """The first true value `look` returns; AssertionError naming `what` when `within_s` seconds pass first.
 
     A `look` that raises OSError (connection refused, reset) or an AssertionError counts as not yet.

@@ -87,16 +87,6 @@ def test_no_scripts_of_the_page_import_one_another_in_a_circle():
     TopologicalSorter(graph).prepare()  # raises CycleError with the circle
 
 
-def test_no_statement_for_sqlite_has_a_numbered_placeholder():
-    """Python 3.12.3, which Ubuntu 24.04 ships, takes ``?1`` for a name, and warns if it gets a tuple."""
-    numbered = [
-        name
-        for name, text in sources().items()
-        if (name.startswith("amfast.history.") or "sqlite3" in text) and re.search(r"\?\d", text)
-    ]
-    assert numbered == []
-
-
 def test_the_debian_package_does_without_the_option_that_adduser_is_going_to_lose():
     scripts = [path for path in (ROOT / "packaging" / "debian").iterdir() if path.is_file()]
     assert [path.name for path in scripts if "--gecos" in path.read_text()] == []

@@ -1,12 +1,11 @@
 """Reads from encoded silences when they are active and which labels they need, without decoding them."""
 
 from collections.abc import Callable, Iterable
-from typing import Any, Literal, TypeAlias, TypeVar, final
+from typing import Any, Literal, final
 
 from amfast._ext.codec.pb import SilenceLike
 
-_P = TypeVar("_P")
-_Needed: TypeAlias = tuple[tuple[tuple[str, str | _P], ...], ...]
+type _Needed[P] = tuple[tuple[tuple[str, str | P], ...], ...]
 
 @final
 class SilenceRecord:
@@ -30,7 +29,7 @@ class SilenceRecord:
     def state(self, now_ns: int) -> Literal["active", "pending", "expired"]:
         """Return the state of the silence, as :meth:`amfast.model.silence.Silence.state` does."""
 
-    def needs(self, filed_by: Callable[[str], Iterable[str | _P] | None]) -> list[_Needed[_P]]:
+    def needs[P](self, filed_by: Callable[[str], Iterable[str | P] | None]) -> list[_Needed[P]]:
         """Return what each set of matchers needs, in the format of :func:`scan_with_needs`."""
 
 def scan_silences(data: bytes) -> list[SilenceRecord]:
@@ -57,9 +56,9 @@ def store_many(
     new or newer.
     """
 
-def scan_with_needs(
-    data: bytes, filed_by: Callable[[str], Iterable[str | _P] | None]
-) -> tuple[list[SilenceRecord], list[str], list[_Needed[_P]]]:
+def scan_with_needs[P](
+    data: bytes, filed_by: Callable[[str], Iterable[str | P] | None]
+) -> tuple[list[SilenceRecord], list[str], list[_Needed[P]]]:
     """Scan records that will all be kept. They share ``data``, which lives as long as any of them.
 
     Also returns, for each non-empty set of matchers, the id of its silence and its needs: for each matcher that needs a

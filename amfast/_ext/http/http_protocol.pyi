@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Callable
-from typing import Any, Generic, Protocol, TypeVar, final, type_check_only
+from typing import Any, Protocol, final, type_check_only
 
 from typing_extensions import disjoint_base
 
@@ -80,10 +80,8 @@ class _Owner(Protocol):
     def tune_reading(self) -> None:
         """Pause or resume reading, as the state of the connection requires."""
 
-_B = TypeVar("_B", bound=_BodyBuffer)
-
 @final
-class ConnectionIO(Generic[_B]):
+class ConnectionIO[B: _BodyBuffer]:
     """Provides the two reading methods of ``asyncio.BufferedProtocol`` for one connection.
 
     A request that arrived whole and has a known head is handled where it lies. If the handler returns a response
@@ -91,7 +89,7 @@ class ConnectionIO(Generic[_B]):
     the method, the target, the headers, and the handlers for requests with and without a body.
     """
 
-    body_buffer: _B | None
+    body_buffer: B | None
     """While this is set, bytes are read into it instead of the pad."""
     last_head: Head | None
     client: object

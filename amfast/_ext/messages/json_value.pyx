@@ -13,7 +13,7 @@ from amfast._ext.alerts.pieces cimport put
 
 
 cdef enum:
-    # This is Python's recursion limit up to 3.11. Newer versions let C code recurse as far as their own stack allows.
+    # Python would let C code recurse as far as its stack allows.
     DEPTH_MAX = 1000
 
 

@@ -1,5 +1,5 @@
 from collections.abc import Callable
-from typing import Self, TypeAlias, final
+from typing import Self, final
 
 from amfast._ext.sharing.reports import Reports
 
@@ -16,7 +16,7 @@ INSIST: int
 AGREE: int
 """The judge says that both have the same report, so that only their times are joined."""
 
-_Claim: TypeAlias = tuple[int, int, int, int, int, bool, bool]
+type _Claim = tuple[int, int, int, int, int, bool, bool]
 
 @final
 class Copies:

@@ -1,9 +1,9 @@
 from collections.abc import Callable, Mapping
-from typing import Any, TypeAlias, final
+from typing import Any, final
 
 from typing_extensions import disjoint_base
 
-_Outer: TypeAlias = tuple[list[str], int, int, int, int]
+type _Outer = tuple[list[str], int, int, int, int]
 """The saved state of a rendering that waits for a nested one."""
 
 @disjoint_base

@@ -57,7 +57,7 @@ class TlsNetwork:
             self._socket = bound_socket(socket.SOCK_STREAM, ip, port)
         except OSError as error:
             raise cannot_listen(ip, port, error) from error
-        port = self._socket.getsockname()[1]
+        port = int(self._socket.getsockname()[1])
         self._dialler = Dialler(
             contexts=self._contexts,
             server_name=self._tls.client.server_name,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, fields, replace
-from typing import ClassVar, Final, Self, TypeVar
+from typing import ClassVar, Final, Self
 
 from amfast.config.containers import BlockOf, ListOf, MapOf
 from amfast.config.globals import global_of
@@ -20,8 +20,6 @@ from amfast.model.hints import Hints
 from amfast.model.lazy_regex import lazy_regex
 from amfast.model.notice import CHATS
 from amfast.model.pace import UNPACED, Pace
-
-T = TypeVar("T")
 
 HTTP_CONFIG: Final = BlockOf(lambda: HttpConfig, based=True)
 OWN_HTTP: Final = "How HTTP requests are made. Replaces the global `http_config` as a whole."
@@ -210,10 +208,7 @@ class HttpIntegration(IntegrationBlock):
         return with_http(self, cursor)
 
 
-H = TypeVar("H", bound=HttpIntegration)
-
-
-def with_http(config: H, cursor: YamlCursor) -> H:
+def with_http[H: HttpIntegration](config: H, cursor: YamlCursor) -> H:
     """The configuration, with the global ``http_config`` if it has none of its own."""
     http_config = config.http_config or global_of(cursor).http_config
     if http_config is not None:
@@ -227,13 +222,13 @@ def default(name: str) -> str:
     return f'{{{{ template "{name}" . }}}}'
 
 
-def inherited(cursor: YamlCursor, own_value: T | None, name: str) -> T | None:
+def inherited[T](cursor: YamlCursor, own_value: T | None, name: str) -> T | None:
     """The value of the receiver itself, or the global one of this name."""
     effective: T | None = own_value or getattr(global_of(cursor), name)
     return effective
 
 
-def with_secret(config: H, cursor: YamlCursor, name: str) -> H:
+def with_secret[H: HttpIntegration](config: H, cursor: YamlCursor, name: str) -> H:
     """The configuration, with the global secret and its file if it has neither ``name`` nor ``name_file``.
 
     Reports an error if there is none of them.
@@ -248,7 +243,7 @@ def with_secret(config: H, cursor: YamlCursor, name: str) -> H:
     return replace(config, **secrets)
 
 
-def needed(cursor: YamlCursor, own_value: T | None, name: str, key: str) -> T | None:
+def needed[T](cursor: YamlCursor, own_value: T | None, name: str, key: str) -> T | None:
     """Look up a value as :func:`inherited` does, and report an error if there is none."""
     effective = inherited(cursor, own_value, name)
     if not effective:

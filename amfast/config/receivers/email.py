@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import ClassVar, Final, TypeVar
+from typing import ClassVar, Final
 
 from amfast.config.addresses import HOST_PORT, HostPort
 from amfast.config.containers import BlockOf, MapOf, Pairs, ValueBlockOf
@@ -22,8 +22,6 @@ from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.tls import TlsConfig
 from amfast.model.dataclass import dataclass
 from amfast.model.pace import Pace, Rate
-
-T = TypeVar("T")
 
 _MICROSOFT_SERVERS: Final = ("smtp.office365.com", "smtp-legacy.office365.com", "smtp.office365.us")
 
@@ -200,7 +198,7 @@ def _addresses(text: str) -> list[str]:
     return [text] if problems or TEMPLATE_MARK in text else [box.address.lower() for box in boxes]
 
 
-def with_oauth2(integrations: tuple[T, ...], oauth2: OAuth2) -> tuple[T, ...]:
+def with_oauth2[T](integrations: tuple[T, ...], oauth2: OAuth2) -> tuple[T, ...]:
     """Give the token to the mails that go to the first mail server. Any other server could misuse it."""
     first_server = next(
         (config.smarthost for config in integrations if isinstance(config, EmailConfig)), None

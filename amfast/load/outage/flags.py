@@ -135,7 +135,7 @@ def _programs(commands: list[str], names: list[str]) -> dict[str, str | None]:
         raise AmfastError("--program can be given twice at most")
     try:
         defaults = [Path(shlex.split(command)[0]).name for command in commands] or ["target"]
-    except (ValueError, IndexError):
+    except ValueError, IndexError:
         raise AmfastError("--program is empty, or has a quote that is not closed") from None
     if names and not len(names) == len(set(names)) == len(defaults):
         raise AmfastError("give each --program a --name of its own, or none")

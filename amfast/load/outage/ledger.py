@@ -111,7 +111,7 @@ class Ledger:
         """Note a request to the webhook. Those of other runs are left out."""
         try:
             self._read(json.loads(body), at_s)
-        except (ValueError, LookupError, TypeError, AttributeError):
+        except ValueError, LookupError, TypeError, AttributeError:
             self.faults.add("wrong", f"this is no notification of the alerts that were sent: {body[:60]!r}")
 
     def _read(self, message: dict[str, Any], at_s: float) -> None:

@@ -66,7 +66,7 @@ class Preparation:
                     difference = _difference(yaml.safe_load(status["config"]["original"]), self._scenario)
                     members = len(status["cluster"].get("peers") or [target])
                     is_settling = status["cluster"]["status"] == "settling"
-                except (LookupError, TypeError, AttributeError, yaml.YAMLError):
+                except LookupError, TypeError, AttributeError, yaml.YAMLError:
                     raise AmfastError(f"{target} does not show the status of an Alertmanager") from None
                 if difference:
                     raise AmfastError(f"{target} {difference}. It needs this configuration:\n\n{config}")
@@ -128,7 +128,7 @@ class Preparation:
                     if time.monotonic() > until_s:
                         return False
                     await asyncio.sleep(_POLL_S)
-        except (AmfastError, OSError, http.client.HTTPException):  # A proxy may hide the metrics.
+        except AmfastError, OSError, http.client.HTTPException:  # A proxy may hide the metrics.
             return False
         return True
 
@@ -141,7 +141,7 @@ class Preparation:
                 for way, count in _FLUSHES.findall(metrics):
                     short += float(count) if way == b"short" else 0
                     total += float(count)
-        except (AmfastError, OSError, http.client.HTTPException):
+        except AmfastError, OSError, http.client.HTTPException:
             return None
         return short / total if total else None
 

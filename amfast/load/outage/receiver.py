@@ -74,7 +74,7 @@ class _Webhook(asyncio.Protocol):
     def data_received(self, data: bytes) -> None:
         try:
             self._parser.feed_data(data)
-        except (httptools.HttpParserError, httptools.HttpParserUpgrade):
+        except httptools.HttpParserError, httptools.HttpParserUpgrade:
             self._transport.abort()
 
     def on_body(self, piece: bytes) -> None:

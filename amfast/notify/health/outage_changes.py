@@ -58,7 +58,7 @@ def follow_configuration(
 
 def follow_moves(
     nflog: NotificationLog, used: Mapping[str, Sequence[TrackedIntegration]], since_ns: int
-) -> Generator[None, None, None]:
+) -> Generator[None]:
     """Give an integration that is new since a time the outage that it had under another name.
 
     If only its address is the same as there, the outage is set aside.

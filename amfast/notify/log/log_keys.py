@@ -7,9 +7,9 @@ read by other releases, so none may change. ``formats.py`` has those of a record
 
 from __future__ import annotations
 
-from typing import Final, TypeAlias
+from typing import Final
 
-Key: TypeAlias = tuple[bytes, str, str, int]
+type Key = tuple[bytes, str, str, int]
 """An entry is named by its group's key, its receiver, and the kind and index of its integration."""
 IntegrationName = tuple[str, str, int]
 """An integration is named by its receiver, its kind and its index."""

@@ -563,7 +563,7 @@ class NotificationLog:
         yield from emptying(gone)
         return count
 
-    def forgetting_finished(self) -> Generator[None, None, None]:
+    def forgetting_finished(self) -> Generator[None]:
         """While memory is short, forget in steps the groups of a flood whose resolution was notified."""
         if not (crowded := self.room.crowded()):
             return

@@ -94,7 +94,7 @@ class SmtpPool:
             try:
                 if not await connection.send(mail):
                     return {}
-            except (UnconfirmedError, CrowdedError):
+            except UnconfirmedError, CrowdedError:
                 raise
             except NotifyError:
                 pass  # Servers limit what one connection may do, and refuse the rest with any code.

@@ -6,7 +6,6 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from random import Random
-from typing import TypeVar
 
 from amfast.cli.flags import Options
 from amfast.config.cursor import TemplateProblem
@@ -27,7 +26,6 @@ from amfast.virtual.loop import ProcessClock, VirtualLoop, VirtualProcess, WallC
 
 RESOLVE_TIMEOUT_NS = 300 * 10**9
 _UPTIME_US_MAX = 10**12
-_T = TypeVar("_T")
 
 
 @dataclass(frozen=True, slots=True)
@@ -196,7 +194,7 @@ class ContractNode:
         )
 
 
-async def _at_once(work: Callable[[], _T], /) -> _T:
+async def _at_once[T](work: Callable[[], T], /) -> T:
     return work()
 
 

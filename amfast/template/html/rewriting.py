@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Generator, Mapping
 from dataclasses import replace
-from typing import Any, TypeAlias
+from typing import Any
 
 from amfast.template.html.pipelines import escaped
 from amfast.template.html.steps import run
@@ -22,7 +22,7 @@ from amfast.template.nodes import (
 )
 from amfast.template.quoting import quote
 
-_Copying: TypeAlias = Generator[Any, Any, ListNode]
+type _Copying = Generator[Any, Any, ListNode]
 
 
 def escape(trees: Mapping[str, Tree], name: str) -> dict[str, Tree]:

@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Generator
-from typing import Any, TypeVar
-
-T = TypeVar("T")
+from typing import Any
 
 
-def run(walk: Generator[Any, Any, T]) -> T:
+def run[T](walk: Generator[Any, Any, T]) -> T:
     """Run a walk to its end, and return its result."""
     walks = [walk]
     outcome: T | None = None

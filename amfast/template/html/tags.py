@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 from dataclasses import replace
-from typing import Final, TypeAlias
+from typing import Final
 
 from amfast.model.lazy_regex import lazy_regex
 from amfast.template.html.attributes import attr_of
@@ -25,7 +25,7 @@ from amfast.template.html.context import (
 )
 from amfast.template.quoting import quote
 
-Transition: TypeAlias = Callable[[Context, str, int, int], tuple[Context, int]]
+type Transition = Callable[[Context, str, int, int], tuple[Context, int]]
 
 SPACE: Final = " \t\n\f\r"
 QUOTED_MAX: Final = 32

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Generator, Mapping
 from dataclasses import field, replace
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from amfast.model.dataclass import dataclass
 from amfast.template.errors import TemplateError
@@ -36,7 +36,7 @@ WORK_MAX: Final = 200_000
 """A walk may visit this many nodes and pieces of text. Only nested loops that change the context come near."""
 _PIECE_LENGTH: Final = 64
 
-Walk: TypeAlias = Generator[Any, Any, Context]
+type Walk = Generator[Any, Any, Context]
 
 
 @dataclass(slots=True)

@@ -278,6 +278,6 @@ def credentials(header: str | None) -> tuple[bytes, bytes] | None:
         return None
     try:
         user, colon, password = b64decode(rest, validate=True).partition(b":")
-    except (binascii.Error, ValueError):
+    except binascii.Error, ValueError:
         return None
     return (user, password) if colon else None

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Awaitable, Collection, Iterator
 from dataclasses import replace
 from functools import partial
-from typing import Final, TypeAlias
+from typing import Final
 
 from amfast._ext.alerts.alert_parser import BodyEmpty, BodyError, BodyInvalid, PostedAlerts
 from amfast.matching.budget import Budget
@@ -26,7 +26,7 @@ _EVERYTHING: Final = AlertFilter()
 _LIVE: Final = "&live=true"
 """A client that follows the event stream ends its query for a summary with this."""
 _BODY_ERRORS: Final = BodyEmpty, BodyError, BodyInvalid
-_Complaints: TypeAlias = list[tuple[str, str | None]]
+type _Complaints = list[tuple[str, str | None]]
 
 
 def _refusal(error: ValueError) -> RequestRefused:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterable, Mapping
-from typing import Final, TypeAlias
+from typing import Final
 from weakref import WeakValueDictionary
 
 from amfast.matching.budget import Budget
@@ -16,7 +16,7 @@ from amfast.model.lazy_regex import lazy_regex
 from amfast.web.params import Params
 from amfast.web.ports import STATES, AlertFilter, GroupSortKey, LabelsAsked, ReceiverFilter, SummaryPage
 
-ReceiverLabels: TypeAlias = Mapping[str, Labels]
+type ReceiverLabels = Mapping[str, Labels]
 
 PAGE_GROUPS: Final = 50
 PAGE_GROUPS_MAX: Final = 1000

@@ -10,7 +10,7 @@ from __future__ import annotations
 import codecs
 import json
 from collections.abc import Mapping
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from amfast._ext.codec.instant import read_time
 from amfast.model.lazy_regex import lazy_regex
@@ -19,7 +19,7 @@ from amfast.model.timestamp import Time, parse_rfc3339
 VALUES_MAX: Final = 2_000_000
 """A body may have this many commas and brackets, which bounds its values and their memory."""
 
-Pairs: TypeAlias = tuple[tuple[str, Any], ...]
+type Pairs = tuple[tuple[str, Any], ...]
 
 _SPACE = lazy_regex(r"[ \t\r\n]*")
 _LONE_SURROGATE = lazy_regex("[\ud800-\udfff]")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Sized
 from contextlib import suppress
 from functools import partial
-from typing import Final, TypeVar
+from typing import Final
 from urllib.parse import unquote_plus
 
 from amfast.matching.budget import Budget, OverBudgetError
@@ -18,7 +18,6 @@ from amfast.web.json_out import json_response
 from amfast.web.message import Handler, Response, WebRequest
 from amfast.web.params import params_of
 
-T = TypeVar("T")
 Answer = Response | Awaitable[Response]
 
 LARGE_QUERY_BYTES: Final = 2048
@@ -63,7 +62,7 @@ class LargeQueries:
             compiled.append(receiver_pattern(params))
         return compiled
 
-    def answer(self, read: Callable[[Budget | None], T], respond: Callable[[T], Answer]) -> Answer:
+    def answer[T](self, read: Callable[[Budget | None], T], respond: Callable[[T], Answer]) -> Answer:
         """Respond to what is read from a query. Reading may match expressions, and may raise BadParameter."""
         try:
             parsed = read(Budget())
@@ -73,7 +72,7 @@ class LargeQueries:
             return self._later(partial(read, None), respond)
         return respond(parsed)
 
-    async def _later(self, read: Callable[[], T], respond: Callable[[T], Answer]) -> Response:
+    async def _later[T](self, read: Callable[[], T], respond: Callable[[T], Answer]) -> Response:
         try:
             parsed = await self._thread.run(read)
         except BadParameter as error:

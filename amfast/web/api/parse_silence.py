@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from amfast.matching.regex import CompileBudget, Pattern, PatternError
 from amfast.model.dataclass import dataclass
@@ -17,7 +17,7 @@ from amfast.model.timestamp import ZERO_NS, Time
 from amfast.web.api import json_in
 from amfast.web.errors import RequestRefused, body_unreadable, required, too_few
 
-NameCheck: TypeAlias = Callable[[str], bool]
+type NameCheck = Callable[[str], bool]
 """Whether a text may be the name of a label (docs/development/alertmanager/configuration.md, Matchers)."""
 
 _FIELDS: Final = {
@@ -35,7 +35,7 @@ _ANNOTATION_BYTES: Final = 6
 _TOO_LARGE: Final = f"a silence can have at most {CREATED_BYTES_MAX} bytes"
 
 
-_Matcher: TypeAlias = tuple[str | None, str | None, bool | None, bool]
+type _Matcher = tuple[str | None, str | None, bool | None, bool]
 """A matcher is its name, its value, whether it is a regular expression, and whether it must match. None is unset."""
 
 

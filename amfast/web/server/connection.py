@@ -25,9 +25,7 @@ from amfast.web.server.streaming import ResponseStream, close_parts, cut
 from amfast.web.upload import Upload
 
 if TYPE_CHECKING:
-    from typing import TypeAlias
-
-    Answering: TypeAlias = asyncio.Future[Response]
+    type Answering = asyncio.Future[Response]
 
 _JOIN_BYTES_MAX: Final = 65_536
 _CONTINUE: Final = b"HTTP/1.1 100 Continue\r\n\r\n"

@@ -5,7 +5,7 @@ from __future__ import annotations
 import logging
 import sys
 from collections.abc import Awaitable, Callable
-from typing import Any, Protocol, TypeAlias
+from typing import Any, Protocol
 
 from amfast._ext.http.http_protocol import ServerShared
 from amfast._ext.http.request_heads import Heads
@@ -19,7 +19,7 @@ from amfast.web.server.settings import WebSettings
 from amfast.web.server.sockets import format_address
 from amfast.web.upload import Upload
 
-Screen: TypeAlias = Callable[[WebRequest, int], Response | Awaitable[object] | None]
+type Screen = Callable[[WebRequest, int], Response | Awaitable[object] | None]
 """Judges a request by its head, and by the bytes of its body that are held at most if it has to wait.
 
 It returns a refusal, what to await before it is asked again, or None to read on.

@@ -66,7 +66,7 @@ class WebListener:
         for _ in range(_ACCEPTED_MAX):
             try:
                 accepted, address = self._socket.accept()
-            except (BlockingIOError, InterruptedError, ConnectionAbortedError):
+            except BlockingIOError, InterruptedError, ConnectionAbortedError:
                 return
             except OSError as error:
                 self._pause(error)

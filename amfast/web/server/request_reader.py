@@ -7,7 +7,7 @@ The parser is llhttp, through ``httptools``. A head that it has parsed before is
 from __future__ import annotations
 
 import asyncio
-from typing import Final, TypeAlias, cast
+from typing import Final, cast
 from urllib.parse import quote_from_bytes
 
 import httptools
@@ -56,7 +56,7 @@ _EMPTY_LINES: Final = lazy_regex(rb"[\r\n]+")
 _EXPECTS_CONTINUE: Final = lazy_regex(rb"(?i)(?:^|[ \t,])100-continue(?:$|[ \t,])")
 
 
-KnownHead: TypeAlias = tuple[str, RequestTarget, list[tuple[bytes, bytes]], dict[bool, Handler]]
+type KnownHead = tuple[str, RequestTarget, list[tuple[bytes, bytes]], dict[bool, Handler]]
 """A known head stands for a method, a target, headers, and the handlers for requests with and without a body."""
 
 

@@ -9,7 +9,7 @@ import os
 import socket
 from collections.abc import MutableMapping, Sequence
 from contextlib import ExitStack, suppress
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from amfast.model.errors import AmfastError
 
@@ -26,7 +26,7 @@ _VSOCK: Final = "vsock://"
 _NOT_THERE: Final = frozenset((errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT))
 """Binding fails with these errors on a machine that has no addresses of the family."""
 
-Endpoint: TypeAlias = tuple[socket.AddressFamily, tuple[Any, ...]]
+type Endpoint = tuple[socket.AddressFamily, tuple[Any, ...]]
 """A family, and the address of a socket in it."""
 
 
@@ -49,7 +49,7 @@ def split_address(text: str) -> tuple[str | None, int]:
 def _port_named(text: str) -> int | None:
     try:
         port = int(text) if text.isascii() and text.isdigit() else socket.getservbyname(text.lower(), "tcp")
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     return port if port <= _PORT_MAX else None
 

@@ -49,7 +49,7 @@ class Receiver:
                 if not reply:
                     break
                 writer.write(reply)
-        except (asyncio.IncompleteReadError, ConnectionError):
+        except asyncio.IncompleteReadError, ConnectionError:
             self.ended.append(number)
         writer.close()
 

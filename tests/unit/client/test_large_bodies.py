@@ -80,7 +80,7 @@ def test_a_server_that_reports_success_before_it_reads_gets_the_whole_body(run, 
                 writer.write_eof()
             try:
                 received.set_result(await reader.readexactly(len(CHUNK) * chunks))
-            except (asyncio.IncompleteReadError, OSError):
+            except asyncio.IncompleteReadError, OSError:
                 received.set_result(b"")
 
         async with serving(handle) as url:

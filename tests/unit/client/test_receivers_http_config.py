@@ -78,7 +78,7 @@ class Server:
                 self.requests.append(head + await reader.readexactly(length))
                 writer.write(self.reply(self.requests[-1]))
                 await writer.drain()
-        except (asyncio.IncompleteReadError, OSError):
+        except asyncio.IncompleteReadError, OSError:
             pass
         finally:
             writer.close()

@@ -8,7 +8,7 @@ import logging
 from collections.abc import Callable
 from functools import partial
 from random import Random
-from typing import Final, TypeVar
+from typing import Final
 
 import pytest
 
@@ -19,7 +19,6 @@ from amfast.mute.silences import Silences
 from tests.support.nodes import Nodes
 from tests.support.virtual import VirtualClock, run_virtual
 
-T = TypeVar("T")
 HOUR_NS: Final = 3600 * 10**9
 READING_S: Final = 5
 OTHERS: Final = "|".join(f"other-{number}" for number in range(SMALL_BYTES_MAX // 8))
@@ -40,7 +39,7 @@ def large(value: str) -> MatcherSpec:
     return MatcherSpec(1, "pod", f"{value}|{OTHERS}")
 
 
-async def read_slowly(work: Callable[[], T], /) -> T:
+async def read_slowly[T](work: Callable[[], T], /) -> T:
     await asyncio.sleep(READING_S)
     return work()
 

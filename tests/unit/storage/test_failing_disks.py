@@ -8,7 +8,7 @@ from collections.abc import Callable
 from pathlib import Path
 from random import Random
 from types import SimpleNamespace
-from typing import Any, TypeVar
+from typing import Any
 
 import pytest
 
@@ -23,12 +23,10 @@ from tests.support.crashes import FULL, CrashAt, FailingDisk, open_files
 from tests.support.silence_restarts import Life, contents_of
 from tests.support.virtual import VirtualClock, run_virtual
 
-T = TypeVar("T")
-
 
 def test_an_end_waits_for_no_disk_that_hangs(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
     async def main(clock: VirtualClock) -> None:
-        async def never(_work: Callable[[], T]) -> T:
+        async def never[T](_work: Callable[[], T]) -> T:
             await clock.sleep(10**6)
             raise AssertionError
 
@@ -43,7 +41,7 @@ def test_an_end_waits_for_no_disk_that_hangs(tmp_path: Path, caplog: pytest.LogC
 
 def test_a_disk_that_hangs_holds_up_nobody_for_ever(tmp_path: Path) -> None:
     async def main(clock: VirtualClock) -> None:
-        async def never(work: Callable[[], T]) -> T:
+        async def never[T](work: Callable[[], T]) -> T:
             await clock.sleep(10**6)
             return work()
 
@@ -112,7 +110,7 @@ def test_what_waits_for_a_disk_that_hangs_is_bounded(tmp_path: Path, monkeypatch
     monkeypatch.setattr("amfast.storage.journal.PENDING_BYTES_MAX", 100)
 
     async def main(clock: VirtualClock) -> None:
-        async def slowly(work: Callable[[], T]) -> T:
+        async def slowly[T](work: Callable[[], T]) -> T:
             await clock.sleep(5)
             return work()
 

@@ -9,7 +9,6 @@ import os
 import uuid
 from collections.abc import Awaitable, Callable
 from pathlib import Path
-from typing import TypeVar
 
 import pytest
 
@@ -24,8 +23,6 @@ from amfast.web.message import WebRequest, parse_target
 from tests.support.alert_restarts import at_once
 from tests.support.silence_restarts import Life, contents_of
 from tests.support.virtual import VirtualClock, run_virtual
-
-T = TypeVar("T")
 
 
 def test_what_was_answered_is_there_after_a_crash_without_any_snapshot(tmp_path: Path) -> None:
@@ -246,7 +243,7 @@ def test_a_snapshot_that_was_begun_before_the_journal_was_lost_cuts_nothing_of_t
 
 def test_changes_that_come_while_the_disk_is_busy_are_written_together(tmp_path: Path) -> None:
     async def main(clock: VirtualClock) -> None:
-        async def slowly(work: Callable[[], T]) -> T:
+        async def slowly[T](work: Callable[[], T]) -> T:
             await clock.sleep(1)
             return work()
 
@@ -271,7 +268,7 @@ def test_where_nobody_is_in_a_hurry_writes_keep_a_distance_and_the_first_does_no
     tmp_path: Path,
 ) -> None:
     async def main(clock: VirtualClock) -> None:
-        async def at_once(work: Callable[[], T]) -> T:
+        async def at_once[T](work: Callable[[], T]) -> T:
             return work()
 
         journal = Journal(tmp_path / "j", lambda _error: None, at_once, spacing_s=0.05)
@@ -290,7 +287,7 @@ def test_where_nobody_is_in_a_hurry_writes_keep_a_distance_and_the_first_does_no
 
 def test_a_waiter_that_gives_up_does_not_end_the_wait_of_others(tmp_path: Path) -> None:
     async def main(clock: VirtualClock) -> None:
-        async def slowly(work: Callable[[], T]) -> T:
+        async def slowly[T](work: Callable[[], T]) -> T:
             await clock.sleep(1)
             return work()
 
@@ -429,7 +426,7 @@ def test_a_client_is_answered_when_its_silence_is_on_disk(tmp_path: Path) -> Non
         life = Life(tmp_path, clock)
         life.silences._new_id = lambda: str(uuid.UUID(int=1))  # type: ignore[method-assign]
 
-        async def slowly(work: Callable[[], T]) -> T:
+        async def slowly[T](work: Callable[[], T]) -> T:
             await clock.sleep(1)
             return work()
 

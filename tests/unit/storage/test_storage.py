@@ -10,7 +10,6 @@ import os
 import threading
 from collections.abc import Callable, Generator, Iterator
 from pathlib import Path
-from typing import TypeVar
 
 import pytest
 from hypothesis import given, settings
@@ -37,7 +36,6 @@ from tests.support.waiting import PATIENCE_S
 LOG = logging.getLogger("test")
 FULL = OSError(28, "No space left on device")
 HOUR_NS = 3600 * 10**9
-T = TypeVar("T")
 
 
 class State:
@@ -138,7 +136,7 @@ def test_a_write_that_a_thread_begins_after_a_newer_one_brings_no_old_data_back(
     async def main(clock: VirtualClock) -> None:
         held: list[Callable[[], object]] = []
 
-        async def run(work: Callable[[], T]) -> T:
+        async def run[T](work: Callable[[], T]) -> T:
             if state.collections == 1 and not held:  # the first write: no thread has time for it
                 held.append(work)
                 await clock.sleep(10**6)

@@ -17,7 +17,6 @@ from amfast.model.json_text import encode, encode_for_html
 from amfast.model.permission import Permission
 from amfast.model.silence import SilenceRefused
 from amfast.model.timestamp import NS, Time
-from amfast.web import compression
 from amfast.web.api import json_in
 from amfast.web.api.alerts import AlertsApi
 from amfast.web.api.filters import BadParameter, parse_filter
@@ -362,11 +361,6 @@ def test_gzip_is_used_only_for_those_who_take_it(header: str, takes: bool) -> No
 )
 def test_a_client_gets_the_coding_it_likes_best(header: str, coding: str) -> None:
     assert coding_for(header) == coding
-
-
-def test_a_python_without_zstd_answers_with_gzip(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(compression, "_ZSTD_PACKER", None)
-    assert [coding_for(header) for header in ("zstd, gzip", "zstd", "zstd, gzip;q=0")] == ["gzip", "", ""]
 
 
 @pytest.mark.parametrize(

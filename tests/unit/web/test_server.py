@@ -617,7 +617,7 @@ def test_an_address_of_a_virtual_machine_is_bound() -> None:
 
     try:
         socket.socket(socket.AF_VSOCK).close()
-    except (AttributeError, OSError):
+    except AttributeError, OSError:
         pytest.skip("needs sockets of virtual machines")
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
         runner.run(listen())
