@@ -3,6 +3,12 @@
 See docs/development/alertmanager/gossip.md, Compression.
 """
 
+from typing import final
+
+@final
+class Inflater:
+    """Decompresses a stream piece by piece, for the compiled reader of streams."""
+
 def compress(data: bytes) -> bytes:
     """Return the LZW stream of ``data``."""
 
