@@ -16,6 +16,7 @@ from amfast.model.named_tuple import NamedTuple
 from amfast.runtime import tls
 from amfast.runtime.disk_threads import IN_THREAD
 from amfast.runtime.named_files import NAMED_FILES
+from amfast.runtime.tasks import outcome_of
 
 _VERSIONS: Final = {"TLS10": "TLSv1", "TLS11": "TLSv1_1", "TLS12": "TLSv1_2", "TLS13": "TLSv1_3"}
 """This maps the configuration's names of versions to those of ``ssl``."""
@@ -54,7 +55,7 @@ class _Context:
             return self._context
         if self._completing is None or self._completing.done():
             self._completing = asyncio.ensure_future(IN_THREAD(self.complete))
-        return await asyncio.shield(self._completing)
+        return await outcome_of(self._completing)
 
 
 class ClientTlsContexts:

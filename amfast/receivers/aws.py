@@ -21,6 +21,7 @@ from amfast.receivers.payload import shown
 from amfast.receivers.signature import Signer, signed
 from amfast.runtime import extras
 from amfast.runtime.disk_threads import IN_THREAD
+from amfast.runtime.tasks import outcome_of
 
 if TYPE_CHECKING:
     from botocore.awsrequest import AWSPreparedRequest
@@ -73,7 +74,7 @@ class Aws:
             call = asyncio.ensure_future(IN_THREAD(lambda: self._answer(question)))
             self._in_thread = call
             call.add_done_callback(asyncio.Future.exception)  # A retry reports what nobody has waited for.
-            return await asyncio.shield(call)
+            return await outcome_of(call)
 
     def _answer[T](self, question: Callable[[_Library], T]) -> T:
         from botocore.exceptions import BotoCoreError, ClientError  # noqa: PLC0415 - 13 MB for the few with AWS

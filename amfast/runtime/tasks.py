@@ -16,6 +16,19 @@ PAUSE_S: Final = 1.0
 """Work that has failed is restarted after this time."""
 
 
+async def outcome_of[T](work: asyncio.Future[T]) -> T:
+    """Await work that goes on if the caller is cancelled.
+
+    ``asyncio.shield`` would then log its failure as a defect. Here that is left to whoever has started the work.
+    """
+    try:
+        if not work.done():
+            await asyncio.wait([work])
+        return work.result()
+    finally:
+        del work  # Its error refers to this frame, which would be a cycle.
+
+
 class Tasks:
     """Holds the tasks of one owner, which must call :meth:`cancel` in the end."""
 
@@ -67,7 +80,7 @@ class Tasks:
         """
         task = self._hold(work)
         try:
-            return await asyncio.shield(task)
+            return await outcome_of(task)
         except asyncio.CancelledError:
             task.add_done_callback(_report_if_failed)
             raise

@@ -87,7 +87,7 @@ def quote(text: str) -> str:
     quoted = escaped(_encode(text))
     if quoted.isascii():
         return quoted
-    return _SURROGATE.sub(r"\\ufffd", escaped(_encode(whole(text))))
+    return _SURROGATE.sub("\ufffd", escaped(_encode(whole(text))))
 
 
 def escaped(text: str) -> str:

@@ -14,7 +14,7 @@ from amfast.template.templates import Templates
 from tests.support.template_data import moment, sets
 
 GENERATOR = Path(__file__).parents[1] / "conformance" / "templates"
-WRITTEN_BY = "go1.26"
+WRITTEN_BY = "go1.27"
 """Other versions word some errors in another way."""
 _NOW = moment("2025-03-09T10:30:00Z")
 _DATA = sets()

@@ -60,8 +60,9 @@ cdef class RenderBudget:
         global budget_in_use
         outer = None
         if self.output is None:
-            self.until_check = self.check_interval
-            self.in_reserve = (steps_max or self.steps_max) - self.check_interval
+            # The length is seen only at a check, so a rendering that may give little has its first one sooner.
+            self.until_check = min(self.check_interval, output_max)
+            self.in_reserve = (steps_max or self.steps_max) - self.until_check
             self.depth = 0
             budget_in_use = self
         else:

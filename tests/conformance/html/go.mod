@@ -1,3 +1,3 @@
 module amfast/conformance/html
 
-go 1.26
+go 1.27

@@ -4,6 +4,7 @@ import asyncio
 import random
 import socket
 import struct
+import sys
 
 import pytest
 
@@ -262,7 +263,7 @@ def test_an_answer_that_cannot_be_sent_does_not_hold_up_the_others(way, pair):
         assert (datagrams.sent, datagrams.send_errors) == (5, 3)
 
 
-@pytest.mark.skipif(not hasattr(socket, "SO_INCOMING_CPU"), reason="Linux reports refusals this way")
+@pytest.mark.skipif(sys.platform != "linux", reason="Linux reports refusals this way")
 @pytest.mark.parametrize("way", WAYS)
 def test_a_refused_datagram_disturbs_neither_reading_nor_sending(way, pair):
     pair.node.setsockopt(socket.IPPROTO_IP, IP_RECVERR, 1)

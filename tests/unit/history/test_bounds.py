@@ -14,6 +14,7 @@ from amfast.history import chosen_alerts, lookups
 from amfast.history.query import HistoryQuery, NoHistory, TooMuch
 from amfast.history.store import HistoryStore
 from amfast.matching.matcher import Matcher
+from amfast.runtime.tasks import outcome_of
 from tests.support.alert_side import post
 from tests.support.alerts import alert
 from tests.support.histories import Node, run_node
@@ -66,7 +67,7 @@ def test_a_query_that_times_out_frees_the_thread_and_is_no_failure_of_the_disk(
     def run(work: Callable[[], Any]) -> Any:
         job = asyncio.ensure_future(search(work))
         job.add_done_callback(lambda done: done.cancelled() or done.exception())
-        return asyncio.shield(job)
+        return outcome_of(job)
 
     async def main(node: Node) -> None:
         history = node.app._history
