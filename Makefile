@@ -100,7 +100,7 @@ build/guest/disk: scripts/build-guest scripts/install-last-release $(shell find 
 	scripts/build-guest
 
 PACKED := $(shell find amfast packaging -type f -not -name '*.pyc' -not -name '*.so' -not -name _version.py)
-dist/sha256sums.txt: $(PACKED) setup.py pyproject.toml constraints.txt scripts/dist scripts/wheels | setup
+dist/sha256sums.txt: $(PACKED) setup.py pyproject.toml constraints.txt scripts/dist scripts/install-static-python scripts/wheels | setup
 	scripts/dist
 
 # For the Python of .venv, or `make wheel PYTHONS='python3.14 python3.15'`.

@@ -19,7 +19,7 @@ ALERT_BYTES: Final = 950
 
 Each further integration that fails takes half as much again.
 """
-ATTEMPT_BYTES: Final = 68_000
+ATTEMPT_BYTES: Final = 88_000
 """A connection with TLS."""
 BYTES_PER_CHAR: Final = 20
 """A character of a text with an emoji: in pieces, joined and encoded, in both parts of a mail."""

@@ -150,8 +150,9 @@ def test_a_web_config_that_comes_to_ask_for_passwords_is_in_force_with_the_next_
         url = f"{node.url}/-/ready"
         assert urlopen(url, timeout=PATIENCE_S).status == 200
         web.write_text(f"basic_auth_users: {{ops: $2b$04${'x' * 53}}}\n")
-        with pytest.raises(HTTPError, match="401"):
+        with pytest.raises(HTTPError, match="401") as refused:
             urlopen(url, timeout=PATIENCE_S)
+        refused.value.close()
         web.write_text("basic_auth_users: {ops: secret}\n")
         line = node.wait_logged("The configuration of the web server is not in force")
         assert "level=ERROR" in line

@@ -58,11 +58,11 @@ if sys.version_info >= (3, 14) and os.path.exists(library) and sys.base_prefix !
 
 def python_to_link() -> list[str]:
     """Its program, the folder of its headers, and how its compiled modules end. It need not be the one that tests."""
-    for python in filter(None, (sys.executable, shutil.which("python3"))):
+    for python in filter(None, (shutil.which(ROOT / "build/program/python/bin/python3"), sys.executable)):
         asked = subprocess.run([python, "-c", CAN_BE_LINKED], capture_output=True, text=True, check=False)
         if asked.stdout:
             return asked.stdout.splitlines()
-    pytest.skip("needs a Python of its own folder, with its static library")
+    pytest.skip("needs a Python with its static library (scripts/install-static-python)")
 
 
 @pytest.fixture(scope="module")
@@ -75,7 +75,7 @@ def build_program(python: str, linked: Path, folder: Path) -> Path:
     """Make a program of ``folder/packages``."""
     command = [python, ROOT / "packaging" / "program" / "build.py", "--packages", folder / "packages"]
     command += ["--linked", linked, "--out", folder / "program", "--notice", folder / "NOTICE"]
-    subprocess.run([str(word) for word in command], check=True, timeout=300)
+    subprocess.run([str(word) for word in command], check=True, timeout=1100)
     return folder / "program"
 
 

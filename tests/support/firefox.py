@@ -108,7 +108,9 @@ async def firefox() -> AsyncIterator[Firefox | None]:
                 yield window
         finally:
             program.kill()
-            await program.wait()
+            await asyncio.wait_for(
+                program.communicate(), PATIENCE_S
+            )  # Its children hold the pipe a moment longer.
 
 
 async def _address(program: asyncio.subprocess.Process) -> str:

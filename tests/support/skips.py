@@ -8,7 +8,6 @@ ALLOWED = (
     "needs a newer Prometheus than",  # Neither Debian 12 nor conda-forge has one.
     "needs sockets of virtual machines",
     "needs IPv6 on the loopback",
-    "needs a Python of its own folder",  # Debian's is none. A release builds and runs the real program.
     "needs a Go toolchain",  # It only renews recorded answers, which are tested without it.
 )
 if "AMFAST_ALERTMANAGER" not in os.environ:  # Debian's unstable suite may have none that runs here.

@@ -60,7 +60,7 @@ cdef class RenderBudget:
         global budget_in_use
         outer = None
         if self.output is None:
-            # The length is seen only at a check, so a rendering that may give little has its first one sooner.
+            # The length is seen only at a check, so a rendering that may give little is checked sooner.
             self.until_check = min(self.check_interval, output_max)
             self.in_reserve = (steps_max or self.steps_max) - self.until_check
             self.depth = 0

@@ -50,7 +50,7 @@ def sign_in(page: Page, name: str, address: str = "/oauth2/sign_in?rd=/-/ready")
 
 def pass_the_provider(page: Page, name: str) -> None:
     page.get_by_role("button", name="Sign in with").click()
-    page.get_by_role("button", name=name, exact=True).first.click()
+    page.get_by_role("button", name=f"Authorize as {name}", exact=True).first.click()
     page.wait_for_url(lambda url: "/oauth2/" not in url)
 
 

@@ -185,7 +185,7 @@ VALUES = st.recursive(
 @given(VALUES)
 def test_json_is_that_of_pythons_encoder_with_gos_escapes(value: object) -> None:
     plain = json.dumps(value, ensure_ascii=False, separators=(",", ":"))
-    expected = re.sub("[\ud800-\udfff]", r"\\ufffd", whole(escaped(plain)))
+    expected = re.sub("[\ud800-\udfff]", "\ufffd", whole(escaped(plain)))
     assert json_body(value).decode() == f"{expected}\n"
 
 

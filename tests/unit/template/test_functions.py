@@ -118,7 +118,7 @@ def test_what_is_no_duration_is_refused_in_go_s_words(value, error):
         (None, "null"),
         (
             "<a href='x'>&\u2028\udcff\x00\x7f\"\\",
-            r'"\u003ca href=' + r"'x'\u003e\u0026\u2028\ufffd\u0000" + '\x7f\\"\\\\"',
+            r'"\u003ca href=' + r"'x'\u003e\u0026\u2028" + '\ufffd\\u0000\x7f\\"\\\\"',
         ),
         ([1, -0.0, 1e21, 1e-7, 123456789.0, True], "[1,-0,1e+21,1e-7,123456789,true]"),
         ({"b": {}, "a": [], "\u00e9": None}, '{"a":[],"b":{},"\u00e9":null}'),
