@@ -16,6 +16,7 @@ from collections.abc import Callable
 from typing import Protocol
 
 from amfast._ext.alerts.table import StoredAlert, Table
+from amfast._ext.runtime.allocator import give_back
 from amfast.alerts.alertname_limit import AlertnameLimit
 from amfast.memory import FLOOD_LINE, HELD_LINE, MARGIN, MEASURED_BYTES, WATCH_LINE
 from amfast.memory.budget import MemoryBudget
@@ -120,7 +121,12 @@ class Admission:
         self._taken_bytes, self._measured_at_bytes = 0, table.parsed_bytes
         if self._calm_bytes() < 0 and self._unsurveyed_bytes > budget.part(MARGIN) * self._is_watching:
             self._survey()
+        had_room = self._spare_bytes > 0
         self._divide()
+        if had_room and self._spare_bytes <= 0 and give_back():
+            # What a large flush has freed is no reason to begin refusing.
+            budget.measure()
+            self._divide()
         if self._spare_bytes < budget.part(MARGIN):
             self.on_short()
         # The accounts are closed only above the line at which they were opened, or they would be lost in a dip.

@@ -11,7 +11,7 @@ from amfast.dispatch.route import Route
 from amfast.matching.budget import Budget, OverBudgetError
 from amfast.memory import SMALL_GROUP_ALERTS
 from amfast.memory.admission import Needs
-from amfast.memory.estimates import ALERT_BYTES, ENTRY_BYTES, GROUP_BYTES, LABEL_COPIES
+from amfast.memory.estimates import ALERT_BYTES, ENTRY_BYTES, GROUP_BYTES, HASH_BYTES, LABEL_COPIES
 from amfast.memory.flush_gate import FlushGate
 from amfast.model.labels import Labels, label_key
 from amfast.notify.log.nflog import NotificationLog
@@ -56,8 +56,9 @@ class GroupCosts:
                 small_bytes += size
                 in_small_groups += len(rows) if size else 0
             else:
-                # Of a flush that is under way, a measurement shows half.
-                large_by_route[group.route] += size // 2 if group.is_flushing else size
+                # A measurement shows half of a flush that is under way, and the log's entry of the last one.
+                logged_bytes = len(rows) * HASH_BYTES if size and rows.has_flushed else 0
+                large_by_route[group.route] += size // 2 if group.is_flushing else size - logged_bytes
         # An alert may be in the groups of ten routes. Of those with large groups, no more than two are expected to
         # fail. Small groups can take turns, so there an alert is paid for once.
         large_bytes = (large_by_route.total() + sum(size for _, size in large_by_route.most_common(2))) // 2

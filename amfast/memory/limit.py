@@ -18,17 +18,9 @@ from amfast.memory.estimates import OBJECT_BYTES
 from amfast.model.named_tuple import NamedTuple
 
 OF_CGROUP: Final = "its cgroup"
-_USED: Final = {
-    "anon",
-    "shmem",
-    "sock",
-    "kernel_stack",
-    "pagetables",
-    "slab_unreclaimable",
-    "total_rss",
-    "total_shmem",
-}
-"""The fields of ``memory.stat`` that the kernel cannot take back. The last two are those of version 1."""
+_USED: Final = "anon", "shmem", "sock", "kernel_stack", "pagetables", "slab_unreclaimable"
+_USED_IN_VERSION_1: Final = "total_rss", "total_shmem"
+"""These are the fields of ``memory.stat`` that the kernel cannot take back."""
 _LIMITS: Final = "memory.max", "memory.high", "memory.limit_in_bytes"
 """Above ``memory.high`` the kernel kills nobody, but without swap it slows the process down to nearly a halt."""
 _NUMBER: Final = r"([0-9]{1,20})\b"
@@ -96,7 +88,7 @@ class KernelMemory:
             # In version 1 a cgroup shows the limits of its parents too, even if those are not mounted.
             limit_bytes = min(*limits, stat.get("hierarchical_memory_limit", _NONE_IN_VERSION_1))
             if 0 < limit_bytes < _NONE_IN_VERSION_1:
-                used_bytes = sum(stat.get(name, 0) for name in _USED) if is_own else 0
+                used_bytes = sum(stat.get(name, 0) for name in _USED + _USED_IN_VERSION_1) if is_own else 0
                 yield MemoryLimit(limit_bytes, max(used_bytes - own_bytes, 0), OF_CGROUP)
 
 
