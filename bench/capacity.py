@@ -35,7 +35,7 @@ async def capacity(program: Program, limit_mib: int) -> tuple[int, str]:
                     return held, "is killed"
                 if count == held:
                     return held, "refuses them"
-                held = count
+                held = max(held, count)  # A node that is about to be killed may not answer.
     return held, "was not found out"
 
 
