@@ -138,7 +138,8 @@ class Admission:
         alerts_bytes = max(needs.alerts_bytes - dip_bytes, 0)
         promised_bytes = needs.lasting_bytes + alerts_bytes + self._unsurveyed_bytes
         # Only Python's objects can reuse what it has kept, so HELD_LINE has to be free without that.
-        reusable_bytes = budget.memory.reusable_bytes(budget.own_bytes) if budget.memory else 0
+        is_near = self._calm_bytes() < 0
+        reusable_bytes = budget.memory.reusable_bytes(budget.own_bytes) if budget.memory and is_near else 0
         usable_bytes = budget.free_bytes + min(reusable_bytes, promised_bytes + dip_bytes)
         spare_bytes = self._spare_bytes = usable_bytes - promised_bytes - budget.part(FLOOD_LINE)
         budget.promised_bytes = max(alerts_bytes - reusable_bytes, 0)

@@ -21,7 +21,7 @@ OF_CGROUP: Final = "its cgroup"
 _USED: Final = "anon", "shmem", "sock", "kernel_stack", "pagetables", "slab_unreclaimable"
 _USED_IN_VERSION_1: Final = "total_rss", "total_shmem"
 """These are the fields of ``memory.stat`` that the kernel cannot take back."""
-_LIMITS: Final = "memory.max", "memory.high", "memory.limit_in_bytes"
+_LIMITS: Final = {"cgroup": ("memory.limit_in_bytes",), "cgroup2": ("memory.max", "memory.high")}
 """Above ``memory.high`` the kernel kills nobody, but without swap it slows the process down to nearly a halt."""
 _NUMBER: Final = r"([0-9]{1,20})\b"
 _NONE_IN_VERSION_1: Final = 1 << 62
@@ -48,7 +48,7 @@ class KernelMemory:
     def __init__(self, flag_bytes: int | None = None, root: Path = Path("/")) -> None:
         self._statm = root / "proc/self/statm"
         self._most_blocks = self._own_at_most_blocks = self._least_own_since = 0
-        self._cgroups = dict(_cgroups(root))
+        self._cgroups = list(_cgroups(root))
         machine_bytes = _numbers_in(root / "proc/meminfo").get("MemTotal:", 0) << 10
         fixed = (
             MemoryLimit(flag_bytes or 0, 0, "--memory.limit"),
@@ -80,11 +80,11 @@ class KernelMemory:
         return min(limits, key=lambda limit: limit.capacity_bytes, default=None)
 
     def _cgroup_limits(self, own_bytes: int) -> Iterator[MemoryLimit]:
-        for folder, is_own in self._cgroups.items():
-            texts = " ".join(_text_of(folder / name) for name in _LIMITS)
-            if not (limits := [int(number) for number in re.findall(rf"\b{_NUMBER}", texts)]):
+        for number, (files, is_own) in enumerate(self._cgroups):
+            limits = [int(limit) for limit in re.findall(rf"\b{_NUMBER}", " ".join(map(_text_of, files)))]
+            if not limits or (number and min(limits) >= _NONE_IN_VERSION_1):
                 continue
-            stat = _numbers_in(folder / "memory.stat")
+            stat = _numbers_in(files[0].with_name("memory.stat"))
             # In version 1 a cgroup shows the limits of its parents too, even if those are not mounted.
             limit_bytes = min(*limits, stat.get("hierarchical_memory_limit", _NONE_IN_VERSION_1))
             if 0 < limit_bytes < _NONE_IN_VERSION_1:
@@ -92,8 +92,8 @@ class KernelMemory:
                 yield MemoryLimit(limit_bytes, max(used_bytes - own_bytes, 0), OF_CGROUP)
 
 
-def _cgroups(root: Path) -> Iterator[tuple[Path, bool]]:
-    """Yield the folders of the process's cgroup and of those above it, each with whether it is the node's own.
+def _cgroups(root: Path) -> Iterator[tuple[list[Path], bool]]:
+    """Yield the limits' files of the process's cgroup and of each above it, with whether that is the node's own.
 
     The topmost is its own too: if that has a limit at all, it is that of a container.
     """
@@ -107,13 +107,15 @@ def _cgroups(root: Path) -> Iterator[tuple[Path, bool]]:
         r"(?m)^(?:\S+ ){3}(\S+) (\S+) .* - (cgroup2?) .* (\S+)$", _text_of(root / "proc/self/mountinfo")
     )
     for mounted_path, mount_point, kind, options in mounts:
-        if kind not in paths or (kind == "cgroup" and "memory" not in options.split(",")):
+        # The controller of memory belongs to version 1, if that has it.
+        if kind != min(paths, default="") or (kind == "cgroup" and "memory" not in options.split(",")):
             continue
         # A container may see the host's name of its cgroup, although only that cgroup is mounted.
         is_below = paths[kind].is_relative_to(mounted_path) and ".." not in paths[kind].parts
         own = paths[kind].relative_to(mounted_path) if is_below else PurePosixPath()
         for path in (own, *own.parents):
-            yield root / mount_point.lstrip("/") / path, path == own or not path.parts
+            folder = root / mount_point.lstrip("/") / path
+            yield [folder / name for name in _LIMITS[kind]], path == own or not path.parts
 
 
 def _text_of(file: Path) -> str:
