@@ -12,7 +12,7 @@ def compiled_functions():
         for member in vars(import_module(module.name)).values():
             if getattr(member, "__module__", "") == module.name:
                 functions = vars(member).values() if isinstance(member, type) else [member]
-                yield from filter(inspect.isroutine, functions)
+                yield from filter(callable, filter(inspect.isroutine, functions))
 
 
 def has_signature(function):
