@@ -47,7 +47,7 @@ from amfast.dispatch.group_state import (
     Resumption,
     RunningFlush,
 )
-from amfast.dispatch.group_timer import GroupTiming
+from amfast.dispatch.group_timer import GroupTiming, RouteTiming
 from amfast.dispatch.route import Route
 from amfast.dispatch.snapshots import snapshot_at_once, snapshot_between_requests
 from amfast.events import AlertResolved, GroupInfo, GroupMuted, Recording
@@ -116,8 +116,12 @@ class GroupRoute:
     interval_us: int
     has_short_way: bool = False
     ended: EndedGroups = field(default_factory=EndedGroups)
+    timing: RouteTiming = field(init=False)
     recorded_infos: WeakKeyDictionary[Group, GroupInfo] = field(default_factory=WeakKeyDictionary)
     """How the event recorder names each group. Without it, they need no room for that."""
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "timing", RouteTiming(self.context.timing, self.interval_us))
 
 
 class Group(GroupSchedule):

@@ -34,7 +34,7 @@ from amfast.dispatch.group_state import (
     GroupState,
     RunningFlush,
 )
-from amfast.dispatch.group_timer import GroupTimer, GroupTiming
+from amfast.dispatch.group_timer import GroupTimer, GroupTiming, RouteTiming
 from amfast.dispatch.route import Route
 from amfast.model.labels import Labels
 from amfast.runtime.clock import Clock
@@ -72,6 +72,9 @@ class _ScheduleRoute(Protocol):
     @property
     def interval_us(self) -> int: ...
 
+    @property
+    def timing(self) -> RouteTiming: ...
+
 
 class GroupSchedule:
     """The part of :class:`amfast.dispatch.group.Group` that watches the alerts and sets the timer.
@@ -103,7 +106,7 @@ class GroupSchedule:
         ``group_wait``, and this ``group_interval`` until it escalates, so that it looks at its alerts as often.
         """
         self.state = GroupState.NEW
-        self.timer = GroupTimer(shared.context.timing, shared.interval_us)
+        self.timer = GroupTimer(shared.timing)
         self.flushed_us: int | None = None
         """The monotonic time at which the last flush began, also under an earlier configuration."""
         self._running: tuple[RunningFlush, ...] = ()

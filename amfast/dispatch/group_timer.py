@@ -22,6 +22,7 @@ from typing import Final, Protocol
 from amfast.dispatch.flush_timers import FlushTimers
 from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
+from amfast.model.named_tuple import NamedTuple
 from amfast.runtime.clock import Clock
 
 _SAME_PHASE_US: Final = 1_000_000
@@ -66,14 +67,20 @@ class TimedGroup(Protocol):
     def origin(self) -> tuple[object, Labels]: ...
 
 
+class RouteTiming(NamedTuple):
+    """What the timers of one route share."""
+
+    timing: GroupTiming
+    interval_us: int
+
+
 class GroupTimer:
     """The time of a group's next flush, and its phase. All times are monotonic."""
 
-    __slots__ = ("_asked_us", "_common_phase_us", "_group", "_interval_us", "_phase_us", "_timing", "due_us")
+    __slots__ = ("_asked_us", "_common_phase_us", "_group", "_phase_us", "_route", "due_us")
 
-    def __init__(self, timing: GroupTiming, interval_us: int) -> None:
-        self._timing = timing
-        self._interval_us = interval_us
+    def __init__(self, route: RouteTiming) -> None:
+        self._route = route
         self._group: TimedGroup | None = None
         """This is set only while the timer runs."""
         self._phase_us = 0
@@ -92,7 +99,7 @@ class GroupTimer:
         elif old._asked_us is not None:
             # What was asked for after the old timer had stopped is not in its due time.
             self.ask_for(old._asked_us)
-        self.due_us = max(due_us, self._timing.not_before_us)
+        self.due_us = max(due_us, self._route.timing.not_before_us)
 
     def set_phase(self, phase_us: int, began_us: int | None = None) -> None:
         """Be due at a time, and from there at each interval.
@@ -100,7 +107,7 @@ class GroupTimer:
         ``began_us`` is the start of the alert that sets the phase, if that alert is new. Unless it began before this
         process could flush, the members have got it at the same time, and the phase is the common one.
         """
-        not_before_us = self._timing.not_before_us
+        not_before_us = self._route.timing.not_before_us
         self._phase_us = phase_us
         self._common_phase_us = phase_us if began_us is not None and began_us >= not_before_us else None
         self._put(max(phase_us, not_before_us))
@@ -110,7 +117,7 @@ class GroupTimer:
         common_us = self._common_phase_us
         if (
             common_us is None
-            or (common_us - phase_us + _SAME_PHASE_US) % self._interval_us > 2 * _SAME_PHASE_US
+            or (common_us - phase_us + _SAME_PHASE_US) % self._route.interval_us > 2 * _SAME_PHASE_US
         ):
             self._phase_us = phase_us
             self.ask_for(phase_us)
@@ -132,11 +139,11 @@ class GroupTimer:
         if self._group is None:
             self.due_us = due_us
         else:
-            self._timing.on_time.put(due_us, self)
+            self._route.timing.on_time.put(due_us, self)
 
     def ask_for(self, time_us: int) -> None:
         """Be due at a time, unless the next flush comes sooner. The phase stays."""
-        time_us = max(time_us, self._timing.not_before_us)
+        time_us = max(time_us, self._route.timing.not_before_us)
         self._asked_us = time_us if self._asked_us is None else min(self._asked_us, time_us)
         if self._group is not None and self.due_us is not None and time_us < self.due_us:
             self._put(time_us)
@@ -176,8 +183,10 @@ class GroupTimer:
         self._asked_us = None
         common_us = self._common_phase_us
         if common_us is not None and common_us != self._phase_us:
-            began_us = max(due_us, self._timing.clock.monotonic_us())
-            self.ask_for(began_us + self._interval_us - (began_us - common_us) % self._interval_us)
+            began_us = max(due_us, self._route.timing.clock.monotonic_us())
+            self.ask_for(
+                began_us + self._route.interval_us - (began_us - common_us) % self._route.interval_us
+            )
 
     def skip_until(self, time_us: int) -> None:
         """Be due next at the first regular time from a time on. Replay uses this to skip idle flushes."""
@@ -187,7 +196,7 @@ class GroupTimer:
 
     def due_after(self, time_us: int, interval_us: int = 0) -> int:
         """The first regular time after a time, or what that would be with another interval."""
-        interval_us = interval_us or self._interval_us
+        interval_us = interval_us or self._route.interval_us
         return time_us + interval_us - (time_us - self._phase_us) % interval_us
 
     def origin(self) -> tuple[object, Labels]:
@@ -198,7 +207,7 @@ class GroupTimer:
         """Set the time of the next flush, and call the group."""
         group = self._group
         due_us = self.due_us
-        timing = self._timing
+        timing = self._route.timing
         if group is None or due_us is None:
             return
         now_us = timing.clock.monotonic_us()
@@ -213,7 +222,7 @@ class GroupTimer:
         common_us = self._common_phase_us
         if common_us is None or common_us == self._phase_us:
             self.set_phase(until_us)
-        elif (due_us - common_us) % self._interval_us == 0:
+        elif (due_us - common_us) % self._route.interval_us == 0:
             self._common_phase_us = None
             self._put(min(until_us, self.due_after(due_us)))
         else:
@@ -232,7 +241,7 @@ class GroupTimer:
         # Of two phases, the one that comes next need not be the one that has collided.
         has_one_phase = self._common_phase_us in (None, self._phase_us)
         is_to_move = (has_collided(group.key) and has_one_phase) or self._is_in_step()
-        return self._timing.cluster_wait_s() if is_to_move and group.has_flushed else 0.0
+        return self._route.timing.cluster_wait_s() if is_to_move and group.has_flushed else 0.0
 
     def _is_in_step(self) -> bool:
         """Whether this group would have notified at the time of the last collision too, within the last interval.
@@ -240,11 +249,15 @@ class GroupTimer:
         Say the group is due at 600 s, with an interval of 300 s and a peer wait of 15 s. It had its turn at 315 s, so
         it is in step with a collision between 314.5 s and 317 s.
         """
-        timing = self._timing
-        collided_us = self._timing.collided_us()
+        timing = self._route.timing
+        collided_us = self._route.timing.collided_us()
         if not collided_us or self.due_us is None:
             return False
-        if timing.clock.monotonic_us() - collided_us > self._interval_us:
+        if timing.clock.monotonic_us() - collided_us > self._route.interval_us:
             return False
-        after_turn_us = (collided_us - self.due_us - int(timing.cluster_wait_s() * 1e6)) % self._interval_us
-        return after_turn_us < _IN_STEP_AFTER_US or self._interval_us - after_turn_us < _IN_STEP_BEFORE_US
+        after_turn_us = (
+            collided_us - self.due_us - int(timing.cluster_wait_s() * 1e6)
+        ) % self._route.interval_us
+        return (
+            after_turn_us < _IN_STEP_AFTER_US or self._route.interval_us - after_turn_us < _IN_STEP_BEFORE_US
+        )

@@ -11,7 +11,7 @@ from tests.support.virtual import VirtualClock, run_virtual
 
 CONFIG = "route: {receiver: d, group_by: [team]}\nreceivers: [{name: d}]"
 GROUPS = 2000
-BYTES_MAX = 880
+BYTES_MAX = 870
 
 
 def test_a_group_takes_less_than_a_kilobyte() -> None:

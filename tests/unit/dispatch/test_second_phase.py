@@ -5,7 +5,7 @@ from types import SimpleNamespace
 import pytest
 
 from amfast.dispatch.flush_timers import FlushTimers
-from amfast.dispatch.group_timer import GroupTimer, GroupTiming
+from amfast.dispatch.group_timer import GroupTimer, GroupTiming, RouteTiming
 from tests.support.virtual import run_virtual
 
 
@@ -36,7 +36,7 @@ def test_a_collision_moves_the_own_phase_or_ends_the_common_one(collides_s, late
             lambda: collided_us,
             0,
         )
-        timer = GroupTimer(timing, 300_000_000)
+        timer = GroupTimer(RouteTiming(timing, 300_000_000))
         timer.set_phase(began_us + 30_000_000, began_us)
         timer.start(SimpleNamespace(key="", has_flushed=True, on_due=flush))
         timer.move_phase(began_us + 130_000_000)
