@@ -4,7 +4,7 @@ VENV_PYTHON := .venv/bin/python
 # Cython keeps the C that it has made, for `make wheel` and for a return to another branch.
 export CYTHON_CACHE_DIR := $(CURDIR)/build/cython
 
-.PHONY: setup setup-tests build lint types page newest bytecode test-bytecode check test test-rest test-all durations cluster docs bench soak guest wheel dist constraints clean
+.PHONY: setup setup-tests build lint types ui newest bytecode test-bytecode check test test-rest test-all durations cluster docs bench soak guest wheel dist constraints clean
 
 setup: .venv/ready
 
@@ -27,12 +27,12 @@ types: build
 	$(VENV_PYTHON) -m mypy
 	$(VENV_PYTHON) -m mypy.stubtest --allowlist scripts/stubtest-allowlist.txt --ignore-unused-allowlist amfast._ext
 
-# The page's own scripts and styles: a linter, a formatter, and TypeScript over the comments.
-page: scripts/page/node_modules/ready
-	npm --prefix scripts/page run --silent check
+# The web UI's own scripts and styles: a linter, a formatter, and TypeScript over the comments.
+ui: scripts/ui/node_modules/ready
+	npm --prefix scripts/ui run --silent check
 
-scripts/page/node_modules/ready: scripts/page/package-lock.json | setup-tests
-	npm --prefix scripts/page ci --silent --no-audit --no-fund
+scripts/ui/node_modules/ready: scripts/ui/package-lock.json | setup-tests
+	npm --prefix scripts/ui ci --silent --no-audit --no-fund
 	touch $@
 
 # The quick tests with the newest Python and libraries, or `make newest ARGS='tests/unit/web'`.
@@ -60,7 +60,7 @@ test: setup-tests lint bytecode
 
 check: test
 
-test-rest: setup-tests bytecode page
+test-rest: setup-tests bytecode ui
 	$(PYTEST) --tier=rest
 
 test-all: test
@@ -116,7 +116,7 @@ constraints: setup
 	mv .venv/frozen constraints.txt
 
 clean:
-	rm -rf scripts/page/node_modules build dist *.egg-info .cluster .mypy_cache .pytest_cache .ruff_cache .hypothesis .benchmarks
+	rm -rf scripts/ui/node_modules build dist *.egg-info .cluster .mypy_cache .pytest_cache .ruff_cache .hypothesis .benchmarks
 	rm -f amfast/_version.py
 	find amfast/_ext -name "*.c" -delete -o -name "*.so" -delete
 	find . -name __pycache__ -not -path './.venv/*' -prune -exec rm -rf {} +

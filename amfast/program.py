@@ -11,7 +11,6 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from amfast import logs
 from amfast.cli import flags, grammar
 from amfast.cli.checks import check_options
 from amfast.cli.declare import Command
@@ -21,6 +20,7 @@ from amfast.config.json_schema import extra_json_schema, json_schema
 from amfast.daemon import process
 from amfast.model.errors import AmfastError
 from amfast.model.version import API_VERSION
+from amfast.telemetry import logs
 
 _INTERRUPTED = 130
 

@@ -8,7 +8,7 @@ import time
 
 from processes import GO_ALERTMANAGER, PYTHON
 
-from amfast.load.report import machine
+from amfast.programs.load.report import machine
 
 
 def first_line(*command: str) -> str:

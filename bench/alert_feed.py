@@ -14,10 +14,10 @@ from urllib.parse import quote
 
 from processes import Node, cpu_ns, memory_kib
 
-from amfast.load.batch import Batch, stamp
-from amfast.load.client import LoadAnswer, LoadConnection
-from amfast.load.shape import TWELFTH, AlertShape
-from amfast.load.target import POST_TAIL, Target
+from amfast.programs.load.batch import Batch, stamp
+from amfast.programs.load.client import LoadAnswer, LoadConnection
+from amfast.programs.load.shape import TWELFTH, AlertShape
+from amfast.programs.load.target import POST_TAIL, Target
 
 TIMEOUT_S = 120.0
 VALIDITY_NS = 3600 * 10**9

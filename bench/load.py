@@ -30,7 +30,7 @@ async def load(nodes: Sequence[Node], *flags: str) -> AsyncIterator[dict[str, An
     report: dict[str, Any] = {}
     with tempfile.TemporaryDirectory() as folder:
         process = await asyncio.create_subprocess_exec(
-            *(sys.executable, "-m", "amfast.load", "--duration=1h", "--quiet", "--timeout=100s"),
+            *(sys.executable, "-m", "amfast.programs.load", "--duration=1h", "--quiet", "--timeout=100s"),
             *(f"--target=127.0.0.1:{node.http_port}" for node in nodes),
             *(f"--report={folder}/report", *flags),
             stdout=asyncio.subprocess.DEVNULL,

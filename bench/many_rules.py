@@ -18,7 +18,7 @@ from pinned import SENDER_CORE, start
 from processes import Machine, say
 from sink import receiver
 
-from amfast.load.shape import ALERTNAMES, CLUSTERS, TEAMS
+from amfast.programs.load.shape import ALERTNAMES, CLUSTERS, TEAMS
 
 CONFIG = """\
 receivers: [{name: hook, webhook_configs: [{url: "URL", max_alerts: 1}]}]

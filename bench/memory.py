@@ -129,7 +129,15 @@ def start(machine: Machine, port: int, minutes: int) -> list[Node]:
         nodes.append(machine.node("amfast", peers, config=config_text(port)))
     wait_for_members(nodes, NODES)
     targets = [f"--target=127.0.0.1:{node.http_port}" for node in nodes]
-    load = [sys.executable, "-m", "amfast.load", *LOAD, *targets, f"--duration={minutes + 1}m", "--quiet"]
+    load = [
+        sys.executable,
+        "-m",
+        "amfast.programs.load",
+        *LOAD,
+        *targets,
+        f"--duration={minutes + 1}m",
+        "--quiet",
+    ]
     machine.start(load, environment={"PYTHONPATH": str(Path(__file__).parents[1])})
     return nodes
 

@@ -23,8 +23,8 @@ from alert_feed import Client
 from pinned import SENDER_CORE, start
 from processes import NAMES, Machine, Node, cpu_ns, free_port, kinds
 
-from amfast.load.client import LoadConnection
-from amfast.load.target import Target
+from amfast.programs.load.client import LoadConnection
+from amfast.programs.load.target import Target
 
 CONFIG = """\
 route: {{receiver: sink, group_by: [instance], group_wait: 1s, group_interval: {interval}s, repeat_interval: 1s}}

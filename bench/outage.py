@@ -27,7 +27,7 @@ COMMANDS = {
 
 def play(programs: Iterable[str], *flags: str, on_begin: Callable[[], None] = lambda: None) -> str:
     """The report without its title. That a program does not pass is a result too."""
-    command = [sys.executable, "-m", "amfast.load", "outage", *flags, *sys.argv[1:]]
+    command = [sys.executable, "-m", "amfast.programs.load", "outage", *flags, *sys.argv[1:]]
     for kind in programs:
         command += [f"--program={shlex.join(COMMANDS[kind])}", f"--name={NAMES[kind]}"]
     with subprocess.Popen(

@@ -28,7 +28,7 @@ from playwright.sync_api import Browser, CDPSession, Page, sync_playwright
 
 from examples.cluster.demo import night
 from tests.e2e.api import Api
-from tests.e2e.page.five_teams import FiveTeams
+from tests.e2e.ui.five_teams import FiveTeams
 from tests.support.browser import launch
 from tests.support.reference import OurAlertmanager
 from tests.support.sink import Sink

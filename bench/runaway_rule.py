@@ -11,9 +11,9 @@ from dataclasses import dataclass
 
 from processes import Node
 
-from amfast.load.batch import stamp
-from amfast.load.client import LoadConnection
-from amfast.load.target import POST_TAIL, Target
+from amfast.programs.load.batch import stamp
+from amfast.programs.load.client import LoadConnection
+from amfast.programs.load.target import POST_TAIL, Target
 
 SEND_TIMEOUT_S = 10.0
 VALIDITY_NS = 4 * 60 * 10**9

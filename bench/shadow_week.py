@@ -17,7 +17,7 @@ from random import Random
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.model.labels import make_labels
 from amfast.model.timestamp import NS
-from amfast.shadow.journal import ShadowJournal, continued
+from amfast.programs.shadow.journal import ShadowJournal, continued
 
 CONFIG = """
 route: {receiver: team, group_by: [alertname, cluster]}
@@ -79,7 +79,7 @@ def main() -> None:
         with continued(file, bool) as journal:
             write(journal, flags.alerts, flags.days)
         size = file.stat().st_size
-        command = [sys.executable, "-m", "amfast.tool", "shadow", "--duration=0"]
+        command = [sys.executable, "-m", "amfast.programs.tool", "shadow", "--duration=0"]
         with subprocess.Popen(
             [*command, f"--file={file}", f"--config.file={config}"], stdout=sys.stderr
         ) as tool:

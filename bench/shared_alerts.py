@@ -20,8 +20,8 @@ from contextlib import contextmanager
 from alert_feed import Client, Feed, RefusedError, quiet
 from processes import GO_ALERTMANAGER, Machine, Node, cpu_ns, get, say, wait_for_members
 
-from amfast.load.batch import stamp
-from amfast.load.target import POST_TAIL
+from amfast.programs.load.batch import stamp
+from amfast.programs.load.target import POST_TAIL
 
 BATCH = 64
 LOOK_S = 0.05

@@ -13,7 +13,7 @@ from alert_feed import Client, Feed, close, quiet
 from processes import Machine, Node, memory_kib, say, wait_for_members
 from sink import receiver
 
-from amfast.load.batch import stamp
+from amfast.programs.load.batch import stamp
 
 NODES = 3
 FLUSH_S = 10

@@ -79,7 +79,7 @@ def terminal(monkeypatch):
 @pytest.fixture
 def without_sharing(monkeypatch):
     """The nodes of the simulator keep their alerts to themselves."""
-    from amfast.sim.contract.node import ContractNode
+    from tests.sim.contract.node import ContractNode
 
     usual = ContractNode.options
     monkeypatch.setattr(

@@ -34,7 +34,7 @@ from amfast.notify.sending.delivery import Delivery
 from amfast.notify.sending.message import kept_texts
 from amfast.notify.sending.replies import Replies, Reply
 from amfast.oncall.announcements import Announcement, notice_of
-from amfast.queries.alert_queries import AlertQueries
+from amfast.read_side.queries.alert_queries import AlertQueries
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import in_steps
 

@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 
 from amfast import __version__
-from amfast.answers.cluster_answers import ClusterAnswers
-from amfast.answers.members import ClusterMembers, private
 from amfast.cluster.peer import Peer
 from amfast.cluster.questions import BYTES
 from amfast.daemon.coordinator import Coordinator
@@ -21,6 +19,8 @@ from amfast.model.duplication import Duplication
 from amfast.notify.health.duplicates import Duplicates
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.reading.peer_notifications import PeerNotifications
+from amfast.read_side.answers.cluster_answers import ClusterAnswers
+from amfast.read_side.answers.members import ClusterMembers, private
 from amfast.runtime.clock import Clock
 from amfast.web.ports import Explain, StatusReader
 

@@ -23,9 +23,6 @@ from typing import Final
 
 from amfast import __branch__, __date__, __revision__
 from amfast.alerts.store import AlertStore
-from amfast.answers.fate import Fates
-from amfast.answers.health import Health
-from amfast.answers.status import StatusQueries
 from amfast.cli.flags import Options
 from amfast.client.dial_metrics import DialMetrics
 from amfast.client.http import NetworkClient
@@ -56,7 +53,6 @@ from amfast.daemon.web_access import WebAccess
 from amfast.dispatch.flush import STAGGER
 from amfast.dispatch.group import Group
 from amfast.events import Event, Recording, Started, Stopped
-from amfast.explain import explainer
 from amfast.matching.matcher import Matcher
 from amfast.matching.search_thread import SearchThread
 from amfast.memory.budget import MemoryBudget
@@ -75,8 +71,12 @@ from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.queue.traffic import files_for_attempts
 from amfast.notify.view.unconfirmed import RunOut
-from amfast.queries.alert_queries import AlertQueries
-from amfast.queries.mutes import Mutes
+from amfast.read_side.answers.fate import Fates
+from amfast.read_side.answers.health import Health
+from amfast.read_side.answers.status import StatusQueries
+from amfast.read_side.explain import explainer
+from amfast.read_side.queries.alert_queries import AlertQueries
+from amfast.read_side.queries.mutes import Mutes
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.mail.pool import SmtpPool, tokens_through
 from amfast.runtime.clock import Clock
@@ -87,7 +87,7 @@ from amfast.runtime.work_queue import WorkQueue
 from amfast.sharing.sharing import Sharing
 from amfast.storage.alerts import Restored
 from amfast.storage.folder import DataFolder
-from amfast.tracing.manager import TracingManager
+from amfast.telemetry.tracing.manager import TracingManager
 from amfast.web.message import Response, WebRequest
 from amfast.web.metrics import MetricsPage
 from amfast.web.ports import BuildInfo, Ports

@@ -17,7 +17,7 @@ from amfast.model.labels import Labels
 from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
 from amfast.notify.pipeline import Pipeline
-from amfast.queries.alert_queries import AlertQueries
+from amfast.read_side.queries.alert_queries import AlertQueries
 from amfast.runtime.clock import Clock
 from amfast.runtime.tasks import Tasks
 

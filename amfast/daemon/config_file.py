@@ -11,8 +11,8 @@ from amfast.daemon.environment import Environment
 from amfast.daemon.file_watch import FileWatch
 from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import AmfastError, ConfigError
-from amfast.recorder import recorder
 from amfast.runtime.clock import Clock
+from amfast.telemetry.recorder import recorder
 from amfast.template import gotime, zones
 from amfast.template.loading import load_templates
 from amfast.template.rendering import Renderer

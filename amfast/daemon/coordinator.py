@@ -56,7 +56,7 @@ from amfast.notify.sending.delivery import Delivery, DeliveryTarget
 from amfast.notify.sending.outgoing import Outgoing
 from amfast.notify.sending.progress import MessageState
 from amfast.notify.view.stages import Stage
-from amfast.queries.alert_queries import AlertQueries
+from amfast.read_side.queries.alert_queries import AlertQueries
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.template_warnings import typos
 from amfast.runtime.clock import Clock

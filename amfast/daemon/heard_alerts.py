@@ -14,7 +14,7 @@ from amfast.model.labels import Labels
 from amfast.model.named_tuple import NamedTuple
 from amfast.notify.reading.readers import ReceiverReader
 from amfast.oncall.acknowledgements import CancelledNotifications
-from amfast.queries.alert_queries import AlertQueries
+from amfast.read_side.queries.alert_queries import AlertQueries
 from amfast.runtime.clock import Clock
 
 LastWord = Literal["firing", "resolved", "fired", "muted"]

@@ -8,7 +8,6 @@ from collections.abc import Generator, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
-from amfast.answers.members import TIMEOUT_S, ClusterMembers
 from amfast.cluster.questions import BYTES, Question, Topic
 from amfast.config.integration_digests import name_digest, settings_digest
 from amfast.config.types import IntegrationConfig
@@ -17,6 +16,7 @@ from amfast.daemon.environment import Environment
 from amfast.daemon.parts import logger
 from amfast.notify.health.attempts import Attempts
 from amfast.notify.health.failing import named_integrations
+from amfast.read_side.answers.members import TIMEOUT_S, ClusterMembers
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import in_steps
 from amfast.storage.disk import MACHINE

@@ -17,7 +17,7 @@ from amfast.daemon.coordinator import Coordinator
 from amfast.memory.guard import MemoryGuard
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import NS
-from amfast.queries.mutes import Mutes
+from amfast.read_side.queries.mutes import Mutes
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import in_steps
 from amfast.runtime.tasks import Tasks

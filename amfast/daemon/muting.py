@@ -15,7 +15,7 @@ from amfast.mute.intervals import IntervalsByName
 from amfast.mute.recorded import LastMutes, RecordingInhibitor, RecordingSilences
 from amfast.notify.view.cold_start import REPEATED_S, ColdStart
 from amfast.notify.view.stages import Muters, Stage, build_stages
-from amfast.queries.mutes import Mutes
+from amfast.read_side.queries.mutes import Mutes
 from amfast.runtime.clock import Clock
 from amfast.sharing.sharing import Sharing
 

@@ -40,7 +40,7 @@ from amfast.oncall.announcements import Announcement
 from amfast.oncall.incident_ends import IncidentEnds, no_peers
 from amfast.oncall.series import Planned, Series
 from amfast.oncall.series_edits import SeriesEdits
-from amfast.queries.alert_queries import AlertQueries
+from amfast.read_side.queries.alert_queries import AlertQueries
 from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import Rounds, Signal
 from amfast.runtime.settling import SettlingCluster

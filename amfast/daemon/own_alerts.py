@@ -20,7 +20,7 @@ from amfast.notify.view.cold_start import REPEATED_S
 from amfast.oncall.heartbeats import HeartbeatAnswers, Heartbeats, HeartbeatSighting
 from amfast.oncall.own_alerts import OwnAlert
 from amfast.oncall.reminders import Reminders
-from amfast.queries.alert_queries import AlertQueries
+from amfast.read_side.queries.alert_queries import AlertQueries
 from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import Rounds
 from amfast.runtime.tasks import Tasks

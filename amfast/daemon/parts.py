@@ -41,7 +41,6 @@ from amfast.notify.log.lost_post_log import lost_posts, record_lost_post
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.view.restored_alerts import DowntimeNews
 from amfast.receivers.payload import JSON_HEADERS
-from amfast.recorder import recorder
 from amfast.runtime.clock import Clock
 from amfast.runtime.work_queue import WorkQueue
 from amfast.sharing.sharing import Sharing
@@ -49,6 +48,7 @@ from amfast.storage.alerts import AlertsFile, Contents
 from amfast.storage.disk import MachineDisk
 from amfast.storage.folder import DataFolder
 from amfast.storage.snapshot import SnapshotFile
+from amfast.telemetry.recorder import recorder
 from amfast.web.api.uri import is_request_uri
 from amfast.web.server.settings import WebSettings
 

@@ -24,10 +24,10 @@ from amfast.daemon.app import App
 from amfast.daemon.environment import MACHINE
 from amfast.daemon.loop_clock import FlushClock, LoopClock
 from amfast.daemon.systemd import Systemd
-from amfast.logs import log_unhandled
 from amfast.memory.limit import KernelMemory
 from amfast.runtime.named_files import NAMED_FILES
 from amfast.runtime.tasks import Tasks
+from amfast.telemetry.logs import log_unhandled
 
 FREED_BYTES_KEPT: Final = 4 << 20
 

@@ -14,7 +14,7 @@ when they leave the retention or room is short (``pruning.py``). A damaged file 
 taken over (``salvage.py``).
 
 ``model/entry_kinds.py`` declares the kinds of entries, and says how to add one. Some are about nodes, such as
-"joined" and "lost", which ``answers/members.py`` reports.
+"joined" and "lost", which ``read_side/answers/members.py`` reports.
 
 **A file knows what it lacks.** Each write moves on its *extent*, the times for which it has all that happened
 (``extent.py``). A write that does not continue where the last one ended leaves a *gap*. The extents of all nodes make

@@ -30,7 +30,7 @@ ANSWER_COPIES: Final = 6
 STATE_COPIES: Final = 3
 """A state for a peer, likewise."""
 SPOT_BYTES: Final = 2000
-"""A row of the web UI while it is made (``queries/worst_spots.py``)."""
+"""A row of the web UI while it is made (``read_side/queries/worst_spots.py``)."""
 FORECAST_ALERT_BYTES: Final = 500
 """An alert's part of the flushes that explain runs to forecast its group."""
 OBJECT_BYTES: Final = 72

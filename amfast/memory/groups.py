@@ -16,7 +16,7 @@ from amfast.memory.flush_gate import FlushGate
 from amfast.model.labels import Labels, label_key
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.refusal_log import is_news, record_refusal
-from amfast.queries.alert_queries import AlertQueries
+from amfast.read_side.queries.alert_queries import AlertQueries
 from amfast.runtime.clock import Clock
 
 

@@ -19,7 +19,7 @@ from amfast.memory.own_groups import OwnGroups
 from amfast.model.cluster_health import Flood
 from amfast.model.metric import Family, single
 from amfast.notify.log.nflog import NotificationLog
-from amfast.queries.alert_queries import AlertQueries
+from amfast.read_side.queries.alert_queries import AlertQueries
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import in_steps
 from amfast.runtime.tasks import Tasks

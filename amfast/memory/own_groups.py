@@ -9,7 +9,7 @@ import re
 from typing import Final
 
 from amfast.dispatch.route import Route
-from amfast.queries.alert_queries import AlertQueries
+from amfast.read_side.queries.alert_queries import AlertQueries
 
 _LABEL: Final = re.compile(r'([^=]*)="([^"\\]*(?:\\.[^"\\]*)*)"(?:, |\}$)')
 _ESCAPE: Final = re.compile(r'\\(?:[abfnrtv"\\]|x[0-9a-f]{2}|u[0-9a-f]{4}|U00(?:0[0-9a-f]|10)[0-9a-f]{4})')

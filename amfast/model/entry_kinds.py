@@ -1,7 +1,7 @@
 """Declares each kind of entry of the history, with the traits by which it is stored, selected, merged and counted.
 
-A new kind takes a line in ``TRAITS`` and an event that makes it. Its sentence goes into ``tool/history.py`` and
-``page/history/notifications.js``, and its name into ``page/history/history.js``, ``web/openapi.yml`` and
+A new kind takes a line in ``TRAITS`` and an event that makes it. Its sentence goes into ``programs/tool/history.py``
+and ``web/ui/history/notifications.js``, and its name into ``web/ui/history/history.js``, ``web/openapi.yml`` and
 docs/reference/files.md. For ``Subject.NODE`` the event is ``NodeChanged``. A kind with ``apart_ns``
 needs a field ``member``, or a branch in ``_sighting`` (``history/sightings.py``).
 The web UI does not show the kinds of ``ON_REQUEST``.

@@ -14,7 +14,7 @@ from typing import Final
 from amfast.model.dataclass import dataclass
 from amfast.model.permission import Permission
 from amfast.runtime.clock import Clock
-from amfast.web import management, page
+from amfast.web import management, ui_files
 from amfast.web.access.control import AccessControl
 from amfast.web.api.alerts import AlertsApi
 from amfast.web.api.cluster import ClusterApi
@@ -136,9 +136,9 @@ class RouteTable:
             yield WebRoute("GET", "/api/v2/alerts/groups/fate", fate, READ, slots=Slots.CLUSTER)
 
     def _outside_the_api(self) -> Iterator[WebRoute]:
-        yield WebRoute("GET", "/", partial(page.index, self.options.configured_headers), READ)
-        yield WebRoute("GET", "/page/*path", partial(page.file, self.options.configured_headers), READ)
-        yield WebRoute("GET", "/ui/*path", partial(page.lead_to_index, self.options.prefix), READ)
+        yield WebRoute("GET", "/", partial(ui_files.index, self.options.configured_headers), READ)
+        yield WebRoute("GET", "/page/*path", partial(ui_files.file, self.options.configured_headers), READ)
+        yield WebRoute("GET", "/ui/*path", partial(ui_files.lead_to_index, self.options.prefix), READ)
         yield WebRoute("GET", "/favicon.ico", not_found, READ)
         yield WebRoute("GET", "/assets/*path", not_found, READ)
         yield WebRoute("GET", "/metrics", self.metrics_page.get, Permission.METRICS, slots=Slots.SCRAPE)

@@ -17,7 +17,11 @@ ROOT = "/bundle/"
 """What the paths of modules begin with. There is no such folder."""
 TAIL = 16
 """The file ends with where the index begins, and how long it is."""
-MAINS = {"tool": "amfast.tool.__main__", "load": "amfast.load.__main__", "": "amfast.__main__"}
+MAINS = {
+    "tool": "amfast.programs.tool.__main__",
+    "load": "amfast.programs.load.__main__",
+    "": "amfast.__main__",
+}
 """By the end of the name under which the program was called, what it runs."""
 AUTHORITIES = (
     "/etc/ssl/certs/ca-certificates.crt",

@@ -21,15 +21,15 @@ from urllib.parse import urlencode
 from amfast.model.coverage import Coverage
 from amfast.model.incident import QUIET_S
 from amfast.model.timestamp import NS, parse_rfc3339
-from amfast.sim.contract.node import ContractNode
-from amfast.sim.contract.run import without_collector
-from amfast.virtual.defects import listening
-from amfast.virtual.loop import START_NS
+from amfast.programs.virtual.defects import listening
+from amfast.programs.virtual.loop import START_NS
 from tests.blackbox.draws import BEGIN_S, add_restarts
 from tests.blackbox.plan import Alert, Downtime, Outlet, Plan, Setup
 from tests.blackbox.play import _Stage
 from tests.blackbox.record import Record, Request
 from tests.blackbox.report import SCENARIOS
+from tests.sim.contract.node import ContractNode
+from tests.sim.contract.run import without_collector
 from tests.support.api_calls import get
 
 NAMES: Final = ("calm", "outages", "restarts", "oncall")

@@ -9,7 +9,7 @@ from typing import Any, Final
 
 import yaml
 
-from amfast.virtual.loop import START_NS
+from amfast.programs.virtual.loop import START_NS
 from tests.blackbox.plan import Detail, Outlet, Receiver, Setup
 from tests.blackbox.spans import Span
 from tests.support.every_kind import entry

@@ -12,14 +12,14 @@ from collections.abc import Iterator
 from random import Random
 from typing import Any, Final, NamedTuple
 
-from amfast.sim.contract.run import without_collector
-from amfast.virtual.defects import listening
+from amfast.programs.virtual.defects import listening
 from tests.blackbox.people import ApiCall
 from tests.blackbox.plan import Outlet, Plan
 from tests.blackbox.play import _Stage
 from tests.blackbox.record import Record, Request
 from tests.blackbox.report import SCENARIOS
 from tests.blackbox.spans import Span
+from tests.sim.contract.run import without_collector
 
 _EVERY_S: Final = 23
 _UNANSWERED_S: Final = 10

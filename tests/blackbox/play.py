@@ -15,17 +15,8 @@ from amfast.cli.flags import Options
 from amfast.model.silence import MatcherSpec
 from amfast.model.silence import Silence as PostedSilence
 from amfast.model.timestamp import Time, format_nano
-from amfast.sim.contract.node import ContractContext, ContractNode
-from amfast.sim.contract.node_network import Port
-from amfast.sim.contract.promises import Promises
-from amfast.sim.contract.run import without_collector
-from amfast.sim.digest import Digest
-from amfast.sim.network import LinkQuality, SimNetwork
-from amfast.sim.node import ip_of
-from amfast.sim.seeds import stream
-from amfast.sim.timing import GossipTiming
-from amfast.virtual.defects import listening
-from amfast.virtual.loop import START_NS, VirtualLoop, VirtualProcess
+from amfast.programs.virtual.defects import listening
+from amfast.programs.virtual.loop import START_NS, VirtualLoop, VirtualProcess
 from amfast.web.message import Response, WebRequest, parse_target
 from tests.blackbox import files, people
 from tests.blackbox.plan import (
@@ -45,6 +36,15 @@ from tests.blackbox.plan import (
 from tests.blackbox.record import Post, Record
 from tests.blackbox.spans import Span
 from tests.blackbox.wire import Clients, Outside
+from tests.sim.contract.node import ContractContext, ContractNode
+from tests.sim.contract.node_network import Port
+from tests.sim.contract.promises import Promises
+from tests.sim.contract.run import without_collector
+from tests.sim.digest import Digest
+from tests.sim.network import LinkQuality, SimNetwork
+from tests.sim.node import ip_of
+from tests.sim.seeds import stream
+from tests.sim.timing import GossipTiming
 
 _RESEND_S: Final = 60
 _RESOLVED_RESENDS: Final = 3

@@ -18,9 +18,9 @@ from amfast.client.errors import HttpError
 from amfast.config.http import HttpConfig
 from amfast.config.receivers.email import EmailConfig
 from amfast.model.notification import ANSWER_S, NotifyError
+from amfast.programs.virtual.loop import VirtualLoop, VirtualProcess
 from amfast.receivers.mail.client import Format, Mail
 from amfast.receivers.mail.errors import CrowdedError, UnconfirmedError
-from amfast.virtual.loop import VirtualLoop, VirtualProcess
 from tests.blackbox import notice_reader
 from tests.blackbox.plan import Outage, Outlet, Plan, Server
 from tests.blackbox.record import Notice, Outcome, Record, Request

@@ -9,7 +9,7 @@ import time
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from amfast.sim.contract.promises import Promises
+from tests.sim.contract.promises import Promises
 from tests.support.sink import Answer, Sink
 
 from .api import call, in_seconds

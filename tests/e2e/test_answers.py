@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 import bcrypt
 import pytest
 
-from amfast.tool.__main__ import main
+from amfast.programs.tool.__main__ import main
 from tests.support.certificates import Authority, tls_file
 from tests.support.sink import Answer
 from tests.support.waiting import eventually

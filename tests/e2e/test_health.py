@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 import bcrypt
 import pytest
 
-from amfast.tool.__main__ import main
+from amfast.programs.tool.__main__ import main
 from tests.support.certificates import Authority, tls_file
 from tests.support.waiting import eventually
 

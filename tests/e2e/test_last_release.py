@@ -16,7 +16,7 @@ from tests.support.waiting import eventually, stays_quiet
 from .api import alert, call, in_seconds, matcher, silence
 from .settings import config_text, quiet_s
 
-TOOL = (sys.executable, "-m", "amfast.tool")
+TOOL = (sys.executable, "-m", "amfast.programs.tool")
 
 
 def output(command, words, folder, status=0):
@@ -83,7 +83,7 @@ def test_its_fields_and_metrics_are_all_still_there(start_cluster, sink):
 
 def test_its_tool_works_with_this_node(start_cluster, sink, tmp_path):
     (node,) = start_cluster(["amfast"], config_text(sink.url()))
-    command = [*released_command("amfast.tool"), f"--alertmanager.url={node.api.base_url}"]
+    command = [*released_command("amfast.programs.tool"), f"--alertmanager.url={node.api.base_url}"]
 
     def tool(words):
         return output(command, words, tmp_path)
@@ -149,7 +149,7 @@ def test_the_incidents_example_of_0_4_0_differs_only_as_the_upgrade_notes_say():
     assert "a notification to sms came at 2m30s, and must not come before 3m20s" in shown
 
 
-@pytest.mark.parametrize("module", ["amfast", "amfast.load"])
+@pytest.mark.parametrize("module", ["amfast", "amfast.programs.load"])
 def test_its_flags_are_all_still_there(module, tmp_path):
     before, now = (
         set(re.findall(r"--(?:\[no-\])?([\w.-]*\w)", output(command, "--help", tmp_path)))

@@ -37,7 +37,13 @@ receivers:
 
 
 def tool(node: Node, *words: str) -> str:
-    command = [sys.executable, "-m", "amfast.tool", f"--alertmanager.url={node.api.base_url}", *words]
+    command = [
+        sys.executable,
+        "-m",
+        "amfast.programs.tool",
+        f"--alertmanager.url={node.api.base_url}",
+        *words,
+    ]
     home = environment(node.config_file.parent)
     done = subprocess.run(command, env=home, capture_output=True, text=True, timeout=60, check=False)
     assert done.returncode == 0, done.stderr

@@ -15,7 +15,7 @@ from tests.support.programs import AMFAST
 
 ROOT = Path(__file__).parents[2]
 CONFIG = "route: {receiver: nobody, group_by: [alertname]}\nreceivers: [{name: nobody}]\n"
-LOAD = (sys.executable, "-m", "amfast.load")
+LOAD = (sys.executable, "-m", "amfast.programs.load")
 OPENER = build_opener(ProxyHandler({}))
 
 

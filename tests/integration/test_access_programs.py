@@ -50,7 +50,9 @@ def test_the_tool_takes_a_token_and_the_history_says_who_has_reloaded(node: Guar
         assert await node.status("POST /-/reload", [bearer("bot")]) == 200
         (node.folder / "amfast.yml").write_text("")
         assert await node.status("POST /-/reload", [bearer("prometheus")]) == 500
-        tool = partial(run_program, "amfast.tool", f"--alertmanager.url=http://127.0.0.1:{node.port}")
+        tool = partial(
+            run_program, "amfast.programs.tool", f"--alertmanager.url=http://127.0.0.1:{node.port}"
+        )
         assert "--token-file" in (await tool("silence"))[1]
         assert (await tool("silence", token=f"{'bot':x<20}"))[0] == 0
         _, history = await tool("history", f"--token-file={node.folder / 'bot'}", token="the file counts")
@@ -67,7 +69,7 @@ def test_the_load_generator_takes_a_token_and_keeps_it_out_of_its_report(node: G
     async def _() -> None:
         flags = f"--target=127.0.0.1:{node.port} --alerts=5 --rounds=1 --pollers=1 --report={node.folder}"
         status, output = await run_program(
-            "amfast.load", *flags.split(), f"--token-file={node.folder / 'bot'}"
+            "amfast.programs.load", *flags.split(), f"--token-file={node.folder / 'bot'}"
         )
         assert status == 0, output
         assert "botx" not in output + (node.folder / "report.json").read_text()
@@ -77,7 +79,10 @@ def test_the_tool_warns_if_the_node_does_not_take_the_author_that_it_names(node:
     @node.with_rules(TWO_TOKENS)
     async def _() -> None:
         tool = partial(
-            run_program, "amfast.tool", f"--alertmanager.url=127.0.0.1:{node.port}", token=f"{'bot':x<20}"
+            run_program,
+            "amfast.programs.tool",
+            f"--alertmanager.url=127.0.0.1:{node.port}",
+            token=f"{'bot':x<20}",
         )
         await node.silence(ADA, team("db"))
         (export := node.folder / "export.json").write_text(json.dumps(await node.silences()))
@@ -99,7 +104,9 @@ def test_the_tool_causes_no_refusal_with_a_token_that_may_only_send(node: Guarde
     @node.with_rules({"tokens": {"bot": {"file": "bot"}}, "rules": [{"users": ["bot"], "may": ["send"]}]})
     async def _() -> None:
         url = f"--alertmanager.url=127.0.0.1:{node.port}"
-        assert await run_program("amfast.tool", url, "alert", "add", "Down", token=f"{'bot':x<20}") == (0, "")
+        assert await run_program(
+            "amfast.programs.tool", url, "alert", "add", "Down", token=f"{'bot':x<20}"
+        ) == (0, "")
         assert "refused" not in node.warnings()
 
 
@@ -107,7 +114,7 @@ def test_check_config_warns_of_a_wrong_token_and_names_one_that_is_not_at_hand(n
     node.write(TWO_TOKENS)
     (config := node.folder / "checked.yml").write_text(NOBODY)
     check = (
-        "amfast.tool",
+        "amfast.programs.tool",
         "check-config",
         "--strict",
         str(config),
@@ -134,7 +141,10 @@ def test_the_tool_says_what_the_rules_do_to_an_explanation_an_expiry_and_an_impo
     )
     async def _() -> None:
         tool = partial(
-            run_program, "amfast.tool", f"--alertmanager.url=127.0.0.1:{node.port}", token=f"{'bot':x<20}"
+            run_program,
+            "amfast.programs.tool",
+            f"--alertmanager.url=127.0.0.1:{node.port}",
+            token=f"{'bot':x<20}",
         )
         await node.ask("POST", "/api/v2/alerts", [], ["User-Agent: Prometheus/3"])
         assert "alerts from 127.0.0.1 were refused" in (await tool("explain", "Down"))[1]

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from amfast.tool.__main__ import main
+from amfast.programs.tool.__main__ import main
 from tests.support.reference import OurAlertmanager
 from tests.support.sink import Answer, Sink
 

@@ -18,7 +18,7 @@ from amfast.config.tls import TlsConfig
 from amfast.daemon.loop_clock import LoopClock
 from amfast.daemon.parts import tls_contexts
 from amfast.events import Recording, Started
-from amfast.recorder.recorder import Recorder, RecorderEnvironment
+from amfast.telemetry.recorder.recorder import Recorder, RecorderEnvironment
 from tests.support.certificates import Authority
 from tests.support.kafka import Broker
 from tests.support.official_events import OFFICIAL

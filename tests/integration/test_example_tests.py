@@ -19,12 +19,12 @@ from typing import Any
 import pytest
 import yaml
 
-from amfast.configtest import file
-from amfast.configtest.verdict import SentNotification, problems
 from amfast.model.duration import parse_duration
 from amfast.model.timestamp import Time, format_ms
-from amfast.replay.node import longest_wait_ns
-from amfast.tool.__main__ import main
+from amfast.programs.configtest import file
+from amfast.programs.configtest.verdict import SentNotification, problems
+from amfast.programs.replay.node import longest_wait_ns
+from amfast.programs.tool.__main__ import main
 from tests.e2e.api import matcher
 from tests.support.manual import ROOT
 from tests.support.reference import OurAlertmanager, ReferenceAlertmanager

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from amfast.config.receivers.robots import ROBOTS
-from amfast.tool.__main__ import main
+from amfast.programs.tool.__main__ import main
 from tests.support.recording_server import Neighbourhood
 from tests.support.reference import OurAlertmanager, StableAlertmanager
 from tests.support.services.base import ServiceServer

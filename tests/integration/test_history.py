@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from amfast.tool.__main__ import main
+from amfast.programs.tool.__main__ import main
 from tests.e2e.api import in_seconds
 from tests.support.reference import OurAlertmanager
 from tests.support.sink import Sink

@@ -21,8 +21,8 @@ from urllib.parse import quote
 import pytest
 
 from amfast._ext.gossip import lzw
-from amfast.explain import explainer
 from amfast.matching import regex
+from amfast.read_side.explain import explainer
 from amfast.runtime import dns
 from amfast.web import bounds, management
 from amfast.web.server.http_server import CHECK_INTERVAL_S

@@ -17,8 +17,8 @@ from pathlib import Path
 
 import pytest
 
-from amfast.load.process import server_pid
-from amfast.load.target import Target
+from amfast.programs.load.process import server_pid
+from amfast.programs.load.target import Target
 from tests.integration.loaded_servers import LOAD, OPENER, ROOT, counted, program, server
 from tests.support.ports import free_port
 
@@ -186,7 +186,7 @@ def test_a_signal_leaves_no_node_and_no_pass(number):
 def test_a_node_whose_clock_is_a_little_behind_passes(kind):
     ahead = (
         "import runpy, time; now_ns = time.time_ns; time.time_ns = lambda: now_ns() + 300_000_000;"
-        "runpy.run_module('amfast.load', run_name='__main__')"
+        "runpy.run_module('amfast.programs.load', run_name='__main__')"
     )
     command = [LOAD[0], "-c", ahead, "outage", *SMALL, "--nodes=1", f"--program={shlex.join(program(kind))}"]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False, timeout=120)

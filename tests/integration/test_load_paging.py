@@ -8,7 +8,7 @@ import subprocess
 
 import pytest
 
-from amfast.load.outage.scenario import OutageScenario
+from amfast.programs.load.outage.scenario import OutageScenario
 from tests.integration.loaded_servers import CONFIG, LOAD, ROOT, counted, page, program, server
 from tests.support.node_process import NodeProcess
 from tests.support.ports import free_port

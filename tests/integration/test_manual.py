@@ -64,5 +64,5 @@ def test_a_page_can_be_followed_after_the_first_steps(begun: Shell, page: Path) 
 
 
 def test_what_the_page_about_the_tool_shows_without_output_can_be_typed(begun: Shell) -> None:
-    """For the rest there is tests/unit/tool/test_page.py, which knows what each command prints."""
+    """For the rest there is tests/unit/programs/tool/test_page.py, which knows what each command prints."""
     begun.run("".join(block.text for block in blocks(TOOL) if block.language == "sh"))

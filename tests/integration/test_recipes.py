@@ -17,7 +17,7 @@ from typing import Any
 import bcrypt
 import pytest
 
-from amfast.tool.__main__ import main
+from amfast.programs.tool.__main__ import main
 from tests.support.manual import ROOT
 from tests.support.ports import free_port
 from tests.support.recording_server import Neighbourhood

@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 
 from amfast.config.receivers import BUILT
-from amfast.web.page import without_comments
+from amfast.web.ui_files import without_comments
 from tests.support.aws import environment
 from tests.support.certificates import Authority
 from tests.support.every_kind import entry, friendly
@@ -135,9 +135,9 @@ def test_a_node_serves_its_own_page_and_explains_errors_after_its_files_have_cha
 ) -> None:
     at_start = node.modules()
     change(node.package)
-    assert node.get("/").body == (PACKAGE / "page/index.html").read_bytes()
+    assert node.get("/").body == (PACKAGE / "web/ui/index.html").read_bytes()
     assert node.get("/page/alerts/alerts.js").body == without_comments(
-        (PACKAGE / "page/alerts/alerts.js").read_bytes()
+        (PACKAGE / "web/ui/alerts/alerts.js").read_bytes()
     )
     for coding in ("gzip", "zstd"):
         assert node.get("/page/page.css", f"Accept-Encoding: {coding}").header("content-encoding") == coding

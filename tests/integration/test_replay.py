@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from amfast.model.timestamp import Time, format_nano
-from amfast.tool.__main__ import main
-from amfast.tool.api import Api, ApiError
+from amfast.programs.tool.__main__ import main
+from amfast.programs.tool.api import Api, ApiError
 from tests.support.ports import free_port
 from tests.support.reference import OurAlertmanager
 from tests.support.sink import Sink

@@ -37,7 +37,7 @@ def test_no_secret_shows_in_the_api_explain_the_history_the_log_or_receivers_tes
     )
 
     def tool(*argv: str) -> str:
-        command = [sys.executable, "-m", "amfast.tool", f"--alertmanager.url={node.url}", *argv]
+        command = [sys.executable, "-m", "amfast.programs.tool", f"--alertmanager.url={node.url}", *argv]
         done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=PATIENCE_S)
         return done.stdout + done.stderr
 

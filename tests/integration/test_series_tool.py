@@ -12,8 +12,8 @@ from typing import Any
 import pytest
 
 from amfast.model.timestamp import NS, Time
-from amfast.tool import times
-from amfast.tool.__main__ import main
+from amfast.programs.tool import times
+from amfast.programs.tool.__main__ import main
 from tests.e2e.node import Node
 from tests.support.programs import Programs
 from tests.support.waiting import eventually

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from amfast.tool.__main__ import main
+from amfast.programs.tool.__main__ import main
 from tests.support.reference import OurAlertmanager
 
 Tool = Callable[..., str]

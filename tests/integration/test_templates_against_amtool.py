@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 
-from amfast.tool.__main__ import main
+from amfast.programs.tool.__main__ import main
 from tests.support.templates import Mail, data_of_case, default_cases, expected_texts, on_alerts, renderer
 
 AMTOOL = shutil.which("amtool")

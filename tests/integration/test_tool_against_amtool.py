@@ -19,7 +19,7 @@ from tests.support.partners import go_program
 from tests.support.reference import OurAlertmanager, ReferenceAlertmanager
 
 ROOT = Path(__file__).parents[2]
-OURS = (sys.executable, "-m", "amfast.tool")
+OURS = (sys.executable, "-m", "amfast.programs.tool")
 CONFIG = """\
 route:
   receiver: default

@@ -128,7 +128,12 @@ def keep_folder(target: Path, end: signal.Signals) -> None:
             for path, body in (("silences", SILENCE), ("silences", series), ("alerts", alerts)):
                 assert ask(port, "POST", f"/api/v2/{path}", json.dumps(body).encode()).status == 200
             wait_until(lambda: any(event == "notified" for _, event, _ in history(port)), "no notification")
-            tool = [sys.executable, "-m", "amfast.tool", f"--alertmanager.url=http://127.0.0.1:{port}"]
+            tool = [
+                sys.executable,
+                "-m",
+                "amfast.programs.tool",
+                f"--alertmanager.url=http://127.0.0.1:{port}",
+            ]
             subprocess.run([*tool, "ack", "Once", "--author=ops", "--at-most=365d"], check=True)
             time.sleep(15)  # The next flush records the mute, and all of it is written.
             answers = contents(port) | {"history": history(port)}

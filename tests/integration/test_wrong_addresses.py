@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from amfast.tool.__main__ import main
+from amfast.programs.tool.__main__ import main
 from tests.support.certificates import Authority
 from tests.support.node_process import NodeProcess
 from tests.support.partners import go_program

@@ -63,7 +63,7 @@ def prefix(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A folder like /usr, in which the programs have the names of the Debian package."""
     folder = tmp_path_factory.mktemp("usr")
     (folder / "bin").mkdir()
-    for name, module in (("prometheus-alertmanager", "amfast"), ("amtool", "amfast.tool")):
+    for name, module in (("prometheus-alertmanager", "amfast"), ("amtool", "amfast.programs.tool")):
         program = folder / "bin" / name
         program.write_text(
             f"#!{sys.executable}\nfrom {module}.__main__ import main\nraise SystemExit(main())\n"

@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 from packaging.requirements import Requirement
 
-from amfast.web.page import without_comments
+from amfast.web.ui_files import without_comments
 from tests.support.node_process import NodeProcess
 from tests.support.web import ask
 
@@ -100,7 +100,7 @@ def test_a_node_in_one_file_serves_its_page_and_has_its_templates(tmp_path: Path
     shutil.rmtree(tmp_path / "packages")
     with NodeProcess(tmp_path, command=[str(program)], env=os.environ) as node:
         served = ask(node.port, "GET", "/page/alerts/alerts.js").body
-    assert served == without_comments((ROOT / "amfast/page/alerts/alerts.js").read_bytes())
+    assert served == without_comments((ROOT / "amfast/web/ui/alerts/alerts.js").read_bytes())
     (tmp_path / "amtool").hardlink_to(program)
     render = ("template", "render", "--template.glob=x", '--template.text={{ template "__alertmanager" . }}')
     assert subprocess.check_output([tmp_path / "amtool", *render], text=True, timeout=60) == "Alertmanager"

@@ -20,8 +20,8 @@ from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.view.cold_start import REPEATED_S, ColdStart
 from amfast.notify.view.restored_alerts import DowntimeNews, RestoredAlerts
 from amfast.notify.view.stages import AwaitInhibitors, Inhibit
-from amfast.queries.alert_queries import AlertQueries
-from amfast.queries.mutes import Mutes
+from amfast.read_side.queries.alert_queries import AlertQueries
+from amfast.read_side.queries.mutes import Mutes
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.mail.pool import SmtpPool
 from amfast.storage.alerts import AlertsFile, Contents

@@ -22,8 +22,8 @@ from amfast.model.timestamp import NS, format_nano
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import IntervalsByName
 from amfast.mute.silences import Silences
-from amfast.queries.alert_queries import AlertQueries
-from amfast.queries.mutes import Mutes
+from amfast.read_side.queries.alert_queries import AlertQueries
+from amfast.read_side.queries.mutes import Mutes
 from amfast.runtime.clock import Clock
 from amfast.runtime.work_queue import WorkQueue
 from amfast.web.api.uri import is_request_uri

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from amfast.sim.contract.node import ContractNode
-from amfast.sim.network import SimNetwork
-from amfast.virtual.loop import VirtualLoop
+from amfast.programs.virtual.loop import VirtualLoop
+from tests.sim.contract.node import ContractNode
+from tests.sim.network import SimNetwork
 
 _LOOK_US: Final = 10_000_000
 _HEALED_US: Final = 60_000_000

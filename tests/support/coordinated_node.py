@@ -17,8 +17,8 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.view.stages import Inhibit
-from amfast.queries.alert_queries import AlertQueries
-from amfast.queries.mutes import Mutes
+from amfast.read_side.queries.alert_queries import AlertQueries
+from amfast.read_side.queries.mutes import Mutes
 from amfast.receivers.mail.pool import SmtpPool
 from amfast.template import gotime
 from amfast.template.loading import load_templates

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from amfast.model.timestamp import NS, parse_rfc3339
-from amfast.virtual.loop import START_NS
+from amfast.programs.virtual.loop import START_NS
 from tests.support.nodes import Nodes
 
 CONFIG = """

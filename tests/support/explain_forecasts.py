@@ -1,4 +1,4 @@
-"""Checks whether the forecasts of ``explain`` come true, in the simulated clusters of ``amfast.sim contract``.
+"""Checks whether the forecasts of ``explain`` come true, in the simulated clusters of ``tests.sim contract``.
 
 Shortly before each flush of a group, its node is asked for the next notification of every alert in it. The node
 must then send exactly that, unless something has changed in between that it could not foresee. ``python -m
@@ -18,16 +18,16 @@ from amfast.dispatch.flush import STAGGER
 from amfast.dispatch.group import Group
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.group_name import GroupName
-from amfast.sim.contract.config import LEAD
-from amfast.sim.contract.draw import add_operators, add_senders, draw_promises
-from amfast.sim.contract.faults import NAMES, ON_CALL, plan
-from amfast.sim.contract.node import ContractNode
-from amfast.sim.contract.on_call import with_min_age
-from amfast.sim.contract.on_call_people import People
-from amfast.sim.contract.run import without_collector
-from amfast.sim.contract.world import ContractWorld
-from amfast.sim.seeds import stream
-from amfast.virtual.defects import listening
+from amfast.programs.virtual.defects import listening
+from tests.sim.contract.config import LEAD
+from tests.sim.contract.draw import add_operators, add_senders, draw_promises
+from tests.sim.contract.faults import NAMES, ON_CALL, plan
+from tests.sim.contract.node import ContractNode
+from tests.sim.contract.on_call import with_min_age
+from tests.sim.contract.on_call_people import People
+from tests.sim.contract.run import without_collector
+from tests.sim.contract.world import ContractWorld
+from tests.sim.seeds import stream
 from tests.support.notification_log import LogKey
 
 LASTS_S = 900.0
@@ -247,7 +247,7 @@ def _due_s(world: ContractWorld, node: ContractNode, group: Group) -> float:
 
 
 def watched(faults: str, seed: int, nodes: int | None = None) -> Forecasts:
-    """What came of one run, as those of ``amfast.sim contract`` begin, without its checkers."""
+    """What came of one run, as those of ``tests.sim contract`` begin, without its checkers."""
     promises = draw_promises(stream(seed, f"contract {faults}"), nodes)
     if faults == ON_CALL:
         promises = with_min_age(promises, stream(seed, ON_CALL))

@@ -16,7 +16,7 @@ from amfast.history import lookups
 from amfast.history.answers import answering
 from amfast.history.query import HistoryQuery
 from amfast.matching.matcher import MatcherMode
-from amfast.virtual.loop import START_NS
+from amfast.programs.virtual.loop import START_NS
 from amfast.web.api.history import read_question
 from amfast.web.params import Params
 from tests.support.alert_restarts import at_once

@@ -109,12 +109,12 @@ done
 """,
     "amfast-load": """#!/bin/sh
 # Reads its flags, and sends nothing: tests/integration/test_load_tool.py has it run.
-PYTHONPATH={root} exec {python} -c 'import sys; from amfast.load.flags import parse; parse(sys.argv[1:])' "$@"
+PYTHONPATH={root} exec {python} -c 'import sys; from amfast.programs.load.flags import parse; parse(sys.argv[1:])' "$@"
 """,
     "amfast-tool": """#!/bin/bash
 # A shadow looks once, and so does not know enough.
-[ "$1" != shadow ] || {{ PYTHONPATH={root} {python} -m amfast.tool "${{@/%7d/1ms}}"; exit $(($? != 3)); }}
-PYTHONPATH={root} exec {python} -m amfast.tool "$@"
+[ "$1" != shadow ] || {{ PYTHONPATH={root} {python} -m amfast.programs.tool "${{@/%7d/1ms}}"; exit $(($? != 3)); }}
+PYTHONPATH={root} exec {python} -m amfast.programs.tool "$@"
 """,
     "curl": """#!/bin/sh
 # An answer without an end is read for a moment.

@@ -15,16 +15,16 @@ from unittest.mock import patch
 from amfast.matching.matcher import MatcherMode, parse_matcher
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS, Time, format_nano
-from amfast.sim.contract.node import ContractContext, ContractNode
-from amfast.sim.contract.node_network import Port
-from amfast.sim.contract.promises import Promises
-from amfast.sim.contract.receiver import ReceivedNotification, SimReceiver
-from amfast.sim.digest import Digest
-from amfast.sim.network import LinkQuality, SimNetwork
-from amfast.sim.node import ip_of
-from amfast.virtual.defects import Defects
-from amfast.virtual.loop import START_NS, VirtualLoop, WallClock
+from amfast.programs.virtual.defects import Defects
+from amfast.programs.virtual.loop import START_NS, VirtualLoop, WallClock
 from amfast.web.message import Response, WebClient, WebRequest, parse_target
+from tests.sim.contract.node import ContractContext, ContractNode
+from tests.sim.contract.node_network import Port
+from tests.sim.contract.promises import Promises
+from tests.sim.contract.receiver import ReceivedNotification, SimReceiver
+from tests.sim.digest import Digest
+from tests.sim.network import LinkQuality, SimNetwork
+from tests.sim.node import ip_of
 from tests.support.api_calls import get
 from tests.support.calm_probes import CalmProbes
 

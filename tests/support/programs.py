@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
 AMFAST = (sys.executable, "-m", "amfast")
-TOOL = (sys.executable, "-m", "amfast.tool")
+TOOL = (sys.executable, "-m", "amfast.programs.tool")
 _LOG_TAIL_BYTES = 6000
 
 

@@ -22,8 +22,8 @@ from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.view.min_age import MinAge
 from amfast.notify.view.stages import Inhibit, MuteIntervals
-from amfast.queries.alert_queries import AlertQueries
-from amfast.queries.mutes import Mutes
+from amfast.read_side.queries.alert_queries import AlertQueries
+from amfast.read_side.queries.mutes import Mutes
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.mail.pool import SmtpPool
 from amfast.template import gotime

@@ -9,7 +9,7 @@ import pytest
 
 from amfast.daemon.app import App
 from amfast.memory.limit import MemoryLimit
-from amfast.sim.contract import node as contract_node
+from tests.sim.contract import node as contract_node
 
 MIB = 1 << 20
 AT_REST_BYTES = 12 * MIB

@@ -10,11 +10,11 @@ from html.parser import HTMLParser
 from pathlib import Path
 from typing import Any
 
+from amfast.programs.tool.decode import decode
 from amfast.template import gotime
 from amfast.template.data import Data
 from amfast.template.loading import load_templates
 from amfast.template.rendering import Renderer
-from amfast.tool.decode import decode
 from tests.support.virtual import START_NS
 
 VECTORS = Path(__file__).parents[1] / "vectors" / "default_templates.json"

@@ -20,7 +20,7 @@ from urllib.parse import parse_qs, urlsplit
 from amfast.matching.matcher import MatcherMode, parse_matcher
 from amfast.model.timestamp import Time, parse_rfc3339
 from amfast.model.version import API_VERSION
-from amfast.tool.__main__ import main
+from amfast.programs.tool.__main__ import main
 from tests.support.amtool import NEW_ID, Node
 
 PAGE = Path(__file__).parents[2] / "docs" / "reference" / "commands.md"
@@ -149,7 +149,7 @@ def filled(page: str) -> str:
     with tempfile.TemporaryDirectory() as folder, _Node(SAYS) as node, contextlib.chdir(folder):
         Path("alertmanager.yml").write_text(CONFIG)
         Path("new.yml").write_text(WRONG)
-        with patch.dict(os.environ, HOME=folder, TZ="UTC"), patch("amfast.tool.times.now", _now):
+        with patch.dict(os.environ, HOME=folder, TZ="UTC"), patch("amfast.programs.tool.times.now", _now):
             return re.sub(
                 r"^```console\n(.*?)^```\n",
                 lambda block: f"```console\n{''.join(_printed(block[1], node.url))}```\n",

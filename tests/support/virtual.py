@@ -9,8 +9,8 @@ from itertools import pairwise
 from typing import Any
 from weakref import WeakSet
 
-from amfast.virtual.loop import START_NS, unretrieved
-from amfast.virtual.loop import VirtualLoop as SimulatorLoop
+from amfast.programs.virtual.loop import START_NS, unretrieved
+from amfast.programs.virtual.loop import VirtualLoop as SimulatorLoop
 
 START_S = 1_000_000.0
 """Monotonic time at the loop's start. With 0, a missing term or a wrong sign would show nothing."""

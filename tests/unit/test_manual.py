@@ -23,9 +23,9 @@ from amfast.config.load import loads
 from amfast.config.receivers import BUILT
 from amfast.config.receivers.robots import ROBOTS
 from amfast.config.web_config import parse_web_config
-from amfast.configtest.file import read_tests
-from amfast.sim.contract.promises import Promises
-from amfast.tool.__main__ import main as tool
+from amfast.programs.configtest.file import read_tests
+from amfast.programs.tool.__main__ import main as tool
+from tests.sim.contract.promises import Promises
 from tests.support.generated_pages.flags_page import markdown as flags
 from tests.support.manual import PAGES, ROOT, Block, blocks
 

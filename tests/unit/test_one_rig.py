@@ -29,7 +29,7 @@ def test_webhooks_are_received_by_the_sink():
         "support/amtool.py",
         "support/traces.py",
         "integration/test_load_outage.py",
-        "unit/tool/test_api.py",
+        "unit/programs/tool/test_api.py",
         # These watch connections and handshakes, which the sink hides.
         "integration/test_dead_receivers.py",
         "integration/test_limits.py",

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from amfast.tool.__main__ import main as tool
+from amfast.programs.tool.__main__ import main as tool
 from tests.support.manual import ROOT, blocks
 
 TESTS = """

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from amfast.config.receivers import BUILT
 from amfast.config.receivers.robots import ROBOTS
-from amfast.tool.commands import MODULES
+from amfast.programs.tool.commands import MODULES
 
 ROOT = Path(__file__).parents[2]
 PACKAGE = ROOT / "amfast"
@@ -17,7 +17,7 @@ KINDS = (*BUILT, *ROBOTS)
 LOADED_BY_NAME = {
     *(f"amfast.receivers.{kind}" for kind in KINDS),
     *(f"amfast.config.receivers.{kind}" for kind in BUILT),
-    *(f"amfast.tool.{module}" for module in MODULES.values()),
+    *(f"amfast.programs.tool.{module}" for module in MODULES.values()),
 }
 CALLED_BY_LIBRARIES = {
     *("data_received", "eof_received"),
@@ -26,8 +26,11 @@ CALLED_BY_LIBRARIES = {
 }
 """These are the methods that asyncio, httptools, io, requests and botocore call."""
 KEPT = {
+    # The simulator calls these.
+    *("amfast.storage.journal.is_written", "amfast.cluster.channels.local_state"),
+    *("amfast.notify.log.nflog.marshal", "amfast.mute.silences.marshal", "amfast.mute.silences.silencing"),
     "amfast.receivers.prompt_sender",  # The manual of a release has documented it.
-    "amfast.load.shape.TWELFTH",  # The benchmarks use it, and it has to change with the labels beside it.
+    "amfast.programs.load.shape.TWELFTH",  # The benchmarks use it, and it has to change with the labels beside it.
 }
 
 
@@ -78,7 +81,7 @@ def test_every_function_class_and_constant_is_used_by_the_package():
 def test_no_scripts_of_the_page_import_one_another_in_a_circle():
     """A script that is loaded later counts too. A type in a comment does not, nor does a list to preload."""
     graph = {}
-    for path in (PACKAGE / "page").rglob("*.js"):
+    for path in (PACKAGE / "web/ui").rglob("*.js"):
         code = re.sub(r"(?s)/\*\*.*?\*/", "", path.read_text())
         graph[path.resolve()] = {
             (path.parent / name).resolve() for name in re.findall(r'(?:from |import[ (])"(\.[^"]+)"', code)

@@ -23,6 +23,8 @@ STATION = (*LEAVES, "config", "memory")
 DRY_NODE = (*STATION, "daemon", "dispatch", "notify", "oncall", "receivers", "template")
 READER = (*STATION, "alerts", "dispatch.dispatcher", "dispatch.group", "dispatch.route", "notify.reading")
 EVERYTHING = ("",)
+NODE = tuple(path.stem for path in PACKAGE.iterdir() if path.name != "programs")
+FOLDERS_OF_PARTS = ("programs", "read_side", "telemetry")
 ALLOWED = {
     "_ext": (),
     "model": ("_ext.alerts.fingerprint", "_ext.containers.histogram"),
@@ -31,9 +33,9 @@ ALLOWED = {
     "events": ("model", "matching"),
     "config": LEAVES,
     "memory": (*LEAVES, "alerts.alertname_limit"),
-    "memory.groups": (*READER, "notify.log", "queries"),
-    "memory.guard": (*READER, "notify.log", "queries"),
-    "memory.own_groups": ("dispatch.route", "queries"),
+    "memory.groups": (*READER, "notify.log", "read_side.queries"),
+    "memory.guard": (*READER, "notify.log", "read_side.queries"),
+    "memory.own_groups": ("dispatch.route", "read_side.queries"),
     "web": (*STATION, "history.query", "oncall"),
     "alerts": STATION,
     "dispatch": STATION,
@@ -46,19 +48,19 @@ ALLOWED = {
     "receivers": (*STATION, "client", "template"),
     "cluster": STATION,
     "sharing": (*STATION, "alerts", "cluster.peer", "cluster.requests", "cluster.roster"),
-    "tracing": STATION,
-    "recorder": STATION,
+    "telemetry.tracing": STATION,
+    "telemetry.recorder": STATION,
     "history": (*STATION, "storage.disk"),
     "storage": ("model", "runtime"),
-    "logs": ("model",),
+    "telemetry.logs": ("model",),
     "cli": ("model", "runtime", "matching"),
-    "explain": (*READER, "mute", "cluster.peer", "cli.near", "history.query"),
-    "queries": (*READER, "mute", "web.message", "web.ports"),
-    "answers": (
+    "read_side.explain": (*READER, "mute", "cluster.peer", "cli.near", "history.query"),
+    "read_side.queries": (*READER, "mute", "web.message", "web.ports"),
+    "read_side.answers": (
         *STATION,
         "cluster",
         "dispatch.route",
-        "explain.cluster",
+        "read_side.explain.cluster",
         "history.query",
         "notify.reading",
         "sharing.policy",
@@ -66,19 +68,18 @@ ALLOWED = {
         "web.api.explain",
         "web.ports",
     ),
-    "daemon": EVERYTHING,
-    "daemon.heard_alerts": (*READER, "oncall", "queries"),
-    "daemon.on_call": (*READER, "cluster.peer", "dispatch.flush", "oncall", "queries", "web.ports"),
-    "sim": EVERYTHING,
-    "replay": (*DRY_NODE, "cli.flags", "history.extent", "mute", "virtual"),
-    "configtest": (*DRY_NODE, "client", "replay", "web.ports"),
-    "shadow": (*DRY_NODE, "cluster", "configtest", "replay"),
-    "svg": (),
-    "virtual": (),
-    "load": ("model", "runtime", "matching", "svg", "config.client_token"),
-    "tool": EVERYTHING,
-    "__main__": EVERYTHING,
-    "program": EVERYTHING,
+    "daemon": NODE,
+    "daemon.heard_alerts": (*READER, "oncall", "read_side.queries"),
+    "daemon.on_call": (*READER, "cluster.peer", "dispatch.flush", "oncall", "read_side.queries", "web.ports"),
+    "programs.replay": (*DRY_NODE, "cli.flags", "history.extent", "mute", "programs.virtual"),
+    "programs.configtest": (*DRY_NODE, "client", "programs.replay", "web.ports"),
+    "programs.shadow": (*DRY_NODE, "cluster", "programs.configtest", "programs.replay"),
+    "programs.svg": (),
+    "programs.virtual": (),
+    "programs.load": ("model", "runtime", "matching", "programs.svg", "config.client_token"),
+    "programs.tool": EVERYTHING,
+    "__main__": NODE,
+    "program": NODE,
 }
 """By part of the package, what it may import besides itself and ``amfast``'s own version."""
 
@@ -98,8 +99,8 @@ CLOCKLESS = (
     "receivers",
     "cluster",
     "sharing",
-    "tracing",
-    "recorder",
+    "telemetry/tracing",
+    "telemetry/recorder",
     "history",
     "web",
 )
@@ -122,9 +123,8 @@ OWN_PAUSES = re.compile(
 MAY_HAVE_OWN_PAUSES = (
     "runtime/slices.py",
     "_ext/listing/listing.pxd",  # Compiled listings count their effort, and cannot import the common sizes.
-    "load/",  # The load generator is a client, and has no Clock.
-    "sim/",  # The simulator implements a Clock.
-    "virtual/",
+    "programs/load/",  # The load generator is a client, and has no Clock.
+    "programs/virtual/",
 )
 
 SKIPPED_FOLDERS = {
@@ -224,11 +224,12 @@ def uses(path: Path) -> Iterator[tuple[int, str]]:
 
 def forbidden(importer: str, imported: str) -> bool:
     """Whether the module ``importer`` must not import the dotted name ``imported``."""
-    part = importer.split(".")[1] if "." in importer else ""
+    steps = importer.split(".")[1:]
+    part = ".".join(steps[: 2 if steps and steps[0] in FOLDERS_OF_PARTS else 1])
     target = imported.removeprefix("amfast.")
     if not imported.startswith("amfast.") or part == "" or target.startswith("__"):
         return False
-    inner = ".".join(importer.split(".")[1:3])
+    inner = ".".join(steps[:2])
     if part == "notify" and target.startswith("notify.reading"):
         return inner != "notify.reading"
     allowed = (part, *ALLOWED.get(inner, ALLOWED.get(part, ())))
@@ -285,7 +286,7 @@ def test_a_node_imports_nothing_inside_a_function_but_extras():
     late = [
         f"{path.relative_to(ROOT)}:{node.lineno}"
         for path in modules()
-        if path.relative_to(PACKAGE).parts[0] not in ("__main__.py", "tool", "load")
+        if not str(path.relative_to(PACKAGE)).startswith(("__main__.py", "programs/tool/", "programs/load/"))
         for function in ast.walk(parsed(path))
         if isinstance(function, ast.FunctionDef | ast.AsyncFunctionDef)
         for node in ast.walk(function)
@@ -312,8 +313,10 @@ def test_tls_contexts_are_made_in_one_place():
         ("amfast.config.load", "amfast.web.server.http_server", True),
         ("amfast.cli", "amfast.config.load", True),
         ("amfast.daemon.app", "amfast.cluster.node", False),
+        ("amfast.daemon.app", "amfast.programs.replay.node", True),
+        ("amfast.programs.load.run", "amfast.programs.tool.api", True),
         ("amfast.daemon.heard_alerts", "amfast.notify.pipeline", True),
-        ("amfast.queries.mutes", "amfast.notify.log.nflog", True),
+        ("amfast.read_side.queries.mutes", "amfast.notify.log.nflog", True),
         ("amfast.notify.pipeline", "amfast.notify.reading.readers", True),
         ("amfast.brand_new", "amfast.model.alert", True),
         ("amfast.web.server.http_server", "asyncio.Task", False),
@@ -351,7 +354,7 @@ def test_no_part_reads_a_clock_or_draws_random_numbers_by_itself():
     wrong = [
         f"{path.relative_to(ROOT)}:{line} uses {name}"
         for path in modules()
-        if path.relative_to(PACKAGE).parts[0] in CLOCKLESS
+        if any(path.is_relative_to(PACKAGE / part) for part in CLOCKLESS)
         for line, name in uses(path)
         if name in CLOCKS_AND_DICE or (name.startswith(("random.", "secrets.")) and name != "random.Random")
         # OpenSSL judges certificates by the machine's clock, so what prepares them for it must do the same.
@@ -483,7 +486,10 @@ def test_whatever_the_map_of_the_code_names_is_there():
 
 
 def test_the_map_of_the_code_has_every_folder():
-    folders = {f"{path.parent.name}/" for path in PACKAGE.glob("*/__init__.py")}
+    first_pages = (
+        path for folder in ("", *FOLDERS_OF_PARTS) for path in (PACKAGE / folder).glob("*/__init__.py")
+    )
+    folders = {f"{path.parent.relative_to(PACKAGE)}/" for path in first_pages}
     assert folders - named_in_architecture() == set()
 
 

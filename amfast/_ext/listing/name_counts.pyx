@@ -1,7 +1,7 @@
 # cython: freethreading_compatible=True
 """Counts the alerts of a summary by their ``alertname`` and ``severity``, and the labels of those that share both.
 
-``queries/folds.py`` decides from these counts what folds. Each pair of a name and a severity is a *kind*, with a number.
+``read_side/queries/folds.py`` decides from these counts what folds. Each pair of a name and a severity is a *kind*, with a number.
 """
 
 from array import array

@@ -20,12 +20,12 @@ from typing import Any, Final, NamedTuple
 from unittest.mock import patch
 
 from amfast.model.notification import Integration, Notification, NotifyError
+from amfast.programs.virtual.loop import _PROCESS, VirtualLoop, VirtualProcess, WallClock
 from amfast.receivers.factory import _INTEGRATIONS
-from amfast.sim.contract import node as contract_node
-from amfast.sim.contract.receiver import SimReceiver
-from amfast.sim.network import SimNetwork
-from amfast.virtual.loop import _PROCESS, VirtualLoop, VirtualProcess, WallClock
 from tests.blackbox.wire import Outside
+from tests.sim.contract import node as contract_node
+from tests.sim.contract.receiver import SimReceiver
+from tests.sim.network import SimNetwork
 from tests.support import nodes, small_cluster
 from tests.support.attempts.files import ACCEPTED, RecordedAttempt, RecordedTest
 

@@ -20,7 +20,7 @@ from amfast.model.goquote import quote
 from amfast.model.json_text import encode_for_html
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS, Time
-from amfast.queries.list_searches import condition_of
+from amfast.read_side.queries.list_searches import condition_of
 from amfast.web.api.uri import is_request_uri
 from amfast.web.errors import RequestRefused
 from tests.models.alerts import PlainTable, Verdict, Wanted, alert_json, group_order, is_shown, listing

@@ -13,11 +13,11 @@ from amfast.cluster.batches import AFTER_FAULT_S, BATCH_BYTES_MAX, BATCHES, GOSS
 from amfast.cluster.options import ClusterOptions
 from amfast.cluster.peer import Peer
 from amfast.cluster.requests import RefusedError, RequestError
-from amfast.sim.contract.node_network import Port
-from amfast.sim.digest import Digest
-from amfast.sim.network import LinkQuality, SimNetwork
-from amfast.sim.node import PORT, ip_of
-from amfast.virtual.loop import ProcessClock, VirtualLoop, VirtualProcess, WallClock
+from amfast.programs.virtual.loop import ProcessClock, VirtualLoop, VirtualProcess, WallClock
+from tests.sim.contract.node_network import Port
+from tests.sim.digest import Digest
+from tests.sim.network import LinkQuality, SimNetwork
+from tests.sim.node import PORT, ip_of
 from tests.support.nodes import Nodes
 from tests.unit.cluster.virtual_cluster import Records, record, split
 

@@ -5,9 +5,9 @@ from dataclasses import replace
 from functools import partial
 
 from amfast.cluster.address import parse_ip
-from amfast.sim.contract.node import ContractNode
-from amfast.sim.contract.node_network import Port
 from amfast.web.message import Response, WebRequest, parse_target
+from tests.sim.contract.node import ContractNode
+from tests.sim.contract.node_network import Port
 from tests.support.health import BY_ALERT
 from tests.support.nodes import Nodes
 from tests.unit.cluster.virtual_cluster import PORT, Node, record, virtual_cluster

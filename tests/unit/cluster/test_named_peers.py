@@ -5,9 +5,9 @@ from dataclasses import replace
 
 import pytest
 
-from amfast.answers.health_findings import conclude
 from amfast.cluster.address import parse_ip
 from amfast.model.cluster_health import AbsentPeer
+from amfast.read_side.answers.health_findings import conclude
 from tests.support.health import CONFIG, health
 from tests.support.nodes import Nodes
 from tests.unit.cluster.virtual_cluster import PORT, virtual_cluster

@@ -2,7 +2,7 @@
 
 import pytest
 
-from amfast.sim.contract.node_network import Port
+from tests.sim.contract.node_network import Port
 from tests.support.health import BY_ALERT, health
 from tests.support.nodes import Nodes
 

@@ -12,8 +12,8 @@ import pytest
 from amfast.config.load import loads
 from amfast.config.types import Config
 from amfast.model.errors import ConfigError
+from amfast.programs.tool.__main__ import main
 from amfast.template.rendering import problem
-from amfast.tool.__main__ import main
 from tests.support.corpus import cases, framed
 from tests.support.recording_server import Neighbourhood, RecordingServer
 

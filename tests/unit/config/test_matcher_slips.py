@@ -9,7 +9,7 @@ from amfast.config.load import loads
 from amfast.daemon.config_warnings import examine
 from amfast.dispatch.route import build_routes
 from amfast.model.errors import ConfigError
-from amfast.tool.__main__ import main
+from amfast.programs.tool.__main__ import main
 from tests.support.nodes import Nodes
 
 RECEIVERS = "receivers: [{name: team, webhook_configs: [{url: 'http://page/'}]}]"

@@ -6,8 +6,8 @@ import json
 
 import pytest
 
-from amfast.answers.health import decode_report
-from amfast.tool.__main__ import main
+from amfast.programs.tool.__main__ import main
+from amfast.read_side.answers.health import decode_report
 from tests.support.nodes import Nodes
 
 RECEIVERS = """receivers: [{name: nobody}, {name: page, webhook_configs: [{url: 'http://page/'}]},

@@ -7,7 +7,7 @@ import pytest
 
 from amfast.cluster.questions import Refusal
 from amfast.cluster.requests import RefusedError
-from amfast.sim.contract.node import ContractNode
+from tests.sim.contract.node import ContractNode
 from tests.support import heartbeats
 from tests.support.health import health, problems, reload
 from tests.support.nodes import Nodes

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from amfast.model.timestamp import NS, Time, format_nano
-from amfast.sim.contract.node import ContractNode
+from tests.sim.contract.node import ContractNode
 from tests.support.nodes import Nodes
 
 CONFIG = """

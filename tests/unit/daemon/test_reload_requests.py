@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from amfast.virtual.loop import ProcessClock
+from amfast.programs.virtual.loop import ProcessClock
 from amfast.web.ports import AlertFilter
 from tests.support.alert_side import post
 from tests.support.alerts import alert
@@ -115,7 +115,7 @@ class Interruption:
 @pytest.fixture
 def nodes(monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture) -> Iterator[Nodes]:
     for module in ("alert_queries", "group_summary", "incident_rows"):
-        monkeypatch.setattr(f"amfast.queries.{module}.STEP_ITEMS", 2)
+        monkeypatch.setattr(f"amfast.read_side.queries.{module}.STEP_ITEMS", 2)
     with Nodes(config("before"), 2, extra=EXTRA.replace("NAME", "before")) as started:
         started.post(*labels(15))
         started.pass_s(20)

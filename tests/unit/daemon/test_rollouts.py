@@ -9,7 +9,7 @@ import pytest
 import yaml
 
 from amfast.cli.flags import parse
-from amfast.sim.contract.node import ContractNode
+from tests.sim.contract.node import ContractNode
 from tests.support.nodes import Nodes
 
 ROOT = Path(__file__).parents[3]

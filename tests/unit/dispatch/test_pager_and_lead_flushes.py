@@ -6,7 +6,7 @@ import pytest
 
 from amfast.dispatch.flush import Escalation
 from amfast.model.timestamp import NS
-from amfast.virtual.loop import START_NS
+from amfast.programs.virtual.loop import START_NS
 from tests.support.escalation import got
 from tests.support.nodes import Nodes
 

@@ -12,7 +12,7 @@ import pytest
 from amfast.cluster.roster import LiveMember
 from amfast.history.sightings import Sightings
 from amfast.model.silence import REPEAT, UNTIL
-from amfast.sim.contract.run import run
+from tests.sim.contract.run import run
 from tests.support.nodes import Nodes
 from tests.unit.history.configs import CONFIG, DOWN
 

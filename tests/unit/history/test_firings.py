@@ -12,7 +12,7 @@ import pytest
 
 from amfast.history import lookups
 from amfast.history.descriptions import Describe
-from amfast.tool.history import describe
+from amfast.programs.tool.history import describe
 from tests.support.alert_side import post
 from tests.support.alerts import alert
 from tests.support.histories import Node, run_node

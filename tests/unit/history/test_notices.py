@@ -14,11 +14,11 @@ from amfast.model.notification import NotifyError
 from amfast.model.pace import UNPACED, Destination
 from amfast.notify.queue.line import Ticket
 from amfast.notify.sending.notices import attempt_notice
-from amfast.tool.history import describe
+from amfast.programs.tool.history import describe
 from tests.support.http import notification
 from tests.support.nodes import Nodes
 from tests.support.one_integration import HANGS, REFUSED, A, Late, OneIntegration
-from tests.unit.explain.questions import CONFIG, PAGE
+from tests.unit.read_side.explain.questions import CONFIG, PAGE
 
 STORM = Notice("9 messages wait", ["A: 3", "B:\t2", "C", "D", "E", "F"], "http://am/#/alerts")
 DELIVERED = NoticeAttempted("chat", "slack", 1, STORM, 4)

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from amfast.model.silence import REPEAT, UNTIL
-from amfast.tool.history import describe
+from amfast.programs.tool.history import describe
 from amfast.web.message import WebRequest, parse_target
 from tests.support.nodes import Nodes
 from tests.unit.history.configs import CONFIG, DOWN

@@ -5,7 +5,7 @@ from amfast.history.selection import Selected
 from amfast.history.sightings import Sightings, reach_ns, sighting_of, wanted_for
 from amfast.model.entry_kinds import TRAITS
 from amfast.model.timestamp import NS
-from amfast.virtual.loop import START_NS
+from amfast.programs.virtual.loop import START_NS
 
 
 def ended(at_s: int, ends_s: int) -> Selected:

@@ -9,7 +9,7 @@ import pytest
 
 from amfast.notify.unannounced import Departures
 from tests.support.nodes import Nodes
-from tests.unit.explain.questions import CONFIG, NOBODY, OTHER, PAGE, THIRD, fire, of_notifications
+from tests.unit.read_side.explain.questions import CONFIG, NOBODY, OTHER, PAGE, THIRD, fire, of_notifications
 
 
 @pytest.fixture(params=[1, 2], ids=["alone", "cluster"])

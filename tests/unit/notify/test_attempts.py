@@ -8,12 +8,12 @@ from typing import Any
 
 import pytest
 
-from amfast.answers.status import StatusQueries
 from amfast.client.answers import Answer
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Pace
 from amfast.model.timestamp import Time
 from amfast.notify.health.attempts import FAILING_MAX, Attempt, Attempts
+from amfast.read_side.answers.status import StatusQueries
 from amfast.web.ports import IntegrationStatus
 from tests.support.alert_side import post
 from tests.support.alerts import alert

@@ -22,8 +22,8 @@ from amfast.notify.sending import back_off
 from amfast.notify.sending.fallback import Fallback
 from amfast.notify.unannounced import Departures
 from amfast.notify.view.stages import AwaitSenders, Inhibit, MuteIntervals, SilenceStage
-from amfast.sim.contract import receiver as sim_receiver
-from amfast.virtual.loop import WallClock
+from amfast.programs.virtual.loop import WallClock
+from tests.sim.contract import receiver as sim_receiver
 from tests.support.nodes import Nodes
 from tests.support.predictions import leave_all_to_the_rules
 from tests.support.seed import SEED

@@ -62,7 +62,7 @@ def test_an_acknowledgement_takes_an_alert_in_a_gap_that_the_route_on_duty_has_n
 
 
 def test_the_quiet_route_does_not_take_a_lost_alert_for_one_that_waits_in_line(monkeypatch):
-    monkeypatch.setattr("amfast.sim.contract.receiver._UNAVAILABLE", 403)
+    monkeypatch.setattr("tests.sim.contract.receiver._UNAVAILABLE", 403)
     config = SHIFTS.replace("mute_time_intervals: [day]", "mute_time_intervals: [day], group_interval: 45s")
     with Nodes(config.replace('lead/"', 'lead/", send_resolved: false'), 1, "pager lead", "") as nodes:
         nodes.receivers["lead"].mode = "fails"

@@ -14,7 +14,7 @@ from amfast.notify.sending.delivery import DeliveryTarget
 from amfast.notify.sending.fallback import FallbackSettings
 from amfast.notify.traced import TracedPipeline
 from amfast.notify.view.stages import Muters, build_stages
-from amfast.tracing.tracer import OtelTracer
+from amfast.telemetry.tracing.tracer import OtelTracer
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert, at
 from tests.support.deliveries import hashes

@@ -8,10 +8,10 @@ import pytest
 
 from amfast.config.load import loads
 from amfast.model.timestamp import NS
-from amfast.replay.node import replay
-from amfast.replay.past import AlertChange, Past
-from amfast.replay.sources import of_node
-from amfast.virtual.loop import START_NS
+from amfast.programs.replay.node import replay
+from amfast.programs.replay.past import AlertChange, Past
+from amfast.programs.replay.sources import of_node
+from amfast.programs.virtual.loop import START_NS
 from tests.support.escalation import BEGIN_S, CONFIG, EXTRA, OUTAGE, A, B, firing, flap, forecast_s, got
 from tests.support.nodes import Nodes
 from tests.support.small_cluster import Cluster, Hook

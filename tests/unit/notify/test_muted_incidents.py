@@ -8,7 +8,7 @@ import pytest
 from amfast.config.extra_file import losses
 from amfast.config.load import loads
 from amfast.notify.sending.delivery import DeliveryTarget
-from amfast.sim.contract.receiver import SimReceiver
+from tests.sim.contract.receiver import SimReceiver
 from tests.support.nodes import Nodes
 
 CONFIG = """

@@ -7,9 +7,9 @@ import pytest
 from amfast.config.load import loads
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.notify.view import stages
-from amfast.replay.node import replay
-from amfast.replay.past import AlertChange, Past
-from amfast.virtual.loop import START_NS, VirtualLoop, WallClock
+from amfast.programs.replay.node import replay
+from amfast.programs.replay.past import AlertChange, Past
+from amfast.programs.virtual.loop import START_NS, VirtualLoop, WallClock
 from tests.support.nodes import Nodes
 
 CONFIG = """

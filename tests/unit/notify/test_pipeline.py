@@ -12,7 +12,7 @@ from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanE
 from amfast.model.notification import ANSWER_S, Notification, NotifyError
 from amfast.notify.queue.traffic import DEAD_AFTER, DEAD_SPACING_US, UNDER_WAY_MIN
 from amfast.notify.traced import TracedPipeline
-from amfast.tracing.tracer import OtelTracer
+from amfast.telemetry.tracing.tracer import OtelTracer
 from tests.support.alerts import alert
 from tests.support.pipelines import FakeIntegration, Node
 from tests.support.virtual import VirtualClock, run_virtual

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from amfast.sim.contract.receiver import ReceivedNotification
-from amfast.tool.history import _unannounced
+from amfast.programs.tool.history import _unannounced
+from tests.sim.contract.receiver import ReceivedNotification
 from tests.support.nodes import Nodes
 
 CONFIG = """

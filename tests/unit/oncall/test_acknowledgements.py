@@ -13,7 +13,7 @@ from amfast.matching.matcher_index import fulfils_any
 from amfast.model.silence import Silence
 from amfast.mute.large_silences import compile_sets
 from amfast.oncall.coverage import coverages
-from amfast.sim.contract.node import ContractNode
+from tests.sim.contract.node import ContractNode
 from tests.support.nodes import Nodes
 from tests.unit.oncall.incidents import CONFIG, DB1, DB2, DB3, SELDOM, WORSE, ack, after, path, states
 

@@ -15,7 +15,7 @@ from amfast.client.answers import Answer
 from amfast.model.silence import Silence
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.oncall.announcements import Announcement, notice_of
-from amfast.virtual.loop import START_NS
+from amfast.programs.virtual.loop import START_NS
 from tests.support.manual import ROOT, blocks
 from tests.support.nodes import Nodes
 

@@ -8,7 +8,7 @@ import re
 import pytest
 
 from amfast.client.answers import Answer
-from amfast.sim.contract.receiver import Client
+from tests.sim.contract.receiver import Client
 from tests.support.nodes import Nodes
 
 WEBHOOK = "webhook_configs: [{url: 'http://pager/', max_alerts: 3}]"

@@ -10,7 +10,7 @@ import pytest
 from amfast.daemon.own_alerts import KIND
 from amfast.matching.matcher_index import MatcherIndex
 from amfast.model.timestamp import NS
-from amfast.sim.contract.node import ContractNode
+from tests.sim.contract.node import ContractNode
 from tests.support.heartbeats import CONFIG, EXTRA, WATCHDOG, beat, got, missing, states
 from tests.support.nodes import Nodes
 

@@ -10,7 +10,7 @@ from amfast.config.load import loads
 from amfast.daemon.own_alerts import KIND, decode_sightings
 from amfast.model.errors import ConfigError
 from amfast.oncall.heartbeats import HeartbeatSighting
-from amfast.sim.contract.node import ContractNode
+from tests.sim.contract.node import ContractNode
 from tests.support.heartbeats import CONFIG, EXTRA, WATCHDOG, beat, got, missing, states
 from tests.support.nodes import Nodes
 

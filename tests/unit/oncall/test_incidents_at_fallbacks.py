@@ -7,7 +7,7 @@ import json
 import pytest
 
 from amfast.client.answers import Answer
-from amfast.sim.contract.receiver import Client
+from tests.sim.contract.receiver import Client
 from tests.support.nodes import Nodes
 
 ALERT = {"alertname": "Down", "host": "web1"}

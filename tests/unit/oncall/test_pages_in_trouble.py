@@ -10,9 +10,9 @@ import pytest
 from amfast.client.errors import HttpError
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.mute.stored_silences import record_of
+from amfast.programs.virtual.loop import START_NS
 from amfast.receivers.webhook import Webhook
-from amfast.sim.contract.node import ContractNode
-from amfast.virtual.loop import START_NS
+from tests.sim.contract.node import ContractNode
 from tests.support.escalation import CONFIG, ONLY_PAGER, A, B, firing, flap, got
 from tests.support.nodes import Nodes
 
@@ -201,7 +201,7 @@ def test_explain_expects_that_relapse_at_the_pager():
 def test_after_a_rollout_one_node_sends_the_fallback_what_never_arrived(change, monkeypatch):
     # Without --cluster.peer-name, a node that starts has the latest name, and so the longest peer wait.
     names = (f"node{number}" for number in range(100, 1000))
-    monkeypatch.setattr("amfast.sim.contract.node.name_of", lambda _index: next(names))
+    monkeypatch.setattr("tests.sim.contract.node.name_of", lambda _index: next(names))
     extra = "receivers: {pager: {fallback: sms, fallback_after: 10m}}"
     with Nodes(ONLY_PAGER.replace("5m", "1m"), 3, "pager lead sms", extra) as nodes:
         nodes.receivers["pager"].mode = "fails"
@@ -416,7 +416,7 @@ def test_a_silence_that_begins_after_the_end_only_puts_off_what_never_arrived(
 @pytest.mark.parametrize("count", [1, 3])
 def test_an_alert_that_ends_between_two_timeouts_reaches_the_fallback_on_time(count, monkeypatch):
     # The request may have arrived, so the pager is still tried with the resolution.
-    monkeypatch.setattr("amfast.sim.contract.receiver.HttpError", partial(HttpError, lost=True))
+    monkeypatch.setattr("tests.sim.contract.receiver.HttpError", partial(HttpError, lost=True))
     config = ONLY_PAGER.replace('pager/"', 'pager/", timeout: 40s')
     with Nodes(config, count, "pager lead sms", FALLBACK) as nodes:
         nodes.receivers["pager"].mode = "hangs"
@@ -467,7 +467,7 @@ def test_what_a_mute_has_put_off_reaches_the_fallback_after_a_rollout_or_a_reloa
 
 
 def test_an_alert_in_step_reaches_the_fallback_of_a_refusing_pager_beside_an_acknowledged_one(monkeypatch):
-    monkeypatch.setattr("amfast.sim.contract.receiver._UNAVAILABLE", 403)
+    monkeypatch.setattr("tests.sim.contract.receiver._UNAVAILABLE", 403)
     with Nodes(ONLY_PAGER, 1, "pager lead sms", FALLBACK) as nodes:
         nodes.receivers["pager"].mode = "fails"
         nodes.post(A)
@@ -524,7 +524,7 @@ def test_each_new_alert_must_be_noticed_at_a_fallback(noticed):
 @pytest.mark.parametrize("mode", ["swallows", "denies"])
 @pytest.mark.parametrize("event", ["none", "acknowledged", "replaced"])
 def test_a_relapse_is_notified_after_a_resolution_that_has_arrived_unconfirmed(mode, event, monkeypatch):
-    monkeypatch.setattr("amfast.sim.contract.receiver._UNAVAILABLE", 502)
+    monkeypatch.setattr("tests.sim.contract.receiver._UNAVAILABLE", 502)
     with firing(ONLY_PAGER, 2, "") as nodes:
         nodes.until(250)
         if event == "acknowledged":

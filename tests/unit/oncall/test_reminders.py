@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from amfast.mute.silences import Silences
-from amfast.queries.alert_queries import AlertQueries
+from amfast.read_side.queries.alert_queries import AlertQueries
 from tests.support.nodes import Nodes
 from tests.unit.oncall.silence_settings import DOWN, EXTRA, reminders
 

@@ -164,7 +164,7 @@ def test_an_alert_in_step_with_the_flushes_is_caught_for_a_fallback_only_in_an_o
 ):
     with Nodes(ONLY_PAGER, 1, "pager lead sms", FALLBACK) as nodes:
         if mode == "forbids":
-            monkeypatch.setattr("amfast.sim.contract.receiver._UNAVAILABLE", 403)
+            monkeypatch.setattr("tests.sim.contract.receiver._UNAVAILABLE", 403)
         nodes.receivers["pager"].mode = "well" if mode == "well" else "fails"
         nodes.post(A)
         nodes.until(400)

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from amfast.sim.contract.node import ContractNode
+from tests.sim.contract.node import ContractNode
 from tests.support.nodes import Nodes
 from tests.unit.oncall.incidents import DB1, DB2, DB3, SELDOM, ack, active, after, path, post_silence
 

@@ -106,7 +106,7 @@ def test_the_base_class_keeps_the_name_that_releases_have_documented():
 
 def test_a_chat_that_follows_the_manual_of_an_earlier_release_works_with_its_entries_in_the_tables(tmp_path):
     package = tmp_path / "amfast"
-    shutil.copytree(PACKAGE, package, ignore=shutil.ignore_patterns("*.c", "*.cpp", "page"))
+    shutil.copytree(PACKAGE, package, ignore=shutil.ignore_patterns("*.c", "*.cpp", "ui"))
     (package / "config/receivers/pigeon.py").write_text(EARLIER_KEYS)
     (package / "receivers/pigeon.py").write_text(EARLIER_CHAT)
     for name, (table, with_entry) in EARLIER_ENTRIES.items():

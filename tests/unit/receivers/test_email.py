@@ -437,7 +437,14 @@ def test_the_tool_reports_who_lacks_the_mail(
                 "route: {receiver: team}\nreceivers: [{name: team, email_configs: [{require_tls: false, "
                 f"to: '{TWO['to']}', from: am@x.example, smarthost: '127.0.0.1:{there.port}'}}]}}]"
             )
-            command = [sys.executable, "-m", "amfast.tool", "receivers", "test", f"--config.file={file}"]
+            command = [
+                sys.executable,
+                "-m",
+                "amfast.programs.tool",
+                "receivers",
+                "test",
+                f"--config.file={file}",
+            ]
             return await asyncio.to_thread(subprocess.run, command, capture_output=True, text=True)
 
     ended = asyncio.run(main())

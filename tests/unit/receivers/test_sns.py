@@ -30,12 +30,12 @@ from amfast.config.types import Receiver
 from amfast.daemon.loop_clock import LoopClock
 from amfast.model.errors import AmfastError
 from amfast.model.notification import Notification, NotifyError
+from amfast.programs.tool.__main__ import main
 from amfast.receivers.aws import Aws
 from amfast.receivers.factory import build
 from amfast.receivers.mail.pool import SmtpPool
 from amfast.receivers.sns import Sns, for_aws
 from amfast.runtime.extras import way_to
-from amfast.tool.__main__ import main
 from tests.support.alerts import alert
 from tests.support.aws import environment
 from tests.support.certificates import Authority

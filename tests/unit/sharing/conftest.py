@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 
-from amfast.sim.contract.node import ContractNode
-from amfast.sim.contract.world import ContractWorld
+from tests.sim.contract.node import ContractNode
+from tests.sim.contract.world import ContractWorld
 from tests.unit.sharing.worlds import PROMISES
 
 

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from amfast.sim.contract.node import ContractNode
+from tests.sim.contract.node import ContractNode
 from tests.support.nodes import Nodes
 
 CONFIG = """

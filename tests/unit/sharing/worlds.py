@@ -3,7 +3,7 @@
 import json
 
 from amfast.model.timestamp import NS, Time, format_nano
-from amfast.sim.contract.promises import Promises
+from tests.sim.contract.promises import Promises
 
 PROMISES = Promises(3, group_wait_s=5, group_interval_s=30, peer_timeout_s=3, settle_timeout_s=30)
 WEEK_S = 7 * 86_400

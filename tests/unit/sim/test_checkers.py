@@ -4,14 +4,14 @@ import pytest
 
 from amfast._ext.gossip.swim import ALIVE, Event, Member
 from amfast._ext.gossip.unpack import Unpacker
-from amfast.sim.checkers import FalseDeaths, MembershipChecker, Refutations, Settling, Violations
-from amfast.sim.faults import Pause
-from amfast.sim.network import LinkQuality
-from amfast.sim.node import PORT
-from amfast.sim.run import run
-from amfast.sim.scenarios import Scenario
-from amfast.sim.timing import GossipTiming
-from amfast.sim.world import GossipWorld, seconds
+from tests.sim.checkers import FalseDeaths, MembershipChecker, Refutations, Settling, Violations
+from tests.sim.faults import Pause
+from tests.sim.network import LinkQuality
+from tests.sim.node import PORT
+from tests.sim.run import run
+from tests.sim.scenarios import Scenario
+from tests.sim.timing import GossipTiming
+from tests.sim.world import GossipWorld, seconds
 from tests.support.message_bodies import decode_body
 
 ALIVE_MESSAGE = 4

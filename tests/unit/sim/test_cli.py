@@ -1,22 +1,22 @@
-"""``python -m amfast.sim``: what it prints, and what it says to nonsense."""
+"""``python -m tests.sim``: what it prints, and what it says to nonsense."""
 
 import json
 import xml.etree.ElementTree as ET
 
 import pytest
 
-from amfast.sim import __main__ as command
-from amfast.sim.report import CurveData, FalseRow, SizeRow, expected_death_s, plots, tables
-from amfast.sim.run import run
-from amfast.sim.scenarios import SCENARIOS
-from amfast.svg import Curve, chart
+from amfast.programs.svg import Curve, chart
+from tests.sim import __main__ as command
+from tests.sim.report import CurveData, FalseRow, SizeRow, expected_death_s, plots, tables
+from tests.sim.run import run
+from tests.sim.scenarios import SCENARIOS
 
 
 def test_a_run_prints_a_table_and_how_to_repeat_it(capsys):
     assert command.main(["kill", "--nodes", "6", "--seed", "3", "--seconds", "20", "--progress"]) == 0
     out, err = capsys.readouterr()
     assert "kill, 6 nodes, seed 3" in out
-    assert out.endswith("again: python -m amfast.sim kill --nodes 6 --seed 3 --seconds 20\n")
+    assert out.endswith("again: python -m tests.sim kill --nodes 6 --seed 3 --seconds 20\n")
     assert "20 s of 20 s" in err
 
 
@@ -64,7 +64,7 @@ def test_errors_are_one_line(args, error, capsys):
     assert command.main(args) == 2
     out, err = capsys.readouterr()
     assert out == ""
-    assert err.startswith("amfast.sim: error: ")
+    assert err.startswith("tests.sim: error: ")
     assert err.count("\n") == 1
     assert error in err
 

@@ -18,19 +18,19 @@ from amfast.notify.decision import rules
 from amfast.notify.decision.due import MORE_FIRING
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.sending.fallback_clock import FallbackClock
+from amfast.programs.virtual.disk import VirtualDisk
 from amfast.sharing.policy import Policy
-from amfast.sim import __main__ as command
-from amfast.sim.checkers import Violations
-from amfast.sim.contract.balancer import Balancer
-from amfast.sim.contract.faults import FAULTS, NAMES
-from amfast.sim.contract.late_page_checker import MissedLatePages
-from amfast.sim.contract.prometheus import Prometheus, Rule
-from amfast.sim.contract.promises import Promises
-from amfast.sim.contract.receiver import ReceivedNotification
-from amfast.sim.contract.run import run
-from amfast.sim.contract.world import ContractWorld
 from amfast.storage.alerts import AlertsFile, Restored
-from amfast.virtual.disk import VirtualDisk
+from tests.sim import __main__ as command
+from tests.sim.checkers import Violations
+from tests.sim.contract.balancer import Balancer
+from tests.sim.contract.faults import FAULTS, NAMES
+from tests.sim.contract.late_page_checker import MissedLatePages
+from tests.sim.contract.prometheus import Prometheus, Rule
+from tests.sim.contract.promises import Promises
+from tests.sim.contract.receiver import ReceivedNotification
+from tests.sim.contract.run import run
+from tests.sim.contract.world import ContractWorld
 from tests.support.predictions import leave_all_to_the_rules
 
 ROOT = Path(__file__).parents[3]
@@ -38,7 +38,7 @@ ROOT = Path(__file__).parents[3]
 
 def check(faults, seed, nodes=None, promises=None):
     result = run(faults, seed, nodes, promises)
-    assert result.violation_texts == (), f"python -m amfast.sim contract {faults} --first {seed}"
+    assert result.violation_texts == (), f"python -m tests.sim contract {faults} --first {seed}"
     assert result.notified > 0
     return result
 
@@ -236,7 +236,7 @@ def test_merging_that_depends_on_the_order_is_noticed(monkeypatch):
 
 def test_a_run_repeats_to_the_last_byte_under_any_hash_seed():
     here = run("chaos", 3).digest
-    command_line = [sys.executable, "-m", "amfast.sim", "contract", "chaos", "--first", "3", "--json"]
+    command_line = [sys.executable, "-m", "tests.sim", "contract", "chaos", "--first", "3", "--json"]
     environment = {**os.environ, "PYTHONHASHSEED": "12345"}
     done = subprocess.run(
         command_line, cwd=ROOT, env=environment, capture_output=True, text=True, timeout=100, check=True
@@ -259,7 +259,7 @@ def test_the_command_says_what_was_violated_and_how_to_see_it_again(capsys, monk
     assert command.main(["contract", "calm", "--first", "2", "--markdown"]) == 1
     out = capsys.readouterr().out
     assert "VIOLATION at " in out
-    assert "again: python -m amfast.sim contract calm --first 2 --seeds 1" in out
+    assert "again: python -m tests.sim contract calm --first 2 --seeds 1" in out
 
 
 def test_unknown_faults_are_an_error(capsys):

@@ -4,14 +4,14 @@ from contextlib import closing
 
 import pytest
 
-from amfast.sim.checkers import Violations
-from amfast.sim.clock import MILLION
-from amfast.sim.contract.checkers import RepeatedNotifications
-from amfast.sim.contract.history_checker import HistoryChecker
-from amfast.sim.contract.prometheus import Prometheus, Rule
-from amfast.sim.contract.promises import Promises
-from amfast.sim.contract.receiver import ReceivedNotification
-from amfast.sim.contract.world import ContractWorld
+from tests.sim.checkers import Violations
+from tests.sim.clock import MILLION
+from tests.sim.contract.checkers import RepeatedNotifications
+from tests.sim.contract.history_checker import HistoryChecker
+from tests.sim.contract.prometheus import Prometheus, Rule
+from tests.sim.contract.promises import Promises
+from tests.sim.contract.receiver import ReceivedNotification
+from tests.sim.contract.world import ContractWorld
 
 
 @pytest.fixture

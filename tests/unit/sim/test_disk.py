@@ -7,11 +7,11 @@ from random import Random
 
 import pytest
 
+from amfast.programs.virtual.disk import Gone, VirtualDisk, VirtualFiles
+from amfast.programs.virtual.loop import VirtualLoop, VirtualProcess
 from amfast.storage.atomic_files import open_if_there, read_all, sync_folder, write_all, write_atomically
 from amfast.storage.frames import frame
 from amfast.storage.journal import HEADER, Journal
-from amfast.virtual.disk import Gone, VirtualDisk, VirtualFiles
-from amfast.virtual.loop import VirtualLoop, VirtualProcess
 
 FILE = Path("data/silences")
 

@@ -2,7 +2,7 @@
 
 import time
 
-from amfast.virtual.loop import VirtualLoop
+from amfast.programs.virtual.loop import VirtualLoop
 
 
 def test_no_virtual_time_passes_during_work_that_is_meant_for_a_thread():

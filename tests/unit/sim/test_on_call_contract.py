@@ -12,8 +12,8 @@ from amfast.notify.decision import rules, terms
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.view.ages import Reading
 from amfast.oncall import incident_ends, series
-from amfast.sim.contract.promises import Promises
-from amfast.sim.contract.run import run
+from tests.sim.contract.promises import Promises
+from tests.sim.contract.run import run
 
 PROMISES = Promises(2, 5, 120, 3600, 3, 10, maintenance_s=300, answer_s=2, evaluation_s=15, min_age_s=100)
 

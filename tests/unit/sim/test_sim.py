@@ -7,13 +7,13 @@ from pathlib import Path
 
 import pytest
 
-from amfast.sim.faults import Crash, Cut, LinkConditions, Pause, Slow
-from amfast.sim.network import LinkQuality
-from amfast.sim.node import SimNode
-from amfast.sim.run import run
-from amfast.sim.scenarios import SCENARIOS, Scenario, scenario
-from amfast.sim.timing import GossipTiming
-from amfast.sim.world import GossipWorld, seconds
+from tests.sim.faults import Crash, Cut, LinkConditions, Pause, Slow
+from tests.sim.network import LinkQuality
+from tests.sim.node import SimNode
+from tests.sim.run import run
+from tests.sim.scenarios import SCENARIOS, Scenario, scenario
+from tests.sim.timing import GossipTiming
+from tests.sim.world import GossipWorld, seconds
 
 ROOT = Path(__file__).parents[3]
 NODES = 30
@@ -23,7 +23,7 @@ SEEDS = range(1, 11)
 
 def check(name, nodes, seed, duration_s=SECONDS):
     result = run(scenario(name, nodes, duration_s, seed), seed)
-    again = f"python -m amfast.sim {name} --nodes {nodes} --seed {seed} --seconds {duration_s}"
+    again = f"python -m tests.sim {name} --nodes {nodes} --seed {seed} --seconds {duration_s}"
     assert result.violation_texts == (), f"repeat with: {again}"
     return result
 
@@ -56,7 +56,7 @@ def test_equal_seeds_give_equal_digests_and_other_seeds_others():
 @pytest.mark.parametrize("hash_seed", ["0", "12345"])
 def test_the_digest_does_not_depend_on_the_hash_seed_of_the_process(hash_seed):
     here = run(scenario("swarm", 12, 30, 5), 5).digest
-    command = [sys.executable, "-m", "amfast.sim", "swarm", "--nodes", "12", "--seed", "5", "--seconds", "30"]
+    command = [sys.executable, "-m", "tests.sim", "swarm", "--nodes", "12", "--seed", "5", "--seconds", "30"]
     environment = {**os.environ, "PYTHONHASHSEED": hash_seed}
     done = subprocess.run(
         command, cwd=ROOT, env=environment, capture_output=True, text=True, timeout=60, check=True

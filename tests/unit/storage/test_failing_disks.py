@@ -12,12 +12,12 @@ from typing import Any
 
 import pytest
 
+from amfast.programs.virtual.disk import VirtualDisk, VirtualFiles
 from amfast.runtime.slices import completed
 from amfast.storage import disk as storage
 from amfast.storage.disk import MACHINE
 from amfast.storage.journal import WAIT_MAX_S, Journal
 from amfast.storage.snapshot import LOOK_S
-from amfast.virtual.disk import VirtualDisk, VirtualFiles
 from tests.support.alert_restarts import at_once
 from tests.support.crashes import FULL, CrashAt, FailingDisk, open_files
 from tests.support.silence_restarts import Life, contents_of

@@ -15,9 +15,9 @@ import pytest
 from amfast.history.database import Database
 from amfast.history.files import Files
 from amfast.model.errors import AmfastError
-from amfast.recorder.outputs import file_output
 from amfast.storage.atomic_files import open_if_there, take_folder, write_atomically
 from amfast.storage.disk import MACHINE
+from amfast.telemetry.recorder.outputs import file_output
 
 OLDER = (
     *("silences", "silences.journal", "silences.5f3a9c0d12e4b678", "nflog.damaged-2026-01-02T03:04:05Z"),

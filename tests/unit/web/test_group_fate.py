@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from tests.support.nodes import Nodes
-from tests.unit.explain.questions import CONFIG, OTHER, PAGE, fire
+from tests.unit.read_side.explain.questions import CONFIG, OTHER, PAGE, fire
 
 FATE = "alerts/groups/fate"
 

@@ -1,0 +1,244 @@
+"""Notes what was sent and what was notified, and judges the one by the other.
+
+Where a correct Alertmanager has a choice, because two things happened at about the same time, either result is right.
+All times are seconds of one monotonic clock, and what has not happened has the time ``inf``.
+"""
+
+from __future__ import annotations
+
+import json
+from array import array
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import dataclass
+from math import inf
+from typing import Any, Final
+
+from amfast.programs.load.outage.alerts import (
+    OutageAlerts,
+    annotations_of,
+    can_be_inhibited,
+    family_of,
+    group_of,
+    in_group_with,
+    silenced,
+    sources,
+)
+from amfast.programs.load.outage.scenario import GROUP_BY, OutageScenario
+
+FAULTS: Final = ("missing", "late", "copied", "wrong")
+_EXAMPLES_MAX: Final = 3
+_RACE_S: Final = 1.0
+"""A node may answer a request so long before its groups and its inhibition know of the alerts."""
+
+
+class ChangeTimes:
+    """The times of one change of each alert: of its beginning, or of its end."""
+
+    def __init__(self, status: str, alerts: int) -> None:
+        self.status = status
+        self.sent_s = array("d", [inf]) * alerts
+        """No node knew of the change before."""
+        self.known_s = array("d", [inf]) * alerts
+        """Every node knew of it afterwards."""
+        self.notified_s = array("d", [inf]) * alerts
+
+    def sent(self, numbers: range, at_s: float) -> None:
+        self.sent_s[numbers.start : numbers.stop] = array("d", [at_s]) * len(numbers)
+
+    def answered(self, numbers: range, at_s: float) -> None:
+        self.known_s[numbers.start : numbers.stop] = array("d", [at_s + _RACE_S]) * len(numbers)
+
+
+@dataclass(slots=True)
+class Faults:
+    """How often each of ``FAULTS`` occurred, and the first cases."""
+
+    counts: Counter[str]
+    examples: list[str]
+    allowed: tuple[str, ...]
+
+    @property
+    def failures(self) -> list[str]:
+        return [
+            f"{self.counts[fault]:,} {fault}"
+            for fault in FAULTS
+            if self.counts[fault] and fault not in self.allowed
+        ]
+
+    def add(self, fault: str, example: str) -> None:
+        self.counts[fault] += 1
+        if self.counts[fault] <= _EXAMPLES_MAX:
+            self.examples.append(f"{fault}: {example}")
+
+
+@dataclass(frozen=True, slots=True)
+class OutageVerdict:
+    """What the receiver has seen up to a moment."""
+
+    notifications: int
+    faults: Faults
+    awaited: int
+    """Changes that were not notified, and still have time."""
+    delays_s: dict[str, list[float]]
+    """The sorted delays from a change to its first notification, for ``firing`` and ``resolved``."""
+
+
+class Ledger:
+    """The record of one outage, which began at ``began_s`` in a cluster of ``members``."""
+
+    def __init__(self, scenario: OutageScenario, alerts: OutageAlerts, members: int, began_s: float) -> None:
+        self.begins = ChangeTimes("firing", scenario.all_alerts)
+        self.ends = ChangeTimes("resolved", scenario.all_alerts)
+        self.notifications = 0
+        allowed_faults = ("copied",) if scenario.allow_copies else ()
+        self.faults = Faults(Counter(), [], allowed_faults)
+        """Copied and wrong notifications. Only ``verdict`` knows what is missing or late."""
+        self.last_news_s = began_s
+        self.began_s = began_s
+        self._scenario = scenario
+        self._alerts = alerts
+        self._first_flush_s = began_s + scenario.group_wait_s
+        # A node that waits for its turn may notify what was true before the wait.
+        self._age_max_s = scenario.followers_s(members) + scenario.tolerance_s
+        self._silenced = silenced(scenario.silences)
+        self._digests: set[int] = set()
+        self._sources: dict[int, list[int]] = {}
+        for source in sources(scenario.all_alerts):
+            self._sources.setdefault(family_of(source), []).append(source)
+
+    def read(self, body: bytes, at_s: float) -> None:
+        """Note a request to the webhook. Those of other runs are left out."""
+        try:
+            self._read(json.loads(body), at_s)
+        except ValueError, LookupError, TypeError, AttributeError:
+            self.faults.add("wrong", f"this is no notification of the alerts that were sent: {body[:60]!r}")
+
+    def _read(self, message: dict[str, Any], at_s: float) -> None:
+        statuses: dict[int, str] = {}
+        mistake = ""
+        for alert in message["alerts"]:
+            number = self._alerts.number(alert["labels"])
+            if number is None:
+                continue
+            changes = {"firing": self.begins, "resolved": self.ends}[alert["status"]]
+            statuses[number] = changes.status
+            has_sent_labels = alert["labels"] == self._alerts.labels(number)
+            if not has_sent_labels or alert["annotations"] != annotations_of(number):
+                mistake = f"{self._name(number, changes)} has other labels or annotations than were sent"
+            elif objection := self._objection(number, changes, at_s):
+                mistake = f"{self._name(number, changes)} {objection}"
+            elif at_s < changes.notified_s[number]:
+                changes.notified_s[number] = self.last_news_s = at_s
+        if not statuses:
+            return
+        self.notifications += 1
+        labels = self._alerts.labels(min(statuses))
+        group_labels = {name: labels[name] for name in GROUP_BY}
+        group = "/".join(group_labels.values())
+        group_objection = _group_objection(message, group_labels, statuses)
+        if objection := group_objection or self._all_clear_objection(statuses, at_s):
+            mistake = f"{group} {objection}"
+        if mistake:
+            self.faults.add("wrong", f"{mistake}, at {at_s - self.began_s:.1f} s")
+        digest = hash(frozenset(statuses.items()))
+        if digest in self._digests:
+            self.faults.add("copied", f"{group} came again at {at_s - self.began_s:.1f} s")
+        self._digests.add(digest)
+
+    def _objection(self, number: int, changes: ChangeTimes, at_s: float) -> str:
+        """Why no correct node could have notified this; empty if one could."""
+        if at_s < changes.sent_s[number]:
+            return "was not sent"
+        if number in self._silenced:
+            return "is silenced"
+        earliest_flush_s = max(changes.sent_s[number], self._first_flush_s, at_s - self._age_max_s)
+        if changes is self.begins and self.ends.known_s[number] < earliest_flush_s:
+            return "has ended long ago"
+        for source in self._sources_of(number):
+            if self.begins.known_s[source] < earliest_flush_s and at_s < self.ends.sent_s[source]:
+                return "is inhibited"
+        return ""
+
+    def _all_clear_objection(self, statuses: dict[int, str], at_s: float) -> str:
+        """Why a notification must not have resolved its whole group; empty if it may, or has not."""
+        if "firing" in statuses.values():
+            return ""
+        earliest_flush_s = max(map(self.ends.sent_s.__getitem__, statuses))
+        for number in in_group_with(min(statuses), self._scenario.all_alerts):
+            was_known = max(self.begins.known_s[number], self.begins.notified_s[number]) < earliest_flush_s
+            if was_known and at_s < self.ends.sent_s[number] and not self._sources_of(number):
+                return f"is resolved in spite of {self._name(number, self.begins)}"
+        return ""
+
+    def verdict(self, now_s: float, all_due_s: float = inf) -> OutageVerdict:
+        """Judge all changes. None has more time than until ``all_due_s``."""
+        faults = Faults(self.faults.counts.copy(), self.faults.examples.copy(), self.faults.allowed)
+        delays_s: dict[str, list[float]] = {"firing": [], "resolved": []}
+        awaited = 0
+        for number, changes, since_s, within_s in self._owed():
+            notified_s = changes.notified_s[number]
+            due_s = min(since_s + within_s, all_due_s)
+            if notified_s < inf:
+                delays_s[changes.status].append(max(0.0, notified_s - since_s))
+                if notified_s > due_s:
+                    faults.add("late", f"{self._name(number, changes)}, by {notified_s - due_s:.2f} s")
+            elif now_s >= due_s:
+                faults.add("missing", f"{self._name(number, changes)}, due at {due_s - self.began_s:.1f} s")
+            else:
+                awaited += 1
+        for delays in delays_s.values():
+            delays.sort()
+        return OutageVerdict(self.notifications, faults, awaited, delays_s)
+
+    def _owed(self) -> Iterator[tuple[int, ChangeTimes, float, float]]:
+        """Each change that must be notified, since when, and within how many seconds."""
+        begins = self.begins
+        ends = self.ends
+        scenario = self._scenario
+        first_within_s = scenario.first_within_s
+        change_within_s = scenario.change_within_s
+        for number, sent_s in enumerate(begins.sent_s):
+            if sent_s == inf or number in self._silenced:
+                continue
+            since_s = sent_s
+            until_s = ends.sent_s[number]
+            is_before_first_flush = begins.known_s[number] < self._first_flush_s
+            within_s = first_within_s if is_before_first_flush else change_within_s
+            muted_later = False
+            for source in self._sources_of(number):  # They are in the order in which they begin.
+                if begins.sent_s[source] == inf or ends.known_s[source] < since_s:
+                    continue
+                if begins.sent_s[source] > since_s + within_s:
+                    muted_later = True
+                    break
+                since_s = ends.known_s[source]
+                within_s = change_within_s
+            if since_s >= until_s:
+                continue
+            was_notified = begins.notified_s[number] < inf
+            had_time = since_s + within_s <= until_s
+            if had_time or begins.notified_s[number] <= since_s + within_s:
+                yield number, begins, since_s, within_s
+            # A node may forget that it has notified an alert that was muted since, and then owes no resolution.
+            if was_notified and until_s < inf and not muted_later and (had_time or since_s == sent_s):
+                yield number, ends, until_s, change_within_s
+
+    def _sources_of(self, number: int) -> list[int]:
+        if not can_be_inhibited(number):
+            return []
+        return self._sources.get(family_of(number), [])
+
+    def _name(self, number: int, changes: ChangeTimes) -> str:
+        return f"{self._alerts.labels(number)['pod']} ({changes.status})"
+
+
+def _group_objection(message: dict[str, Any], group_labels: dict[str, str], statuses: dict[int, str]) -> str:
+    """What is wrong with a notification as a whole; empty if nothing is."""
+    if message["groupLabels"] != group_labels or len(set(map(group_of, statuses))) > 1:
+        return "is grouped in another way"
+    if len(statuses) != len(message["alerts"]):
+        return "has an alert twice, or one that was not sent"
+    if (message["status"] == "firing") != ("firing" in statuses.values()):
+        return "has another status than its alerts"
+    return ""

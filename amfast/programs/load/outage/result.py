@@ -1,0 +1,41 @@
+"""What a run has shown, and whether that is a pass."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from amfast.programs.load.outage.cluster import Usage
+from amfast.programs.load.outage.ledger import OutageVerdict
+
+
+@dataclass(frozen=True, slots=True)
+class OutageResult:
+    """The result of a whole outage, or of a trial of the search."""
+
+    alerts: int
+    members: int
+    verdict: OutageVerdict
+    stopped: bool
+    """Whether a signal has ended the run."""
+    problems: list[str]
+    """What went wrong with the requests."""
+    bottlenecks: list[str]
+    """Where this program was too slow itself."""
+    phases: dict[str, Usage]
+    """The processor time within each phase and the memory at its end, where they are known."""
+    longest_wait_s: float
+    longest_pause_s: float
+    timeline: list[tuple[float, float]]
+    """Seconds since the beginning, and the processor time of a node until then."""
+    short_flushes: float | None = None
+    """The part of all flushes that took the short way. Only amfast counts them."""
+
+    @property
+    def failures(self) -> list[str]:
+        """Why this is no pass; empty if it is one."""
+        reasons = self.verdict.faults.failures + self.problems
+        if self.stopped:
+            return ["stopped before the end", *reasons]
+        if not reasons and (self.verdict.awaited or not self.verdict.delays_s["firing"]):
+            return ["the notifications were not seen"]
+        return reasons

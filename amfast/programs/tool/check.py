@@ -1,0 +1,37 @@
+"""The command ``check-config``."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from amfast.cli.declare import flag, words
+from amfast.model.dataclass import dataclass
+from amfast.programs.tool.call import Call
+from amfast.programs.tool.commands import EXPAND_ENV, command
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CheckOptions:
+    """The flags of ``check-config``."""
+
+    paths: tuple[str, ...] = words("file", "Configuration files; what comes in by default.")
+    config_extra: str = flag(
+        "config.extra",
+        "file",
+        None,
+        "The amfast.yml to check with each of them. Lists what Alertmanager would not do.",
+    )
+    config_expand_env: bool = flag("config.expand-env", "switch", None, EXPAND_ENV)
+    strict: bool = flag("strict", "switch", None, "Fail on warnings too.")
+
+
+def run(options: CheckOptions, call: Call) -> None:
+    """Check configuration files. Raises AmfastError."""
+    from amfast.programs.tool import config_check  # noqa: PLC0415 - slow to load
+
+    config_check.run(
+        options.paths, options.config_extra, call, expand_env=options.config_expand_env, strict=options.strict
+    )
+
+
+COMMAND: Final = command("check-config", "Say whether a node takes a configuration file.", CheckOptions, run)

@@ -1,0 +1,93 @@
+"""Posts silences to a node."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager, suppress
+from typing import Any, Final
+
+from amfast.model.errors import AmfastError
+from amfast.programs.tool import formats
+from amfast.programs.tool.api import Api, ApiError
+from amfast.programs.tool.call import Call
+
+_FORBIDDEN: Final = 403
+_NOT_FOUND: Final = 404
+_POSTED: Final = ("id", "annotations", "comment", "createdBy", "endsAt", "matchers", "startsAt")
+"""The fields of a silence that are posted. The node computes the others."""
+
+
+def post(api: Api, silence: Mapping[str, Any]) -> str:
+    """Add or change a silence. Gives the ID that it has then. Raises AmfastError."""
+    fields = {name: value for name, value in silence.items() if name in _POSTED}
+    with formats.expected():
+        return str(api.post("/silences", fields)["silenceID"])
+
+
+def author(call: Call, named: str) -> str:
+    """Who is named, or else who is signed in, or else the user of this machine. Raises AmfastError."""
+    if named:
+        warn_of_other_authors(call, {named})
+    return named or _signed_in_user(call) or _user()
+
+
+def warn_of_other_authors(call: Call, names: set[str]) -> None:
+    """If the access rules replace these authors by the user, say so. Raises AmfastError."""
+    user = _signed_in_user(call)
+    if user and (replaced := sorted(names - {user, ""})):
+        # An earlier version has neither this path nor rules.
+        with suppress(ApiError), formats.expected():
+            if (
+                "name_author" not in (permissions := call.api.get("/user")["may"])
+                and "silence" in permissions
+            ):
+                call.warning(
+                    f"{user} becomes the author in place of {', '.join(replaced)} in every new silence, "
+                    "as no rule grants name_author"
+                )
+
+
+def is_scoped(call: Call) -> bool:
+    """Whether the access rules let the user silence only some alerts."""
+    with suppress(ApiError), formats.expected():
+        return bool(_signed_in_user(call) and call.api.get("/user")["only"])
+    return False
+
+
+def _signed_in_user(call: Call) -> str:
+    if call.token or call.common.http_config_file or "@" in call.common.alertmanager_url:
+        with suppress(ApiError), formats.expected():
+            return str(call.api.status.get("user", ""))
+    return ""
+
+
+def _user() -> str:
+    try:
+        import pwd  # noqa: PLC0415 - only this needs it, and Windows has none
+
+        return pwd.getpwuid(os.getuid()).pw_name
+    except ImportError, KeyError:
+        return os.environ.get("USER") or os.environ.get("USERNAME", "")
+
+
+@contextmanager
+def naming_missing(name: str) -> Iterator[None]:
+    """Add the ID of the silence to the error if the node does not know it."""
+    try:
+        yield
+    except ApiError as error:
+        if error.status == _NOT_FOUND:
+            raise AmfastError(f"there is no silence {name}") from None
+        raise
+
+
+@contextmanager
+def naming_refused(name: str) -> Iterator[None]:
+    """Say at which of several silences the access rules have stopped a command."""
+    try:
+        yield
+    except ApiError as error:
+        if error.status == _FORBIDDEN:
+            raise AmfastError(f"stopped at {name}: {error}") from None
+        raise

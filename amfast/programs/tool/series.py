@@ -1,0 +1,269 @@
+"""What the command ``silence`` does for maintenance windows that repeat."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from datetime import UTC, datetime
+from typing import TYPE_CHECKING, Any, Final
+from urllib.parse import quote
+
+from amfast.model.error_code import ErrorCode
+from amfast.model.errors import AmfastError
+from amfast.model.silence import ORIGIN, REPEAT, SERIES, UNTIL
+from amfast.model.timestamp import NS, Time
+from amfast.programs.tool import formats, times
+from amfast.programs.tool.api import ApiError
+from amfast.programs.tool.call import Call
+from amfast.programs.tool.post_silence import post
+
+if TYPE_CHECKING:
+    from amfast.model.schedule import Schedule
+
+_NOT_FOUND: Final = 404
+_ARRIVAL_NS: Final = 2 * NS
+"""A node refuses an end that has passed when the request arrives."""
+
+
+def first_window(repeat: str, until: str) -> tuple[Time, Time, dict[str, str]]:
+    """The start, the end and the annotations of the silence that begins a series. Raises AmfastError."""
+    window = next(_schedule(repeat, until).windows(times.now().ns), None)
+    if window is None:
+        raise AmfastError(f"no window of {repeat!r} is left until {until}")
+    return Time(window.starts_at_ns), Time(window.ends_at_ns), {REPEAT: repeat, UNTIL: until}
+
+
+def _schedule(repeat: str, until: str) -> Schedule:
+    from amfast.model.schedule import ScheduleError, parse_schedule  # noqa: PLC0415 - slow to load
+
+    if not (repeat and until):
+        raise AmfastError(
+            "--repeat and --until go together: a recurring silence always has a last day, such as 2027-06-30"
+        )
+    try:
+        return parse_schedule(repeat, until)
+    except ScheduleError as error:
+        raise AmfastError(str(error)) from None
+
+
+def is_window(silence: dict[str, Any]) -> bool:
+    """Whether a silence of the API, or of a file, belongs to a series."""
+    annotations = silence.get("annotations")
+    return isinstance(annotations, dict) and REPEAT in annotations
+
+
+def origin(window: dict[str, Any]) -> str:
+    """The ID of the series of a window."""
+    return str(
+        window["annotations"].get(ORIGIN) or window["annotations"].get(SERIES) or window.get("id") or ""
+    )
+
+
+def planned(call: Call, any_id: str = "") -> list[Any]:
+    """The series that go on, or the one that an ID names. Alertmanager has none. Raises AmfastError."""
+    query = [("id", any_id)] if any_id else []
+    try:
+        listed = call.api.get("/series", query)
+    except ApiError as error:
+        if error.status != _NOT_FOUND:
+            raise
+        return []
+    with formats.expected():
+        return [series for series in listed if not any_id or any_id in (series["id"], series.get("foundBy"))]
+
+
+def goes_on(any_id: str, call: Call) -> bool:
+    """Whether an ID names a series that nobody has ended. Raises AmfastError."""
+    return any(not series.get("hasEnded") for series in planned(call, any_id))
+
+
+def stored(any_id: str, call: Call) -> list[Any]:
+    """All windows of the series that an ID names, in order; none unless it still mutes. Raises AmfastError."""
+    windows = [
+        window
+        for series in planned(call, any_id)
+        for window in call.api.items("/silences")
+        if is_window(window) and origin(window) == series["id"]
+    ]
+    if all(window["status"]["state"] == "expired" for window in windows):
+        return []
+    return sorted(windows, key=lambda window: times.order(window["startsAt"]))
+
+
+def has_run(window: dict[str, Any]) -> bool:
+    """Whether a window has begun and ended. One that was expired before its start has no length."""
+    has_length = times.order(window["startsAt"]) < times.order(window["endsAt"])
+    return window["status"]["state"] == "expired" and has_length
+
+
+def last_run(first: dict[str, Any], call: Call) -> Any:  # noqa: ANN401 - JSON
+    """The window of a series that has ended last, given its first window. Raises AmfastError."""
+    windows = filter(has_run, filter(is_window, call.api.items("/silences")))
+    of_series = (window for window in windows if origin(window) == origin(first))
+    return max(of_series, key=lambda window: times.order(window["endsAt"]), default=first)
+
+
+def was_finished(window: dict[str, Any]) -> bool:
+    """Whether somebody has ended a window before its time, which leaves it two seconds."""
+    return times.order(window["endsAt"]) <= times.order(window["updatedAt"]) + _ARRIVAL_NS
+
+
+def current_id(any_id: str, silences: Sequence[Any], call: Call) -> str:
+    """Replace the ID of a past window by that of the running or next one. Other IDs stay. Raises AmfastError."""
+    coming_ids = {
+        window["id"] for window in filter(is_window, silences) if window["status"]["state"] != "expired"
+    }
+    if not coming_ids or any_id in coming_ids:
+        return any_id
+    if any(silence["id"] == any_id and not is_window(silence) for silence in silences):
+        return any_id
+    return next((str(series["silenceID"]) for series in planned(call, any_id)), any_id)
+
+
+def rescheduled(window: dict[str, Any], repeat: str, until: str, *, is_last: bool) -> dict[str, Any]:
+    """A window with another repetition or last day. Only the last one passes a repetition on. Raises AmfastError."""
+    old = window["annotations"]
+    today = datetime.fromtimestamp(times.now().ns // NS, UTC).astimezone().date()
+    # A last day may leave no window, and so end the series. One in the past is more likely a slip in the year.
+    if until and not repeat and _schedule(old[REPEAT], until).until >= today:
+        return {**window, "annotations": {**old, UNTIL: until}}
+    start, end, schedule = first_window(repeat or old[REPEAT], until or old.get(UNTIL, ""))
+    if not is_last:
+        schedule[REPEAT] = old[REPEAT]
+    changed = {**window, "annotations": {**old, **schedule}}
+    if schedule[REPEAT] != old[REPEAT] and window["status"]["state"] == "pending":
+        # The node moves these times on, past the windows that run, were finished or were skipped.
+        changed.update(startsAt=times.written(start), endsAt=times.written(end))
+    return changed
+
+
+def say_if_known(series_id: str, known_series: Sequence[Any], call: Call) -> None:
+    """Tell the user if ``silence add`` has returned a series that existed already."""
+    with formats.optional():
+        if not any(series["id"] == series_id for series in known_series):
+            return
+        for series in planned(call, series_id):
+            call.hint(
+                formats.lines(
+                    [f"This recurring silence exists already. It now repeats until {series['until']}."]
+                )
+            )
+
+
+def update(window: dict[str, Any], call: Call) -> Any:  # noqa: ANN401 - JSON
+    """Post a changed window, and give the silence that the node has made of it. Raises AmfastError."""
+    now_ns = times.now().ns
+    if window["status"]["state"] == "active" and times.order(window["endsAt"]) <= now_ns + _ARRIVAL_NS:
+        window = {**window, "endsAt": times.written(Time(now_ns + _ARRIVAL_NS))}
+    stored = {**window, "id": post(call.api, window)}
+    with formats.optional():
+        stored = call.api.get(f"/silence/{quote(stored['id'], safe='')}")
+    if not is_window(stored):
+        if window["status"]["state"] == "expired":
+            call.caution(
+                "That window has ended, so this is a silence of its own, which stays if you end the recurring one.\n"
+            )
+        else:
+            call.caution(
+                "The moved window is a silence of its own now, which stays if you end the recurring one.\n"
+            )
+    return stored
+
+
+def finish(any_id: str, call: Call) -> str:
+    """End the running window of a series, and say what became of it. Raises AmfastError."""
+    return _change("finish", "Finished", any_id, call)
+
+
+def skip(any_id: str, call: Call) -> str:
+    """Leave out the next window of a series, and say what became of it. Raises AmfastError."""
+    return _change("skip", "Skipped", any_id, call)
+
+
+def _change(action: str, done: str, any_id: str, call: Call) -> str:
+    try:
+        answer = call.api.post(f"/series/{action}", {"id": any_id})
+    except ApiError as error:
+        # Alertmanager and older nodes answer 404 for the path.
+        if error.status == _NOT_FOUND and error.code != ErrorCode.UNKNOWN_SERIES:
+            raise AmfastError(
+                f"this node cannot {action} a window: ask an amfast node of this version"
+            ) from None
+        raise AmfastError(f"cannot {action} {any_id}: {error}") from None
+    with formats.optional():
+        _warn_of_like_series(answer["seriesID"], answer["window"], call)
+    if call.common.output == "json":
+        return formats.json_line(answer)
+    with formats.expected():
+        rest = "It was the last one."
+        if "next" in answer:
+            rest = f"The next is {_span(answer['next'], call)}."
+        return formats.lines([f"{done} the window {_span(answer['window'], call)}. {rest}"])
+
+
+def _warn_of_like_series(series_id: str, span: dict[str, str], call: Call) -> None:
+    """Name the other series with the same matchers that mute when a finished or skipped window would have."""
+    windows = list(filter(is_window, call.api.items("/silences")))
+    own = [window for window in windows if origin(window) == series_id]
+    matchers = [_matcher_set(window) for window in own]
+    authors = {
+        origin(window): window["createdBy"]
+        for window in windows
+        if window not in own
+        and window["status"]["state"] != "expired"
+        and not was_finished(window)
+        and times.order(window["startsAt"]) < times.order(span["endsAt"])
+        and times.order(span["startsAt"]) < times.order(window["endsAt"])
+        and _matcher_set(window) in matchers
+    }
+    for like_id, author in authors.items():
+        call.warning(
+            f"the recurring silence {like_id} of {author} still mutes the same alerts in that window"
+        )
+
+
+def _matcher_set(window: dict[str, Any]) -> set[frozenset[tuple[str, object]]]:
+    return {frozenset(matcher.items()) for matcher in window["matchers"]}
+
+
+def _span(window: dict[str, str], call: Call) -> str:
+    layout = call.common.date_format
+    return f"{times.shown(window['startsAt'], layout)} to {times.shown(window['endsAt'], layout)}"
+
+
+def each_once(silences: Sequence[Any], call: Call) -> tuple[list[Any], str]:
+    """Leave one window of each series among silences of the API, and describe the series. Raises AmfastError."""
+    if not any(map(is_window, silences)):
+        return list(silences), ""
+    try:
+        by_id = {series["id"]: series for series in call.api.get("/series")}
+    except ApiError as error:
+        if error.status != _NOT_FOUND:
+            raise
+        return list(
+            silences
+        ), "\nThis node does not continue recurring silences. Only amfast nodes of its cluster do.\n"
+    by_window = {series["silenceID"]: series for series in by_id.values()}
+    ids = {silence["id"] for silence in silences}
+
+    def is_later_window(silence: Any) -> bool:  # noqa: ANN401 - JSON
+        series = by_id.get(origin(silence)) if is_window(silence) else None
+        return series is not None and silence["id"] not in by_window and series["silenceID"] in ids
+
+    listed = [silence for silence in silences if not is_later_window(silence)]
+    described = {
+        series["id"]: series
+        for window in filter(is_window, listed)
+        if (series := by_window.get(window["id"]) or by_id.get(origin(window)))
+    }
+    lines = [line for series in described.values() for line in _lines(series, call)]
+    return listed, "".join(f"{formats.printable(line)}\n" for line in lines)
+
+
+def _lines(series: Any, call: Call) -> Iterator[str]:  # noqa: ANN401 - JSON
+    yield ""
+    of_series = ""
+    if series["silenceID"] != series["id"]:
+        of_series = f" of the series {series['id']}"
+    yield f"{series['silenceID']}{of_series} repeats {series['repeat']} until {series['until']}:"
+    for window in series["windows"]:
+        yield f"  {_span(window, call)}"

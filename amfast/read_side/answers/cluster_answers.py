@@ -1,0 +1,189 @@
+"""Adds what the other members know to this node's explanations and to the status of its receivers."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import Any, Final
+
+from amfast.cluster.questions import NOTHING, Form, as_json
+from amfast.matching.matcher import Matcher, MatchType
+from amfast.matching.search_thread import SearchThread
+from amfast.matching.transfer import matchers_from, specs_of
+from amfast.model.members import Unasked, coverage
+from amfast.model.timestamp import NS
+from amfast.read_side.answers.members import ClusterMembers, private
+from amfast.read_side.explain import cluster as explained
+from amfast.runtime.clock import Clock
+from amfast.web.api.explain import ALERTS_MAX
+from amfast.web.ports import Explain, IntegrationStatus, StatusReader
+
+PATIENCE_S: Final = 0.5
+"""The list of receivers waits this long for a member. Clients of Alertmanager's API expect it at once."""
+_LOOKED_UP_MAX: Final = 10
+_Name = tuple[str, str, int]
+_Statuses = Mapping[_Name, IntegrationStatus]
+
+
+class ClusterAnswers:
+    """Asks the other members, and answers them with what this node alone knows."""
+
+    def __init__(
+        self,
+        members: ClusterMembers,
+        explain: Explain,
+        status: StatusReader,
+        thread: SearchThread,
+        clock: Clock,
+    ) -> None:
+        self._members = members
+        self._explain = explain
+        self._status = status
+        self._thread = thread
+        self._clock = clock
+        self._asking: dict[str, tuple[int, asyncio.Task[tuple[dict[str, _Statuses], list[Unasked]]]]] = {}
+        """By member, the last request for its deliveries and when it began. All clients share one that is under way."""
+        members.serve(_EXPLAIN, self._serve_explain)
+        members.serve(_DELIVERIES, self._serve_deliveries)
+
+    # Explanations
+
+    async def explain(self, matchers: Sequence[Matcher], limit: int) -> dict[str, object]:
+        """Return the fields ``alerts``, ``total`` and ``cluster`` of the API's answer."""
+        peers, unasked = self._members.others()
+        requests = dict.fromkeys(peers, (specs_of(matchers), limit))
+        (total, alerts), (views, unanswered) = await asyncio.gather(
+            self._explain(matchers, limit), self._members.ask_each(_EXPLAIN, requests)
+        )
+        unasked += unanswered
+        name = self._members.name
+        own_view = explained.View(total, list(alerts))
+        # Members answer without the history, so this node looks up the ended alerts that only they still have.
+        for labels in explained.ended_elsewhere(own_view, views)[:_LOOKED_UP_MAX]:
+            exact = [Matcher(MatchType.EQUAL, *label) for label in labels.items()]
+            count, remembered = await self._explain(exact, 1)
+            if not count:
+                own_view.alerts.extend(remembered)
+        total, merged = explained.merged(name, own_view, views, matchers, limit)
+        return {"alerts": merged, "cluster": coverage(name, [name, *views], unasked), "total": total}
+
+    async def _serve_explain(self, request: tuple[Any, int]) -> explained.View:
+        specs, limit = request
+        matchers = await self._thread.run(lambda: matchers_from(specs))
+        # The member that asks reads the history of the whole cluster itself.
+        total, alerts = await self._explain(matchers, min(max(limit, 1), ALERTS_MAX), with_history=False)
+        return explained.View(total, list(alerts))
+
+    # Receivers
+
+    async def integrations(self) -> tuple[Mapping[str, Sequence[IntegrationStatus]], Sequence[Unasked]]:
+        """Return each receiver's integrations with the attempt that matters most in the cluster."""
+        peer_statuses, unasked = await self._statuses_of_others()
+        by_receiver = {
+            receiver: [
+                self._foremost(receiver, own_status, peer_statuses)
+                for own_status in self._status.integrations(receiver)
+            ]
+            for receiver, _ in self._status.receivers()
+        }
+        return by_receiver, sorted(unasked)
+
+    async def _statuses_of_others(self) -> tuple[dict[str, _Statuses], list[Unasked]]:
+        peers, unasked = self._members.others()
+        now_us = self._clock.monotonic_us()
+        asking = {node: self._asking[node] for node in peers if node in self._asking}
+        for node in peers:
+            if node not in asking or asking[node][1].done():
+                asking[node] = now_us, asyncio.create_task(self._members.ask_each(_DELIVERIES, {node: None}))
+        self._asking = asking
+        peer_statuses: dict[str, _Statuses] = {}
+        for node, (began_us, task) in asking.items():
+            if (left_s := PATIENCE_S - (self._clock.monotonic_us() - began_us) / 1e6) > 0:
+                await asyncio.wait([task], timeout=left_s)
+            if task.done():
+                statuses, unanswered = task.result()
+                peer_statuses |= statuses
+                unasked += unanswered
+            else:
+                unasked.append(Unasked(node, f"it has not answered within {PATIENCE_S} s"))
+        return peer_statuses, unasked
+
+    def _foremost(
+        self,
+        receiver: str,
+        own_status: IntegrationStatus,
+        peer_statuses: Mapping[str, Mapping[_Name, IntegrationStatus]],
+    ) -> IntegrationStatus:
+        name = receiver, own_status.name, own_status.index
+        by_node = {node: statuses[name] for node, statuses in peer_statuses.items() if name in statuses} | {
+            self._members.name: own_status
+        }
+        node, status = max(by_node.items(), key=lambda pair: (_rank(pair[1]), pair[0]))
+        if status.attempted_at_ns is not None and not status.is_from_log:
+            status = replace(status, node=node)
+        # An older member does not say since when an integration is failing.
+        since_ns = status.failing_since_ns or own_status.failing_since_ns
+        return replace(status, send_resolved=own_status.send_resolved, failing_since_ns=since_ns)
+
+    async def _serve_deliveries(self, _request: None) -> _Statuses:
+        return {
+            (receiver, status.name, status.index): status
+            for receiver, _ in self._status.receivers()
+            for status in self._status.integrations(receiver)
+            if status.attempted_at_ns is not None
+        }
+
+
+_FIELDS: Final[Mapping[str, type]] = {
+    "name": str,
+    "index": int,
+    "attempted_at_ns": int,
+    "took_ns": int,
+    "error": str,
+    "next_at_ns": int,
+    "node": str,
+    "is_failing": bool,
+    "is_from_log": bool,
+    "failing_since_ns": int,
+    "warning": str,
+}
+"""Members exchange these fields of :class:`IntegrationStatus`, in this order."""
+
+
+def _rows_of(statuses: _Statuses) -> list[list[object]]:
+    return [[name[0], *(getattr(status, field) for field in _FIELDS)] for name, status in statuses.items()]
+
+
+def _statuses_in(rows: Any) -> _Statuses:  # noqa: ANN401 - it is foreign JSON
+    statuses = {}
+    for receiver, *values in rows:
+        # A value that is null stays None.
+        fields = {
+            name: value and kind(value) for (name, kind), value in zip(_FIELDS.items(), values, strict=False)
+        }
+        status = IntegrationStatus(send_resolved=False, **fields)
+        # Ranking raises now what would otherwise fail after the statuses of all nodes are mixed.
+        _rank(status)
+        statuses[receiver, status.name, status.index] = status
+    return statuses
+
+
+def _rank(status: IntegrationStatus) -> tuple[bool, int]:
+    """A failure that goes on comes first, and then the latest attempt.
+
+    The log has the time at which an attempt ended. The record of the node that made the attempt says more.
+    """
+    ended_ns = (status.attempted_at_ns or 0) + (status.took_ns or 0)
+    if status.is_from_log:
+        ended_ns -= NS
+    return status.is_failing, ended_ns
+
+
+_EXPLAIN: Final = private(
+    "explain",
+    as_json(lambda request: (request[0], int(request[1]))),
+    Form(lambda view: json.dumps(view).encode(), explained.view_in),
+)
+_DELIVERIES: Final = private("deliveries", NOTHING, as_json(_statuses_in, _rows_of))

@@ -1,0 +1,391 @@
+"""Reports the state of this node to the other members, and asks them for theirs."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import logging
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import astuple, replace
+from itertools import count
+from typing import Any, Final, Protocol
+
+from amfast import __version__
+from amfast.cluster.peer import Peer
+from amfast.cluster.questions import NOTHING, Form, Question, Topic, Unanswered
+from amfast.config.integration_digests import service_digest
+from amfast.model.cluster_health import (
+    NO_SHARING_FLAG,
+    SHARING_IS_OFF,
+    AbsentPeer,
+    ClusterHealth,
+    FailingIntegration,
+    Finding,
+    Flood,
+    MemberHealth,
+    Report,
+)
+from amfast.model.duplication import Duplication
+from amfast.model.metric import Measured
+from amfast.model.stranded import Stranded
+from amfast.model.timestamp import NS
+from amfast.notify.reading.health import IntegrationHealth
+from amfast.read_side.answers.health_findings import conclude
+from amfast.read_side.answers.in_force import InForce
+from amfast.read_side.answers.member_clocks import MemberClocks
+from amfast.read_side.answers.member_settings import with_settings
+from amfast.read_side.answers.missing_files import MissingFiles
+from amfast.runtime.clock import Clock
+from amfast.runtime.rounds import Signal
+from amfast.runtime.slices import RunInThread
+from amfast.runtime.tasks import Tasks
+from amfast.sharing.sharing import Sharing
+
+KIND: Final = "health"
+ASKED_MAX: Final = 64
+"""At most this many members are asked at a time."""
+LISTED_MAX: Final = 50
+"""A report lists at most this many failing integrations, and as many absent peers and warnings."""
+_ERROR_CHARS_MAX: Final = 300
+_WARNING_CHARS_MAX: Final = 400
+_NAMED_GROUPS_MAX: Final = 3
+_REPORT_BYTES_MAX: Final = 512 << 10
+_UNREADABLE: Final = "its report cannot be read"
+_REPEATED_NS: Final = 300 * NS
+"""A sender repeats an alert within this time, so that one which does not fit is dropped again."""
+_FIRST_FIELDS: Final = 10
+"""The report of every version has this many fields."""
+_APPENDED_FIELDS: Final = 11
+"""These are the lists of texts from the holes on, which older versions do not report. Lists of rows follow them."""
+_FILES: Final = {
+    "amfast_silences_disk_failing": "silences",
+    "amfast_nflog_disk_failing": "nflog",
+    "amfast_alerts_disk_failing": "alerts",
+    "amfast_history_failing": "history",
+}
+"""These gauges show a failing disk. Reading them keeps this report and the metrics from disagreeing."""
+
+
+class AccessTroubles(Protocol):
+    """What the guard of the web server has to report."""
+
+    def locked_out(self) -> Sequence[str]: ...
+
+    def token_checksums(self) -> Sequence[str]: ...
+
+    def wrong_files(self) -> Iterator[str]: ...
+
+    def warnings(self) -> Iterator[str]: ...
+
+
+class MemoryTroubles(Protocol):
+    """What the guard of the node's memory has to report."""
+
+    def floods(self) -> tuple[Flood, ...]: ...
+
+    def warnings(self) -> Iterator[str]: ...
+
+
+class Health:
+    """Finds the health of the cluster. ``disks`` are the parts that write files.
+
+    ``limited_ns`` gives the time at which the limit per alertname has last dropped an alert.
+    """
+
+    def __init__(  # noqa: PLR0913 - all but two by name
+        self,
+        in_force: InForce,
+        peer: Peer | None,
+        *,
+        disks: Sequence[Measured],
+        limited_ns: Callable[[], int],
+        memory: MemoryTroubles,
+        duplications: Callable[[], tuple[Duplication, ...]],
+        sender_warnings: Callable[[], Sequence[str]],
+        silence_warnings: Callable[[], Iterable[Finding]],
+        access: AccessTroubles,
+        peer_wait_s: Callable[[], float],
+        sharing: Sharing | None,
+        clock: Clock,
+        run: RunInThread,
+        log: logging.Logger,
+    ) -> None:
+        self._in_force = in_force
+        self.missing_files = MissingFiles(in_force, clock, run)
+        self._peer = peer
+        self._disks = disks
+        self._limited_ns = limited_ns
+        self._memory = memory
+        self._duplications = duplications
+        self._sender_warnings = sender_warnings
+        self._silence_warnings = silence_warnings
+        self._clocks = None if peer is None else MemberClocks(peer, clock, log)
+        self._access = access
+        self._peer_wait_s = peer_wait_s
+        self._sharing = sharing
+        self._clock = clock
+        self._slots = asyncio.Semaphore(ASKED_MAX)
+
+    def serve(self, tasks: Tasks, clock_was_set: Signal) -> None:
+        """Begin to answer other members. Call this once a configuration is in force."""
+        if self._peer is not None:
+            self._peer.questions.serve(_REPORT, lambda _: self._report())
+        if self._clocks is not None:
+            self._clocks.serve(clock_was_set)
+            tasks.keep(self._clocks.watch)
+
+    async def of_cluster(self) -> ClusterHealth:
+        """Ask all live members, and return what their reports and the silences of this node show."""
+        health = await self._of_members()
+        return replace(health, warnings=(*self._silence_warnings(), *health.warnings))
+
+    async def floods(self) -> list[Flood]:
+        """Ask all live members for the floods of the last day, the latest first."""
+        reports = (member.report for member in (await self._of_members()).members if member.report)
+        return sorted(
+            (flood for report in reports for flood in report.floods), key=lambda flood: flood.ago_ms
+        )
+
+    async def _of_members(self) -> ClusterHealth:
+        peer = self._peer
+        if peer is None or self._clocks is None:
+            alone = MemberHealth("", "", 0, "answered", await self._report())
+            return conclude("", self._clock.now_ns(), [alone])
+        # Reports have ages, which a wait for a silent member must not shift.
+        asked_ns = self._clock.now_ns()
+        asking = asyncio.gather(
+            *(
+                self._ask(peer, name, address, position)
+                for position, (name, address) in enumerate(peer.members())
+            )
+        )
+        members, wrong_clocks = await asyncio.gather(asking, self._clocks.compare())
+        health = with_settings(conclude(peer.name, asked_ns, members), peer.roster)
+        return replace(health, warnings=(*wrong_clocks, *health.warnings))
+
+    async def _ask(self, peer: Peer, name: str, address: str, position: int) -> MemberHealth:
+        if name == peer.name:
+            return MemberHealth(name, address, position, "answered", await self._report())
+        async with self._slots:
+            answer = await peer.questions.ask(_REPORT, name, None)
+        if isinstance(answer, Unanswered):
+            how: Final = "noAnswer" if answer.is_silent else "cannotSay"
+            return MemberHealth(name, address, position, how, reason=answer.reason)
+        return MemberHealth(name, address, position, "answered", answer)
+
+    async def _report(self) -> Report:
+        backlogs = await self._in_force.backlogs()
+        missing_files = await self.missing_files.look()
+        peer = self._peer
+        now_us = self._clock.monotonic_us()
+        receivers = self._in_force.config.receivers
+        integrations = [health for receiver in receivers for health in self._in_force.health(receiver.name)]
+        flawed = [integration for integration in integrations if integration.flaw]
+        flaws = [f"the last notification to {each} worked only in part: {each.flaw}" for each in flawed]
+        absent = []
+        if peer is not None:
+            absent = sorted(peer.absent(), key=lambda absentee: not absentee.is_missing)
+        wrong_peer_files = () if peer is None else peer.wrong_files()
+        of_gossip = () if peer is None else peer.warnings()
+        return Report(
+            version=__version__,
+            config_hash=self._in_force.config.hash_of_both,
+            reload_failed=self._in_force.has_failed_reload,
+            is_settled=(peer is None or peer.is_settled) and not self._in_force.delay_left_us,
+            peer_wait_ms=round(self._peer_wait_s() * 1000),
+            members=("",) if peer is None else tuple(name for name, _ in peer.members()),
+            absent=tuple(
+                AbsentPeer(
+                    absentee.name,
+                    absentee.address,
+                    (now_us - absentee.since_us) // 1000,
+                    absentee.has_left,
+                    absentee.is_missing,
+                )
+                for absentee in absent[:LISTED_MAX]
+            ),
+            failing_integrations=_of_each_service(list(_failing(integrations, self._clock.now_ns()))),
+            failing_files=tuple(
+                _FILES[family.name]
+                for part in self._disks
+                for family in part.metrics()
+                if family.name in _FILES and any(value for _, value in family.samples)
+            ),
+            not_sharing_with=tuple(self._not_sharing_with()),
+            holes=_shortened(self._in_force.holes),
+            warnings=_shortened(
+                [
+                    *self._dropping(),
+                    *self._memory.warnings(),
+                    *self._sender_warnings(),
+                    *self._access.warnings(),
+                    *of_gossip,
+                    *_doubts(integrations),
+                    *self._in_force.warnings,
+                ]
+            ),
+            backlogs=_shortened([f"{name}/{kind}[{index}]" for name, kind, index in backlogs]),
+            differs_from=() if self._sharing is None else _shortened(self._sharing.differing()),
+            flaws=_shortened(flaws),
+            templates=(self._in_force.templates_digest or "none",),
+            missing_files=_shortened([*missing_files, *self._access.wrong_files(), *wrong_peer_files]),
+            locked_out=_shortened(self._access.locked_out()),
+            token_checksums=_shortened(self._access.token_checksums()),
+            flags=(NO_SHARING_FLAG,) if peer is not None and self._sharing is None else (),
+            contents=(self._in_force.config.content_digest, self._in_force.config.extra_content_digest),
+            floods=self._memory.floods(),
+            stranded=tuple(_stranded(*each) for each in self._in_force.stranded()[:LISTED_MAX]),
+            duplications=self._duplications(),
+            wrong_addresses=() if peer is None else _shortened(peer.wrong_addresses()),
+            reached=() if peer is None else _shortened(peer.reached()),
+        )
+
+    def _not_sharing_with(self) -> Iterator[tuple[str, str]]:
+        if self._sharing is not None:
+            yield from ((name, why[:_ERROR_CHARS_MAX]) for name, why in self._sharing.peers().items() if why)
+        elif self._peer is not None:
+            yield from ((member.name, SHARING_IS_OFF) for member in self._peer.roster.others())
+
+    def _dropping(self) -> Iterator[str]:
+        if self._clock.now_ns() - self._limited_ns() < _REPEATED_NS:
+            yield "--alerts.per-alertname-limit drops alerts, of which nobody is notified"
+
+
+def _doubts(integrations: Sequence[IntegrationHealth]) -> Iterator[str]:
+    for integration in integrations:
+        if integration.loss is not None:
+            group, error = integration.loss
+            yield (
+                f"{integration} may have lost a notification in the last day: alerts of "
+                f"{group} ended, and a node gave up. The error was: {error}"
+            )
+    for integration in integrations:
+        for words, error in integration.unproven:
+            retest = f"amfast-tool receivers retest {integration.receiver}"
+            yield f"{integration} {words}; {retest} tries it. The error was: {error}"
+
+
+def _failing(integrations: Sequence[IntegrationHealth], now_ns: int) -> Iterator[FailingIntegration]:
+    for integration in integrations:
+        if integration.failure is not None:
+            since_ns, error, _ = integration.failure
+            name = f"{integration.config.kind}[{integration.position}]"
+            for_ms = max(now_ns - since_ns, 0) // 1_000_000
+            service = service_digest(integration.config)
+            yield FailingIntegration(integration.receiver, name, error[:_ERROR_CHARS_MAX], for_ms, service)
+
+
+def _of_each_service(failing: Sequence[FailingIntegration]) -> tuple[FailingIntegration, ...]:
+    """Cut the list so that the many integrations of one service do not crowd out the only one of another."""
+    counters: dict[str, Iterator[int]] = defaultdict(count)
+    turns = [(next(counters[integration.service]), index) for index, integration in enumerate(failing)]
+    return tuple(failing[index] for index in sorted(index for _, index in sorted(turns)[:LISTED_MAX]))
+
+
+def _shortened(lines: Sequence[str]) -> tuple[str, ...]:
+    """Keep a report small, and replace what is no UTF-8, such as the bytes of a file's name."""
+    return tuple(line[:_WARNING_CHARS_MAX].encode(errors="replace").decode() for line in lines[:LISTED_MAX])
+
+
+def decode_report(data: bytes) -> Report:
+    """Read the report of another member: its fields as a JSON array, to which later versions may append.
+
+    Raises ValueError.
+    """
+    if len(data) > _REPORT_BYTES_MAX:
+        raise ValueError(_UNREADABLE)
+    try:
+        values = json.loads(data)
+        *simple, members, absent, integrations, files, unshared = _row(
+            values, str, int, bool, bool, int, list, list, list, list, list
+        )
+        version, config_hash, reload_failed, is_settled, peer_wait_ms = simple
+        appended: list[Any] = [
+            *map(_appended_texts, values[_FIRST_FIELDS : _FIRST_FIELDS + _APPENDED_FIELDS])
+        ]
+        appended += map(
+            _appended_rows, values[_FIRST_FIELDS + _APPENDED_FIELDS :], _ROW_READERS, strict=False
+        )
+        return Report(
+            version,
+            config_hash,
+            reload_failed,
+            is_settled,
+            peer_wait_ms,
+            tuple(_row(members, *[str] * len(members))),
+            tuple(AbsentPeer(*_row(row, str, str, int, bool, bool)) for row in absent[:LISTED_MAX]),
+            tuple(map(_failing_integration, integrations[:LISTED_MAX])),
+            tuple(_row(files, *[str] * len(files))),
+            tuple((name, why) for name, why in (_row(row, str, str) for row in unshared)),
+            *appended,
+        )
+    except ValueError, RecursionError:
+        raise ValueError(_UNREADABLE) from None
+
+
+_REPORT: Final = Question(
+    KIND,
+    3.0,
+    NOTHING,
+    Form(lambda report: json.dumps(astuple(report)).encode(), decode_report),
+    Topic.HEALTH,
+)
+
+
+def _failing_integration(values: object) -> FailingIntegration:
+    try:
+        return FailingIntegration(*_row(values, str, str, str, int, str))
+    except ValueError:
+        return FailingIntegration(*_row(values, str, str, str))
+
+
+def _stranded(receiver: str, kind: str, group_keys: Sequence[str], incidents: int) -> Stranded:
+    return Stranded(receiver, kind, _appended_texts(list(group_keys[:_NAMED_GROUPS_MAX])), incidents)
+
+
+def _text(value: object) -> str:
+    return _shortened(_row([value], str))[0]
+
+
+_ROW_READERS: Final[Sequence[Callable[[object], object]]] = (
+    lambda row: Flood(*_row(row, str, str, str, int)),
+    lambda row: _stranded(*_row(row, str, str, list, int)),
+    lambda row: Duplication(*_row(row, str, str, int)),
+    _text,
+    _text,
+)
+"""These read a row of each list at the end of a report."""
+
+
+def _appended_rows(rows: object, read: Callable[[object], object]) -> tuple[object, ...]:
+    """Read one of the lists of rows. As with the other appended fields, nonsense does not spoil the report."""
+    if not isinstance(rows, list):
+        return ()
+    try:
+        return tuple(map(read, rows[:LISTED_MAX]))
+    except ValueError:
+        return ()
+
+
+def _appended_texts(texts: object) -> tuple[str, ...]:
+    """Read one of the appended fields. One that cannot be read does not spoil the report."""
+    if not isinstance(texts, list):
+        return ()
+    try:
+        return _shortened(_row(texts, *[str] * len(texts)))
+    except ValueError:
+        return ()
+
+
+def _row(values: object, *kinds: type) -> list[Any]:
+    """Return the first values of a JSON array if they have these types. Raises ValueError."""
+    if not isinstance(values, list) or list(map(type, values[: len(kinds)])) != list(kinds):
+        raise ValueError("unexpected types")
+    row = values[: len(kinds)]
+    for value in row:
+        if isinstance(value, str):
+            value.encode()  # JSON can spell half a surrogate pair, which no response could contain.
+        elif isinstance(value, int) and not 0 <= value < 1 << 53:
+            raise ValueError("a number is out of range")
+    return row

@@ -1,0 +1,80 @@
+"""While a real Alertmanager is a member, the web UI and the tool offer a silence in place of an acknowledgement."""
+
+from __future__ import annotations
+
+import re
+import shlex
+
+import pytest
+from playwright.sync_api import Page, expect
+
+from amfast.programs.tool.__main__ import main
+from tests.e2e.cluster import Cluster
+from tests.e2e.node import Node
+from tests.support.programs import Programs, alertmanager_command
+
+from .conftest import Visitor
+
+CONFIG = """
+route: {receiver: db, group_by: [alertname, instance], group_wait: 1h}
+receivers: [{name: db, webhook_configs: [{url: "http://pager.invalid/"}]}]
+"""
+REASON = re.compile(r"the Alertmanager at 127\.0\.0\.1:\d+ is a member")
+
+
+@pytest.fixture
+def node(programs: Programs) -> Node:
+    alertmanager_command("go")  # This skips the test before anything runs.
+    cluster = Cluster(programs, ("amfast", "go"), CONFIG)
+    cluster.start()
+    return cluster[0]
+
+
+def fire(node: Node, hosts: int) -> None:
+    node.api.post_alerts(
+        *({"labels": {"alertname": "HostDown", "instance": f"db {n}"}} for n in range(hosts))
+    )
+
+
+def acknowledge(node: Node, page: Page, visitor: Visitor) -> None:
+    page.goto(node.api.base_url)
+    page.get_by_role("button", name="Acknowledge").click()
+    page.get_by_label("Your name").fill("ada")
+    page.keyboard.press("Enter")
+    expect(page.get_by_role("dialog")).to_contain_text(REASON)
+    assert node.api.silences() == {}
+    assert "status of 400" in visitor.errors.pop()
+
+
+def assert_all_are_silenced(node: Node) -> None:
+    (silence,) = node.api.silences().values()
+    assert not silence.get("annotations")
+    assert {alert["status"]["state"] for alert in node.api.alerts()} == {"suppressed"}
+
+
+def test_a_group_leads_to_the_form_for_its_silence(node: Node, page: Page, visitor: Visitor) -> None:
+    fire(node, 1)
+    acknowledge(node, page, visitor)
+    page.get_by_role("dialog").get_by_role("button", name="Silence…").click()
+    expect(page).to_have_url(re.compile(r"#/silences/new\?filter=.*HostDown.*db"))
+    expect(page.get_by_label("Why")).to_be_visible()
+
+
+def test_a_fold_is_silenced_with_one_more_tap(node: Node, page: Page, visitor: Visitor) -> None:
+    fire(node, 12)
+    acknowledge(node, page, visitor)
+    page.get_by_role("button", name="Silence for 1 h").click()
+    expect(page.locator("#notices")).to_contain_text("Silenced until")
+    assert_all_are_silenced(node)
+
+
+def test_the_tool_prints_a_command_that_silences_the_alerts(
+    node: Node, capsys: pytest.CaptureFixture[str]
+) -> None:
+    fire(node, 1)
+    url = f"--alertmanager.url={node.api.base_url}"
+    assert main([url, "ack", "HostDown", 'instance="db 0"', "--author=ada"]) == 1
+    reason, offer = capsys.readouterr().err.strip().splitlines()
+    assert REASON.search(reason)
+    assert main([url, *shlex.split(offer)[1:], "--author=ada"]) == 0
+    assert_all_are_silenced(node)

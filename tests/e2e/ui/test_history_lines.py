@@ -1,0 +1,111 @@
+"""What several nodes have recorded, or one has recorded twice, is one line of the history."""
+
+from __future__ import annotations
+
+import json
+import re
+from typing import Any
+
+import pytest
+from playwright.sync_api import Page, expect
+
+from amfast.programs.tool.__main__ import main
+from tests.e2e.api import alert, call
+from tests.support.sink import Answer
+from tests.support.waiting import eventually
+
+from .installation import Installation
+
+NODES = re.compile(" · am-0, am-1, am-2")
+
+
+def recorded(installation: Installation, event: str) -> list[Any]:
+    return json.loads(call("GET", f"{installation.url}/api/v2/history?event={event}")[1])["entries"]
+
+
+@pytest.fixture(scope="module")
+def incident(installation: Installation) -> Installation:
+    """All nodes have failed to notify an alert and were reloaded, and ada has acknowledged the alert."""
+    installation.sink.plan(*[Answer(503)] * 1000)
+    installation.post_alert(alert("refused"))
+    eventually(lambda: len({entry["node"] for entry in recorded(installation, "failed")}) == 3, "all fail")
+    for node in installation:
+        node.api.reload()
+    assert main([f"--alertmanager.url={installation.url}", "ack", "case=refused", "--author=ada"]) == 0
+    eventually(lambda: recorded(installation, "silenced"), "a flush finds the acknowledgement")
+    return installation
+
+
+@pytest.mark.parametrize(
+    ("view", "lines"),
+    [("group?receiver=people&filter=case%3Drefused", ".history li"), ("history", ".entries li")],
+)
+def test_a_failure_and_an_acknowledgement_are_shown_once_with_their_nodes(
+    incident: Installation, page: Page, view: str, lines: str
+) -> None:
+    page.goto(f"{incident.url}/#/{view}")
+    expect(page.locator(lines, has_text="alert fired")).to_be_visible()
+    (failure,) = page.locator(lines, has_text="status code 503").all()
+    expect(failure).to_contain_text(NODES)
+    (acknowledgement,) = page.locator(lines, has_text="ada").all()
+    expect(acknowledgement).to_contain_text(re.compile("1 alert acknowledged by ada, until .* · am-1"))
+
+
+def test_a_reload_of_all_nodes_is_shown_once(incident: Installation, page: Page) -> None:
+    page.goto(f"{incident.url}/#/history")
+    expect(page.locator(".entries li", has_text="configuration was loaded")).to_contain_text([NODES])
+
+
+def test_a_terminal_gets_each_line_once_and_a_pipe_gets_all_entries(
+    incident: Installation, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def lines(word: str, *, is_terminal: bool) -> list[str]:
+        monkeypatch.setattr("sys.stdout.isatty", lambda: is_terminal)
+        main([f"--alertmanager.url={incident.url}", "history"])
+        return [line for line in capsys.readouterr().out.splitlines() if word in line]
+
+    for word in ("tries again", "reloaded"):
+        assert lines(word, is_terminal=True)[-1].endswith("[am-0, am-1, am-2]")
+        assert lines(word, is_terminal=False)[-1].endswith(("[am-0]", "[am-1]", "[am-2]"))
+    assert len(lines("by ada", is_terminal=True)) == 1
+    assert len(lines("by ada", is_terminal=False)) == 2
+
+
+def test_the_failure_of_a_fallback_is_marked_as_that(incident: Installation, page: Page) -> None:
+    failed = recorded(incident, "failed")[0] | {"fallbackFor": "pager"}
+    page.route("**/history?*", lambda route: route.fulfill(json={"entries": [failed], "next": None}))
+    page.goto(f"{incident.url}/#/history")
+    assert "could not be notified as the fallback of pager: " in page.locator(".entries li").inner_text()
+
+
+def failure(node: str, minute: int, **fields: object) -> dict[str, object]:
+    return entry("failed", minute, node=node, error="503", attempts=2) | fields
+
+
+def entry(event: str, minute: int, receiver: str = "pager", **fields: object) -> dict[str, object]:
+    group = {"id": "1", "receiver": {"name": receiver}}
+    at = f"2027-01-15T08:{minute:02}:00Z"
+    return {"event": event, "at": at, "group": group, "alerts": [{"fingerprint": "a"}], "total": 1} | fields
+
+
+@pytest.mark.parametrize(
+    ("between", "attempts"),
+    [
+        (entry("notified", 5, "chat"), [8, 1]),
+        (entry("notified", 5), [4, 1, 4]),
+        (entry("fired", 5), [4, 1, 4]),
+        (entry("fired", 5, alerts=[{"fingerprint": "b"}]), [8, 1]),
+        (failure("a", 5, error="400"), [8, 2]),
+        (failure("a", 5, group={"id": "1", "receiver": {"name": "sms"}}), [8, 2]),
+    ],
+    ids=["another receiver", "a success", "a new firing", "another alert", "another error", "a fallback"],
+)
+def test_only_a_success_or_a_new_firing_divides_the_attempts_that_failed_alike(
+    installation: Installation, page: Page, between: dict[str, object], attempts: list[int]
+) -> None:
+    page.goto(installation.url)
+    counted = page.evaluate(
+        "async (entries) => (await import('./page/history/runs.js')).runs(entries).map((run) => run.attempts)",
+        [failure("a", 9), failure("b", 8), between, failure("a", 2), failure("b", 1)],
+    )
+    assert counted == attempts

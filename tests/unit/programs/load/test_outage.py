@@ -1,0 +1,183 @@
+"""What ``amfast-load outage`` expects of a target, what it leaves to it, and how it searches."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from amfast.programs.load.__main__ import main
+from amfast.programs.load.outage.alerts import OutageAlerts, group_of
+from amfast.programs.load.outage.flags import parse_outage
+from amfast.programs.load.outage.ledger import ChangeTimes, Ledger
+from amfast.programs.load.outage.report import markdown
+from amfast.programs.load.outage.result import OutageResult
+from amfast.programs.load.outage.scenario import GROUP_BY, OutageScenario
+from amfast.programs.load.outage.search import next_size
+
+ALERTS = OutageAlerts("abc")
+PLAIN, SILENCED, SOURCE, TARGET = 1, 97, 0, 899
+"""The source is silenced too, so that it needs no notification of its own."""
+
+
+def outage(begins: dict[int, float], ends: dict[int, float], allow_copies: bool = False) -> Ledger:
+    def send(changes: ChangeTimes, times: dict[int, float]) -> None:
+        for number, at_s in times.items():
+            changes.sent(range(number, number + 1), at_s)
+            changes.answered(range(number, number + 1), at_s)
+
+    ledger = Ledger(OutageScenario(alerts=2000, allow_copies=allow_copies), ALERTS, 3, 0)
+    send(ledger.begins, begins)
+    send(ledger.ends, ends)
+    return ledger
+
+
+def message(status: str, *numbers: int, alerts: OutageAlerts = ALERTS) -> bytes:
+    group = {name: alerts.labels(numbers[0])[name] for name in GROUP_BY}
+    listed = [json.loads(alerts.json(number, "", "")) | {"status": status} for number in numbers]
+    return json.dumps({"status": status, "groupLabels": group, "alerts": listed}).encode()
+
+
+BOTH = {TARGET: 0, SOURCE: 0}
+CASES = {
+    "in time": ({PLAIN: 0}, {PLAIN: 120}, [20], [160], ""),
+    "never notified": ({PLAIN: 0}, {PLAIN: 120}, [], [], "missing"),
+    "never resolved": ({PLAIN: 0}, {PLAIN: 120}, [10], [], "missing"),
+    "late at first": ({PLAIN: 0}, {}, [21], [], "late"),
+    "resolved late": ({PLAIN: 0}, {PLAIN: 120}, [10], [161], "late"),
+    "may have missed the first flush": ({PLAIN: 9.5}, {}, [41], [], ""),
+    "ended before it was due": ({PLAIN: 90}, {PLAIN: 120}, [], [], ""),
+    "a follower's copy": ({PLAIN: 0}, {}, [10, 40], [], "copied"),
+    "resolved while it fires": ({PLAIN: 0}, {}, [10], [40], "wrong"),
+    "a follower's old view": ({PLAIN: 90}, {PLAIN: 101}, [130], [135], ""),
+    "firing long after its end": ({PLAIN: 90}, {PLAIN: 101}, [150], [], "wrong"),
+    "silenced and quiet": ({SILENCED: 0}, {SILENCED: 120}, [], [], ""),
+    "silenced and notified": ({SILENCED: 0}, {}, [10], [], "wrong"),
+    "inhibited and quiet": (BOTH, {TARGET: 125, SOURCE: 120}, [], [], ""),
+    "inhibited and notified": (BOTH, {}, [10], [], "wrong"),
+    "resolved while inhibited": (BOTH, {TARGET: 60}, [], [70], "wrong"),
+    "resolved with its source": (BOTH, {TARGET: 120, SOURCE: 120}, [], [130], ""),
+    "won the race with its source": ({TARGET: 0, SOURCE: 9.5}, {TARGET: 60}, [10], [], ""),
+    "lost the race with its source": ({TARGET: 0, SOURCE: 11}, {}, [], [], ""),
+    "due before its source came": ({TARGET: 0, SOURCE: 60}, {}, [], [], "missing"),
+    "inhibited after it was notified": ({TARGET: 0, SOURCE: 60}, {TARGET: 120}, [10], [], ""),
+    "freed and notified": (BOTH, {SOURCE: 60}, [100], [], ""),
+    "freed and forgotten": (BOTH, {SOURCE: 60}, [], [], "missing"),
+}
+
+
+@pytest.mark.parametrize(("begins", "ends", "firing", "resolved", "fault"), CASES.values(), ids=CASES)
+def test_only_what_no_correct_node_would_do_is_a_fault(begins, ends, firing, resolved, fault):
+    ledger = outage(begins, ends)
+    for status, times in (("firing", firing), ("resolved", resolved)):
+        for at_s in times:
+            ledger.read(message(status, next(iter(begins))), at_s)
+    assert ledger.verdict(300).faults.counts == ({fault: 1} if fault else {})
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        b"[]",
+        b"\xff",
+        message("firing", 1, 4),
+        message("firing", 1, 1),
+        message("firing", 5000),
+        message("firing", 1).replace(b"api-1", b"api-2"),
+        message("firing", 1).replace(b"is not ready", b"is ready"),
+        message("firing", 1).replace(b"firing", b"resolved", 1),
+    ],
+    ids=[
+        "no object",
+        "no text",
+        "two groups",
+        "twice",
+        "unknown",
+        "other label",
+        "other annotation",
+        "other status",
+    ],
+)
+def test_a_garbled_notification_is_wrong(body):
+    ledger = outage({1: 0, 4: 0}, {})
+    ledger.read(body, 10)
+    assert ledger.faults.counts == {"wrong": 1}
+
+
+@pytest.mark.parametrize(("other_begins_s", "wrong"), [(0, 1), (65, 0)])
+def test_a_group_is_not_resolved_while_a_notified_alert_of_it_fires(other_begins_s, wrong):
+    first, other = 3, 3 + 899 * 2
+    ledger = outage({first: 0, other: other_begins_s}, {first: 60})
+    ledger.read(message("firing", first, other), other_begins_s + 10)
+    ledger.read(message("resolved", first), 80)
+    assert ledger.faults.counts["wrong"] == wrong
+
+
+def test_notifications_of_another_run_are_no_fault_and_no_pass():
+    ledger = outage({PLAIN: 0}, {})
+    ledger.read(message("firing", PLAIN, alerts=OutageAlerts("def")), 10)
+    result = OutageResult(1, 3, ledger.verdict(15), False, [], [], {}, 0, 0, [])
+    assert result.failures == ["the notifications were not seen"]
+
+
+def test_a_trial_gives_no_more_time_to_an_alert_that_was_taken_late():
+    assert outage({PLAIN: 15}, {}).verdict(20, all_due_s=20).faults.counts == {"missing": 1}
+
+
+def test_copies_that_are_allowed_are_counted_and_excuse_nothing_else():
+    ledger = outage({PLAIN: 0}, {PLAIN: 120}, allow_copies=True)
+    for at_s in (10, 25):
+        ledger.read(message("firing", PLAIN), at_s)
+    faults = ledger.verdict(300).faults
+    assert (faults.counts["copied"], faults.failures) == (1, ["1 missing"])
+
+
+def test_a_search_that_counts_copies_passes_with_them_and_lists_them_where_they_are_known():
+    settings = parse_outage(["--search", "--count-copies"])
+    trials = []
+    for begins in ({PLAIN: 0}, {PLAIN: 0, PLAIN + 1: 0}):
+        ledger = outage(begins, {}, settings.scenario.allow_copies)
+        for at_s in (10, 25):
+            ledger.read(message("firing", PLAIN), at_s)
+        trials.append(OutageResult(len(begins), 3, ledger.verdict(60), False, [], [], {}, 0, 0, []))
+    assert markdown(settings, {"it": trials}).splitlines()[-2:] == [
+        "| it | 1 | 2 | 1 | passed. |",
+        "| it | 2 | 2 | unknown | not passed: 1 missing. |",
+    ]
+
+
+def test_the_usual_outage_has_1798_groups():
+    assert len(set(map(group_of, range(OutageScenario().alerts)))) == 1798
+
+
+@pytest.mark.parametrize("capacity", [0, 10, 11, 2000, 30_000, 250_000, 1_000_000])
+def test_the_search_ends_within_a_quarter_of_the_capacity(capacity):
+    passed, failed, tried = None, None, set()
+    while size := next_size(passed, failed, 30_000, 1_000_000):
+        assert size not in tried
+        tried.add(size)
+        passed, failed = (size, failed) if size <= capacity else (passed, size)
+    assert capacity / 1.25 <= (passed or 0) <= capacity
+
+
+@pytest.mark.parametrize(
+    ("flags", "text"),
+    [
+        ("--phase=5s", "--phase must be from 40s"),
+        ("--nodes=2", "--nodes needs --program"),
+        ("--count-copies", "--count-copies needs --search"),
+        ("--max-alerts=20", "--max-alerts needs --search"),
+        ("--program=a --target=127.0.0.1:1", "leave out --target"),
+        ("--program=", "is empty"),
+        ("--program=a --program=b --name=c", "a --name of its own"),
+        ("--receiver=0.0.0.0:9099", "add --receiver-url"),
+    ],
+)
+def test_flags_that_cannot_work_are_refused(flags, text, capsys):
+    assert main(["outage", "--print-config", *flags.split()]) == 2
+    assert text in capsys.readouterr().err
+
+
+def test_a_missing_program_is_named_before_another_is_run(capsys):
+    assert main(["outage", "--program=false", "--program=./nothing"]) == 2
+    assert "cannot start './nothing'" in capsys.readouterr().err

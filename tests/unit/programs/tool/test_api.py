@@ -1,0 +1,427 @@
+"""How ``amfast-tool`` asks a node: what it says when that fails, and what files and the environment change."""
+
+from __future__ import annotations
+
+import json
+import ssl
+import subprocess
+import sys
+import threading
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
+
+import pytest
+
+from amfast.programs.tool.__main__ import main
+from tests.support.certificates import Authority
+from tests.support.waiting import PATIENCE_S
+
+Answer = tuple[int, dict[str, str], bytes]
+Say = Callable[[BaseHTTPRequestHandler], Answer]
+
+
+@contextmanager
+def serving(say: Say, context: ssl.SSLContext | None = None) -> Iterator[str]:
+    """A server on loopback; gives its host and port."""
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            status, headers, body = say(self)
+            self.send_response(status)
+            for name, value in {"Content-Length": str(len(body)), **headers}.items():
+                self.send_header(name, value)
+            self.end_headers()
+            self.wfile.write(body)
+
+        do_POST = do_CONNECT = do_GET  # noqa: N815 - as the library wants it
+
+        def log_message(self, *_args: object) -> None:
+            """Log nothing."""
+
+    server = HTTPServer(("127.0.0.1", 0), Handler)
+    if context is not None:
+        server.socket = context.wrap_socket(server.socket, server_side=True)
+    thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.02})
+    thread.start()
+    try:
+        yield f"127.0.0.1:{server.server_port}"
+    finally:
+        server.shutdown()
+        server.server_close()
+        thread.join()
+
+
+def ok(value: object) -> Answer:
+    return 200, {}, json.dumps(value).encode()
+
+
+class Seen(list[dict[str, str]]):
+    """Remembers each request, and answers with no alerts."""
+
+    def __call__(self, request: BaseHTTPRequestHandler) -> Answer:
+        self.append(
+            {name.lower(): value for name, value in request.headers.items()} | {"line": request.requestline}
+        )
+        return ok([])
+
+
+Run = Callable[..., tuple[int, str, str]]
+
+
+@pytest.fixture
+def run(capsysbinary: pytest.CaptureFixture[bytes], monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Run:
+    """The tool where nobody has set anything up."""
+    for name in ("http_proxy", "https_proxy", "no_proxy"):
+        monkeypatch.delenv(name, raising=False)
+        monkeypatch.delenv(name.upper(), raising=False)
+    monkeypatch.setattr(
+        "amfast.programs.tool.defaults.FILES", ("$HOME/.config/amtool/config.yml", f"{tmp_path}/etc.yml")
+    )
+    monkeypatch.setenv("HOME", str(tmp_path))
+
+    def run(*argv: str) -> tuple[int, str, str]:
+        status = main(argv)
+        output, error = capsysbinary.readouterr()
+        return status, output.decode(), error.decode()
+
+    return run
+
+
+def at(place: str, *words: str) -> Sequence[str]:
+    return f"--alertmanager.url=http://{place}", "--no-version-check", "alert", *words
+
+
+def test_name_and_password_of_the_url_are_sent(run: Run) -> None:
+    seen = Seen()
+    with serving(seen) as place:
+        assert run(*at(f"me:se%20cret@{place}"))[0] == 0
+    assert seen[0]["authorization"] == "Basic bWU6c2UgY3JldA=="
+
+
+def test_requests_are_printed_on_demand_without_the_password(run: Run) -> None:
+    with serving(Seen()) as place:
+        _, output, error = run("--verbose", *at(f"me:secret@{place}", "High"))
+    assert output.startswith("Alertname ")
+    assert error == (
+        f"GET http://{place}/api/v2/alerts?active=true&inhibited=false&silenced=false&unprocessed=false&acknowledged=true"
+        "&filter=alertname%3D%22High%22: 200 OK, 2 bytes\n"
+    )
+
+
+@pytest.mark.parametrize(("is_terminal", "shown"), [(True, "a\\u001b[31mb\tc"), (False, "a\x1b[31mb\tc")])
+def test_what_alerts_say_does_not_steer_a_terminal(
+    run: Run, monkeypatch: pytest.MonkeyPatch, is_terminal: bool, shown: str
+) -> None:
+    monkeypatch.setattr(sys.stdout, "isatty", lambda: is_terminal, raising=False)
+    status = {"config": {"original": "a\x1b[31mb\tc"}}
+    with serving(lambda _: ok(status)) as place:
+        assert run(*at(place)[:2], "config")[1] == f"{shown}\n"
+
+
+def test_many_silences_are_sent_once_each(run: Run, tmp_path: Path) -> None:
+    file = tmp_path / "silences.json"
+    file.write_text(json.dumps([{"comment": str(number), "status": {}} for number in range(50)]))
+    posted = []
+
+    def say(request: BaseHTTPRequestHandler) -> Answer:
+        posted.append(json.loads(request.rfile.read(int(request.headers["Content-Length"]))))
+        return ok({"silenceID": posted[-1]["comment"]})
+
+    with serving(say) as place:
+        status, output, _ = run(*at(place)[:2], "silence", "import", str(file))
+    assert status == 0
+    assert sorted(output.split(), key=int) == [str(number) for number in range(50)]
+    assert sorted(int(one["comment"]) for one in posted) == [*range(50)]
+    assert {name for one in posted for name in one} == {"comment"}
+
+
+def test_the_name_of_the_program_is_that_under_which_it_was_called(
+    run: Run, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(sys, "argv", ["/usr/bin/amtool"])
+    assert run("alert")[2].startswith("amtool: error: required flag --alertmanager.url not provided")
+    assert run("--version")[1].startswith("amtool, version 0.35.0+amfast.")
+
+
+def test_a_scheme_may_be_left_out_and_a_path_is_kept(run: Run) -> None:
+    seen = Seen()
+    with serving(seen) as place:
+        assert run(f"--alertmanager.url={place}/am/", "--no-version-check", "alert")[0] == 0
+    assert seen[0]["line"].startswith("GET /am/api/v2/alerts?")
+
+
+def test_a_file_says_how_to_talk_to_the_node(run: Run, tmp_path: Path) -> None:
+    (tmp_path / "password").write_text("secret\n")
+    file = tmp_path / "http.yml"
+    file.write_text(
+        "basic_auth: {username: me, password_file: password}\nhttp_headers: {X-Scope: {values: [a, b]}}\n"
+    )
+    seen = Seen()
+    with serving(seen) as place:
+        assert run(f"--http.config.file={file}", *at(place))[0] == 0
+        status, _, error = run(f"--http.config.file={file}", *at(f"you@{place}"))
+    assert seen[0]["authorization"] == "Basic bWU6c2VjcmV0"
+    assert seen[0]["x-scope"] == "b"
+    assert (status, error) == (
+        1,
+        "amfast-tool: error: basic authentication and http.config.file are mutually exclusive\n\n",
+    )
+
+
+def test_a_wrong_file_is_refused_with_the_place(run: Run, tmp_path: Path) -> None:
+    file = tmp_path / "http.yml"
+    file.write_text("basic_aut: {}\n")
+    status, _, error = run(f"--http.config.file={file}", *at("127.0.0.1:1"))
+    assert status == 1
+    assert f"{file}:1:1: " in error
+
+
+def test_a_node_with_a_certificate_of_its_own_is_trusted_if_the_file_says_so(
+    run: Run, tmp_path: Path
+) -> None:
+    authority = Authority(tmp_path)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(*authority.sign("node"))
+    file = tmp_path / "http.yml"
+    file.write_text("tls_config: {ca_file: authority.pem}\n")
+    with serving(Seen(), context) as place:
+        url = f"--alertmanager.url=https://{place}"
+        assert run(f"--http.config.file={file}", url, "--no-version-check", "alert")[0] == 0
+        status, _, error = run(url, "--no-version-check", "alert")
+    assert status == 1
+    assert "the certificate is not trusted" in error
+
+
+def test_a_token_is_fetched_once(run: Run, tmp_path: Path) -> None:
+    tokens, seen = [], Seen()
+
+    def token(request: BaseHTTPRequestHandler) -> Answer:
+        tokens.append(request.path)
+        return ok({"access_token": "abc", "token_type": "bearer"})
+
+    file = tmp_path / "http.yml"
+    with serving(seen) as place, serving(token) as token_place:
+        file.write_text(
+            f"oauth2: {{client_id: me, client_secret: secret, token_url: 'http://{token_place}/token'}}\n"
+        )
+        words = (f"--http.config.file={file}", f"--alertmanager.url=http://{place}", "alert")
+        assert run(*words)[0] == 0
+    assert [one["authorization"] for one in seen] == ["Bearer abc"] * 2  # the first for the version
+    assert tokens == ["/token"]
+
+
+def test_redirects_are_followed_and_strangers_get_no_password(run: Run) -> None:
+    seen = Seen()
+    with serving(seen) as target:
+        port = target.rpartition(":")[2]
+
+        def elsewhere(request: BaseHTTPRequestHandler) -> Answer:
+            return 307, {"Location": f"http://localhost:{port}{request.path}"}, b""
+
+        with serving(elsewhere) as place:
+            assert run(*at(f"me:secret@{place}"))[0] == 0
+    assert "authorization" not in seen[0]
+    assert seen[0]["line"].startswith("GET /api/v2/alerts?active=true")
+
+
+def test_a_server_that_redirects_for_ever_is_left(run: Run) -> None:
+    with serving(lambda request: (302, {"Location": request.path}, b"")) as place:
+        assert run(*at(place))[2].endswith(f"http://{place} redirected 10 times\n\n")
+
+
+def test_a_proxy_of_the_environment_is_used_but_not_to_this_machine(
+    run: Run, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    seen, direct = Seen(), Seen()
+    with serving(seen) as proxy, serving(direct) as place:
+        monkeypatch.setenv("HTTP_PROXY", f"http://me:secret@{proxy}")
+        assert run(*at("am.invalid:9093"))[0] == 0
+        assert run(*at(place))[0] == 0
+    assert [one["line"].partition("?")[0] for one in seen] == ["GET http://am.invalid:9093/api/v2/alerts"]
+    assert seen[0]["proxy-authorization"] == "Basic bWU6c2VjcmV0"
+    assert len(direct) == 1
+
+
+def test_a_proxy_is_asked_for_a_way_to_tls(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+    lines = []
+
+    def refuse(request: BaseHTTPRequestHandler) -> Answer:
+        lines.append(request.requestline)
+        return 403, {}, b""
+
+    with serving(refuse) as proxy:
+        monkeypatch.setenv("https_proxy", proxy)
+        status, _, error = run("--alertmanager.url=https://am.invalid", "--no-version-check", "alert")
+    assert status == 1
+    assert "403" in error
+    assert lines[0].startswith("CONNECT am.invalid:443 HTTP/")
+
+
+WRONG: list[tuple[Say, str]] = [
+    (lambda _: (400, {}, b'"no such matcher"'), "no such matcher"),
+    (lambda _: (422, {}, b'{"code": 601, "message": "a is wrong"}'), "a is wrong"),
+    (lambda _: (502, {}, b"<html>"), "GET /alerts: 502 Bad Gateway"),
+    (
+        lambda _: (200, {}, b"<html>"),
+        "http://{place} does not answer as Alertmanager does: check port and path",
+    ),
+    (
+        lambda _: (200, {}, b"[" * 100_000),
+        "http://{place} does not answer as Alertmanager does: check port and path",
+    ),
+    (
+        lambda _: (200, {}, b'[{"labels": 1}]'),
+        "the node does not answer as Alertmanager does (KeyError('startsAt'))",
+    ),
+    (lambda _: (200, {"Content-Length": "9"}, b"[]"), "cannot talk to http://{place}: the answer breaks off"),
+]
+
+
+@pytest.mark.parametrize(("say", "error"), WRONG)
+def test_what_goes_wrong_is_said_in_one_line(run: Run, say: Say, error: str) -> None:
+    with serving(say) as place:
+        assert run(*at(place)) == (1, "", f"amfast-tool: error: {error.format(place=place)}\n\n")
+
+
+def test_where_nobody_listens_is_said_with_the_address(run: Run) -> None:
+    with serving(Seen()) as place:
+        pass
+    assert run(*at(place))[2] == f"amfast-tool: error: cannot talk to http://{place}: Connection refused\n\n"
+
+
+def test_a_node_that_does_not_answer_is_left_in_time(run: Run) -> None:
+    ended = threading.Event()
+
+    def wait(_request: BaseHTTPRequestHandler) -> Answer:
+        ended.wait(PATIENCE_S)
+        return ok([])
+
+    with serving(wait) as place:
+        status, _, error = run("--timeout=50ms", *at(place))
+        ended.set()
+    assert (status, error) == (1, f"amfast-tool: error: http://{place} did not answer within 0.05 s\n\n")
+
+
+@pytest.mark.parametrize(
+    ("url", "error"),
+    [
+        ("ftp://x", "the URL of the node must begin with http:// or https://, not ftp://"),
+        ("http://x:y", "the URL of the node is malformed: Port could not be cast to integer value as 'y'"),
+    ],
+)
+def test_a_wrong_url_is_refused(run: Run, url: str, error: str) -> None:
+    assert run(f"--alertmanager.url={url}", "alert")[2] == f"amfast-tool: error: {error}\n\n"
+
+
+@pytest.mark.parametrize(
+    ("version", "warning"),
+    [
+        ("0.34.7+amfast.1", ""),
+        ("0.35.1", ""),
+        ("", ""),
+        (
+            "0.25.0",
+            "Warning: amfast-tool version (0.35.0) and alertmanager version (0.25.0) are different.\n",
+        ),
+    ],
+)
+def test_another_version_is_warned_of(run: Run, version: str, warning: str) -> None:
+    def say(request: BaseHTTPRequestHandler) -> Answer:
+        return ok({"versionInfo": {"version": version}} if request.path == "/api/v2/status" else [])
+
+    with serving(say) as place:
+        status, _, error = run(f"--alertmanager.url=http://{place}", "alert")
+    assert (status, error) == (0, warning)
+
+
+def test_files_say_what_the_command_line_does_not(run: Run, tmp_path: Path) -> None:
+    own = tmp_path / ".config" / "amtool" / "config.yml"
+    own.parent.mkdir(parents=True)
+    posted = []
+
+    def say(request: BaseHTTPRequestHandler) -> Answer:
+        posted.append(json.loads(request.rfile.read(int(request.headers["Content-Length"]))))
+        return ok({"silenceID": "x"})
+
+    with serving(say) as place:
+        own.write_text("author: me\nversion-check: false\ncomment_required: false\nnothing: 1\n")
+        (tmp_path / "etc.yml").write_text(f"author: you\ncomment: why\nalertmanager.url: http://{place}\n")
+        assert run("silence", "add", "a=b")[:2] == (0, "x\n")
+        assert run("silence", "add", "a=b", "--author=she", "--comment=")[:2] == (0, "x\n")
+    assert [(silence["createdBy"], silence["comment"]) for silence in posted] == [("me", "why"), ("she", "")]
+
+
+@pytest.mark.parametrize(
+    ("text", "error"),
+    [
+        ("- a\n", "could not load config file: {file}: write one line for each flag, as name: value"),
+        ("a: {b: c}\n", "could not load config file: {file}: write one line for each flag, as name: value"),
+        (
+            "output: yaml\n",
+            "output of the configuration file: enum value must be one of simple,extended,json, got 'yaml'",
+        ),
+        (
+            "verbose: maybe\n",
+            'verbose of the configuration file: strconv.ParseBool: parsing "maybe": invalid syntax',
+        ),
+    ],
+)
+def test_a_wrong_file_of_flags_is_named(run: Run, tmp_path: Path, text: str, error: str) -> None:
+    file = tmp_path / "etc.yml"
+    file.write_text(text)
+    assert run("alert")[2] == f"amfast-tool: error: {error.format(file=file)}\n\n"
+    assert run("alert", "--help")[0] == 0
+
+
+def test_a_misspelt_expression_is_no_alertname(run: Run) -> None:
+    """Amtool adds a silence for an alert of that name, which nobody has."""
+    with serving(Seen()) as place:
+        status, _, error = run(*at(place)[:2], "silence", "add", "alertname=~High(", "--comment=why")
+    assert status == 1
+    assert "error parsing regexp: missing closing ): " in error
+
+
+LOADED = """
+import sys
+from amfast.programs.tool.__main__ import main
+
+main()
+print(sys.modules.keys() & {*sys.argv[-1].split(",")})
+"""
+
+
+@pytest.mark.usefixtures("run")
+def test_a_call_loads_no_more_than_it_needs() -> None:
+    heavy = "amfast.config,amfast.daemon,amfast.template,yaml"
+    with serving(Seen()) as place:
+        command = [sys.executable, "-c", LOADED, *at(place), heavy]
+        done = subprocess.run(command, capture_output=True, text=True, check=True)
+    assert done.stdout.splitlines()[-1] == "set()"
+
+
+@pytest.mark.parametrize(
+    ("command", "code", "text", "said"),
+    [
+        ("ack Down", "unknownPath", "other words", "this node has no acknowledgements"),
+        ("ack Down", "onlyMuted", "an active alert was not found", "an active alert was not found"),
+        ("silence skip x", "unknownSeries", "other words", "cannot skip x: other words"),
+        ("ack Down", "", "path /api/v2/acknowledgements was not found", "this node has no acknowledgements"),
+        ("silence skip x", "", "path /api/v2/series/skip was not found", "this node cannot skip"),
+        ("silence skip x", "", "no series has this ID", "cannot skip x: no series"),
+    ],
+)
+def test_the_wording_of_an_error_counts_only_if_the_node_gives_no_code(
+    run: Run, command: str, code: str, text: str, said: str
+) -> None:
+    refusal = 404, {"Amfast-Error": code} if code else {}, json.dumps(text).encode()
+
+    def say(request: BaseHTTPRequestHandler) -> Answer:
+        request.rfile.read(int(request.headers.get("Content-Length", 0)))
+        return refusal if request.command == "POST" else ok([])
+
+    with serving(say) as host:
+        status, _, errors = run(f"--alertmanager.url=http://{host}", "--no-version-check", *command.split())
+    assert status == 1
+    assert said in errors

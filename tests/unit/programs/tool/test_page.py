@@ -1,0 +1,35 @@
+"""docs/reference/commands.md: its examples print what it says. Each command has one, there or on a page of its own."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from amfast.cli.declare import Command
+from amfast.programs.tool.commands import program
+from tests.support.manual import PAGES
+from tests.support.tool_page import PAGE, filled
+
+
+def test_the_examples_print_what_the_page_says() -> None:
+    page = PAGE.read_text()
+    assert filled(page) == page, "run make docs"
+
+
+def test_every_command_has_an_example() -> None:
+    pages = "".join(page.read_text() for page in PAGES)
+    examples = re.findall(r"(?:^(?:    )?\$? ?|\| (?:xargs -r )?)(amfast-tool .*)", pages, re.MULTILINE)
+    missing = [
+        name for name in commands(program("amfast-tool")) if not any(name in line for line in examples)
+    ]
+    assert missing == []
+
+
+def commands(command: Command, name: str = "amfast-tool") -> Iterator[str]:
+    """How each command that does something is typed, without what is meant anyway."""
+    for one in command.commands.values():
+        typed = name if one.name == command.default else f"{name} {one.name}"
+        if one.commands:
+            yield from commands(one, typed)
+        else:
+            yield typed
