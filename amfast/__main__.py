@@ -5,7 +5,6 @@ from __future__ import annotations
 import gc
 import sys
 
-from amfast.daemon.own_modules import OwnModules
 from amfast.daemon.signals import prepare_process
 
 
@@ -13,7 +12,6 @@ def main() -> int:
     """Run the program and return the exit status."""
     prepare_process()
     gc.disable()  # Loaded code stays, so Python need not look through it for cycles again and again.
-    sys.meta_path.insert(0, OwnModules)
     from amfast import program  # noqa: PLC0415 - a signal may arrive while the modules load
     from amfast.daemon.error_stream import STANDARD_ERROR  # noqa: PLC0415
 

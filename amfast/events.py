@@ -6,31 +6,29 @@ No event is created while nothing records. An event never changes, so a recorder
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import Final
+from typing import Final, NamedTuple
+
+from msgspec import Struct
 
 from amfast.matching.matcher import Matcher
 from amfast.model.alert import Alert
-from amfast.model.dataclass import dataclass
 from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName
 from amfast.model.json_text import encode
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notice import Notice
 from amfast.model.silence import Silence
 from amfast.model.unannounced import WhyUnannounced
 
 
-@dataclass(frozen=True, slots=True)
-class Started:
+class Started(Struct, frozen=True):
     """The node starts."""
 
     version: str
     build_context: str
 
 
-@dataclass(frozen=True, slots=True)
-class Stopped:
+class Stopped(Struct, frozen=True):
     """The node stops."""
 
 
@@ -45,31 +43,27 @@ class GroupInfo(NamedTuple):
     name: GroupName = ("", ())
 
 
-@dataclass(frozen=True, slots=True)
-class AlertCreated:
+class AlertCreated(Struct, frozen=True):
     """An alert that was not stored was posted."""
 
     alert: Alert
 
 
-@dataclass(frozen=True, slots=True)
-class AlertGrouped:
+class AlertGrouped(Struct, frozen=True):
     """An alert was put into a group, also if it was there already."""
 
     alert: Alert
     group: GroupInfo
 
 
-@dataclass(frozen=True, slots=True)
-class AlertResolved:
+class AlertResolved(Struct, frozen=True):
     """A group has notified that an alert is resolved, or had no integration to notify."""
 
     alert: Alert
     group: GroupInfo
 
 
-@dataclass(frozen=True, slots=True)
-class Notified:
+class Notified(Struct, frozen=True):
     """An integration has been notified of ``alerts``. The hashes are of all alerts that passed, and of the muted."""
 
     alerts: Alerts
@@ -112,8 +106,7 @@ class Delivered(NamedTuple):
         return self._replace(firing=firing, resolved=resolved)
 
 
-@dataclass(frozen=True, slots=True)
-class NotNotified:
+class NotNotified(Struct, frozen=True):
     """An attempt to notify an integration has failed with a new error. Only the history records this."""
 
     group: GroupInfo
@@ -133,8 +126,7 @@ class NotNotified:
     """Whether some of its recipients have got the message."""
 
 
-@dataclass(frozen=True, slots=True)
-class NoticeAttempted:
+class NoticeAttempted(Struct, frozen=True):
     """A chat has got a notice, or an attempt at that has failed. Only the history records this."""
 
     receiver: str
@@ -146,8 +138,7 @@ class NoticeAttempted:
     may_have_arrived: bool = False
 
 
-@dataclass(frozen=True, slots=True)
-class GroupMuted:
+class GroupMuted(Struct, frozen=True):
     """Time intervals mute a whole group. Only the history records this, at each flush."""
 
     group: GroupInfo
@@ -159,22 +150,19 @@ class GroupMuted:
     """The hashes of those that are over."""
 
 
-@dataclass(frozen=True, slots=True)
-class SilenceCreated:
+class SilenceCreated(Struct, frozen=True):
     """A silence was created on this node."""
 
     silence: Silence
 
 
-@dataclass(frozen=True, slots=True)
-class SilenceUpdated:
+class SilenceUpdated(Struct, frozen=True):
     """A silence was updated on this node."""
 
     silence: Silence
 
 
-@dataclass(frozen=True, slots=True)
-class SilenceChanged:
+class SilenceChanged(Struct, frozen=True):
     """A silence was created, updated or expired, on this node or a peer. Only the history records this."""
 
     silence: Silence
@@ -186,8 +174,7 @@ class SilenceChanged:
     """If this node made the change by itself, the time at which that was due; otherwise 0."""
 
 
-@dataclass(frozen=True, slots=True)
-class NodeChanged:
+class NodeChanged(Struct, frozen=True):
     """Something has happened to this node or its view of the cluster. Only the history records this."""
 
     kind: str
@@ -196,8 +183,7 @@ class NodeChanged:
     """The JSON fields that the API shows."""
 
 
-@dataclass(frozen=True, slots=True)
-class SilenceMuted:
+class SilenceMuted(Struct, frozen=True):
     """A silence muted an alert in a flush."""
 
     silence: Silence
@@ -205,8 +191,7 @@ class SilenceMuted:
     fingerprint: int
 
 
-@dataclass(frozen=True, slots=True)
-class Silenced:
+class Silenced(Struct, frozen=True):
     """Silences muted some alerts. One event names all, as there may be thousands. Only the history records this."""
 
     silences: Iterable[Silence]
@@ -216,8 +201,7 @@ class Silenced:
     is_over: bool = False
 
 
-@dataclass(frozen=True, slots=True)
-class InhibitionMuted:
+class InhibitionMuted(Struct, frozen=True):
     """An inhibition rule muted an alert in a flush. ``source`` is the fingerprint of the inhibiting alert."""
 
     rule: str

@@ -12,7 +12,8 @@ import http.client
 import json
 import signal
 import time
-from dataclasses import dataclass, replace
+from copy import replace
+from dataclasses import dataclass
 
 import uvloop
 from about import conditions

@@ -6,7 +6,7 @@ No test depends on how long something takes, as the machine may be busy.
 import gc
 import logging
 from collections.abc import Generator
-from dataclasses import replace
+from copy import replace
 
 import pytest
 from hypothesis import HealthCheck, settings

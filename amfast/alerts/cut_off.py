@@ -12,9 +12,8 @@ an alert that is reported at 10:01 runs out as ever. An incident that stayed ope
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Final, NamedTuple
 
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
 from amfast.model.unconfirmed import ALONE_NOTICED_NS, SENDER_AWAITED_US
 

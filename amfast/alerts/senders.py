@@ -7,12 +7,11 @@ resolution. But Prometheus repeats a resolution with the same end, and a firing 
 from __future__ import annotations
 
 import logging
-from typing import Final
+import re
+from typing import Final, NamedTuple
 
 from amfast._ext.alerts.table import StoredAlert
 from amfast.model.cluster_health import CLOCKS_APART_MAX_S
-from amfast.model.lazy_regex import lazy_regex
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
 from amfast.runtime.clock import Clock
 
@@ -35,7 +34,7 @@ _HOW_LOST: Final = {
     413: "was refused with status 413, as it is too large",
     503: "was refused with status 503, as too many bodies are in memory at once",
 }
-_HOST: Final = lazy_regex(r"\w+://(?:[^/]*@)?([^/?#]+)")
+_HOST: Final = re.compile(r"\w+://(?:[^/]*@)?([^/?#]+)")
 
 
 class _EarlyAlert(NamedTuple):

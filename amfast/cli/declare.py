@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import field, fields
+from dataclasses import dataclass, field, fields
 from functools import partial
 from typing import Any, Literal
 
 from amfast import __version__
 from amfast.cli import values
-from amfast.model.dataclass import dataclass
 
 Effect = Literal["full", "none"]
 """``none``: the flag is accepted, and the log warns that it has no effect."""

@@ -6,13 +6,11 @@ To add a flag, add a row. Parser, help and completion read this table.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import fields
-from typing import Final
+from dataclasses import dataclass, fields
+from typing import Final, NamedTuple
 
 from amfast.cli import grammar
 from amfast.cli.declare import Command, Effect, Flag, flag, flags_of
-from amfast.model.dataclass import dataclass
-from amfast.model.named_tuple import NamedTuple
 
 
 class Feature(NamedTuple):

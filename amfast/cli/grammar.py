@@ -9,14 +9,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from amfast.cli import texts
 from amfast.cli.declare import CHOICES, PARSERS, Command, Flag
 from amfast.cli.near import near_names
 from amfast.cli.values import parse_switch, quote
 from amfast.model.errors import AmfastError
-from amfast.model.named_tuple import NamedTuple
 
 _ARGUMENTS_MAX = 100_000
 """The most arguments that are read from files. This ends files that name themselves."""

@@ -6,12 +6,12 @@ Flag durations are Go's, with ``d`` and ``w`` added; the configuration file has 
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Sequence
 from pathlib import Path
 
 from amfast.model import goquote
 from amfast.model.errors import AmfastError
-from amfast.model.lazy_regex import lazy_regex
 
 _UNITS_NS = {
     "ns": 1,
@@ -26,11 +26,11 @@ _UNITS_NS = {
     "w": 604_800_000_000_000,
 }
 _INT64_END = 1 << 63
-_NUMBER = lazy_regex(r"([0-9]*)(?:\.([0-9]*))?")
-_UNIT = lazy_regex(r"[^.0-9]+")
+_NUMBER = re.compile(r"([0-9]*)(?:\.([0-9]*))?")
+_UNIT = re.compile(r"[^.0-9]+")
 _FRACTION_DIGITS_MAX = 18
-_SIZE = lazy_regex(r"([0-9]{1,6})(|[kKMGT]i?B)")
-_MEMORY = lazy_regex(r"([0-9]{1,15}(?:\.[0-9]{1,6})?) ?(?:([KMGT])I?)?B?")
+_SIZE = re.compile(r"([0-9]{1,6})(|[kKMGT]i?B)")
+_MEMORY = re.compile(r"([0-9]{1,15}(?:\.[0-9]{1,6})?) ?(?:([KMGT])I?)?B?")
 _MEMORY_MIN = 1 << 20
 """A smaller limit is a number whose unit was forgotten."""
 _SIZE_SHIFTS = {"": 0, "KB": 10, "KIB": 10, "MB": 20, "MIB": 20, "GB": 30, "GIB": 30, "TB": 40, "TIB": 40}

@@ -7,20 +7,19 @@ parser therefore takes all that the RFCs let a recipient take, and gives up the 
 
 from __future__ import annotations
 
+import re
 import zlib
 from collections.abc import Mapping
 from functools import lru_cache
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.client.answers import BODY_BYTES_MAX, HEADER_BYTES_MAX, HEADERS_MAX
-from amfast.model.lazy_regex import lazy_regex
-from amfast.model.named_tuple import NamedTuple
 
 _START: Final = b"HTTP/"
-_END_OF_HEAD: Final = lazy_regex(rb"\n\r?\n")
-_STATUS_LINE: Final = lazy_regex(r"HTTP/([0-9])\.([0-9])[ \t]+([0-9]{3})(?:[ \t\r]|\Z)")
-_CHUNK_SIZE: Final = lazy_regex(rb"[ \t]*([0-9a-fA-F]+)[ \t\r]*(?:;|\Z)")
-_LENGTH: Final = lazy_regex(r"([0-9]{1,20})(?:[ \t]*,[ \t]*\1)*")
+_END_OF_HEAD: Final = re.compile(rb"\n\r?\n")
+_STATUS_LINE: Final = re.compile(r"HTTP/([0-9])\.([0-9])[ \t]+([0-9]{3})(?:[ \t\r]|\Z)")
+_CHUNK_SIZE: Final = re.compile(rb"[ \t]*([0-9a-fA-F]+)[ \t\r]*(?:;|\Z)")
+_LENGTH: Final = re.compile(r"([0-9]{1,20})(?:[ \t]*,[ \t]*\1)*")
 _BLANKS: Final = " \t\r"
 _SINGLE: Final = frozenset(("content-type", "date", "location", "retry-after"))
 """These fields are no lists, so the first one counts if a server sends several."""

@@ -6,9 +6,7 @@ import asyncio
 import math
 from collections.abc import Mapping
 from contextvars import ContextVar
-from typing import Final
-
-from amfast.model.named_tuple import NamedTuple
+from typing import Final, NamedTuple
 
 BODY_BYTES_MAX: Final = 64 << 10
 """A body is truncated to this size, and its connection is then closed."""

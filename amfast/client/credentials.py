@@ -16,13 +16,12 @@ from amfast.config.files import read_secret
 from amfast.config.headers import canonical
 from amfast.config.http import HttpConfig
 from amfast.config.kinds import Secret
-from amfast.model.lazy_regex import lazy_regex
 
 _SENSITIVE: Final = frozenset(
     ("Authorization", "Www-Authenticate", "Cookie", "Cookie2", "Proxy-Authorization", "Proxy-Authenticate")
 )
 """These headers must not follow a redirect to another domain."""
-_CREDENTIAL: Final = lazy_regex("auth|token|key|cookie", re.IGNORECASE)
+_CREDENTIAL: Final = re.compile("auth|token|key|cookie", re.IGNORECASE)
 """Integrations send their credentials in headers with such names."""
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Mapping
 from functools import partial
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.client import heads
 from amfast.client.answers import Answer
@@ -20,7 +20,6 @@ from amfast.client.tls import ClientTlsContexts, stamp_of
 from amfast.client.urls import in_parts, proxy_of, target_of
 from amfast.config.http import HttpConfig
 from amfast.config.tls import TlsConfig
-from amfast.model.named_tuple import NamedTuple
 
 JUST_NOW_S: Final = 1.0
 """A connection that carried an answer this recently is assumed to be alive."""

@@ -7,7 +7,7 @@ import random
 import weakref
 from collections.abc import Awaitable, Callable, Mapping
 from functools import partial
-from typing import Final, Protocol
+from typing import Final, NamedTuple, Protocol
 
 from amfast.client import redirects
 from amfast.client.answers import EXTRAS_END_S, NO_SECRETS, Answer
@@ -28,7 +28,6 @@ from amfast.client.timeouts import Timeout, Timeouts
 from amfast.client.tokens import Tokens
 from amfast.config.http import HttpConfig
 from amfast.model.errors import AmfastError
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import ANSWER_S, STEP_SHARE
 from amfast.runtime.clock import Clock
 from amfast.runtime.tracing import Attribute, CurrentTracer

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from amfast.client.connection import ClientConnection
 from amfast.client.errors import HttpError, suspect_of, why
@@ -13,7 +14,6 @@ from amfast.client.tunnels import SOCKS, Tunnel
 from amfast.client.urls import UrlTarget
 from amfast.config.http import HttpConfig, SecretLists
 from amfast.config.tls import TlsConfig
-from amfast.model.named_tuple import NamedTuple
 
 
 class HttpRoute(NamedTuple):

@@ -17,14 +17,13 @@ from amfast.client.errors import HttpError
 from amfast.client.tunnels import SOCKS
 from amfast.config.http import HttpConfig
 from amfast.config.url import proxy_problem
-from amfast.model.lazy_regex import lazy_regex
 from amfast.runtime.host_names import ascii_host
 
 _PORTS: Final = {"http": "80", "https": "443"}
 _REMEMBERED: Final = 100
-_WITH_HOST = lazy_regex(r"([A-Za-z][A-Za-z0-9+\-.]*)://[^/?#]")
-_CIDR = lazy_regex(r"[0-9a-f.:]+/[0-9]{1,3}", re.ASCII)
-_HOST_PORT = lazy_regex(r"(?:\[([^\[\]]*)\]|([^:\[\]]*)):([^:\[\]]*)")
+_WITH_HOST = re.compile(r"([A-Za-z][A-Za-z0-9+\-.]*)://[^/?#]")
+_CIDR = re.compile(r"[0-9a-f.:]+/[0-9]{1,3}", re.ASCII)
+_HOST_PORT = re.compile(r"(?:\[([^\[\]]*)\]|([^:\[\]]*)):([^:\[\]]*)")
 
 type Address = "ipaddress.IPv4Address | ipaddress.IPv6Address"
 

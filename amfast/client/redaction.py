@@ -17,24 +17,23 @@ from typing import Final
 from urllib.parse import unquote, urlsplit
 
 from amfast.config.kinds import SECRET_TEXT
-from amfast.model.lazy_regex import lazy_regex
 
 _SECRET_CHARS_MIN: Final = 4
 _START_CHARS: Final = 12
 """The start of a secret is masked from this length on, because a server may cut what it repeats."""
 _LEVELS: Final = 3
-_WORD: Final = lazy_regex(r"[^\W\d]{1,15}|\d{1,8}")
+_WORD: Final = re.compile(r"[^\W\d]{1,15}|\d{1,8}")
 """A secret of this form may be a part of an ordinary word or number by chance."""
 _BASE64: Final = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/-_"
-_BASE64_END: Final = lazy_regex(r"[A-Za-z0-9+/_-]*=*")
-_ESCAPE: Final = lazy_regex(
+_BASE64_END: Final = re.compile(r"[A-Za-z0-9+/_-]*=*")
+_ESCAPE: Final = re.compile(
     r"%[c-f][0-9a-f](?:%[89ab][0-9a-f]){1,3}|%[0-9a-f]{2}"
     r"|\\x[c-f][0-9a-f](?:\\x[89ab][0-9a-f]){1,3}|\\x[0-9a-f]{2}"
     r"|\\ud[89ab][0-9a-f]{2}\\ud[c-f][0-9a-f]{2}|\\u[0-9a-f]{4}|\\[nrt\W]"
     r"|&#x[0-9a-f]{1,6};|&#[0-9]{1,7};|&[a-z][a-z0-9]{1,31};",
     re.IGNORECASE | re.ASCII,
 )
-_URL_WORD: Final = lazy_regex(
+_URL_WORD: Final = re.compile(
     r"(alert|automation|channel|event|integration|message|path|service|space|trigger|(web)?hook|workflow)s?"
     r"|alertmanager|cgi-bin|chat|direct|enqueue|false|gettoken|incoming|invoke|json|manual|notify|open-apis|post|push"
     r"|robot|send|slack|true"

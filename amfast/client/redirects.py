@@ -12,7 +12,6 @@ from urllib.parse import SplitResult, urljoin, urlsplit
 from amfast.client.answers import Answer
 from amfast.client.errors import HttpError
 from amfast.client.redaction import parts_of, without
-from amfast.model.lazy_regex import lazy_regex
 
 REDIRECTS: Final = (301, 302, 303, 307, 308)
 _FOUND: Final = 302
@@ -20,13 +19,13 @@ _SEE_OTHER: Final = 303
 _ACCEPTED: Final = 202
 _NO_ACCESS: Final = (401, 403)
 _ADDRESS_CHARS: Final = 200
-_SIGN_IN: Final = lazy_regex(
+_SIGN_IN: Final = re.compile(
     r"(?:log|sign)[-_]?(?:in|on)(?![a-z])|(?<![a-z])(?:sso|saml|o?auth|authorize|authenticate|openid)(?![a-z])"
 )
-_WAY_BACK: Final = lazy_regex(r"(?:^|&)(?:rd|next|continue|redirect_?ur[il]|return_?(?:to|url)|samlrequest)=")
+_WAY_BACK: Final = re.compile(r"(?:^|&)(?:rd|next|continue|redirect_?ur[il]|return_?(?:to|url)|samlrequest)=")
 """A sign-in page gets the address to which it shall return in one of these parameters."""
-_PASSWORD_FIELD: Final = lazy_regex(rb"""type\s*=\s*["']?password""", re.IGNORECASE)
-_APPS_SCRIPT: Final = lazy_regex(r"/macros/(?:.+/)?echo")
+_PASSWORD_FIELD: Final = re.compile(rb"""type\s*=\s*["']?password""", re.IGNORECASE)
+_APPS_SCRIPT: Final = re.compile(r"/macros/(?:.+/)?echo")
 """Google Apps Script runs a script, and then redirects with 302 to its output at this path."""
 
 

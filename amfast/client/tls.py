@@ -6,13 +6,12 @@ import asyncio
 import ssl
 import weakref
 from threading import Lock
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.client.errors import HttpError
 from amfast.config.files import shown_name
 from amfast.config.kinds import Secret
 from amfast.config.tls import TlsConfig
-from amfast.model.named_tuple import NamedTuple
 from amfast.runtime import tls
 from amfast.runtime.disk_threads import IN_THREAD
 from amfast.runtime.named_files import NAMED_FILES

@@ -11,9 +11,10 @@ import random
 import uuid
 import weakref
 from collections.abc import Container, Iterator, Mapping
-from dataclasses import field
 from typing import Any, Final, Protocol
 from urllib.parse import parse_qsl, quote_plus, urlencode
+
+from msgspec import Struct, field
 
 from amfast.client.answers import EXTRAS_END_S, Answer, with_late_body
 from amfast.client.assertion import signed_assertion
@@ -22,7 +23,6 @@ from amfast.client.errors import HttpError
 from amfast.client.redaction import without
 from amfast.config.http import JWT_GRANT, BasicAuth, HttpConfig, OAuth2
 from amfast.config.kinds import Secret
-from amfast.model.dataclass import dataclass
 from amfast.model.notification import ANSWER_S
 from amfast.runtime.clock import Clock
 
@@ -49,8 +49,7 @@ class Post(Protocol):
     ) -> Answer: ...
 
 
-@dataclass(slots=True)
-class _TokenSource:
+class _TokenSource(Struct):
     """The state for one token server."""
 
     lock: asyncio.Lock = field(default_factory=asyncio.Lock)

@@ -4,12 +4,10 @@ from __future__ import annotations
 
 import re
 from functools import lru_cache
-from typing import Final
+from typing import Final, NamedTuple
 from urllib.parse import quote, unquote
 
 from amfast.config.url import URL_CHARS_MAX, proxy_problem, url_problem
-from amfast.model.lazy_regex import lazy_regex
-from amfast.model.named_tuple import NamedTuple
 from amfast.runtime.host_names import ascii_host
 
 _PORTS: Final = {"http": 80, "https": 443, "socks5": 1080, "socks5h": 1080}
@@ -17,8 +15,8 @@ _PORT_MAX: Final = 65535
 _REMEMBERED: Final = 1000
 _AS_GIVEN: Final = "!$%&'()*+,-./:;=?@[]_~"
 """These characters, like letters and digits, are not escaped in a path or a query."""
-_SENT_AS_IT_IS: Final = lazy_regex(r"[!$-;=?-\[\]_a-z~]*")
-_CONTROL: Final = lazy_regex(r"[\0-\x1f\x7f]")
+_SENT_AS_IT_IS: Final = re.compile(r"[!$-;=?-\[\]_a-z~]*")
+_CONTROL: Final = re.compile(r"[\0-\x1f\x7f]")
 
 
 Login = tuple[str, str]

@@ -7,16 +7,16 @@ from __future__ import annotations
 
 import ipaddress
 from collections.abc import Callable, Iterable
-from dataclasses import replace
+from copy import replace
+
+from msgspec import Struct
 
 from amfast.cluster.address import is_unspecified, parse_ip, split_host_port
 from amfast.cluster.options import ClusterOptions
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 
 
-@dataclass(frozen=True, slots=True)
-class InterfaceAddress:
+class InterfaceAddress(Struct, frozen=True):
     """One address of an interface that is up."""
 
     ip: bytes

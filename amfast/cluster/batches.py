@@ -18,12 +18,13 @@ from collections import deque
 from functools import partial
 from typing import Final
 
+from msgspec import Struct
+
 from amfast._ext.codec.pb import record_batches
 from amfast.cluster.channels import BACKLOG_WAIT_S, Channel
 from amfast.cluster.node import GossipNode
 from amfast.cluster.requests import RequestError, Requests
 from amfast.cluster.roster import LiveMember
-from amfast.model.dataclass import dataclass
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.gate import Gate
 from amfast.runtime.slices import STEP_BYTES
@@ -50,8 +51,7 @@ _BURST_GAP_US: Final = _US
 """A burst begins with a record that gossip has no room for, and ends this long after the last such record."""
 
 
-@dataclass(slots=True, eq=False)
-class _SentBatch:
+class _SentBatch(Struct, eq=False):
     """Records on their way to some members."""
 
     records: list[bytes]

@@ -11,11 +11,12 @@ from collections import defaultdict, deque
 from collections.abc import Callable, Coroutine, Iterator
 from typing import Final
 
+from msgspec import Struct
+
 from amfast._ext.codec.pb import decode_part, encode_part
 from amfast.cluster.exchanges import Exchanges
 from amfast.cluster.node import GossipNode
 from amfast.cluster.roster import LiveMember
-from amfast.model.dataclass import dataclass
 from amfast.runtime.clock import Clock
 
 UPDATES_MAX: Final = 1024
@@ -28,8 +29,7 @@ _PAUSE_S: Final = 0.02
 """After a delivery, updates gather for this long, because each delivery takes a connection."""
 
 
-@dataclass(slots=True)
-class _Reach:
+class _Reach(Struct):
     """How one member is reached. Updates are counted from the start of this node."""
 
     member: LiveMember

@@ -5,15 +5,15 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable
 
+from msgspec import Struct
+
 from amfast._ext.gossip.swim import StreamMessage, StreamReader
 from amfast.cluster.long_messages import LongMessage
-from amfast.model.dataclass import dataclass
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.slices import STEP_BYTES
 
 
-@dataclass(frozen=True, slots=True, eq=False)
-class PeerStream:
+class PeerStream(Struct, frozen=True, eq=False):
     """An open stream to a peer, with or without TLS."""
 
     reader: asyncio.StreamReader

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from msgspec import Struct
+
 from amfast.cluster.node import GossipNode
-from amfast.model.dataclass import dataclass
 from amfast.model.metric import Family, single
 
 _PREFIX = "alertmanager_cluster_"
 
 
-@dataclass(slots=True)
-class JoinCounters:
+class JoinCounters(Struct):
     """Attempts to join after the start, by cause and outcome."""
 
     reconnected: int = 0

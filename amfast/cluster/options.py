@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+from msgspec import Struct
+
 from amfast.config import cluster_tls
-from amfast.model.dataclass import dataclass
 
 
-@dataclass(frozen=True, slots=True)
-class ClusterOptions:
+class ClusterOptions(Struct, frozen=True):
     """The ``--cluster.*`` flags. Durations are seconds.
 
     See docs/development/alertmanager/gossip.md, Intervals and limits.

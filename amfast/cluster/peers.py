@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from enum import IntEnum, auto
+from typing import NamedTuple
+
+from msgspec import Struct
 
 from amfast.cluster.address import is_loopback, parse_ip, split_host_port
-from amfast.model.dataclass import dataclass
-from amfast.model.named_tuple import NamedTuple
 
 FAILED_MAX = 1024
 """The table keeps at most this many missing peers, because anybody who reaches the port can invent peers.
@@ -27,8 +28,7 @@ class _AddressNeed(IntEnum):
     NEEDED = auto()
 
 
-@dataclass(slots=True)
-class FailedPeer:
+class FailedPeer(Struct):
     """A peer to retry. Its name is empty if it has never joined."""
 
     name: str

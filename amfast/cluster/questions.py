@@ -14,15 +14,14 @@ import asyncio
 import json
 import struct
 from collections.abc import Awaitable, Callable
+from dataclasses import dataclass
 from enum import Enum, StrEnum, auto
 from functools import partial
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from amfast.cluster.requests import RefusedError, RequestError, Requests, understands_requests
 from amfast.cluster.roster import LiveMember, Roster
-from amfast.model.dataclass import dataclass
 from amfast.model.members import NONSENSE, NOT_UNDERSTOOD
-from amfast.model.named_tuple import NamedTuple
 
 OTHER_PROGRAM: Final = "it is Alertmanager or an older amfast"
 _UNREADABLE: Final = (*NONSENSE, struct.error)

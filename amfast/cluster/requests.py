@@ -9,14 +9,14 @@ from __future__ import annotations
 import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable
-from dataclasses import field
 from typing import Final
+
+from msgspec import Struct, field
 
 from amfast._ext.codec.pb import encode_part
 from amfast._ext.gossip.swim import RemoteError, StreamMessage
 from amfast.cluster.errors import describe
 from amfast.cluster.roster import LiveMember, Roster
-from amfast.model.dataclass import dataclass
 from amfast.runtime.clock import Clock
 from amfast.runtime.tasks import report_failure
 
@@ -57,8 +57,7 @@ class RefusedError(RequestError):
     """The member was reached and has refused the request."""
 
 
-@dataclass(slots=True)
-class _Queue:
+class _Queue(Struct):
     """The requests to one member."""
 
     slots: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(IN_FLIGHT_MAX))

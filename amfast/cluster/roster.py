@@ -8,8 +8,9 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Final
 
+from msgspec import Struct
+
 from amfast._ext.gossip.swim import ALIVE, LEFT, SUSPECT, Core
-from amfast.model.dataclass import dataclass
 from amfast.runtime.tasks import attempt
 
 META_BYTES_MAX: Final = 512
@@ -25,8 +26,7 @@ ACCESS: Final = "access"
 _MARK: Final = "amfast"
 
 
-@dataclass(frozen=True, slots=True)
-class LiveMember:
+class LiveMember(Struct, frozen=True):
     """A member that is alive or suspected."""
 
     name: str

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import re
 from collections.abc import Callable, Coroutine, Generator
 from contextlib import closing
 
@@ -14,7 +15,6 @@ from amfast.cluster.errors import warn_of_size
 from amfast.cluster.long_messages import ArrivingState, taking_whole
 from amfast.cluster.node import GossipNode
 from amfast.cluster.requests import Requests, is_request
-from amfast.model.lazy_regex import lazy_regex
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_BYTES
 
@@ -22,7 +22,7 @@ STREAMS_MAX = 256
 PUSH_PULLS_MAX = 127
 BUFFERED_BYTES_MAX = 144 << 20
 """All open streams together may bring this many bytes, which is a little more than the longest state."""
-_HTTP = lazy_regex(rb"[A-Z]{3,7} [/*h]")
+_HTTP = re.compile(rb"[A-Z]{3,7} [/*h]")
 _TLS = b"\x16\x03"
 _NOT_HTTP = (
     b"HTTP/1.0 400 Bad Request\r\n\r\n"

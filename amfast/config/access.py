@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+from dataclasses import dataclass
 from ipaddress import ip_network
 from typing import Final
 
@@ -13,13 +15,11 @@ from amfast.config.matching import warn_of_names, warn_of_values
 from amfast.config.nodes import Sequence
 from amfast.config.schema import Block, JsonSchema, Kind, YamlCursor, key
 from amfast.matching.matcher import valid_label_name
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import ConfigError
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.permission import Permission
 
-_TOKEN: Final = lazy_regex(r"[!-~]{16,}")
-_HEADER_NAME: Final = lazy_regex(r"[A-Za-z0-9_-]*")
+_TOKEN: Final = re.compile(r"[!-~]{16,}")
+_HEADER_NAME: Final = re.compile(r"[A-Za-z0-9_-]*")
 
 
 class _Network(Text):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import dataclass
 from typing import ClassVar, Final
 
 from amfast.config.emit import Tree
@@ -11,7 +12,6 @@ from amfast.config.schema import JsonSchema, Kind, YamlCursor
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.url import Url, normal_url, proxy_problem, url_problem
 from amfast.config.variables import with_example_values
-from amfast.model.dataclass import dataclass
 
 _HTTP: Final = "^[hH][tT][tT][pP][sS]?://[^/?#]"
 _VARIABLE: Final = "^[$][{][A-Za-z_][A-Za-z0-9_]*[}]"

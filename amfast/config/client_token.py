@@ -6,14 +6,14 @@ No flag takes the token itself, as every user of a machine can see the flags of 
 from __future__ import annotations
 
 import os
+import re
 from typing import Final
 
 from amfast.config.files import read_secret
 from amfast.model.errors import AmfastError
-from amfast.model.lazy_regex import lazy_regex
 
 _VARIABLE: Final = "AMFAST_TOKEN"
-_FITS_A_HEADER: Final = lazy_regex(r"[!-~]+")
+_FITS_A_HEADER: Final = re.compile(r"[!-~]+")
 
 
 def client_token(token_file: str) -> str:

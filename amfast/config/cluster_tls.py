@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from pathlib import Path
 from typing import ClassVar
 
@@ -22,7 +23,6 @@ from amfast.config.server_tls import (
     pair_of,
 )
 from amfast.matching.matcher import MatcherMode
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import ConfigError
 
 

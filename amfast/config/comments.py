@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 
 from amfast.config.cursor import join_path
 from amfast.config.nodes import Mapping, Node, Scalar, Sequence
-from amfast.model.lazy_regex import lazy_regex
 
-_WORD = lazy_regex(r"[ \t]+#[^\s#]\S*\s*\Z")
+_WORD = re.compile(r"[ \t]+#[^\s#]\S*\s*\Z")
 """Matches a comment of one word. A real comment beside a key whose value follows below usually has several."""
 _WARNING = "nothing is set, as # begins a comment: a text that begins with # needs quotes around it"
 

@@ -7,7 +7,8 @@ nodes. So the full size and depth of the tree are counted, and limited, before a
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from dataclasses import replace
+from copy import replace
+from dataclasses import dataclass
 from functools import cached_property
 from itertools import chain, islice
 from typing import Any, Final
@@ -18,7 +19,6 @@ from amfast.config import syntax_errors
 from amfast.config.files import BYTES_MAX
 from amfast.config.nodes import Mapping, Node, Scalar, Sequence
 from amfast.config.scalars import resolve
-from amfast.model.dataclass import dataclass
 
 NODES_MAX: Final = 1_000_000
 """The most nodes of a document in which every alias is written out."""

@@ -4,14 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator
 from collections.abc import Mapping as AnyMapping
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any, Final
+
+import msgspec
+from msgspec import Struct
 
 from amfast.config import syntax_errors
 from amfast.config.nodes import Mapping, Node, Scalar, Sequence
 from amfast.config.scalars import NULLS
 from amfast.matching.matcher import MatcherMode
-from amfast.model.dataclass import dataclass
 
 MERGE: Final = "<<"
 UNNAMED: Final = "?"
@@ -64,8 +66,7 @@ class ConfigWalk:
     templates: list[LocatedTemplate] = field(default_factory=list)
 
 
-@dataclass(frozen=True, slots=True, eq=False)
-class YamlCursor:
+class YamlCursor(Struct, frozen=True, eq=False):
     """A node with its path. For a block, also the nodes of its values by key."""
 
     walk: ConfigWalk
@@ -77,7 +78,7 @@ class YamlCursor:
     """The position of an item of a list."""
     base: str = ""
     """The folder from which relative file names here start; empty for none."""
-    values: dict[str, Node] = field(default_factory=dict)
+    values: dict[str, Node] = msgspec.field(default_factory=dict)
     invalid_keys: Collection[str] = ()
     """Keys whose values have errors already. No further error is reported for them."""
 

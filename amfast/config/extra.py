@@ -6,7 +6,7 @@ program finds the values in ``Config.extra`` and ``Receiver.extra``.
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Final
 
 from amfast.config import unknown_keys
@@ -32,7 +32,6 @@ from amfast.config.receivers.inspection import inspect_integrations
 from amfast.config.receivers.robots import ROBOTS, DingtalkConfig, FeishuConfig, RobotConfig, WecomConfig
 from amfast.config.schema import Block, YamlCursor, key
 from amfast.matching.matcher import Matcher, valid_label_name
-from amfast.model.dataclass import dataclass
 from amfast.model.own_alerts import EXPECT_LABEL
 from amfast.model.pace import Pace
 

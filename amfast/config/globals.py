@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import ClassVar, Final
 
 from amfast.config.addresses import HOST_PORT, SECRET_URL, URL, HostPort
@@ -23,7 +23,6 @@ from amfast.config.kinds import (
 from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.tls import TlsConfig
 from amfast.config.url import Url
-from amfast.model.dataclass import dataclass
 
 DEFAULT_RESOLVE_TIMEOUT_NS: Final = 5 * 60 * 1_000_000_000
 

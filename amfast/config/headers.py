@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
+import re
+from dataclasses import dataclass
 from typing import Final
 
 from amfast.config.containers import TEXTS, ListOf, MapOf, ValueBlockOf
 from amfast.config.emit import Tree
 from amfast.config.kinds import FILE, SECRET, Secret
 from amfast.config.schema import Block, YamlCursor, key
-from amfast.model.dataclass import dataclass
-from amfast.model.lazy_regex import lazy_regex
 
-_TOKEN = lazy_regex(r"[A-Za-z0-9!#$%&'*+\-.^_`|~]+")
+_TOKEN = re.compile(r"[A-Za-z0-9!#$%&'*+\-.^_`|~]+")
 RESERVED: Final = frozenset(
     {
         "Authorization", "Host", "Content-Encoding", "Content-Length", "Content-Type", "User-Agent", "Connection",

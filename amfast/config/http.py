@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Any, Final
 
 from amfast.config.addresses import PROXY_URL
@@ -14,7 +14,6 @@ from amfast.config.schema import Block, YamlCursor, key, rows_of
 from amfast.config.tls import TlsConfig
 from amfast.config.token_parameters import TOKEN_PARAMETERS, TokenParameters
 from amfast.config.url import Url
-from amfast.model.dataclass import dataclass
 
 JWT_GRANT: Final = "urn:ietf:params:oauth:grant-type:jwt-bearer"
 _SIGNATURES: Final = ("", "RS256", "RS384", "RS512")

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
+
 from amfast.config.containers import MATCHERS, REGEXP_MAP, TEXT_MAP, TEXTS, Pairs
 from amfast.config.kinds import TEXT
 from amfast.config.matching import check_match, united, warn_of_names
 from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.types import InhibitRule
 from amfast.matching.matcher import Matcher, valid_label_name
-from amfast.model.dataclass import dataclass
 
 
 @dataclass(frozen=True, slots=True)

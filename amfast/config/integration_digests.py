@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import re
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import fields, is_dataclass
@@ -15,11 +16,10 @@ from amfast.config.schema import rows_of
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import IntegrationConfig
 from amfast.config.url import Url
-from amfast.model.lazy_regex import lazy_regex
 
-_HOST: Final = lazy_regex(r"://(?:[^/?#]*@)?([^/?#]*)")
-_URL_PASSWORD: Final = lazy_regex(r"^(\w+://[^/?#:]*):[^/?#]*@")
-_MAY_READ_RECEIVER: Final = lazy_regex(r"(?s)\{\{.*(?:Receiver|\btemplate\b|\bblock\b)")
+_HOST: Final = re.compile(r"://(?:[^/?#]*@)?([^/?#]*)")
+_URL_PASSWORD: Final = re.compile(r"^(\w+://[^/?#:]*):[^/?#]*@")
+_MAY_READ_RECEIVER: Final = re.compile(r"(?s)\{\{.*(?:Receiver|\btemplate\b|\bblock\b)")
 _DIGITS: Final = 8
 _AUDIENCE_BYTES: Final = 6
 _CREDENTIALS_BYTES: Final = 2

@@ -2,19 +2,19 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass
 from typing import Final
 
 from amfast.config.containers import BlockOf, ListOf
 from amfast.config.emit import Flow, FlowText, Tree
 from amfast.config.kinds import TEXT, text_of
 from amfast.config.schema import Block, BlockShape, JsonSchema, Kind, YamlCursor, key
-from amfast.model.dataclass import dataclass
 from amfast.model.interval import Location, Range, TimeInterval, ZoneError, find_location
-from amfast.model.lazy_regex import lazy_regex
 
-_NUMBER = lazy_regex(r"[-+]?[0-9]{1,18}")
-_TIME = lazy_regex(r"([01][0-9]|2[0-3]):([0-5][0-9])|24:00")
+_NUMBER = re.compile(r"[-+]?[0-9]{1,18}")
+_TIME = re.compile(r"([01][0-9]|2[0-3]):([0-5][0-9])|24:00")
 _WEEKDAYS: Final = {
     name: number
     for number, name in enumerate(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import posixpath
 from collections.abc import Callable, Iterable
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any, ClassVar, Final
 
 from amfast.config.emit import Tree
@@ -12,7 +12,6 @@ from amfast.config.nodes import Scalar
 from amfast.config.scalars import resolve
 from amfast.config.schema import JsonSchema, Kind, YamlCursor, describe
 from amfast.config.variables import expanded, is_variable, unreplaced
-from amfast.model.dataclass import dataclass
 from amfast.model.duration import (
     DurationError,
     format_duration,

@@ -5,10 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from functools import lru_cache
-from typing import Final
+from typing import Final, NamedTuple
 
-from amfast.model.lazy_regex import lazy_regex
-from amfast.model.named_tuple import NamedTuple
 from amfast.runtime.host_names import ascii_host
 
 _COMMENT: Final = r"\((?:[^()\\]|\\.|\((?:[^()\\]|\\.)*+\))*+\)"
@@ -21,16 +19,16 @@ _QUOTED_LOCAL: Final = r'"(?:[^"\\\x00-\x1f\x7f]|\\[ -~])++"'
 _DOTTED: Final = rf"{_ATOM}(?:\.{_ATOM})*+"
 _ADDRESS: Final = rf"(?:{_QUOTED_LOCAL}|{_DOTTED})@[ \t]*+(?:{_DOTTED}|\[[^\[\]\\\s]*+\])"
 _NAME: Final = rf"(?:(?:{_QUOTED}|\.|{_ATOM}){_BLANK})"
-_BOX: Final = lazy_regex(
+_BOX: Final = re.compile(
     rf"(?:(?P<bare>{_ADDRESS})|(?P<name>{_NAME}*+)<{_BLANK}(?P<angled>{_ADDRESS}){_BLANK}>){_BLANK}",
     re.DOTALL,
 )
-_GROUP: Final = lazy_regex(rf"{_NAME}++:{_BLANK}", re.DOTALL)
-_SEPARATORS: Final = lazy_regex(rf"(?:[,;]{_BLANK})*+", re.DOTALL)
-_SEPARATOR: Final = lazy_regex("[,;]")
-_ENTRY: Final = lazy_regex("[^,;]*")
-_BLANKS: Final = lazy_regex(_BLANK, re.DOTALL)
-_PARTS_OF_NAME: Final = lazy_regex(rf"({_QUOTED})|{_COMMENT}|([^\s\"(]++)", re.DOTALL)
+_GROUP: Final = re.compile(rf"{_NAME}++:{_BLANK}", re.DOTALL)
+_SEPARATORS: Final = re.compile(rf"(?:[,;]{_BLANK})*+", re.DOTALL)
+_SEPARATOR: Final = re.compile("[,;]")
+_ENTRY: Final = re.compile("[^,;]*")
+_BLANKS: Final = re.compile(_BLANK, re.DOTALL)
+_PARTS_OF_NAME: Final = re.compile(rf"({_QUOTED})|{_COMMENT}|([^\s\"(]++)", re.DOTALL)
 _EXCERPT_CHARS: Final = 40
 _LISTS_CACHED: Final = 100
 """Parsed lists are cached, because a node mails the same addresses again and again."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 
 from amfast.config.containers import Pairs, entries
@@ -9,9 +10,8 @@ from amfast.config.nodes import Mapping, Scalar
 from amfast.config.schema import YamlCursor
 from amfast.matching.matcher import Matcher, MatchType, matcher_order
 from amfast.matching.slips import slip_in_name, slip_in_value
-from amfast.model.lazy_regex import lazy_regex
 
-_CLASSIC_NAME = lazy_regex(r"[a-zA-Z_][a-zA-Z0-9_]*")
+_CLASSIC_NAME = re.compile(r"[a-zA-Z_][a-zA-Z0-9_]*")
 
 
 def check_match(cursor: YamlCursor, side: str, match: Pairs, match_re: Pairs) -> None:

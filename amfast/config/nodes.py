@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import hashlib
 
-from amfast.model.dataclass import dataclass
+from msgspec import Struct
 
 
-@dataclass(frozen=True, slots=True, eq=False)
-class Scalar:
+class Scalar(Struct, frozen=True, eq=False):
     """``line`` and ``column`` count from 1. If not ``plain``, the text is quoted, and never a number or null."""
 
     text: str
@@ -19,15 +18,13 @@ class Scalar:
     """Whether a secret may have slipped into this scalar, whatever belongs here. Errors do not quote the text."""
 
 
-@dataclass(frozen=True, slots=True, eq=False)
-class Sequence:
+class Sequence(Struct, frozen=True, eq=False):
     items: list[Node]
     line: int
     column: int
 
 
-@dataclass(frozen=True, slots=True, eq=False)
-class Mapping:
+class Mapping(Struct, frozen=True, eq=False):
     """Keys may repeat. Merge keys are still there as ``<<``."""
 
     entries: list[tuple[Node, Node]]

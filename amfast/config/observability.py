@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
+from dataclasses import dataclass
 from typing import ClassVar, Final
 
 from amfast.config.addresses import SECRET_URL
@@ -13,7 +14,6 @@ from amfast.config.http import HttpConfig
 from amfast.config.kinds import BOOL, DURATION, FILE, FLOAT, INT, SECRET_TEXT, TEXT, Secret, Text, Word
 from amfast.config.schema import Block, YamlCursor, key, rows_of
 from amfast.config.tls import TlsConfig
-from amfast.model.dataclass import dataclass
 
 _CLIENT: Final = Word(("grpc", "http"))
 _GZIP: Final = Word(("", "gzip"))

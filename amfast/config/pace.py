@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from typing import Final
 
 from amfast.config.emit import Tree
 from amfast.config.kinds import text_of
 from amfast.config.schema import JsonSchema, Kind, YamlCursor
 from amfast.model.duration import DurationError, format_duration, parse_duration
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.pace import UNPACED, Pace, Rate
 from amfast.model.timestamp import NS
 
@@ -17,7 +17,7 @@ MESSAGES_MAX: Final = 10_000
 PERIOD_MAX_NS: Final = 86_400 * NS
 _OFF: Final = ("off", "false")
 """Programs that rewrite YAML, such as Helm, turn ``off`` into ``false``."""
-_RATE: Final = lazy_regex(r"(?P<messages>[0-9]{1,9}) */ *(?P<period>\w+)")
+_RATE: Final = re.compile(r"(?P<messages>[0-9]{1,9}) */ *(?P<period>\w+)")
 _EXPECTED: Final = "expected off, or a number of messages in a duration, such as 300/5m"
 
 

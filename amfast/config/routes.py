@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import ClassVar, Final
 
 from amfast.config.containers import (
@@ -20,7 +21,6 @@ from amfast.config.matching import check_match, united, warn_of_names
 from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.types import RouteConfig
 from amfast.matching.matcher import Matcher, valid_label_name
-from amfast.model.dataclass import dataclass
 
 USES: Final = "uses of receivers"
 """The key in ``ConfigWalk.notes`` of the receivers that routes name, each with the cursor of its route."""

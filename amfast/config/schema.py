@@ -9,15 +9,17 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Callable, Iterable
-from dataclasses import field, fields, replace
+from copy import replace
+from dataclasses import field, fields
 from typing import Any, ClassVar, Final, Self
+
+from msgspec import Struct
 
 from amfast.config import unknown_keys
 from amfast.config.cursor import ConfigWalk, YamlCursor, describe, is_null, join_path, pairs
 from amfast.config.emit import Tree
 from amfast.config.nodes import Mapping, Node, Scalar, Sequence
 from amfast.config.variables import has_variable, is_variable, unreplaced
-from amfast.model.dataclass import dataclass
 
 __all__ = [
     "Block",
@@ -88,8 +90,7 @@ class Kind[T]:
         return self.zero if is_null(cursor.node) else self.read(cursor)
 
 
-@dataclass(frozen=True, slots=True)
-class BlockShape:
+class BlockShape(Struct, frozen=True):
     """A mapping with known keys, for the documentation."""
 
     name: str
@@ -98,8 +99,7 @@ class BlockShape:
     one_of: tuple[tuple[str, ...], ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
-class KeyRow:
+class KeyRow(Struct, frozen=True):
     """One key of a block. ``kind`` is None for a key that only Alertmanager has."""
 
     name: str

@@ -6,6 +6,7 @@ The files of ``--cluster.tls-config`` and ``--web.config.file`` both have this s
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
@@ -13,7 +14,6 @@ from amfast.config.containers import TEXTS_OR_UNSET, ListOf
 from amfast.config.files import shown_name
 from amfast.config.kinds import BOOL, TEXT, Secret
 from amfast.config.schema import Block, Kind, YamlCursor, key
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import ConfigError
 from amfast.runtime.named_files import NAMED_FILES
 

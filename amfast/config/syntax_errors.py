@@ -3,17 +3,16 @@
 from __future__ import annotations
 
 import codecs
+import re
 import unicodedata
 from typing import Final
 
-from amfast.model.lazy_regex import lazy_regex
-
 _ODD: Final = "[\u00a0\u00ad\u1680\u2000-\u200f\u202a-\u202f\u205f\u2060\u3000\ufeff]"
 """Characters that look like a space, or like nothing, but are text to YAML."""
-_ODD_IN_LINE = lazy_regex(rf"[ -]*(?:[a-z_]+:?)?({_ODD})")
-_ODD_IN_TEXT = lazy_regex(rf"\A(?:{_ODD}|[\u2018\u2019\u201c-\u201e])|{_ODD}\Z|(?<=:){_ODD}")
-_TEMPLATE = lazy_regex(r"[ -]*(?:[a-z_]+: +)?(\{\{)")
-_LIST_THEN_TEXT = lazy_regex(r"[ -]*(?:[a-z_]+: +)?(\[).*\]\Z")
+_ODD_IN_LINE = re.compile(rf"[ -]*(?:[a-z_]+:?)?({_ODD})")
+_ODD_IN_TEXT = re.compile(rf"\A(?:{_ODD}|[\u2018\u2019\u201c-\u201e])|{_ODD}\Z|(?<=:){_ODD}")
+_TEMPLATE = re.compile(r"[ -]*(?:[a-z_]+: +)?(\{\{)")
+_LIST_THEN_TEXT = re.compile(r"[ -]*(?:[a-z_]+: +)?(\[).*\]\Z")
 _QUOTED: Final = "needs quotes around it"
 _VARIABLE: Final = "variables are not replaced: write the value itself, or in a secret ${NAME} in quotes"
 BRACES: Final = f"a text that begins with {{{{ {_QUOTED}"

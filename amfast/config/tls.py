@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Final
 
 from amfast.config.kinds import BOOL, FILE, SECRET, TEXT, Secret, Word
 from amfast.config.schema import Block, YamlCursor
 from amfast.config.schema import key as _key
-from amfast.model.dataclass import dataclass
 
 _VERSION: Final = Word(("TLS10", "TLS11", "TLS12", "TLS13"))
 _NO_MANAGER: Final = "Refused, as it needs a secret manager."

@@ -10,7 +10,6 @@ from amfast.config.emit import Tree
 from amfast.config.kinds import SECRET, SECRET_TEXT, TEXT, Secret
 from amfast.config.schema import JsonSchema, Kind, YamlCursor
 from amfast.config.variables import is_variable, names_in, unreplaced
-from amfast.model.lazy_regex import lazy_regex
 
 TokenParameters = tuple[tuple[str, "str | Secret"], ...]
 
@@ -26,7 +25,7 @@ _SECRET_WORDS: Final = (
     "jwt",
     "ticket",
 )
-_ABOUT_A_SECRET: Final = lazy_regex(r"_(type|use|format|method)\Z")
+_ABOUT_A_SECRET: Final = re.compile(r"_(type|use|format|method)\Z")
 """A parameter such as ``subject_token_type`` only describes a secret."""
 
 

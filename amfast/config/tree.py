@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, Final
 
@@ -32,7 +32,6 @@ from amfast.config.schema import (
     show_rows,
 )
 from amfast.config.types import IntegrationConfig, Intervals, Receiver
-from amfast.model.dataclass import dataclass
 
 _DEFINED: Final = "defined receivers"
 _UNSUPPORTED: Final = "what receivers cannot do"

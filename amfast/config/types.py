@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import ClassVar, Final, Protocol, Self
 
 from amfast.config.containers import Pairs
@@ -14,7 +14,6 @@ from amfast.config.extra import Extra, ReceiverExtra
 from amfast.config.globals import Global
 from amfast.config.observability import EventRecorder, Tracing
 from amfast.matching.matcher import Matcher
-from amfast.model.dataclass import dataclass
 from amfast.model.hints import Hints
 from amfast.model.interval import TimeInterval
 from amfast.model.pace import Pace

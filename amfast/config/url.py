@@ -7,20 +7,18 @@ from __future__ import annotations
 
 import ipaddress
 import re
+from dataclasses import dataclass
 from typing import Final
 from urllib.parse import quote, unquote_to_bytes
-
-from amfast.model.dataclass import dataclass
-from amfast.model.lazy_regex import lazy_regex
 
 _BAD_ESCAPE: Final = r"%(?![0-9a-fA-F]{2})"
 _USER: Final = r"(?:[A-Za-z0-9\-._:~!$&'()*+,;=@]|%[0-9a-fA-F]{2})*"
 _HOST_CHAR = r"[A-Za-z0-9\-._~!$&'()*+,;=<>\"]|[^\x00-\x7f]|%[89a-fA-F][0-9a-fA-F]"
 _HOST: Final = rf"(?:(?:{_HOST_CHAR}|:)*:[0-9]*|(?:{_HOST_CHAR})*)"
 _BRACKETED: Final = r"\[[^\]%]*(?:%25[^\]]*)?\](?::[0-9]*)?"
-_USUAL = lazy_regex(r"https?://[A-Za-z0-9.-]+(?::[0-9]+)?(?:/[A-Za-z0-9._~/-]*)?", re.ASCII)
+_USUAL = re.compile(r"https?://[A-Za-z0-9.-]+(?::[0-9]+)?(?:/[A-Za-z0-9._~/-]*)?", re.ASCII)
 """URLs that need no closer look."""
-_SCHEME = lazy_regex(r"[A-Za-z][A-Za-z0-9+\-.]*:")
+_SCHEME = re.compile(r"[A-Za-z][A-Za-z0-9+\-.]*:")
 
 URL_CHARS_MAX: Final = 16 << 10
 _PLAIN: Final = "-_.~"

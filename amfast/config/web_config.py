@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
@@ -11,9 +13,7 @@ from amfast.config.lines import document, lines_of
 from amfast.config.schema import Block, ConfigWalk, Kind, YamlCursor, is_null, key, read_block
 from amfast.config.server_tls import FILE, ServerTls
 from amfast.matching.matcher import MatcherMode
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import ConfigError
-from amfast.model.lazy_regex import lazy_regex
 
 HEADERS: Final = {
     "Strict-Transport-Security": (),
@@ -24,7 +24,7 @@ HEADERS: Final = {
 }
 """The headers that can be set, and their values if only some are allowed."""
 
-HASH: Final = lazy_regex(r"\$[0-2][^$]?\$(?:0[4-9]|[12]\d|3[01])\$[./A-Za-z0-9]{53}")
+HASH: Final = re.compile(r"\$[0-2][^$]?\$(?:0[4-9]|[12]\d|3[01])\$[./A-Za-z0-9]{53}")
 """A hash by bcrypt: version, cost, 22 characters of salt and 31 of the hash itself."""
 _COSTS: Final = range(4, 32)
 _HASH_LENGTH_MIN: Final = 59

@@ -10,8 +10,8 @@ import asyncio
 from collections import defaultdict
 from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
 from contextlib import ExitStack
-from dataclasses import replace
-from typing import Final
+from copy import replace
+from typing import Final, NamedTuple
 
 from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
 from amfast.alerts.incidents import Incidents
@@ -20,7 +20,6 @@ from amfast.dispatch.flush import DetachedGroup
 from amfast.dispatch.route import Route
 from amfast.dispatch.snapshots import take_held_snapshot
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.news import only
 from amfast.model.notification import Notification
 from amfast.model.severity import is_critical

@@ -16,7 +16,7 @@ import socket
 import sys
 import time
 from collections.abc import Awaitable, Callable, Iterator, Sequence
-from dataclasses import replace
+from copy import replace
 from functools import partial
 from pathlib import Path
 from typing import Final

@@ -7,14 +7,13 @@ is silenced for a minute, and the pager comes back. Alertmanager pages then, so 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import field
-from typing import Final
+from typing import Final, NamedTuple
+
+from msgspec import Struct, field
 
 from amfast.dispatch.flush import Flush
 from amfast.dispatch.group import Group
-from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
 from amfast.notify.pipeline import Pipeline
 from amfast.read_side.queries.alert_queries import AlertQueries
@@ -36,8 +35,7 @@ class _GroupOf(NamedTuple):
     key: str
 
 
-@dataclass(slots=True)
-class _MuteWatch:
+class _MuteWatch(Struct):
     """The muted alerts of one group by their hashes, and the deadline of the last flush that left any out."""
 
     alerts: dict[int, Labels]

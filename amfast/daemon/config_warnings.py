@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Container, Iterator, Sequence
 from itertools import islice, pairwise
 from operator import itemgetter
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.config.types import Config
 from amfast.dispatch.route import Route
@@ -15,7 +15,6 @@ from amfast.matching.samples import samples
 from amfast.matching.slips import contradiction
 from amfast.model.duration import format_duration
 from amfast.model.labels import Labels, format_labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.own_alerts import SILENCE_ENDS_SOON, SILENCE_LABEL, USUAL_HEARTBEATS
 from amfast.oncall.heartbeats import missing_labels
 

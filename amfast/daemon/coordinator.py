@@ -7,6 +7,8 @@ import logging
 from collections.abc import Awaitable, Callable, Generator, Iterator, Mapping, Sequence
 from functools import partial
 
+from msgspec import Struct
+
 from amfast._ext.alerts.table import StoredAlert
 from amfast.alerts.store import AlertStore
 from amfast.client.http import HttpClient
@@ -29,7 +31,6 @@ from amfast.events import NodeChanged
 from amfast.history.reload_errors import IS_SAFE
 from amfast.memory.groups import GroupCosts
 from amfast.memory.messages import MessageTurns
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName
@@ -73,8 +74,7 @@ async def _at_once[T](work: Callable[[], T], /) -> T:
     return work()
 
 
-@dataclass(frozen=True, slots=True)
-class LastingParts:
+class LastingParts(Struct, frozen=True):
     """The parts that stay when the configuration is reloaded."""
 
     load_config: Callable[[], Config]
@@ -107,8 +107,7 @@ class LastingParts:
     message_turns: MessageTurns | None = None
 
 
-@dataclass(frozen=True, slots=True)
-class PreparedConfig:
+class PreparedConfig(Struct, frozen=True):
     """A configuration and what was built from it, before it is in force."""
 
     config: Config

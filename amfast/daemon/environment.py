@@ -8,6 +8,8 @@ from functools import partial
 from pathlib import Path
 from typing import Final, Protocol
 
+from msgspec import Struct
+
 from amfast.client.http import HttpClient
 from amfast.cluster.network import Network
 from amfast.config.cursor import TemplateProblem
@@ -16,7 +18,6 @@ from amfast.config.types import Config
 from amfast.history.worker import Worker
 from amfast.matching.matcher import MatcherMode
 from amfast.memory.limit import KernelMemory
-from amfast.model.dataclass import dataclass
 from amfast.receivers.mail.client import MailClient
 from amfast.runtime.disk_threads import IN_THREAD
 from amfast.runtime.slices import RunInThread
@@ -35,8 +36,7 @@ class Http(HttpClient, Protocol):
         ...
 
 
-@dataclass(frozen=True, slots=True)
-class Environment:
+class Environment(Struct, frozen=True):
     """The node's access to the outside. None stands for the machine's own sockets, clients or disk."""
 
     network: Network | None = None

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
-from typing import Literal
+from typing import Literal, NamedTuple
 
 from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
 from amfast.alerts.incidents import Incidents
 from amfast.config.receivers.common import block_of
 from amfast.dispatch.route import Route
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.notify.reading.readers import ReceiverReader
 from amfast.oncall.acknowledgements import CancelledNotifications
 from amfast.read_side.queries.alert_queries import AlertQueries

@@ -13,13 +13,12 @@ from __future__ import annotations
 import asyncio
 import struct
 from collections.abc import Awaitable, Callable, Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.alerts.incidents import Incidents
 from amfast.cluster.peer import Peer
 from amfast.cluster.questions import NOTHING, Form, Question, Topic, Unanswered
 from amfast.cluster.requests import RequestError, understands_requests
-from amfast.model.named_tuple import NamedTuple
 from amfast.oncall.incident_ends import PeersView
 from amfast.runtime.clock import Clock
 from amfast.runtime.settling import SettlingCluster

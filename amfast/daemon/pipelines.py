@@ -5,7 +5,7 @@ from __future__ import annotations
 import logging
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import replace
+from copy import replace
 
 from amfast.client.http import HttpClient
 from amfast.config.receivers.common import block_of

@@ -11,7 +11,7 @@ import resource
 import signal
 import sys
 import time
-from dataclasses import replace
+from copy import replace
 from functools import partial
 from typing import Final
 

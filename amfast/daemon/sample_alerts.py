@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from codecs import BOM_UTF8
 from collections.abc import Iterator, Mapping
 from operator import itemgetter
@@ -18,11 +19,10 @@ from amfast.model.errors import AmfastError
 from amfast.model.flush_alerts import Alerts
 from amfast.model.goquote import quote
 from amfast.model.labels import Labels
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.timestamp import Time, format_nano
 from amfast.web.api.uri import is_request_uri
 
-_EQUALITY: Final = lazy_regex(r'(?<=[{, ])([A-Za-z_]\w*)="([^"\\]+)"')
+_EQUALITY: Final = re.compile(r'(?<=[{, ])([A-Za-z_]\w*)="([^"\\]+)"')
 """This finds a label of a group, or an equality matcher of a route, whose value needs no escapes."""
 _SEED: Final = 1
 _FOR_LONG_NS: Final = 3600 * 10**9

@@ -11,12 +11,11 @@ from collections import OrderedDict
 from collections.abc import Mapping
 from itertools import islice
 from types import MappingProxyType
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.alerts.snapshot import SnapshotAlerts
 from amfast._ext.alerts.table import StoredAlert
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
 
 _KEPT_NS: Final = 2 * 3600 * NS

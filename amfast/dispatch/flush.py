@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Generator, Mapping, Sequence
 from types import MappingProxyType
-from typing import Final, Protocol
+from typing import Final, NamedTuple, Protocol
 
 from amfast.events import GroupInfo
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.mutes_found import NO_MUTES, MutesFound
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import ESCALATION_LABEL
 from amfast.model.shift import Rota, Shift
 from amfast.model.unannounced import GroupWaits

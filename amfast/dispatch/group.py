@@ -9,10 +9,13 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable
-from dataclasses import field
+from dataclasses import dataclass, field
 from functools import partial
 from typing import Final
 from weakref import WeakKeyDictionary
+
+import msgspec
+from msgspec import Struct
 
 from amfast._ext.alerts.group_labels import any_labels
 from amfast._ext.alerts.grouping import GroupRows, Places
@@ -52,7 +55,6 @@ from amfast.dispatch.route import Route
 from amfast.dispatch.snapshots import snapshot_at_once, snapshot_between_requests
 from amfast.events import AlertResolved, GroupInfo, GroupMuted, Recording
 from amfast.memory.flush_gate import FlushGate
-from amfast.model.dataclass import dataclass
 from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName, id_of
 from amfast.model.labels import Labels, labels_order
@@ -71,8 +73,7 @@ _ALL_REPORTED_US: Final = 150_000_000
 """With its defaults, Prometheus has sent all its alerts to a node that has run for this long."""
 
 
-@dataclass(frozen=True, slots=True)
-class GroupContext:
+class GroupContext(Struct, frozen=True):
     """What the groups of one dispatcher share."""
 
     clock: Clock
@@ -96,11 +97,11 @@ class GroupContext:
     """Says whether the node has an alert only because it shares alerts."""
     gate: FlushGate | None = None
     """Has flushes wait for each other while memory is short."""
-    flushing: dict[RunningFlush, Group] = field(default_factory=dict)
+    flushing: dict[RunningFlush, Group] = msgspec.field(default_factory=dict)
     """The flushes that have a task or wait in line, in the order in which they got their first task."""
-    last_flush_ended: asyncio.Event = field(default_factory=asyncio.Event)
+    last_flush_ended: asyncio.Event = msgspec.field(default_factory=asyncio.Event)
     """This is set when the flush of a halted group leaves ``flushing`` empty."""
-    peer_waits: dict[Group, PeerWait] = field(default_factory=dict)
+    peer_waits: dict[Group, PeerWait] = msgspec.field(default_factory=dict)
     """The groups whose flush waits for the peers without a task."""
 
 

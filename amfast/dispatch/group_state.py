@@ -5,14 +5,14 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 from enum import Enum, auto
-from typing import Final
+from typing import Final, NamedTuple
+
+from msgspec import Struct
 
 from amfast._ext.alerts.snapshot import Snapshot
 from amfast._ext.alerts.table import StoredAlert
 from amfast.dispatch.blips import NO_BLIPS, Blips
 from amfast.dispatch.flush import NO_ESCALATION, Escalation, FinishFlush, Flush, FlushedGroup, Staged
-from amfast.model.dataclass import dataclass
-from amfast.model.named_tuple import NamedTuple
 
 NO_HASHES: Final[frozenset[int]] = frozenset()
 
@@ -77,8 +77,7 @@ class UnusualGroup(NamedTuple):
 USUAL_GROUP: Final = UnusualGroup()
 
 
-@dataclass(slots=True, eq=False)
-class RunningFlush:
+class RunningFlush(Struct, eq=False):
     """A flush that is under way. It is also the timer of its deadline."""
 
     number: int
@@ -120,8 +119,7 @@ class RunningFlush:
             asyncio.get_running_loop().call_soon(self.task.cancel)
 
 
-@dataclass(slots=True, eq=False)
-class PeerWait:
+class PeerWait(Struct, eq=False):
     """The timer of a flush that waits for its turn among the peers without a task."""
 
     tick: Callable[[], None]
@@ -129,8 +127,7 @@ class PeerWait:
     due_us: int | None = None
 
 
-@dataclass(slots=True, eq=False)
-class Resumption:
+class Resumption(Struct, eq=False):
     """The timer of a flush whose wait in line is over, and which has yet to get a task."""
 
     group: FlushedGroup

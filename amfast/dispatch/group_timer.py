@@ -17,12 +17,12 @@ from the log instead, because an entry is written an unknown time after its flus
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Final, Protocol
+from typing import Final, NamedTuple, Protocol
+
+from msgspec import Struct
 
 from amfast.dispatch.flush_timers import FlushTimers
-from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.runtime.clock import Clock
 
 _SAME_PHASE_US: Final = 1_000_000
@@ -35,8 +35,7 @@ _IN_STEP_AFTER_US: Final = 2_000_000
 """
 
 
-@dataclass(frozen=True, slots=True)
-class GroupTiming:
+class GroupTiming(Struct, frozen=True):
     """What the timers of all groups of one dispatcher share."""
 
     clock: Clock

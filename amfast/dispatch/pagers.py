@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 
+from msgspec import Struct
+
 from amfast.dispatch.flush import FlushPipeline, PagerTimers
 from amfast.dispatch.route import Route
 from amfast.dispatch.route_cache import REMEMBERED, RouteCache
 from amfast.matching.budget import Budget, OverBudgetError
-from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
 from amfast.model.shift import Rota, Shift
 from amfast.runtime.clock import Clock
@@ -18,8 +19,7 @@ Muting = Callable[[tuple[str, ...], tuple[str, ...], int], tuple[str, ...]]
 """Gives those of a route's active and mute intervals that mute it at a time."""
 
 
-@dataclass(frozen=True, slots=True)
-class Pagers:
+class Pagers(Struct, frozen=True):
     """The routes that are ``paging`` beside the route of a ``lead``."""
 
     lead: Route

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator
-from dataclasses import field
+from dataclasses import dataclass, field
 from itertools import compress
+from typing import NamedTuple
 
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import (
@@ -18,10 +19,8 @@ from amfast.dispatch.flush import FLUSH_TIME_MIN_S
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, format_matchers
 from amfast.matching.matcher_index import MatcherIndex, fulfils_any
-from amfast.model.dataclass import dataclass
 from amfast.model.group_name import id_of
 from amfast.model.labels import Labels, format_labels, label_values, make_labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.shift import ALL_LABELS, NO_ROTA, Rota, Shift
 from amfast.model.timestamp import NS
 

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from typing import Final
 
+from msgspec import Struct
+
 from amfast.dispatch.route import Route
 from amfast.dispatch.value_kinds import ValueKinds
 from amfast.matching.budget import Budget
 from amfast.matching.regex import literals_of
-from amfast.model.dataclass import dataclass
 from amfast.model.json_text import receivers_json
 from amfast.model.labels import Labels
 
@@ -17,8 +18,7 @@ LETTERS_REMEMBERED: Final = 1000
 """A cache key with more letters is kept as its hash, which no sender can make collide in this process."""
 
 
-@dataclass(frozen=True, slots=True)
-class RoutedTo:
+class RoutedTo(Struct, frozen=True):
     """The routes that take an alert, with the names of their receivers in the same order."""
 
     routes: tuple[Route, ...]

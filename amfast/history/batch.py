@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from amfast.events import Delivered, GroupInfo
-from amfast.model.named_tuple import NamedTuple
 
 
 class EventRow(NamedTuple):

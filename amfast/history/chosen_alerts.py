@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from array import array
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -20,7 +21,6 @@ from amfast.matching.matcher_index import MatcherIndex, fulfils_any
 from amfast.matching.regex import Pattern
 from amfast.model.entry_kinds import CHANGES
 from amfast.model.labels import Labels
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.timestamp import NS
 
 LINES_MAX: Final = 2_000_000
@@ -37,7 +37,7 @@ _NEW_CONFIGURATIONS: Final = (b"\treloaded\t", b"\tstarted\t")
 _MATCHES_A_LINE: Final = 10
 """So many matches take as long as reading a line."""
 _LINES_A_SILENCE: Final = 20
-_UNESCAPED: Final = lazy_regex(r"[A-Za-z0-9_./:@ -]+")
+_UNESCAPED: Final = re.compile(r"[A-Za-z0-9_./:@ -]+")
 """This matches a text that JSON writes without escapes."""
 _ANNOTATIONS: Final = b'},"annotations":{'
 _ByPair = dict[tuple[str, str], list[int]]

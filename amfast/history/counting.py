@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from array import array
 from bisect import bisect_right
 from collections import Counter
@@ -10,7 +11,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cache, lru_cache
 from heapq import nsmallest
 from itertools import compress
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast._ext.containers.hash_table import HashTable
 from amfast.history.chosen_alerts import ChosenAlerts, among
@@ -20,8 +21,6 @@ from amfast.history.query import LAST_NS, Counting, HistoryQuery
 from amfast.history.reading import AlertsRow, Reader
 from amfast.history.rows import HistoryEntry, fields_of
 from amfast.model.entry_kinds import FLUSH_NS, NOTIFICATIONS, OF_FLUSHES, OVER, TRAITS
-from amfast.model.lazy_regex import lazy_regex
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.span import Span
 from amfast.model.timestamp import NS, Time, format_ms
 
@@ -37,7 +36,7 @@ _ARRIVAL_NS: Final = 60 * NS
 _NAME_CHARS_MAX: Final = 200
 _HAS_FIRED: Final = 1 << 31
 """This bit beside the number of its name says that an alert has been counted."""
-_NAME: Final = lazy_regex(rb'[{,]"alertname":("[^"\\]*(?:\\.[^"\\]*)*")')
+_NAME: Final = re.compile(rb'[{,]"alertname":("[^"\\]*(?:\\.[^"\\]*)*")')
 _ANNOTATIONS: Final = b'},"annotations":{'
 _SERIES: Final = {kind: traits.series for kind, traits in TRAITS.items() if traits.series}
 SERIES: Final = tuple(dict.fromkeys(_SERIES.values()))

@@ -10,14 +10,13 @@ from __future__ import annotations
 import json
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.history.chosen_alerts import labels_in
 from amfast.history.packing import numbers, unpack
 from amfast.history.query import LAST_NS
 from amfast.history.reading import Reader
 from amfast.history.rows import lines
-from amfast.model.named_tuple import NamedTuple
 
 DETAIL_BYTES_MAX: Final = 2 << 20
 """One reply has about this many bytes of labels and annotations. A larger alert comes without its annotations."""

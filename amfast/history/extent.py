@@ -9,12 +9,11 @@ from __future__ import annotations
 
 import json
 from collections.abc import Collection, Iterable, Iterator, Mapping
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.history.query import LAST_NS
 from amfast.model.coverage import NOT_RUNNING, Coverage, Gap
 from amfast.model.members import Unasked
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
 

@@ -6,9 +6,8 @@ import contextlib
 import logging
 import shutil
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
-from amfast.model.named_tuple import NamedTuple
 from amfast.runtime.private_files import touch_private
 from amfast.storage.disk import free_bytes
 

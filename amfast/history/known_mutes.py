@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.history.batch import EventRow
 from amfast.history.packing import hash_bytes, numbers
@@ -11,7 +11,6 @@ from amfast.history.query import LAST_NS
 from amfast.history.reading import Reader
 from amfast.history.rows import group_json, parse_details
 from amfast.model.entry_kinds import OF_FLUSHES
-from amfast.model.named_tuple import NamedTuple
 
 _PAIRS_MAX: Final = 200_000
 """At most this many pairs of an alert and its cause are looked for. Further ones are recorded once more."""

@@ -11,8 +11,8 @@ from __future__ import annotations
 import json
 from array import array
 from collections.abc import Iterable, Mapping
-from dataclasses import replace
-from typing import Any, Final
+from copy import replace
+from typing import Any, Final, NamedTuple
 
 from amfast.history.counting import TURNS_MAX, count
 from amfast.history.descriptions import Describe, describe
@@ -29,7 +29,6 @@ from amfast.history.sightings import Sighting, Wanted, find, is_seen_by_many, si
 from amfast.matching.regex import Pattern
 from amfast.matching.transfer import matchers_from, specs_of
 from amfast.model.json_text import encode
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.span import Span
 
 _COUNT_MAX: Final = 10_000

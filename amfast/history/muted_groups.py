@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from array import array
-from dataclasses import replace
-from typing import Final
+from copy import replace
+from typing import Final, NamedTuple
 
 from amfast.events import GroupMuted
 from amfast.model.group_name import GroupName
-from amfast.model.named_tuple import NamedTuple
 
 MUTED_AGAIN_NS: Final = 3_600_000_000_000
 """A group is recorded again if no flush has reported it for this long."""

@@ -10,14 +10,13 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.history.extent import Extent
 from amfast.history.query import LAST_NS
 from amfast.history.reading import Reader
 from amfast.history.rows import changes, fields_of
 from amfast.model.entry_kinds import CHANGES
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
 
 SAME_MOMENT_NS: Final = 2 * NS

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Final
+from typing import Final, NamedTuple
+
+from msgspec import Struct
 
 from amfast.matching.matcher import Matcher
-from amfast.model.dataclass import dataclass
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.span import Span
 
 SHOWN: Final = 10
@@ -40,8 +40,7 @@ class Position(NamedTuple):
         return self.at_ns // IDS_A_TIME * IDS_A_TIME + sum(divmod(self.tie, 1 << 32)) % IDS_A_TIME
 
 
-@dataclass(frozen=True, slots=True)
-class HistoryQuery:
+class HistoryQuery(Struct, frozen=True):
     """Selects entries, the newest first. All conditions have to hold, and an empty one selects everything."""
 
     matchers: Sequence[Matcher] = ()

@@ -6,13 +6,12 @@ import sqlite3
 import threading
 from array import array
 from collections.abc import Container, Iterator
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from amfast.history.packing import numbers, unpack
 from amfast.history.query import TooMuch
 from amfast.history.rows import HistoryEntry, entries, lines
 from amfast.history.schema import checksum
-from amfast.model.named_tuple import NamedTuple
 
 RowName = tuple[str, int]
 """A row is named by its table and its number."""

@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import lru_cache
 from itertools import zip_longest
 from operator import sub
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from amfast._ext.messages.history_lines import notification_lines
 from amfast.events import GroupInfo
@@ -18,7 +18,6 @@ from amfast.history.schema import with_checksum
 from amfast.model.entry_kinds import CHANGES
 from amfast.model.group_name import GroupName, id_of
 from amfast.model.json_text import encode
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
 
 FULL_BYTES: Final = 32_768

@@ -8,7 +8,7 @@ from hashlib import blake2b
 from heapq import nsmallest
 from itertools import chain
 from operator import attrgetter
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 from zlib import crc32
 
 from amfast._ext.containers.hash_table import HashTable
@@ -29,7 +29,6 @@ from amfast.model.entry_kinds import (
     TEST_REASON,
 )
 from amfast.model.labels import make_labels
-from amfast.model.named_tuple import NamedTuple
 
 WEIGHT_MAX: Final = 20_000
 """A selection ends with the entry that brings it to this many alerts, of which each counts like 128 bytes of text."""

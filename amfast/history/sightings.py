@@ -9,7 +9,7 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from amfast.history.extent import Extent
 from amfast.history.own_views import SAME_MOMENT_NS, RecordedChange
@@ -18,7 +18,6 @@ from amfast.history.reading import Reader
 from amfast.history.rows import fields_of
 from amfast.history.selection import Selected
 from amfast.model.entry_kinds import BY_ALERT, CHANGES, OF_FLUSHES, TRAITS
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
 

@@ -7,7 +7,7 @@ import tempfile
 import threading
 from collections.abc import Collection
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast._ext.runtime.allocator import give_back
 from amfast.history import lookups
@@ -17,7 +17,6 @@ from amfast.history.extent import NOT_WRITTEN, Progress
 from amfast.history.files import ROOM_MIN, Files, Room, log
 from amfast.history.reading import Reader
 from amfast.history.salvage import Salvage
-from amfast.model.named_tuple import NamedTuple
 from amfast.runtime.private_files import touch_private
 
 _BUSY_S: Final = 0.25

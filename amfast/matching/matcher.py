@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterable
-from dataclasses import field
+from dataclasses import dataclass, field
 from enum import Enum, IntEnum
 from functools import lru_cache
 from typing import Final
@@ -19,10 +20,8 @@ from amfast.matching.matcher_grammar import (
     parse_utf8,
 )
 from amfast.matching.regex import Pattern, PatternError
-from amfast.model.dataclass import dataclass
 from amfast.model.goquote import quote
 from amfast.model.labels import Labels
-from amfast.model.lazy_regex import lazy_regex
 
 __all__ = [
     "MatchType",
@@ -75,7 +74,7 @@ _REGEXP = frozenset({MatchType.REGEXP, MatchType.NOT_REGEXP})
 _REMEMBERED: Final = 1024
 _REMEMBERED_CHARS: Final = 4096
 """A longer matcher is not remembered, as each filter of a request may have a mebibyte."""
-_CLASSIC_NAME = lazy_regex(r"[a-zA-Z_][a-zA-Z0-9_]*")
+_CLASSIC_NAME = re.compile(r"[a-zA-Z_][a-zA-Z0-9_]*")
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,10 +10,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from typing import Final
-
-from amfast.model.lazy_regex import lazy_regex
-from amfast.model.named_tuple import NamedTuple
+from typing import Final, NamedTuple
 
 Parsed = tuple[str, str, str]
 """Operator, name, value."""
@@ -44,7 +41,7 @@ _SINGLE: Final = dict(zip('abfnrtv\\"', '\a\b\f\n\r\t\v\\"', strict=True))
 _RE_SPACE: Final = "\t\n\f\r "
 """White space of the classic grammar around the parts of one matcher."""
 _CLASSIC: Final = rf"[{_RE_SPACE}]*([a-zA-Z_:][a-zA-Z0-9_:]*)[{_RE_SPACE}]*(=~|=|!=|!~)"
-_CLASSIC_ESCAPE = lazy_regex(r"\\(.)", re.DOTALL)
+_CLASSIC_ESCAPE = re.compile(r"\\(.)", re.DOTALL)
 
 
 class _MatcherToken(NamedTuple):
@@ -53,7 +50,7 @@ class _MatcherToken(NamedTuple):
     column: int
 
 
-SIMPLE = lazy_regex(
+SIMPLE = re.compile(
     r' *([a-zA-Z_][a-zA-Z0-9_]*) *(=~|!~|!=|=) *(?:"([^"\\\x00-\x1f]*)"|([a-zA-Z0-9_./:+-]+)) *', re.ASCII
 )
 """One matcher that both grammars read alike: nearly all of them."""

@@ -9,11 +9,12 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Sequence
 from typing import Final
 
+from msgspec import Struct
+
 from amfast.matching.budget import QUICK_STEPS, Budget, OverBudgetError
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.pattern_set import PatternSet
 from amfast.matching.regex import Pattern, PatternError, literals_of
-from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
 
 Pair = tuple[str, str]
@@ -86,8 +87,7 @@ def may_match(pattern: Pattern, value: str) -> bool:
         return True
 
 
-@dataclass(frozen=True, slots=True)
-class Selection[T: Hashable]:
+class Selection[T: Hashable](Struct, frozen=True):
     """The items that are known to match some labels, and those that take long to decide."""
 
     labels: Labels

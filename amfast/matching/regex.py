@@ -8,6 +8,7 @@ such as ``a)|(b`` is legal there and means what the wrapped text means
 from __future__ import annotations
 
 import logging
+import re
 from collections import OrderedDict, deque
 from functools import partial
 from threading import RLock
@@ -16,7 +17,6 @@ from weakref import ref
 
 from amfast._ext.matching.regex_search import Regex
 from amfast.matching.budget import QUICK_STEPS, Budget, OverBudgetError
-from amfast.model.lazy_regex import lazy_regex
 
 STEPS_MAX: Final = 4_000_000_000
 """A search is broken off after this many steps, which take half a minute at worst."""
@@ -37,10 +37,10 @@ _CALL_STEPS: Final = 30
 """A call of :meth:`Pattern.matches` takes as long as this many steps."""
 _LOGGED_CHARS: Final = 200
 
-_COUNTS: Final = lazy_regex(r"\{(\d+)(?:,(\d*))?\}")
-_LITERALS: Final = lazy_regex(r"((?:\^|\((?:\?:)?)*+)((?:[^\\.+*?()\[\]{}^$]++|\\[!-/:-@\[-`{-~])*+)([)$]*+)")
-_ALTERNATIVE: Final = lazy_regex(r"((?:[^\\|]|\\.)*+)\|")
-_ESCAPE: Final = lazy_regex(r"\\(.)")
+_COUNTS: Final = re.compile(r"\{(\d+)(?:,(\d*))?\}")
+_LITERALS: Final = re.compile(r"((?:\^|\((?:\?:)?)*+)((?:[^\\.+*?()\[\]{}^$]++|\\[!-/:-@\[-`{-~])*+)([)$]*+)")
+_ALTERNATIVE: Final = re.compile(r"((?:[^\\|]|\\.)*+)\|")
+_ESCAPE: Final = re.compile(r"\\(.)")
 
 
 class PatternError(ValueError):

@@ -13,13 +13,12 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable
 from operator import and_, or_, xor
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.regex import literals_of
 from amfast.matching.samples import ANY_VALUE, spelled_out
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 
 Region = int
 NONE: Final = 0

@@ -10,12 +10,12 @@ import asyncio
 from _thread import start_new_thread
 from collections.abc import Callable, Hashable
 from concurrent.futures import Future
-from dataclasses import field
 from functools import partial
 from typing import Any, Final
 
+from msgspec import Struct, field
+
 from amfast.matching.budget import Budget, OverBudgetError
-from amfast.model.dataclass import dataclass
 from amfast.runtime.clock import Clock
 from amfast.runtime.gate import Gate
 from amfast.runtime.tasks import attempt
@@ -25,8 +25,7 @@ FLUSH_WAIT_US: Final = 10_000_000
 _POLL_S: Final = 0.001
 
 
-@dataclass(slots=True)
-class _Job:
+class _Job(Struct):
     search: Callable[[], Any]
     keep: Callable[[Any], object]
     outcome: Future[Any] = field(default_factory=Future)

@@ -14,7 +14,6 @@ from typing import Final
 
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.regex import literals_of
-from amfast.model.lazy_regex import lazy_regex
 
 _QUOTES: Final = "'`\u00ab\u00bb\u2018-\u201f\u2032\u2033\u300c-\u300f\u301d-\u301f\uff02\uff07"
 _INVISIBLE: Final = "\u00a0\u00ad\u1680\u2000-\u200f\u2028-\u202f\u205f\u2060\u2066-\u2069\u3000\ufeff"
@@ -35,18 +34,18 @@ def _among_ascii(characters: str) -> str:
 
 # In each expression, the group that takes part in a match is the character at fault.
 _UNSEEN: Final = rf"\A([{_INVISIBLE}])|([{_INVISIBLE}])\Z|{_among_ascii(_INVISIBLE)}"
-_IN_ANY_VALUE = lazy_regex(_UNSEEN)
-_IN_NAME = lazy_regex(
+_IN_ANY_VALUE = re.compile(_UNSEEN)
+_IN_NAME = re.compile(
     rf'{_UNSEEN}|([",{_QUOTES}{_SEPARATORS}{_OPERATORS}{_BRACKETS}])|{_among_ascii(_LIKE_ASCII)}'
 )
-_IN_BARE_VALUE = lazy_regex(
+_IN_BARE_VALUE = re.compile(
     rf"\A([{_QUOTES}])(?:[^{_QUOTES}]*|.*[{_QUOTES}])\Z"
     rf"|\A[^{_QUOTES}]++([{_QUOTES}])(?<!['`\u2032\u2033])\Z"
     rf"|\A([{_OPERATORS}])|([{_SEPARATORS}\uff5d])\Z"
     rf"|([{_SEPARATORS}])[\w ]++[=!{_OPERATORS}]"
     rf"|{_among_ascii(_LIKE_ASCII)}"
 )
-_IN_EXPRESSION = lazy_regex(
+_IN_EXPRESSION = re.compile(
     r"\A[^|.\[\\\uff5c]*+(\uff5c)[^|.]*+\Z|[a-zA-Z0-9*+](\uff5c)[a-zA-Z0-9]"
     r"|\A(\uff08)[^\uff09|]*+\|[^\uff09]*+\uff09\Z"
     r"|[^|\uff5c]\.[*+](\uff5c)[^|\uff5c]+\.[*+]\Z|\A\.[*+][^|\uff5c]+(\uff5c)\.[*+][^|\uff5c]"
@@ -57,7 +56,7 @@ _IN_EXPRESSION = lazy_regex(
 
 Labels may have the bar between their parts, so one with a wildcard on only one side is taken as meant.
 """
-_IN_SYNTAX = lazy_regex(rf"([{_QUOTES}{_INVISIBLE}{_SEPARATORS}{_OPERATORS}{_BRACKETS}])")
+_IN_SYNTAX = re.compile(rf"([{_QUOTES}{_INVISIBLE}{_SEPARATORS}{_OPERATORS}{_BRACKETS}])")
 
 
 def slip_in_name(name: str) -> str:

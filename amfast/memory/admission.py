@@ -13,7 +13,7 @@ from __future__ import annotations
 import logging
 from collections import Counter
 from collections.abc import Callable
-from typing import Protocol
+from typing import NamedTuple, Protocol
 
 from amfast._ext.alerts.table import StoredAlert, Table
 from amfast._ext.runtime.allocator import give_back
@@ -25,7 +25,6 @@ from amfast.memory.floods import Floods
 from amfast.memory.flush_gate import FlushGate
 from amfast.memory.shares import Shares
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.own_alerts import is_own_alert
 from amfast.model.severity import is_critical
 from amfast.runtime.clock import Clock

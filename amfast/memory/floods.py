@@ -6,10 +6,11 @@ import logging
 from collections.abc import Iterator
 from typing import Final
 
+from msgspec import Struct
+
 from amfast.memory.budget import MemoryBudget
 from amfast.memory.shares import Level
 from amfast.model.cluster_health import FLOOD_CHARS_MAX, FLOOD_LASTS_MS, Flood
-from amfast.model.dataclass import dataclass
 from amfast.model.goquote import quote
 from amfast.model.labels import Labels
 from amfast.model.metric import Family
@@ -23,8 +24,7 @@ _LOG_AGAIN_US: Final = 60_000_000
 _MANY_NAMES: Final = "many names"
 
 
-@dataclass(slots=True)
-class _Refusals:
+class _Refusals(Struct):
     """The refusals of one flood."""
 
     alertname: str

@@ -12,10 +12,9 @@ import re
 import sys
 from collections.abc import Iterator
 from pathlib import Path, PurePosixPath
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.memory.estimates import OBJECT_BYTES
-from amfast.model.named_tuple import NamedTuple
 
 OF_CGROUP: Final = "its cgroup"
 _USED: Final = "anon", "shmem", "sock", "kernel_stack", "pagetables", "slab_unreclaimable"

@@ -22,11 +22,11 @@ from __future__ import annotations
 from collections import Counter
 from enum import IntEnum
 from itertools import islice
+from typing import NamedTuple
 
 from amfast.memory import CRITICAL_FACTOR, FIRST_BYTES, FIRST_RESERVE, MEASURED_BYTES, RESERVE, SAMPLE_ALERTS
 from amfast.memory.budget import MemoryBudget
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.severity import is_critical
 
 

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import field
+from dataclasses import dataclass, field
 
 from amfast._ext.alerts.fingerprint import label_fingerprint
-from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS, ZERO, Time
 

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from typing import Final, Literal
+from dataclasses import dataclass
+from typing import Final, Literal, NamedTuple
 
-from amfast.model.dataclass import dataclass
 from amfast.model.duplication import Duplication
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.stranded import Stranded
 from amfast.model.timestamp import Time, format_ms
 

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
-from amfast.model.dataclass import dataclass
-from amfast.model.named_tuple import NamedTuple
+from msgspec import Struct
+
 from amfast.model.timestamp import NS, Time, format_ms, format_nano, parse_rfc3339
 
 NOT_RUNNING: Final = "the node was not running"
@@ -20,8 +20,7 @@ class Gap(NamedTuple):
     reason: str
 
 
-@dataclass(frozen=True, slots=True)
-class Coverage:
+class Coverage(Struct, frozen=True):
     """The field ``coverage`` of an answer. It says nothing of times outside the period that was asked for."""
 
     since_ns: int

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from enum import StrEnum
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.model.duration import format_duration
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
 
 COPY_NS: Final = 120 * NS

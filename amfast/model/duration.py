@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
+import re
 from functools import lru_cache
 from typing import Final
-
-from amfast.model.lazy_regex import lazy_regex
 
 _US: Final = 1_000
 _MS: Final = 1_000_000
@@ -34,8 +33,8 @@ _GO_UNITS: Final = {
     "ns": 1, "us": _US, "\u00b5s": _US, "\u03bcs": _US, "ms": _MS, "s": _SECOND, "m": _MINUTE, "h": _HOUR,
 }  # fmt: skip
 
-_PART = lazy_regex(r"([0-9]+)([a-z]+)")
-_GO_PART = lazy_regex(r"([0-9]*)(?:(\.)([0-9]*))?([^0-9.]+)")
+_PART = re.compile(r"([0-9]+)([a-z]+)")
+_GO_PART = re.compile(r"([0-9]*)(?:(\.)([0-9]*))?([^0-9.]+)")
 
 
 _REMEMBERED: Final = 256

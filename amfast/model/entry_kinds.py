@@ -10,9 +10,8 @@ The web UI does not show the kinds of ``ON_REQUEST``.
 from __future__ import annotations
 
 from enum import Enum, auto
-from typing import Final
+from typing import Final, NamedTuple
 
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
 
 

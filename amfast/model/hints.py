@@ -6,9 +6,7 @@ A name in braces stands for a key, or for its twin with ``_file`` if the configu
 
 from __future__ import annotations
 
-from typing import Final
-
-from amfast.model.named_tuple import NamedTuple
+from typing import Final, NamedTuple
 
 FIXED_ADDRESS: Final = "proxy_url in http_config, as the service's address is fixed"
 """This is the ``address`` of a kind that has no key for it."""

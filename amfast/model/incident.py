@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Final
-
-from amfast.model.named_tuple import NamedTuple
+from typing import Final, NamedTuple
 
 QUIET_S: Final = 300
 """An incident ends when its alert has not fired for this long."""

@@ -12,7 +12,8 @@ import zoneinfo
 from collections.abc import Iterable
 from typing import Final
 
-from amfast.model.dataclass import dataclass
+from msgspec import Struct
+
 from amfast.model.timestamp import NS
 
 _LOCAL: Final = "Local"
@@ -25,8 +26,7 @@ class ZoneError(ValueError):
     """A name that is no time zone."""
 
 
-@dataclass(frozen=True, slots=True)
-class Location:
+class Location(Struct, frozen=True):
     """A time zone by its name in the IANA database, ``UTC``, or ``Local`` for that of the process."""
 
     name: str
@@ -56,8 +56,7 @@ def find_location(name: str) -> Location:
 UTC: Final = Location("UTC", dt.UTC)
 
 
-@dataclass(frozen=True, slots=True)
-class Range:
+class Range(Struct, frozen=True):
     """The numbers from ``first`` to ``last``, both included."""
 
     first: int
@@ -67,8 +66,7 @@ class Range:
 Ranges = tuple[Range, ...] | None
 
 
-@dataclass(frozen=True, slots=True)
-class TimeInterval:
+class TimeInterval(Struct, frozen=True):
     """One alternative: a moment is in it when it is in every part that is there."""
 
     times: Ranges = None

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
-from dataclasses import field
 from typing import Literal, Protocol
 
+from msgspec import Struct, field
+
 from amfast._ext.containers.histogram import Histogram
-from amfast.model.dataclass import dataclass
 
 __all__ = ["Family", "Histogram", "Kind", "Measured", "Summary", "Value", "single"]
 
@@ -36,8 +36,7 @@ class Summary:
 Value = float | Histogram | Summary
 
 
-@dataclass(frozen=True, slots=True)
-class Family:
+class Family(Struct, frozen=True):
     """One metric with all its series. ``samples`` pairs label values (in ``labels`` order) with a value."""
 
     name: str

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.model.alert import NEVER_NS
-from amfast.model.named_tuple import NamedTuple
 
 
 class MutesFound(NamedTuple):

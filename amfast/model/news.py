@@ -21,10 +21,9 @@ from collections.abc import Callable, Container, Iterable, Iterator, Sequence
 from functools import cached_property, partial
 from itertools import chain, islice, repeat
 from operator import not_
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.model.flush_alerts import Alerts
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import Need, Notification
 from amfast.model.severity import urgency_of
 

@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Final
-
-from amfast.model.named_tuple import NamedTuple
+from typing import Final, NamedTuple
 
 CHATS: Final[frozenset[str]] = frozenset()
 """The manual of 0.6.0 had people list their chats here. A kind that is listed still counts as having ``is_chat``."""

@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Final
+from typing import Final, NamedTuple
 
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import Notification
 from amfast.model.rate import Rate
 

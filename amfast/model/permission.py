@@ -5,7 +5,8 @@ from __future__ import annotations
 from enum import StrEnum
 from typing import Final
 
-from amfast.model.dataclass import dataclass
+from msgspec import Struct
+
 from amfast.model.labels import Labels, format_labels
 from amfast.model.silence import Silence
 
@@ -33,8 +34,7 @@ class OutOfScopeError(Exception):
     """A client would change what mutes alerts that are not its own."""
 
 
-@dataclass(frozen=True, slots=True)
-class Grants:
+class Grants(Struct, frozen=True):
     """What the rules allow the client of one request."""
 
     user: str | None

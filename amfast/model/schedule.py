@@ -7,13 +7,12 @@ import re
 import zoneinfo
 from collections.abc import Iterator
 from functools import lru_cache
-from typing import Final
+from typing import Final, NamedTuple
 
-from amfast.model.dataclass import dataclass
+from msgspec import Struct
+
 from amfast.model.error_code import ErrorCode
 from amfast.model.labels import Labels
-from amfast.model.lazy_regex import lazy_regex
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.silence import REPEAT, UNTIL
 from amfast.model.timestamp import NS
 
@@ -23,8 +22,8 @@ _COMMON_DAYS: Final = 28
 _DAY: Final = dt.timedelta(days=1)
 _NAMES: Final = ("monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday")
 _WORDS: Final = {"daily": "mon-sun", "every day": "mon-sun", "weekdays": "mon-fri", "weekends": "sat-sun"}
-_FORM: Final = lazy_regex(r"(.+?) (\d\d?):(\d\d) ?- ?(?:([a-zA-Z]+) )?(\d\d?):(\d\d)(?: (\S+))?", re.ASCII)
-_MONTH_DAY: Final = lazy_regex(r"(?:day )?(\d\d?)(?:\.|st|nd|rd|th)?", re.ASCII)
+_FORM: Final = re.compile(r"(.+?) (\d\d?):(\d\d) ?- ?(?:([a-zA-Z]+) )?(\d\d?):(\d\d)(?: (\S+))?", re.ASCII)
+_MONTH_DAY: Final = re.compile(r"(?:day )?(\d\d?)(?:\.|st|nd|rd|th)?", re.ASCII)
 _ORDINALS: Final = {
     "1st": 1,
     "2nd": 2,
@@ -37,7 +36,7 @@ _ORDINALS: Final = {
     "fourth": 4,
 }
 _ORDINAL: Final = r"(?:\d+(?:st|nd|rd|th)|first|second|third|fourth|fifth|last)"
-_NTH_WEEKDAYS: Final = lazy_regex(
+_NTH_WEEKDAYS: Final = re.compile(
     rf"(?<![^, ])({_ORDINAL}(?: ?, ?{_ORDINAL})*) (?!day)([a-z]+)(?= ?,|$)", re.ASCII
 )
 _WEEK: Final = 7 * _DAY
@@ -61,8 +60,7 @@ class Window(NamedTuple):
     ends_at_ns: int
 
 
-@dataclass(frozen=True, slots=True)
-class Schedule:
+class Schedule(Struct, frozen=True):
     """A window on some days of the week or of the month, by the local time of a zone."""
 
     weekdays: frozenset[int]

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 
 ALL_LABELS: Final = ("...",)
 

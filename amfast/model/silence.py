@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
-from dataclasses import replace
-from typing import Final, Literal
+from copy import replace
+from typing import Final, Literal, NamedTuple
 
-from amfast.model.dataclass import dataclass
+from msgspec import Struct
+
 from amfast.model.error_code import ErrorCode
 from amfast.model.labels import Labels
-from amfast.model.lazy_regex import lazy_regex
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import Time, format_ms, parse_rfc3339
 
 SilenceState = Literal["active", "pending", "expired"]
@@ -45,7 +45,7 @@ UNDO_NS: Final = 30 * 10**9
 """An acknowledgement that somebody ends this soon was a slip, and its end is no reason to notify."""
 ANY_VALUES: Final = ("", "qzx", "QZX", "Qz9x", "7093")
 """An expression that matches one of these is meant for any value."""
-_FINGERPRINT: Final = lazy_regex(r"\b[0-9a-f]{16}\b")
+_FINGERPRINT: Final = re.compile(r"\b[0-9a-f]{16}\b")
 
 
 class MatcherSpec(NamedTuple):
@@ -57,8 +57,7 @@ class MatcherSpec(NamedTuple):
     pattern: str
 
 
-@dataclass(frozen=True, slots=True)
-class Silence:
+class Silence(Struct, frozen=True):
     """One silence. The matchers of a set must all match, and one set suffices. Times are nanoseconds since 1970."""
 
     id: str

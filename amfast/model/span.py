@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Final
-
-from amfast.model.named_tuple import NamedTuple
+from typing import Final, NamedTuple
 
 UNKNOWN_STOP_NS: Final = 1
 """A downtime begins at this time if the node does not know when its last process ended."""

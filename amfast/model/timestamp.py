@@ -8,9 +8,7 @@ from __future__ import annotations
 
 import re
 from functools import lru_cache
-
-from amfast.model.lazy_regex import lazy_regex
-from amfast.model.named_tuple import NamedTuple
+from typing import NamedTuple
 
 NS = 1_000_000_000
 """Nanoseconds in a second."""
@@ -93,7 +91,7 @@ def format_nano(time: Time) -> str:
 
 EPOCH = Time(0)
 
-_FORM = lazy_regex(
+_FORM = re.compile(
     r"(?P<date>\d{4}-\d\d-\d\d)"
     r"(?:(?P<gap>[T ])(?P<hour>\d\d?):(?P<minute>\d\d)"
     r"(?::(?P<second>\d\d)(?:[.,](?P<fraction>\d+))?)?"

@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 from enum import StrEnum
-
-from amfast.model.named_tuple import NamedTuple
+from typing import NamedTuple
 
 
 class Hindrance(StrEnum):

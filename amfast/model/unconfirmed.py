@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Final, NamedTuple
 
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
 
 SENDER_AWAITED_US: Final = 3600 * 1_000_000

@@ -6,9 +6,9 @@ A rule that a reload adds at 10:10 has muted nothing at 10:05, although its sour
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from amfast.config.types import Config, RouteConfig
-from amfast.model.named_tuple import NamedTuple
 
 
 class InForceSince(NamedTuple):

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Awaitable, Callable, Iterable, Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast._ext.containers.bits import with_bits
 from amfast.config.types import InhibitRule
@@ -17,7 +17,6 @@ from amfast.matching.matcher import Matcher
 from amfast.matching.matcher_index import MatcherIndex
 from amfast.model.flush_alerts import TestedLabels
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 
 NO_RULE: Final = sys.maxsize
 """Stands after every rule."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from copy import replace
 
 from amfast._ext.codec.pb import encode_silence
 from amfast._ext.codec.silence_records import (

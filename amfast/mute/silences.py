@@ -9,8 +9,10 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Callable, Collection, Generator, Iterable, Iterator, Sequence
-from dataclasses import replace
+from copy import replace
 from operator import attrgetter
+
+from msgspec import Struct
 
 from amfast._ext.codec.pb import DELIMITED_BYTES_MAX, decode_silences
 from amfast._ext.codec.silence_records import (
@@ -32,7 +34,6 @@ from amfast.matching.budget import Budget
 from amfast.matching.matcher_index import MatcherIndex, MatcherSets, Needs, filed_by
 from amfast.matching.regex import Pattern, may_be_large
 from amfast.model.alert import NEVER_NS
-from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, Histogram, Kind, single
 from amfast.model.silence import REPEAT, Silence, SilenceNotFound, SilenceRefused
@@ -61,8 +62,7 @@ ENDED_ACKNOWLEDGEMENT_NS = 31 * 86_400 * NS
 """An ended acknowledgement stays in the index this long if it is retained. It pages again, if need be after a mute."""
 
 
-@dataclass(frozen=True, slots=True)
-class SilenceLimits:
+class SilenceLimits(Struct, frozen=True):
     """Bounds on what may be created here. 0 or less means that there is none."""
 
     silences_max: int = 0
@@ -79,7 +79,7 @@ class Silences:
         retention_ns: int,
         new_id: Callable[[], str],
         log: logging.Logger,
-        limits: SilenceLimits = SilenceLimits(),  # noqa: B008 - it is frozen
+        limits: SilenceLimits = SilenceLimits(),  # noqa: B008 - frozen
         recording: Recording | None = None,
         stopwatch_ns: Callable[[], int] | None = None,
         queue: WorkQueue | None = None,

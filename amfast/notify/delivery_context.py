@@ -5,13 +5,12 @@ from __future__ import annotations
 import logging
 import random
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 from functools import partial
 from typing import Protocol
 
 from amfast.dispatch.flush import Flush
 from amfast.events import Recording
-from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
 from amfast.notify.decision.case import NodeFacts
 from amfast.notify.health.failure_log import end_outage_by_entry

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Generator, Sequence
+from typing import NamedTuple
 
 from amfast.dispatch.flush import Flush
 from amfast.events import Recording, Unannounced
 from amfast.model.flush_alerts import Alerts
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.unannounced import GroupWaits, Hindrance, WhyUnannounced
 from amfast.notify.decision.case import Case
 from amfast.runtime.slices import STEP_ITEMS

@@ -9,15 +9,14 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import replace
+from copy import replace
 from itertools import chain
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast._ext.alerts.fingerprint import label_fingerprint
 from amfast.matching.matcher import Matcher
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, label_key
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.own_alerts import reminded_of
 from amfast.model.permission import Grants
 from amfast.model.silence import ACKNOWLEDGED, UNDO_NS, Silence, SilenceRefused

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notice import Notice
 from amfast.model.silence import KARMA_PREFIX, NO_COMMENT, Silence
 from amfast.model.timestamp import Time, format_ms

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.matching.matcher import MatchType
 from amfast.model.labels import Labels
-from amfast.model.lazy_regex import lazy_regex
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.silence import MatcherSpec
 
 ALERTS_MAX: Final = 200
@@ -20,7 +19,7 @@ _SEPARATE: Final = ("alertname", "severity")
 """Alerts that differ in these labels never share a silence, or Go members would mute a worse severity too."""
 _ALWAYS_NAMED: Final = (*_SEPARATE, "instance")
 """If the alerts lack one of these labels, the matchers say so, so that Go members mute none that has it."""
-_SPECIAL: Final = lazy_regex(r"[\\.+*?()|\[\]{}^$]")
+_SPECIAL: Final = re.compile(r"[\\.+*?()|\[\]{}^$]")
 
 
 class CoveredAlerts(NamedTuple):

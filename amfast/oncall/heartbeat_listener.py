@@ -10,12 +10,12 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
+from typing import NamedTuple
 
 from amfast._ext.alerts.table import StoredAlert, Table
 from amfast.matching.matcher import Matcher
 from amfast.matching.matcher_index import MatcherIndex, fulfils_any
 from amfast.matching.search_thread import SearchThread
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.own_alerts import HEARTBEAT_MISSING, SILENCE_ENDS_SOON
 from amfast.oncall.own_alerts import alerts_having
 from amfast.runtime.clock import Clock

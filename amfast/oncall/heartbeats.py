@@ -13,14 +13,14 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from typing import Final
+from typing import Final, NamedTuple
+
+from msgspec import Struct
 
 from amfast.config.extra import Expectation
 from amfast.matching.matcher import format_matchers
-from amfast.model.dataclass import dataclass
 from amfast.model.duration import format_duration
 from amfast.model.labels import Labels, make_labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.own_alerts import EXPECT_LABEL, HEARTBEAT_MISSING
 from amfast.oncall.heartbeat_listener import Beat, HeartbeatListener
 from amfast.oncall.last_report import NEVER_US, LastReport, OpenLoggedTime
@@ -81,8 +81,7 @@ class HeartbeatAnswers(NamedTuple):
         return [by_name[name] for by_name in self.sightings if name in by_name]
 
 
-@dataclass(slots=True)
-class _HeartbeatWatch:
+class _HeartbeatWatch(Struct):
     """What this process knows of one heartbeat."""
 
     expectation: Expectation

@@ -11,14 +11,13 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
-from dataclasses import replace
-from typing import Protocol
+from copy import replace
+from typing import NamedTuple, Protocol
 
 from amfast._ext.alerts.fingerprint import label_fingerprint
 from amfast._ext.alerts.table import StoredAlert
 from amfast.model.incident import Incident
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.silence import ACKNOWLEDGED, Silence
 from amfast.model.timestamp import NS
 from amfast.mute.large_silences import compile_sets

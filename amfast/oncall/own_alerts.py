@@ -7,11 +7,10 @@ from __future__ import annotations
 
 import json
 from collections.abc import AsyncIterator, Callable, Mapping, Sequence
-from typing import Final, Protocol
+from typing import Final, NamedTuple, Protocol
 
 from amfast._ext.alerts.table import StoredAlert, Table
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS, batches

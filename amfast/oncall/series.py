@@ -12,13 +12,13 @@ from __future__ import annotations
 import logging
 from collections import defaultdict
 from collections.abc import Generator, Sequence
-from dataclasses import replace
+from copy import replace
 from datetime import timedelta
 from itertools import islice
+from typing import NamedTuple
 
 from amfast.model.alert import NEVER_NS
 from amfast.model.labels import Labels, make_labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.schedule import ScheduleError, schedule_of
 from amfast.model.silence import DAY, OF_SERIES, ORIGIN, REPEAT, SERIES, UNTIL, WINDOW, Silence
 from amfast.mute.silences import Silences

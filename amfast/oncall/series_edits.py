@@ -7,15 +7,14 @@ end, a skipped one has the times of the window after it, and an ended series has
 from __future__ import annotations
 
 import datetime as dt
+import re
 from collections.abc import Generator
 from contextlib import suppress
-from dataclasses import replace
-from typing import Final
+from copy import replace
+from typing import Final, NamedTuple
 
 from amfast.model.error_code import ErrorCode
 from amfast.model.labels import Labels, make_labels
-from amfast.model.lazy_regex import lazy_regex
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.permission import Grants, OutOfScopeError
 from amfast.model.schedule import schedule_of
 from amfast.model.silence import (
@@ -54,8 +53,8 @@ _SOONEST_END_NS: Final = 2 * NS
 """A window that ends within a second of its last change counts as expired, which would end its series."""
 _DAYS_SEARCHED: Final = 400
 """The id of a window that is no longer stored names its series for so many days."""
-_UUID: Final = lazy_regex(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
-_DERIVED_UUID: Final = lazy_regex(r".{14}5.{21}")
+_UUID: Final = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
+_DERIVED_UUID: Final = re.compile(r".{14}5.{21}")
 
 
 class WindowChange(NamedTuple):

@@ -17,13 +17,14 @@ from __future__ import annotations
 
 import uuid
 from collections.abc import Iterable, Iterator
-from dataclasses import field, replace
+from copy import replace
 from datetime import date
 from functools import lru_cache
 from itertools import takewhile
 from typing import Final
 
-from amfast.model.dataclass import dataclass
+from msgspec import Struct, field
+
 from amfast.model.schedule import Schedule, ScheduleError, Window, schedule_of
 from amfast.model.silence import DAY, OF_SERIES, ORIGIN, REPEAT, SERIES, UNTIL, WINDOW, Silence
 from amfast.model.timestamp import NS
@@ -172,8 +173,7 @@ def _planned_end_ns(silence: Silence, now_ns: int) -> int:
     return max([silence.ends_at_ns, *(window.ends_at_ns for window in planned)])
 
 
-@dataclass(slots=True)
-class WindowChain:
+class WindowChain(Struct):
     """The stored windows that descend from one first window, the earliest first."""
 
     id: str
@@ -192,8 +192,7 @@ class WindowChain:
         return next(filter(None, stamps), self.windows[0].origin)
 
 
-@dataclass(slots=True)
-class StoredSeries:
+class StoredSeries(Struct):
     """All stored chains of a series."""
 
     id: str

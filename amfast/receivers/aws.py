@@ -8,7 +8,7 @@ import ssl
 import weakref
 from collections.abc import Callable, Mapping
 from contextlib import closing
-from dataclasses import replace
+from copy import replace
 from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any, Final
 

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable
-from dataclasses import field
 from typing import TYPE_CHECKING, Final
 
-from amfast.model.dataclass import dataclass
+from msgspec import Struct, field
 
 if TYPE_CHECKING:
     from amfast.client.body import Body
@@ -19,8 +18,7 @@ _FEW_ALERTS: Final = 200
 """The message of a smaller group is quickly built again, and thousands of such messages may wait at once."""
 
 
-@dataclass(slots=True)
-class Built:
+class Built(Struct):
     """What the attempts for one notification have built. It is dropped if a template has read the clock."""
 
     texts: dict[tuple[str, bool, int], str | TemplateError] = field(default_factory=dict)

@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
+import re
 from abc import abstractmethod
 from bisect import bisect_right
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
-from dataclasses import replace
+from copy import replace
 from typing import Any, Final
 
 from amfast.config.kinds import Secret
 from amfast.config.receivers.common import HttpIntegration, IntegrationBlock, value_of
 from amfast.config.url import Url
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.notice import LINE_CHARS, Notice
 from amfast.model.notification import Notification, NotifyError
 from amfast.receivers.fallback_texts import FallbackTexts
@@ -30,7 +30,7 @@ NOTICE_COLOR: Final = "808080"
 """Grey says neither that something fires nor that it is resolved."""
 _SURE_BYTES: Final = 1000
 """A notice that was refused is sent once more at this size."""
-_UNSAFE_IN_LINK: Final = lazy_regex(r"(?P<spared>^\w+://[^/\s]*)|[^A-Za-z0-9/:?#&=%+,;._-]")
+_UNSAFE_IN_LINK: Final = re.compile(r"(?P<spared>^\w+://[^/\s]*)|[^A-Za-z0-9/:?#&=%+,;._-]")
 
 
 class Chat[C: HttpIntegration](Pager[C]):

@@ -6,7 +6,7 @@ import hashlib
 import math
 import re
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import replace
+from copy import replace
 from functools import partial
 from typing import Final
 
@@ -20,7 +20,6 @@ from amfast.config.receivers.wechat import WechatConfig
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import IntegrationConfig, Receiver
 from amfast.config.url import Url
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.news import MessageListing
 from amfast.model.notification import Notification, NotifyError
 from amfast.model.pace import ChatOf, Destination, DestinationOf, Pace, Rate, TemplatedAddress
@@ -32,8 +31,8 @@ from amfast.template.errors import TemplateError
 from amfast.template.rendering import Renderer
 
 _DIGEST_BYTES: Final = 8
-_TEMPLATED_HOST: Final = lazy_regex(r"(?:\w+://)?[^/]*\{\{")
-_PRIVATE_CHAT: Final = lazy_regex(r"[0-9]{1,19}")
+_TEMPLATED_HOST: Final = re.compile(r"(?:\w+://)?[^/]*\{\{")
+_PRIVATE_CHAT: Final = re.compile(r"[0-9]{1,19}")
 _ALERTS_SEEN: Final = 100
 """A template that picks its destination by ``.Alerts`` sees only this many, because it is rendered without a pause."""
 _STEPS_MAX: Final = 300_000

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 from functools import lru_cache
 from typing import Any, Final
@@ -10,7 +11,6 @@ from urllib.parse import urlsplit
 from amfast.client.answers import Answer
 from amfast.config.receivers.common import default
 from amfast.config.receivers.discord import DiscordConfig
-from amfast.model.lazy_regex import lazy_regex
 from amfast.receivers.chat import NOTICE_COLOR, NOTICE_TITLE, Chat, NoticeText
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.foreign_text import HIDING, LINK, MENTION, widening
@@ -26,8 +26,8 @@ _CONTENT: Final = Limit(DiscordConfig.notice_bytes)
 _TITLE_CHARS: Final = 256
 _DESCRIPTION: Final = Limit(4096, note=markdown_note)
 _URLS_REMEMBERED: Final = 1000
-_IN_SECONDS: Final = lazy_regex(r"/api/v(?:[89]|[1-9][0-9])/")
-_OF_DISCORD: Final = lazy_regex(r"https://(?:\w+\.)?discord(?:app)?\.com/")
+_IN_SECONDS: Final = re.compile(r"/api/v(?:[89]|[1-9][0-9])/")
+_OF_DISCORD: Final = re.compile(r"https://(?:\w+\.)?discord(?:app)?\.com/")
 _MARKDOWN: Final = Markup(escaping(by_backslash=f"{MARKDOWN_MARKS}|[<>]"))
 _RED: Final = 0x992D22
 _GREEN: Final = 0x2ECC71

@@ -7,7 +7,6 @@ from collections.abc import Callable
 from typing import Final
 
 from amfast.config.receivers.robots import MARKDOWN_MESSAGE
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.notification import NotifyError
 from amfast.receivers.built import once
 from amfast.receivers.limits import Limit, fit, stop_at, text_note
@@ -21,7 +20,7 @@ _UNFINISHED_CHARS: Final = 3000
 """The output of a failed template is cut to this length, because the template may have failed by being endless."""
 _FEWER_ALERTS: Final = 500
 """A template that exceeds a limit gets one more try with at most so many alerts, as each failure may take seconds."""
-_SAYS_RESOLVED: Final = lazy_regex(r"\W*(\w+\W+)?resolved", re.IGNORECASE)
+_SAYS_RESOLVED: Final = re.compile(r"\W*(\w+\W+)?resolved", re.IGNORECASE)
 FAILED: Final = "(the template failed, see the log)"
 SUBJECT: Final = '{{ template "__subject" . }}'
 _PARTLY_RESOLVED: Final = "PARTLY RESOLVED: "

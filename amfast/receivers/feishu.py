@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterable, Mapping
 from typing import ClassVar, Final
 
 from amfast.config.receivers.robots import MARKDOWN_MESSAGE, FeishuConfig
-from amfast.model.lazy_regex import lazy_regex
 from amfast.receivers import robot
 from amfast.receivers.chat import NOTICE_TITLE, NoticeText
 from amfast.receivers.fallback_texts import FallbackTexts
@@ -22,7 +22,7 @@ _BAD_REQUEST: Final = 9499
 _BAD_CARD: Final = 11246
 _WRONG_USER: Final = "mentions must be open IDs or user IDs of members of the group"
 _MENTIONS: Final = (robot.WITHOUT_PEOPLE, robot.WITHOUT_EVERYBODY)
-_MENTION: Final = lazy_regex(r"""<at\s+(?:id|user_id|email)=["']?([^\s"'<>]*+)[^<>]*+>[^<>]*+</at>""")
+_MENTION: Final = re.compile(r"""<at\s+(?:id|user_id|email)=["']?([^\s"'<>]*+)[^<>]*+>[^<>]*+</at>""")
 _MARKDOWN: Final = Markup(escaping(by_entity=f"{MARKDOWN_MARKS}|{HTML_MARKS}"))
 """The Markdown of a card has no backslashes, and takes entities in their place."""
 

@@ -12,7 +12,6 @@ from collections.abc import Callable
 from functools import partial
 from typing import Final
 
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.own_alerts import SILENCE_ENDS_SOON, reminded_of
 from amfast.template.alert_lists import FlushedAlerts, TemplateAlert
 from amfast.template.data import Data
@@ -29,7 +28,7 @@ MENTION: Final = rf"{_WEB_ADDRESS}|(?<![A-Za-z0-9])@|@(?=everyone|here)(?![\w-]+
 LINK: Final = r"(?<=\])\(|(?<=\]):(?=\s*\w*:?//)"
 HIDING: Final = r"`(?=``)|~(?=~)|\|(?=\|)"
 """A code block, a strikethrough or a spoiler that is left open would swallow the alerts behind it."""
-_ONE_PERSON: Final = lazy_regex(rf"@{NOT_EVERYBODY}[\w.-]+|<@(?:[UW][A-Z0-9]+|!?\d+)>")
+_ONE_PERSON: Final = re.compile(rf"@{NOT_EVERYBODY}[\w.-]+|<@(?:[UW][A-Z0-9]+|!?\d+)>")
 """A name, or the id of a user of Slack or Discord."""
 _FALLBACK_REASON: Final = "amfast_fallback_reason"
 
@@ -43,7 +42,7 @@ def widening(*patterns: str) -> Defuse:
 
     Each pattern matches one character, or text that stays as the group ``spared``.
     """
-    marks = lazy_regex("|".join(patterns))
+    marks = re.compile("|".join(patterns))
     return lambda text: marks.sub(_widened, text)
 
 

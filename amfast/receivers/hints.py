@@ -14,7 +14,6 @@ from typing import Final
 
 from amfast.config.types import IntegrationConfig
 from amfast.model.hints import Hints, Status
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.notification import Integration, Notification, NotifyError
 from amfast.model.suspects import Suspect
 
@@ -22,7 +21,7 @@ _Kind, _Status = Hints, Status
 _KINDS: Final[Mapping[str, Hints]] = {}
 """The manuals up to 0.6.0 had people enter their kinds here, under the two names above. Such an entry still counts."""
 
-_NAMES_KEY: Final = lazy_regex(
+_NAMES_KEY: Final = re.compile(
     r"^(cannot read )?\w+(_file|_key|_secret|url|token|payload)\b|^payload|\b(tls|http)_config\b",
     re.IGNORECASE,
 )

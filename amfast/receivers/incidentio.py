@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping
-from dataclasses import replace
+from copy import replace
 from functools import cached_property
 from typing import Final
 

@@ -9,13 +9,11 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 from functools import cached_property
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 from urllib.parse import quote
 
 from amfast.client.answers import Answer
 from amfast.config.receivers.jira import JiraConfig
-from amfast.model.lazy_regex import lazy_regex
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import NotifyError
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.foreign_text import widening
@@ -36,7 +34,7 @@ _LAG_NS: Final = 60 * 10**9
 """The search gets this long to show an issue that may have been created."""
 _NEEDED: Final = ("project", "issuetype", "summary", "labels")
 """Without these fields an issue cannot be created, or not be found again."""
-_TOO_LONG: Final = lazy_regex("too long|exceed", re.IGNORECASE)
+_TOO_LONG: Final = re.compile("too long|exceed", re.IGNORECASE)
 _DESCRIPTION_UNITS_MIN: Final = 500
 _RECENT_MAX: Final = 10_000
 

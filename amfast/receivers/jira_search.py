@@ -5,11 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from datetime import datetime
 from functools import lru_cache
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from amfast.client.credentials import host_of
 from amfast.config.receivers.jira import JiraConfig
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import NotifyError
 from amfast.receivers.payload import JSON_HEADERS
 from amfast.receivers.requests import Request, address, below, json_body

@@ -12,10 +12,8 @@ import re
 from bisect import bisect_right
 from collections.abc import Callable
 from functools import lru_cache
-from typing import Final
+from typing import Final, NamedTuple
 
-from amfast.model.lazy_regex import lazy_regex
-from amfast.model.named_tuple import NamedTuple
 from amfast.receivers.built import once
 from amfast.receivers.requests import cut_to_chars
 from amfast.receivers.texts import Texts
@@ -30,7 +28,7 @@ _MARKUP_CHARS_MAX: Final = 1 << 19
 """However high a limit is, no more characters than this go uncounted."""
 _STOP_AT_MIN: Final = 1 << 16
 """A text is rendered at least this far, because white space may be taken out of it before it is cut."""
-_PIECE: Final = lazy_regex(r"<(?P<end>/?)(?P<tag>[A-Za-z][\w-]*)[^<>]*>|&#?\w{1,8};|.", re.DOTALL)
+_PIECE: Final = re.compile(r"<(?P<end>/?)(?P<tag>[A-Za-z][\w-]*)[^<>]*>|&#?\w{1,8};|.", re.DOTALL)
 """This matches the pieces of HTML that must not be cut in two."""
 
 

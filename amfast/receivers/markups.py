@@ -10,11 +10,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from typing import Final
+from typing import Final, NamedTuple
 from urllib.parse import quote
 
-from amfast.model.lazy_regex import lazy_regex
-from amfast.model.named_tuple import NamedTuple
 from amfast.receivers.foreign_text import HIDING, LINK, MENTION, NOT_EVERYBODY, widening
 
 _UNDERSCORE: Final = r"(?<![^\W_])_|_(?![^\W_])"
@@ -27,10 +25,10 @@ DEFINITION: Final = r"(?<=\]):(?= ?$)"
 """``[wiki]: https://x.example`` would turn each ``[wiki]`` into a link. An escape gets the text up to the address."""
 HTML_MARKS: Final = r"[<>]|&(?=#?\w+;)"
 
-_INVISIBLE: Final = lazy_regex(r"[\s\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]+")
+_INVISIBLE: Final = re.compile(r"[\s\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]+")
 """Blanks, control characters, and the marks that turn the direction of writing."""
-_WEB_ADDRESS: Final = lazy_regex(r"(\bhttps?://\S+)")
-_MARKUP_IN_ADDRESS: Final = lazy_regex(
+_WEB_ADDRESS: Final = re.compile(r"(\bhttps?://\S+)")
+_MARKUP_IN_ADDRESS: Final = re.compile(
     rf"(?P<spared>^https?://\[[0-9A-Fa-f:.]+\](?=[:/]|$)|(?<!/)/@{NOT_EVERYBODY})"
     rf"|[<>\[\]\\*`|@]|~(?=~)|{_UNDERSCORE}|&(?=#?\w+;)"
 )
@@ -66,7 +64,7 @@ def percent_encoded(mark: re.Match[str]) -> str:
 
 def escaping(*, by_backslash: str = "(?!)", by_entity: str = "(?!)") -> Callable[[str], str]:
     r"""Return what escapes the single characters that two patterns match: a star as ``\*`` or as ``&#42;``."""
-    marks = lazy_regex(f"(?P<entity>{by_entity})|{by_backslash}")
+    marks = re.compile(f"(?P<entity>{by_entity})|{by_backslash}")
     return lambda text: marks.sub(
         lambda mark: f"&#{ord(mark[0])};" if mark["entity"] else f"\\{mark[0]}", text
     )

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 from typing import Any, Final
 
 from amfast.config.receivers.common import default
 from amfast.config.receivers.mattermost import MattermostAttachment, MattermostConfig, MattermostPriority
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.notification import NotifyError
 from amfast.receivers.chat import Chat, NoticeText, shown_of_post
 from amfast.receivers.fallback_texts import FallbackTexts
@@ -34,7 +34,7 @@ _PRIORITIES: Final = (_STANDARD, "important", _URGENT)
 _PERSISTENT: Final = "persistent_notifications"
 _NOT_POSTED: Final = 500
 """Mattermost has this status in its body, and no reason, for persistent notifications that it does not allow."""
-_WEBHOOK: Final = lazy_regex(r"/hooks/[a-z0-9]{26}$")
+_WEBHOOK: Final = re.compile(r"/hooks/[a-z0-9]{26}$")
 """The URL of a webhook of Mattermost itself ends like this."""
 
 

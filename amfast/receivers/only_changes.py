@@ -10,7 +10,7 @@ flapping alert could keep the others out of sight for ever.
 
 from __future__ import annotations
 
-from dataclasses import replace
+from copy import replace
 from typing import Final
 
 from amfast.model.news import news_in, only

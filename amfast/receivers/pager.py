@@ -9,7 +9,6 @@ from typing import Any, Final
 
 from amfast.client.answers import Answer
 from amfast.config.receivers.common import HttpIntegration
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.notification import NotifyError
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.payload import check_status, json_object
@@ -18,7 +17,7 @@ from amfast.receivers.sender import Sender
 from amfast.receivers.simplified import Simplified, resent
 from amfast.receivers.texts import Texts
 
-_WEB_PAGE: Final = lazy_regex(rb"\s*<(?:!doctype html|html)", re.IGNORECASE)
+_WEB_PAGE: Final = re.compile(rb"\s*<(?:!doctype html|html)", re.IGNORECASE)
 
 
 class Pager[C: HttpIntegration](Sender[C]):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Awaitable, Callable, Collection, Mapping
 from datetime import UTC
 from email.utils import parsedate_to_datetime
@@ -11,7 +12,6 @@ from typing import Any, Final
 
 from amfast.client.answers import Answer
 from amfast.client.redaction import without, without_url
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.notification import FailureReason, NotifyError
 from amfast.model.version import USER_AGENT
 
@@ -24,12 +24,12 @@ Pause = Callable[[], Awaitable[None]]
 """Awaiting a pause lets other tasks run."""
 
 _TOO_MANY: Final = 429
-_SECONDS: Final = lazy_regex(r"[0-9]+(\.[0-9]+)?")
+_SECONDS: Final = re.compile(r"[0-9]+(\.[0-9]+)?")
 _SECONDS_MAX: Final = 999_999_999.0
 _DISCORD_WINDOW_S: Final = 60
 """The longest window of a webhook's rate."""
 _DETAIL_CHARS: Final = 256
-_HALF_A_WORD: Final = lazy_regex(r"""[^\s"'<>(){}\[\],;]*\Z""")
+_HALF_A_WORD: Final = re.compile(r"""[^\s"'<>(){}\[\],;]*\Z""")
 
 _REASONS: Final[dict[int, FailureReason]] = {
     401: "authError",

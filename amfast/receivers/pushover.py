@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import html
+import re
 from collections.abc import Mapping
 from typing import Final
 
 from amfast.client.answers import Answer
 from amfast.config.receivers.common import default
 from amfast.config.receivers.pushover import PushoverConfig
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.notification import NotifyError
 from amfast.model.version import USER_AGENT
 from amfast.receivers.fallback_texts import FallbackTexts
@@ -34,7 +34,7 @@ _QUERY_CHARS_SURE: Final = 4000
 _MESSAGE: Final = default("pushover.default.message")
 PRIORITIES: Final = ("-2", "-1", "0", "1", "2")
 _NO_DEVICES: Final = "no active devices"
-_MAY_REFUSE: Final = lazy_regex(rb'"(?:info"|errors"|status": *0)')
+_MAY_REFUSE: Final = re.compile(rb'"(?:info"|errors"|status": *0)')
 """Only an answer that has this is worth parsing."""
 _RETRY_S: Final = 30
 _EXPIRE_S: Final = 3 * 3600

@@ -13,6 +13,7 @@ See docs/development/alertmanager/notify.md, Webhook.
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable, Mapping
 from typing import Any, Final
 
@@ -21,7 +22,6 @@ from amfast.config.cursor import MERGE
 from amfast.config.nodes import Mapping as MappingNode
 from amfast.config.nodes import Node, Scalar, Sequence
 from amfast.config.scalars import resolve
-from amfast.model.lazy_regex import lazy_regex
 from amfast.receivers.requests import in_order, json_body
 from amfast.runtime.pausing import pause_point
 from amfast.template.meter import UNSTOPPED
@@ -36,16 +36,16 @@ _CHAR: Final = r'[^\x00-\x1f"\\\x7f-\x9f\u2028\u2029\ud800-\udfff\ufeff\ufffe\uf
 _TEXT: Final = rf'"(?:{_CHAR}++|\\[\\"bfnrt]|\\u(?![dD][89a-fA-F])[0-9a-fA-F]{{4}})*+"'
 _NAME: Final = rf'"{_CHAR}{{0,500}}+"'
 _MAP: Final = rf"\{{(?:{_NAME}:{_TEXT}(?:,{_NAME}:{_TEXT})*+)?+\}}"
-_ALERT: Final = lazy_regex(
+_ALERT: Final = re.compile(
     rf"(\{{{_NAME}:(?:{_TEXT}|{_MAP})(?:,{_NAME}:(?:{_TEXT}|{_MAP}))*+\}})(?:,|(\]\n*+\Z))"
 )
 """This matches an alert of a list as ``toJson`` writes it. JSON reads that as YAML does, and many times faster."""
-_PLAIN_JSON: Final = lazy_regex(r"0|[1-9][0-9]{0,17}|\[\]")
-_QUOTED: Final = lazy_regex(r"""\s*+(?:"(?:[^"\\\n]++|\\.)*+"|'(?:[^'\n]++|'')*+')\s*+""")
+_PLAIN_JSON: Final = re.compile(r"0|[1-9][0-9]{0,17}|\[\]")
+_QUOTED: Final = re.compile(r"""\s*+(?:"(?:[^"\\\n]++|\\.)*+"|'(?:[^'\n]++|'')*+')\s*+""")
 """This matches one line in quotes. YAML would join several lines."""
-_BEGINS_FLOW: Final = lazy_regex(r"\s*+[\[{]")
-_COMMENT: Final = lazy_regex(r"(?:^|\s)#")
-_HEADLINE: Final = lazy_regex(r"\s*\[(?:FIRING(?::\s*\d+)?|RESOLVED)\]")
+_BEGINS_FLOW: Final = re.compile(r"\s*+[\[{]")
+_COMMENT: Final = re.compile(r"(?:^|\s)#")
+_HEADLINE: Final = re.compile(r"\s*\[(?:FIRING(?::\s*\d+)?|RESOLVED)\]")
 """The default subject begins like this. For a group without labels nothing follows, so it would be a valid list."""
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from functools import lru_cache
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 from urllib.parse import parse_qsl, urlencode, urlsplit, urlunsplit
 
 from amfast._ext.messages.json_value import json_value
@@ -12,7 +12,6 @@ from amfast._ext.template.escape import query_escaped
 from amfast.client.http import Sign
 from amfast.config.http import HttpConfig
 from amfast.config.url import Url
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import NotifyError
 from amfast.receivers.payload import JSON_HEADERS
 from amfast.template import gojson

@@ -7,13 +7,11 @@ import hmac
 import re
 from abc import abstractmethod
 from collections.abc import Collection, Mapping, Sequence
-from typing import ClassVar, Final
+from typing import ClassVar, Final, NamedTuple
 
 from amfast.client.answers import Answer
 from amfast.config.receivers.common import default
 from amfast.config.receivers.robots import EVERYBODY, ProtectedRobotConfig, RobotConfig
-from amfast.model.lazy_regex import lazy_regex
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import FailureReason, NotifyError
 from amfast.receivers.chat import Chat, NoticeText
 from amfast.receivers.fallback_texts import FallbackTexts
@@ -36,8 +34,8 @@ _MENTIONS_MAX: Final = 20
 _NAMED_MAX: Final = 3
 """Each refused user costs an attempt. After this many, a retry goes without all of them."""
 _FOR_EVERYBODY: Final = ("@all", "@所有人")
-_SEPARATED: Final = lazy_regex(r"[^\s,]+")
-_USER: Final = lazy_regex(r"[\w.@+-]{1,64}", re.ASCII)
+_SEPARATED: Final = re.compile(r"[^\s,]+")
+_USER: Final = re.compile(r"[\w.@+-]{1,64}", re.ASCII)
 _NO_TEXT: Final = "The text of this message was refused. The alerts are on the page of the Alertmanager."
 
 

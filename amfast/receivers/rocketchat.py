@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
-from dataclasses import replace
+from copy import replace
 from functools import cached_property
 from typing import Any, Final
 from urllib.parse import urlsplit
@@ -14,7 +15,6 @@ from amfast.config.http import HttpConfig
 from amfast.config.kinds import Secret
 from amfast.config.receivers.common import default
 from amfast.config.receivers.rocketchat import RocketchatConfig
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.notification import NotifyError
 from amfast.model.rate import Rate
 from amfast.receivers.chat import Chat, NoticeText, shown_of_post
@@ -34,9 +34,9 @@ _BAD_REQUEST: Final = 400
 _UNAUTHORIZED: Final = 401
 _TOO_LARGE: Final = 413
 _TOO_MANY: Final = 429
-_LIMIT: Final = lazy_regex(r"[1-9]\d{0,3}")
-_RESET_MS: Final = lazy_regex(r"\d{13}")
-_WAIT: Final = lazy_regex(rb"must wait (\d{1,9}) seconds")
+_LIMIT: Final = re.compile(r"[1-9]\d{0,3}")
+_RESET_MS: Final = re.compile(r"\d{13}")
+_WAIT: Final = re.compile(rb"must wait (\d{1,9}) seconds")
 """Rocket.Chat sends no ``Retry-After``, but names the time in its error."""
 _IN_ATTACHMENT: Final = Markup(escaping(by_backslash=MARKDOWN_MARKS))
 """Rocket.Chat escapes the HTML in an attachment by itself, before it reads the Markdown."""

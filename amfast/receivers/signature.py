@@ -7,11 +7,10 @@ import time
 from collections.abc import Mapping
 from functools import lru_cache
 from hashlib import sha256
-from typing import Final
+from typing import Final, NamedTuple
 from urllib.parse import quote
 
 from amfast.client.urls import in_parts, target_of
-from amfast.model.named_tuple import NamedTuple
 
 _NS: Final = 1_000_000_000
 _ALGORITHM: Final = "AWS4-HMAC-SHA256"

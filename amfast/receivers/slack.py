@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+import re
 from collections.abc import Iterable, Mapping
 from typing import Any, Final
 
@@ -10,7 +11,6 @@ from amfast.client.answers import Answer
 from amfast.config.receivers.common import default
 from amfast.config.receivers.discord import DiscordConfig
 from amfast.config.receivers.slack import SlackAction, SlackConfig, SlackConfirm
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.notification import FailureReason, Notification, NotifyError
 from amfast.receivers.chat import Chat, NoticeText, shown_of_post
 from amfast.receivers.fallback_texts import FallbackTexts
@@ -31,7 +31,7 @@ _FIELD: Final = Limit(2000)
 """Slack accepts longer texts than these, and truncates them without an error."""
 _NOTICE: Final = Limit(SlackConfig.notice_bytes, utf8_bytes)
 """Slack asks for no more than this."""
-_SHOWS_ATTACHMENTS: Final = lazy_regex(
+_SHOWS_ATTACHMENTS: Final = re.compile(
     r"^https://(?:[\w-]+\.)*(?:slack|slack-gov)\.com/|/hooks/(?:[a-z0-9]{26}|\w{17,24}/\w{48})$"
 )
 """These are the URLs of Slack, Mattermost and Rocket.Chat, which show both a text and its attachment.
@@ -49,8 +49,8 @@ _TRANSIENT: Final[Mapping[str, FailureReason]] = {
     "ratelimited": "rateLimited",
 }
 """These errors of the API are worth a retry."""
-_BAD_ATTACHMENT: Final = lazy_regex(rb"invalid_(attachments|payload)")
-_BARE_AMPERSAND: Final = lazy_regex("&(?!amp;|lt;|gt;)")
+_BAD_ATTACHMENT: Final = re.compile(rb"invalid_(attachments|payload)")
+_BARE_AMPERSAND: Final = re.compile("&(?!amp;|lt;|gt;)")
 _WITH_URLS: Final = ("actions", "title_link", "image_url", "thumb_url")
 _NEW_TOKEN: Final = "the token is wrong or was revoked"  # noqa: S105 - an error text, not a token
 _NEW_WEBHOOK: Final = "the webhook was removed or turned off: make a new one"

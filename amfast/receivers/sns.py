@@ -4,16 +4,15 @@ from __future__ import annotations
 
 import hashlib
 import os
-from dataclasses import replace
-from typing import Final
+import re
+from copy import replace
+from typing import Final, NamedTuple
 
 from amfast.client.answers import Answer
 from amfast.client.http import HttpClient
 from amfast.config.http import HttpConfig
 from amfast.config.receivers.common import default
 from amfast.config.receivers.sns import SnsConfig
-from amfast.model.lazy_regex import lazy_regex
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import NotifyError
 from amfast.model.version import USER_AGENT
 from amfast.receivers.aws import Aws, check_can_sign
@@ -34,8 +33,8 @@ _MESSAGE: Final = default("sns.default.message")
 _BYTES: Final = 256 << 10
 _SMS_BYTES: Final = 1600
 _SUBJECT_CHARS: Final = 99
-_ERROR: Final = lazy_regex(rb"<Code>([^<]*)</Code>\s*<Message>([^<]*)</Message>")
-_TRANSIENT: Final = lazy_regex(rb"Throttl|Expired")
+_ERROR: Final = re.compile(rb"<Code>([^<]*)</Code>\s*<Message>([^<]*)</Message>")
+_TRANSIENT: Final = re.compile(rb"Throttl|Expired")
 _THROTTLED: Final = b"Throttl"
 
 

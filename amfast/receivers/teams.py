@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from abc import abstractmethod
 from functools import partial
 from typing import ClassVar, Final
@@ -9,7 +10,6 @@ from typing import ClassVar, Final
 from amfast.client.answers import Answer
 from amfast.config.receivers.msteams import MsteamsConfig
 from amfast.config.receivers.msteamsv2 import Msteamsv2Config
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.notification import NotifyError
 from amfast.receivers.chat import Chat, NoticeText
 from amfast.receivers.fallback_texts import FallbackTexts
@@ -26,7 +26,7 @@ CARD_BYTES: Final = 25_000
 """Teams takes about 28 KB with what it adds to a card. A workflow answers 202 to a larger card and then drops it."""
 _BYTES_SURE: Final = MsteamsConfig.notice_bytes
 _FAILED: Final = b"Webhook message delivery failed"
-_STATUS: Final = lazy_regex(rb"returned HTTP error ([45]\d\d)")
+_STATUS: Final = re.compile(rb"returned HTTP error ([45]\d\d)")
 
 
 class Teams[C: (MsteamsConfig, Msteamsv2Config)](Chat[C]):

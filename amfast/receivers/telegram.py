@@ -5,7 +5,7 @@ from __future__ import annotations
 import html
 import re
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import replace
+from copy import replace
 from functools import cache, partial
 from http import HTTPStatus
 from typing import Any, Final
@@ -13,7 +13,6 @@ from typing import Any, Final
 from amfast.client.answers import Answer
 from amfast.config.receivers.common import default
 from amfast.config.receivers.telegram import TelegramConfig
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.notification import NotifyError
 from amfast.receivers.chat import Chat, NoticeText
 from amfast.receivers.fallback_texts import FallbackTexts
@@ -36,16 +35,16 @@ _MESSAGE: Final = default("telegram.default.message")
 _CHARS: Final = 4096
 _BYTES_PER_CHAR: Final = 8
 """A text with its markup may have this many times more bytes than Telegram shows characters."""
-_TAG: Final = lazy_regex(r"<[^<>]*>")
+_TAG: Final = re.compile(r"<[^<>]*>")
 _MARKDOWN: Final = r"(?s)\\(.)|```(?:\w*\n)?(.*?)```|`([^`]*)`|\[([^\[\]]*)\]\([^()\s]*\)|"
 """This matches escapes, code and links. Its groups are what Telegram shows of them."""
 _REQUESTS: Final = 6
 """An attempt makes one request as configured, and one more for each thing that Telegram can refuse."""
-_BEGINS_OK: Final = lazy_regex(rb'\s*{\s*"ok"\s*:\s*true\b')
-_TOO_LONG: Final = lazy_regex(rb"too[ _]long", re.IGNORECASE)
-_BAD_MARKUP: Final = lazy_regex(r"entit(y|ies)|\bURL\b", re.IGNORECASE)
+_BEGINS_OK: Final = re.compile(rb'\s*{\s*"ok"\s*:\s*true\b')
+_TOO_LONG: Final = re.compile(rb"too[ _]long", re.IGNORECASE)
+_BAD_MARKUP: Final = re.compile(r"entit(y|ies)|\bURL\b", re.IGNORECASE)
 """Telegram calls each piece of markup an entity, and names only the URL in some refusals of links."""
-_NO_TOPIC: Final = lazy_regex("message thread not found|TOPIC_(CLOSED|DELETED)")
+_NO_TOPIC: Final = re.compile("message thread not found|TOPIC_(CLOSED|DELETED)")
 _WRONG_TOKEN: Final = (401, 404)
 _BITS: Final = 64
 """Larger numbers in an answer are ignored."""

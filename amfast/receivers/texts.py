@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Callable, Iterable
-from copy import copy
-from dataclasses import replace
+from copy import copy, replace
 from functools import cached_property
 from typing import Final
 

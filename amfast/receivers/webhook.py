@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from contextlib import nullcontext
-from dataclasses import replace
+from copy import replace
 from typing import Any, Final
 
 from amfast.client.answers import Answer
@@ -18,7 +18,6 @@ from amfast.config.receivers.webhook import WebhookConfig
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.url import url_problem
 from amfast.memory.messages import MessageTurn
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.news import MessageListing, uncut
 from amfast.model.notification import Notification, NotifyError
 from amfast.receivers.built import built_of
@@ -41,7 +40,7 @@ from amfast.template.rendering import Renderer, brief, discreet
 _NS_PER_S: Final = 1e9
 _VERSION: Final = "4"
 """The version of the message's format."""
-_MAY_REFUSE: Final = lazy_regex(rb'[cC]ode"(?!: ?0[,}])|false')
+_MAY_REFUSE: Final = re.compile(rb'[cC]ode"(?!: ?0[,}])|false')
 """A body without these bytes need not be parsed."""
 
 

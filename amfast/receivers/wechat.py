@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import asyncio
+import re
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any, Final
 
 from amfast.client.answers import Answer
 from amfast.config.receivers.common import default
 from amfast.config.receivers.wechat import WechatConfig
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.notification import FailureReason, NotifyError
 from amfast.model.version import USER_AGENT
 from amfast.receivers.chat import Chat, NoticeText
@@ -34,7 +34,7 @@ _RECIPIENTS: Final = {
 }
 """For each key, the field of the message, and the fields in which a successful reply lists who gets nothing."""
 _INVALID: Final = [name for _, lists in _RECIPIENTS.values() for name in lists]
-_MAY_REFUSE: Final = lazy_regex(rb'errcode"(?!: ?0[,}])|invalid|unlicensed')
+_MAY_REFUSE: Final = re.compile(rb'errcode"(?!: ?0[,}])|invalid|unlicensed')
 """Only an answer that has this is worth parsing."""
 _OF_A_PROXY: Final = range(300, 500)
 

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 from typing import Any, ClassVar, Final
 
 from amfast.config.receivers.robots import EVERYBODY, MARKDOWN_MESSAGE, TEXT_MESSAGE, WecomConfig
-from amfast.model.lazy_regex import lazy_regex
 from amfast.receivers import robot
 from amfast.receivers.chat import NoticeText
 from amfast.receivers.fallback_texts import FallbackTexts
@@ -18,7 +18,7 @@ from amfast.receivers.texts import Texts
 
 _MARKDOWN_BYTES: Final = 4096
 _TEXT_BYTES: Final = 2048
-_COLOUR: Final = lazy_regex("</?font[^<>]*>")
+_COLOUR: Final = re.compile("</?font[^<>]*>")
 
 
 class Wecom(Robot[WecomConfig]):

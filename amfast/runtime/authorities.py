@@ -8,15 +8,13 @@ from __future__ import annotations
 
 import binascii
 import os
+import re
 import ssl
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
-from typing import Final
-
-from amfast.model.lazy_regex import lazy_regex
-from amfast.model.named_tuple import NamedTuple
+from typing import Final, NamedTuple
 
 BUNDLES: Final = (
     "/etc/ssl/certs/ca-certificates.crt",
@@ -30,7 +28,7 @@ BUNDLES: Final = (
 FOLDERS: Final = ("/etc/ssl/certs", "/etc/pki/tls/certs")
 """All of these count, unless ``SSL_CERT_DIR`` names others."""
 
-_BASE64: Final = lazy_regex(rb"\n-----BEGIN CERTIFICATE-----([^-]*)\n-----END CERTIFICATE-----")
+_BASE64: Final = re.compile(rb"\n-----BEGIN CERTIFICATE-----([^-]*)\n-----END CERTIFICATE-----")
 """Both marks must begin a line, so that a certificate which is commented out is not trusted."""
 
 

@@ -23,7 +23,6 @@ from pathlib import Path
 from typing import Any, Final, Literal
 
 from amfast.model.errors import AmfastError
-from amfast.model.lazy_regex import lazy_regex
 from amfast.runtime.authorities import of_system
 from amfast.runtime.host_names import ascii_if_international
 
@@ -31,7 +30,7 @@ Part = Literal["authorities", "certificate", "key"]
 
 _SUITES: Final = "ECDH+AESGCM:ECDH+CHACHA20:ECDH+AES:DHE+AES:!aNULL:!eNULL:!aDSS:!AESCCM"
 """These suites apply up to TLS 1.2. Those of TLS 1.3 are always enabled."""
-_CERTIFICATE: Final = lazy_regex(rb"-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", re.DOTALL)
+_CERTIFICATE: Final = re.compile(rb"-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", re.DOTALL)
 _KEY: Final = b"PRIVATE KEY-----"
 
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import logging
 import ssl
+from typing import NamedTuple
 
-from amfast.model.named_tuple import NamedTuple
 from amfast.runtime.clock import Clock
 
 _REPEAT_AFTER_US = 300 * 1_000_000

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast._ext.sharing.copies import AGREE, INSIST, KEEP, LONG_AGO, TAKE
-from amfast.model.named_tuple import NamedTuple
 
 SLOW_US: Final = 1_000_000
 """An answer that took longer never wins a case that its ages leave open."""

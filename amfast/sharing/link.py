@@ -11,12 +11,13 @@ from collections import deque
 from collections.abc import Awaitable, Callable
 from typing import Final
 
+from msgspec import Struct
+
 from amfast._ext.sharing.copies import RECORDS_MAX, Copies
 from amfast._ext.sharing.records import MessageError, pack, unpack
 from amfast._ext.sharing.reports import Reports
 from amfast.alerts.store import AlertStore
 from amfast.cluster.requests import RequestError
-from amfast.model.dataclass import dataclass
 from amfast.runtime.arrivals import OTHERS_S
 from amfast.runtime.clock import Clock
 from amfast.sharing.messages import (
@@ -49,8 +50,7 @@ _QUIET_US: Final = 1_000_000
 _FAILURES_BEFORE_WARNING: Final = 3
 
 
-@dataclass(slots=True)
-class SharingCounts:
+class SharingCounts(Struct):
     """What all links have done."""
 
     sent_bytes: int = 0
@@ -60,8 +60,7 @@ class SharingCounts:
     """Counted by a change of the epoch, so without the scans of a node that has fallen behind the log."""
 
 
-@dataclass(frozen=True, slots=True)
-class LinkContext:
+class LinkContext(Struct, frozen=True):
     """What all links share."""
 
     ask: Callable[[str, bytes], Awaitable[bytes]]

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast._ext.sharing.records import MessageError, unpack
 from amfast.cluster.requests import BODY_BYTES_MAX
-from amfast.model.named_tuple import NamedTuple
 
 KIND: Final = "alerts"
 """This is the kind of all these requests in the cluster."""

@@ -9,11 +9,11 @@ the file's bytes comes first, because releases up to 0.4.0 know only this one.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
 from amfast.cluster.roster import INSTALLATION
-from amfast.model.lazy_regex import lazy_regex
 
 FIELD: Final = "alerts"
 """A member that shares announces in this field the version of the protocol, its mode, and its configurations."""
@@ -26,7 +26,7 @@ EARLIER_US: Final = 3600 * 1_000_000
 _VERSION: Final = "1"
 _ANY: Final = "any"
 _SAME: Final = "same"
-_HASH: Final = lazy_regex(r"[0-9a-f]{12}")
+_HASH: Final = re.compile(r"[0-9a-f]{12}")
 
 
 class Policy:

@@ -7,6 +7,8 @@ import logging
 from collections.abc import Awaitable, Callable, Iterator
 from typing import Final
 
+from msgspec import Struct
+
 from amfast._ext.alerts.table import StoredAlert
 from amfast._ext.sharing import saved
 from amfast._ext.sharing.copies import LONG_AGO, RECORDS_MAX, Copies
@@ -17,7 +19,6 @@ from amfast.cluster.peer import Peer
 from amfast.cluster.requests import RequestError
 from amfast.cluster.roster import STARTED, LiveMember
 from amfast.model.alert import LEASE_NS
-from amfast.model.dataclass import dataclass
 from amfast.model.metric import Family, single
 from amfast.model.timestamp import NS
 from amfast.model.unconfirmed import SENDER_AWAITED_US, ReportGap
@@ -46,8 +47,7 @@ _LOOK_S: Final = 0.05
 _SLEEP_MAX_S: Final = 3600.0
 
 
-@dataclass(frozen=True, slots=True)
-class _Running:
+class _Running(Struct, frozen=True):
     """A link with its tasks. ``started`` tells the member's process from its successor."""
 
     link: Link

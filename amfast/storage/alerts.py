@@ -15,12 +15,12 @@ import json
 import logging
 import sys
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import field
 from functools import partial
 from pathlib import Path
 from typing import BinaryIO, Final
 
-from amfast.model.dataclass import dataclass
+from msgspec import Struct, field
+
 from amfast.model.errors import AmfastError
 from amfast.model.group_name import GroupName
 from amfast.model.metric import Family, Kind, Summary, Value, single
@@ -53,8 +53,7 @@ type _StoredKey = tuple[bytes, str, str, int]
 """A key that ``notify/log/log_keys.py`` has built. This file only writes it as JSON and reads it back."""
 
 
-@dataclass(frozen=True, slots=True)
-class Contents:
+class Contents(Struct, frozen=True):
     """The functions that supply the contents of the file, and that restore them at the start."""
 
     rows: Callable[[int], tuple[int, bytes]]
@@ -97,8 +96,7 @@ class Contents:
     """This says how much memory one piece of work may take now."""
 
 
-@dataclass(slots=True)
-class Restored:
+class Restored(Struct):
     """The result of reading the file at the start."""
 
     saved_at_ns: int = 0

@@ -5,19 +5,19 @@ from __future__ import annotations
 import contextlib
 import fcntl
 import os
+import re
 import threading
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import BinaryIO
 
 from amfast.model.errors import AmfastError
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.runtime.private_files import owner_advice
 from amfast.storage.disk import MACHINE, Disk
 from amfast.storage.permissions import tighten
 
-_TEMPORARY = lazy_regex(r"\.[0-9a-f]{16}\.tmp")
+_TEMPORARY = re.compile(r"\.[0-9a-f]{16}\.tmp")
 COPIES_MAX = 1000
 """At most this many damaged files with the same name and time are kept."""
 

@@ -13,10 +13,10 @@ import threading
 from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
-from typing import BinaryIO, Final
+from typing import BinaryIO, Final, NamedTuple
 
-from amfast.model.dataclass import dataclass
-from amfast.model.named_tuple import NamedTuple
+from msgspec import Struct
+
 from amfast.runtime.gate import Gate
 from amfast.runtime.slices import RunInThread
 from amfast.storage.atomic_files import read_all, size_of, sync_folder, write_all, write_atomically
@@ -37,8 +37,7 @@ class Mark(NamedTuple):
     size: int
 
 
-@dataclass(slots=True)
-class Replay:
+class Replay(Struct):
     """The result of reading a journal at the start."""
 
     records: int = 0

@@ -5,15 +5,15 @@ from __future__ import annotations
 import contextlib
 import logging
 import os
+import re
 import stat
 from pathlib import Path
 
-from amfast.model.lazy_regex import lazy_regex
 from amfast.runtime.private_files import closed_bits, give_to_folder_owner, take_away
 
 log = logging.getLogger("amfast.storage")
 
-_OWN_NAME = lazy_regex(
+_OWN_NAME = re.compile(
     r"(silences|nflog|alerts|configurations|integrations|access)(\.journal|\.recent)?"
     r"(\.damaged-.+|\.[0-9a-f]{8,16}(\.tmp)?)?"
     r"|needs-(rules|passwords|certificates|gossip-tls)"

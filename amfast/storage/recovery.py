@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from amfast.model.dataclass import dataclass
+from msgspec import Struct
 
 RECORD_BYTES_MAX: Final = 4 << 20
 """The longest record that is ever written. After damage, a larger length is taken for more damage."""
@@ -25,8 +25,7 @@ FIRST_TAG: Final = b"\x0a"
 _MORE: Final = 0x80
 
 
-@dataclass(slots=True)
-class Recovered:
+class Recovered(Struct):
     """The result of reading a damaged file."""
 
     records: int = 0

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import logging
+import re
 import time
 import traceback
 from collections.abc import Mapping
@@ -15,13 +16,12 @@ from pathlib import PurePath
 from typing import TextIO
 
 from amfast.model.goquote import quote
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.timestamp import Time, format_ms, format_nano
 
 _LEVELS = {"debug": logging.DEBUG, "info": logging.INFO, "warn": logging.WARNING, "error": logging.ERROR}
 _LEVEL_NAMES = {logging.DEBUG: "DEBUG", logging.INFO: "INFO", logging.WARNING: "WARN"}
 _DELETE = "\x7f"
-_NEEDS_QUOTES = lazy_regex('[ ="\ufffd]')
+_NEEDS_QUOTES = re.compile('[ ="\ufffd]')
 
 
 def setup(level: str, form: str, stream: TextIO) -> None:

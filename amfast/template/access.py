@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
-import dataclasses
 import inspect
 from collections.abc import Callable, Mapping
+from copy import replace
 from operator import attrgetter, methodcaller
 from typing import Any, Final
+
+import msgspec
+from msgspec import Struct
 
 from amfast._ext.template.render_budget import FunctionCallSite
 from amfast.template import values
@@ -51,8 +54,7 @@ class FieldFault(Exception):  # noqa: N818 - it becomes an error only once its v
         return self._chain.error(self._index, self._reason, variables)
 
 
-@dataclasses.dataclass(slots=True)
-class AccessChain:
+class AccessChain(Struct):
     """The names of ``X.A.B``, with the local variables that hold X and, if X is an item of a range, its container."""
 
     tree: Tree
@@ -64,11 +66,11 @@ class AccessChain:
     names: list[str]
     root: str
     container: str | None
-    fields: list[Fields] = dataclasses.field(default_factory=list)
+    fields: list[Fields] = msgspec.field(default_factory=list)
 
     def field(self, index: int) -> Fields:
         """Add and return the getter of the field at ``index``. Fields must be added in order."""
-        self.fields.append(Fields(dataclasses.replace(self, fields=self.fields[:index]), index))
+        self.fields.append(Fields(replace(self, fields=self.fields[:index]), index))
         return self.fields[index]
 
     def walk(self, value: Value) -> Value:
@@ -204,12 +206,7 @@ def type_of_all(python_type: type) -> Type | None:
     if python_type in TYPES:
         return TYPES[python_type]
     declared = inspect.getattr_static(python_type, "go_type", None)
-    if not isinstance(declared, Type):
-        return None
-    is_dataclass = dataclasses.is_dataclass(python_type)
-    if is_dataclass and any(field.name == "go_type" for field in dataclasses.fields(python_type)):
-        return None
-    return declared
+    return declared if isinstance(declared, Type) else None
 
 
 def find_method(go_type: Type, name: str) -> Function | None:

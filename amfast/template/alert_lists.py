@@ -14,8 +14,9 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import compress, filterfalse
 from typing import ClassVar, Final, Self
 
+from msgspec import Struct
+
 from amfast._ext.template.render_budget import running
-from amfast.model.dataclass import dataclass
 from amfast.model.flush_alerts import Alerts as FlushAlerts
 from amfast.model.flush_alerts import Moment
 from amfast.model.news import KnownAlerts, Ranking, standings_of
@@ -32,8 +33,7 @@ _OBJECT_BYTES: Final = 1500
 _STEPS_TO_MAKE: Final = 40
 
 
-@dataclass(slots=True)
-class TemplateAlert:
+class TemplateAlert(Struct):
     """One alert, which must not be changed. While it fires, ``ends_at`` is the zero time."""
 
     go_type: ClassVar[Type]

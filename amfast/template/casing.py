@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+import re
 import unicodedata
 from typing import Final
 
-from amfast.model.lazy_regex import lazy_regex
 from amfast.template.meter import in_pieces, pause
 from amfast.template.quoting import valid
 
@@ -18,12 +18,12 @@ _MIDDLE: Final = frozenset(
 _JOINING_CATEGORIES: Final = frozenset(
     ("Lu", "Ll", "Lt", "Lm", "Lo", "Mn", "Mc", "Me", "Nd", "Nl", "Pc", "Cf")
 )
-_JOINING: Final = lazy_regex(
+_JOINING: Final = re.compile(
     "[\u02c2-\u02c5\u02d2-\u02d7\u02de\u02df\u02e5-\u02eb\u02ed\u02ef-\u02ff\u055a-\u055c\u055e\u058a\u05f3\u066b\u202f"
     "\ua708-\ua716\ua720\ua721\ua789\ua78a\uab5b\U0001f3fb-\U0001f3ff]"
 )
 """These signs count as parts of words."""
-_PARTING_LETTERS: Final = lazy_regex(
+_PARTING_LETTERS: Final = re.compile(
     "[\u0e01-\u0e30\u0e32\u0e33\u0e40-\u0e46\u0e81-\u0eb3\u0ebd-\u0ec6\u0edc-\u0edf\u1000-\u103f\u1050-\u108f\u1780-\u17b3"
     "\u17d7\u17dc\u1950-\u19cf\u1a20-\u1a54\u1aa7\u200b\u3006\u3007\u3021-\u3029\u3031-\u3035\u3038-\u303a\u3041-\u3098"
     "\u309b-\u30ff\u31f0-\u31ff\u3400-\u4dbf\u4e00-\u9fff\ua9e0-\ua9ef\ua9fa-\ua9ff\uaa60-\uaadd\uf900-\ufaff\uff66-\uff9d"

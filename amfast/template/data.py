@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import ClassVar, Final
 
-from amfast.model.dataclass import dataclass
 from amfast.model.flush_alerts import Alerts as FlushAlerts
 from amfast.model.news import KnownAlerts, MessageListing, in_order_of_need
 from amfast.model.notification import Notification, receiver_seen

@@ -6,16 +6,15 @@ import base64
 import re
 from typing import Final
 
-from amfast.model.lazy_regex import lazy_regex
 from amfast.template.meter import in_pieces
 from amfast.template.quoting import bytes_of, quote, text_of, whole
 from amfast.template.values import FunctionError
 
 _BLANKS: Final = b"\r\n"
-_WHOLE: Final = lazy_regex(rb"[A-Za-z0-9_-]*+={0,2}")
+_WHOLE: Final = re.compile(rb"[A-Za-z0-9_-]*+={0,2}")
 _ALPHABET: Final = frozenset(b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_")
 _PAD: Final = ord("=")
-_PERCENT: Final = lazy_regex(rb"\+|%(?:([0-9a-fA-F]{2})|(.{0,2}))", re.DOTALL)
+_PERCENT: Final = re.compile(rb"\+|%(?:([0-9a-fA-F]{2})|(.{0,2}))", re.DOTALL)
 
 
 def base64_encode(text: str) -> str:

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, nullcontext
-from dataclasses import fields, is_dataclass, replace
+from copy import replace
 from typing import Any
 
-from amfast.model.dataclass import dataclass
+from msgspec import Struct, structs
+
 from amfast.template import nodes
 from amfast.template.access import AccessChain, find_field, find_method, is_unexported
 from amfast.template.alert_lists import ALERTS, PLAIN_ALERTS
@@ -27,8 +28,7 @@ _YES, _NO = "True", "False"
 _SIGNS = {EQ: "==", NE: "!=", LT: "<", LE: "<=", GT: ">", GE: ">="}
 
 
-@dataclass(frozen=True, slots=True)
-class Code:
+class Code(Struct, frozen=True):
     """An expression, and what is known of its value."""
 
     text: str
@@ -52,8 +52,7 @@ class Code:
         return self.is_simple or self.is_read
 
 
-@dataclass(frozen=True, slots=True)
-class Dot:
+class Dot(Struct, frozen=True):
     """The local variable that holds the dot, and the one that holds its container if it is an item of a range."""
 
     local: str
@@ -62,8 +61,7 @@ class Dot:
     """This is the type of the dot if it is known at compile time. The dot is then not nil."""
 
 
-@dataclass(slots=True)
-class Variable:
+class Variable(Struct):
     """A variable of the template, with the local variables that hold it and, for an item of a range, its container."""
 
     name: str
@@ -569,8 +567,8 @@ def _assigned(root: Any) -> frozenset[str]:  # noqa: ANN401 - any part of a tree
         part = waiting.pop()
         if isinstance(part, list):
             waiting += part
-        elif is_dataclass(part):
+        elif isinstance(part, Struct):
             if isinstance(part, PipeNode) and part.assigns:
                 names.update(variable.names[0] for variable in part.variables)
-            waiting += [getattr(part, field.name) for field in fields(part)]
+            waiting += structs.astuple(part)
     return frozenset(names)

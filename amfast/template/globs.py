@@ -12,11 +12,9 @@ from collections.abc import Iterator
 from functools import lru_cache
 from typing import Final
 
-from amfast.model.lazy_regex import lazy_regex
-
 FILES_MAX: Final = 10_000
 """One pattern may match at most this many files."""
-_META = lazy_regex(r"[*?\[\\]")
+_META = re.compile(r"[*?\[\\]")
 
 
 class GlobError(ValueError):

@@ -6,11 +6,11 @@ import base64
 import io
 import json
 import math
+import re
 from collections.abc import Callable, Iterable
 from functools import lru_cache
 from typing import Any, Final
 
-from amfast.model.lazy_regex import lazy_regex
 from amfast.runtime.slices import STEP_BYTES
 from amfast.template.floats import format_float
 from amfast.template.gotime import TIME, GoTime
@@ -34,7 +34,7 @@ from amfast.template.values import (
 _encode: Final = json.JSONEncoder(
     ensure_ascii=False, separators=(",", ":"), check_circular=False, allow_nan=False
 ).encode
-_SURROGATE: Final = lazy_regex("[\ud800-\udfff]")
+_SURROGATE: Final = re.compile("[\ud800-\udfff]")
 _ESCAPES: Final = [(char, f"\\u{ord(char):04x}") for char in "<>&\u2028\u2029"]
 """Go's encoder escapes these characters, and Python's does not."""
 _ALL_DIGITS: Final = range(-6, 21)

@@ -6,11 +6,11 @@ Unlike Go's, a time has no reading of the monotonic clock, so ``{{now}}`` prints
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from functools import lru_cache
 from typing import ClassVar, Final
 
 from amfast.model import timestamp
-from amfast.model.dataclass import dataclass
 from amfast.model.timestamp import DAY_S, NS, ZERO_NS, civil_from_days, days_from_civil
 from amfast.template.durations import DURATION, MONTH, MONTHS, WEEKDAY, duration, wrapped
 from amfast.template.layouts import CivilTime, format_clock

@@ -5,10 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator
 from functools import lru_cache, partial
-from typing import Final
+from typing import Final, NamedTuple
 
-from amfast.model.lazy_regex import lazy_regex
-from amfast.model.named_tuple import NamedTuple
 from amfast.template.durations import DAYS, MONTHS
 from amfast.template.values import FunctionError
 
@@ -17,7 +15,7 @@ TEXT_MAX: Final = 1 << 20
 _CACHED_CHARS_MAX: Final = 100
 """A layout of up to this length is cached in parsed form."""
 
-_ELEMENT: Final = lazy_regex(
+_ELEMENT: Final = re.compile(
     r"""January | Jan(?![a-z]) | Monday | Mon(?![a-z]) | MST
       | 0[1-6] | 002 | 15 | 1 | 2006 | 2 | _2(?!006) | __2 | 3 | 4 | 5 | PM | pm
       | [-Z]070000 | [-Z]07:00:00 | [-Z]0700 | [-Z]07:00 | [-Z]07

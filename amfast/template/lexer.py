@@ -5,10 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from enum import Enum, auto
-from typing import Final
+from typing import Final, NamedTuple
 
-from amfast.model.lazy_regex import lazy_regex
-from amfast.model.named_tuple import NamedTuple
 from amfast.template.quoting import bytes_of, is_printable, quote, valid
 
 
@@ -80,20 +78,20 @@ class Token(NamedTuple):
 LEFT: Final = "{{"
 RIGHT: Final = "}}"
 _SPACES: Final = " \t\r\n"
-_TRIM_LEFT: Final = lazy_regex(r"-[ \t\r\n]")
-_RIGHT: Final = lazy_regex(r"(?P<trim>[ \t\r\n]-)?\}\}")
-_SPACE_RUN: Final = lazy_regex(r"[ \t\r\n]+")
-_NAME: Final = lazy_regex(r"\w*")
+_TRIM_LEFT: Final = re.compile(r"-[ \t\r\n]")
+_RIGHT: Final = re.compile(r"(?P<trim>[ \t\r\n]-)?\}\}")
+_SPACE_RUN: Final = re.compile(r"[ \t\r\n]+")
+_NAME: Final = re.compile(r"\w*")
 _QUOTED: Final = {
-    '"': (TokenKind.STRING, lazy_regex(r'"[^"\\\n]*(?:\\[^\n][^"\\\n]*)*"'), "unterminated quoted string"),
-    "`": (TokenKind.RAW_STRING, lazy_regex(r"`[^`]*`"), "unterminated raw quoted string"),
+    '"': (TokenKind.STRING, re.compile(r'"[^"\\\n]*(?:\\[^\n][^"\\\n]*)*"'), "unterminated quoted string"),
+    "`": (TokenKind.RAW_STRING, re.compile(r"`[^`]*`"), "unterminated raw quoted string"),
     "'": (
         TokenKind.CHARACTER,
-        lazy_regex(r"'[^'\\\n]*(?:\\[^\n][^'\\\n]*)*'"),
+        re.compile(r"'[^'\\\n]*(?:\\[^\n][^'\\\n]*)*'"),
         "unterminated character constant",
     ),
 }
-_NUMBER: Final = lazy_regex(
+_NUMBER: Final = re.compile(
     r"""[+-]?(?:
         0[xX][0-9a-fA-F_]*(?:\.[0-9a-fA-F_]*)?(?:[pP][+-]?[0-9_]*)? |
         0[oO][0-7_]*(?:\.[0-7_]*)? | 0[bB][01_]*(?:\.[01_]*)? |

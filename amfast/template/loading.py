@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from importlib import resources
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.config.files import read_bytes
 from amfast.model.errors import ConfigError
-from amfast.model.named_tuple import NamedTuple
 from amfast.template import gotime
 from amfast.template.errors import TemplateError
 from amfast.template.globs import GlobError, expand

@@ -7,19 +7,16 @@ line and column. Parsed trees are cached and shared, so the HTML escaper rewrite
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import field
 
-from amfast.model.dataclass import dataclass
+from msgspec import Struct, field
 
 
-@dataclass(slots=True)
-class Node:
+class Node(Struct):
     """The base class of all nodes."""
 
     position: int
 
 
-@dataclass(slots=True)
 class TextNode(Node):
     """Text outside actions, which is copied to the output."""
 
@@ -29,8 +26,7 @@ class TextNode(Node):
         return self.text
 
 
-@dataclass(slots=True)
-class ListNode:
+class ListNode(Struct):
     """The sequence of nodes between two keywords."""
 
     nodes: list[Node] = field(default_factory=list)
@@ -42,7 +38,6 @@ class ListNode:
 # Operands.
 
 
-@dataclass(slots=True)
 class DotNode(Node):
     """The operand ``.``."""
 
@@ -50,7 +45,6 @@ class DotNode(Node):
         return "."
 
 
-@dataclass(slots=True)
 class NilNode(Node):
     """The operand ``nil``."""
 
@@ -58,7 +52,6 @@ class NilNode(Node):
         return "nil"
 
 
-@dataclass(slots=True)
 class BoolNode(Node):
     """The operand ``true`` or ``false``."""
 
@@ -68,7 +61,6 @@ class BoolNode(Node):
         return "true" if self.value else "false"
 
 
-@dataclass(slots=True)
 class NumberNode(Node):
     """A number constant, with its value as each kind of number, or None for a kind that cannot hold it."""
 
@@ -82,7 +74,6 @@ class NumberNode(Node):
         return self.text
 
 
-@dataclass(slots=True)
 class StringNode(Node):
     """A string constant, as written and unquoted."""
 
@@ -93,7 +84,6 @@ class StringNode(Node):
         return self.quoted
 
 
-@dataclass(slots=True)
 class IdentifierNode(Node):
     """The name of a function."""
 
@@ -103,7 +93,6 @@ class IdentifierNode(Node):
         return self.name
 
 
-@dataclass(slots=True)
 class VariableNode(Node):
     """``$x.Field``: the variable with its dollar, then names of fields."""
 
@@ -113,7 +102,6 @@ class VariableNode(Node):
         return ".".join(self.names)
 
 
-@dataclass(slots=True)
 class FieldNode(Node):
     """The operand ``.A.B``."""
 
@@ -123,7 +111,6 @@ class FieldNode(Node):
         return "".join(f".{name}" for name in self.names)
 
 
-@dataclass(slots=True)
 class ChainNode(Node):
     """``(pipeline).A.B``, or fields of another operand."""
 
@@ -140,7 +127,6 @@ class ChainNode(Node):
 # Pipelines.
 
 
-@dataclass(slots=True)
 class CommandNode(Node):
     """A list of operands. The first may be a function or a method that takes the others."""
 
@@ -150,7 +136,6 @@ class CommandNode(Node):
         return " ".join(f"({node})" if isinstance(node, PipeNode) else str(node) for node in self.arguments)
 
 
-@dataclass(slots=True)
 class PipeNode(Node):
     """Commands, and the variables that are declared (or, with ``assigns``, set) to what the last one gives."""
 
@@ -169,7 +154,6 @@ class PipeNode(Node):
 # Actions.
 
 
-@dataclass(slots=True)
 class ActionNode(Node):
     """``{{pipeline}}``."""
 
@@ -179,7 +163,6 @@ class ActionNode(Node):
         return f"{{{{{self.pipe}}}}}"
 
 
-@dataclass(slots=True)
 class _Branch(Node):
     pipe: PipeNode
     body: ListNode
@@ -195,25 +178,21 @@ class _Branch(Node):
 class IfNode(_Branch):
     """``{{if pipeline}} … {{else}} … {{end}}``."""
 
-    __slots__ = ()
     keyword = "if"
 
 
 class WithNode(_Branch):
     """``{{with pipeline}} … {{else}} … {{end}}``."""
 
-    __slots__ = ()
     keyword = "with"
 
 
 class RangeNode(_Branch):
     """``{{range pipeline}} … {{else}} … {{end}}``."""
 
-    __slots__ = ()
     keyword = "range"
 
 
-@dataclass(slots=True)
 class BreakNode(Node):
     """``{{break}}``."""
 
@@ -221,7 +200,6 @@ class BreakNode(Node):
         return "{{break}}"
 
 
-@dataclass(slots=True)
 class ContinueNode(Node):
     """``{{continue}}``."""
 
@@ -229,7 +207,6 @@ class ContinueNode(Node):
         return "{{continue}}"
 
 
-@dataclass(slots=True)
 class CallNode(Node):
     """``{{template "name" pipeline}}``."""
 
@@ -252,8 +229,7 @@ def called(nodes: ListNode) -> Iterator[str]:
             yield from called(node.otherwise or ListNode())
 
 
-@dataclass(slots=True)
-class Tree:
+class Tree(Struct):
     """One template: its name, the name of the file or field it was parsed from, and its whole source."""
 
     name: str

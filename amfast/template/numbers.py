@@ -6,7 +6,6 @@ import math
 import re
 from typing import Final
 
-from amfast.model.lazy_regex import lazy_regex
 from amfast.template.nodes import NumberNode
 from amfast.template.quoting import quote, unquote_rune
 
@@ -16,7 +15,7 @@ UINT_MAX: Final = (1 << 64) - 1
 
 _DIGITS_MAX: Final = 400
 """No longer integer fits into 64 bits, and Python would take quadratic time to read it."""
-_INTEGER: Final = lazy_regex(
+_INTEGER: Final = re.compile(
     r"""(?P<sign>[+-]?)(?:
         0[xX](?P<hex>(?:_?[0-9a-fA-F])+) | 0[oO](?P<octal>(?:_?[0-7])+) | 0[bB](?P<binary>(?:_?[01])+) |
         (?P<zeros>0(?:_?[0-7])+) | (?P<decimal>0|[1-9](?:_?[0-9])*)
@@ -25,13 +24,13 @@ _INTEGER: Final = lazy_regex(
 )
 _BASES: Final = {"hex": 16, "octal": 8, "binary": 2, "zeros": 8, "decimal": 10}
 _DIGITS: Final = r"(?:[0-9](?:_?[0-9])*)"
-_DECIMAL_FLOAT: Final = lazy_regex(rf"[+-]?(?:{_DIGITS}\.?{_DIGITS}?|\.{_DIGITS})(?:[eE][+-]?{_DIGITS})?")
+_DECIMAL_FLOAT: Final = re.compile(rf"[+-]?(?:{_DIGITS}\.?{_DIGITS}?|\.{_DIGITS})(?:[eE][+-]?{_DIGITS})?")
 _HEX: Final = r"(?:[0-9a-fA-F](?:_?[0-9a-fA-F])*)"
-_HEX_FLOAT: Final = lazy_regex(
+_HEX_FLOAT: Final = re.compile(
     rf"[+-]?0[xX](?:_?{_HEX}\.?{_HEX}?|\.{_HEX})[pP][+-]?(?:{_DIGITS})", re.IGNORECASE
 )
-_SPECIAL_FLOAT: Final = lazy_regex("[+-]?inf(?:inity)?|nan", re.IGNORECASE)
-_COMPLEX: Final = lazy_regex(r"(?P<real>.+?)(?P<imaginary>(?<![eEpP])[+-].*)i")
+_SPECIAL_FLOAT: Final = re.compile("[+-]?inf(?:inity)?|nan", re.IGNORECASE)
+_COMPLEX: Final = re.compile(r"(?P<real>.+?)(?P<imaginary>(?<![eEpP])[+-].*)i")
 
 
 def character(position: int, text: str) -> NumberNode:

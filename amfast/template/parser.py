@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Container
-from dataclasses import field
 from typing import Final, NoReturn
 
-from amfast.model.dataclass import dataclass
+from msgspec import Struct, field
+
 from amfast.template import nodes
 from amfast.template.errors import parse_error
 from amfast.template.lexer import Token, TokenKind, tokens
@@ -62,8 +62,7 @@ def is_empty(listing: ListNode) -> bool:
     return all(isinstance(node, nodes.TextNode) and not node.text.strip(_SPACES) for node in listing.nodes)
 
 
-@dataclass(slots=True)
-class _Scope:
+class _Scope(Struct):
     """The state of the parser inside one definition."""
 
     variables: list[str] = field(default_factory=lambda: ["$"])

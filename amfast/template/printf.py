@@ -6,11 +6,11 @@ only when the text would be too long or a value is nested too deeply.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from functools import lru_cache
 from typing import Final
 
-from amfast.model.lazy_regex import lazy_regex
 from amfast.template.printing import NIL, Printer
 from amfast.template.quoting import REPLACEMENT
 from amfast.template.values import INTS, UINTS, GoKind, OwnLength, Value, type_of
@@ -21,10 +21,10 @@ _SIZE_MAX: Final = 1_000_000
 _NUMBER_LENGTH_MAX: Final = 8
 _CACHED_CHARS_MAX: Final = 200
 """A format of up to this length is cached in parsed form."""
-_SIMPLE_VERB: Final = lazy_regex(
+_SIMPLE_VERB: Final = re.compile(
     r"%(?P<flags>[#0+\- ]*)(?P<width>[1-9][0-9]{0,3})?(?:\.(?P<precision>[0-9]{0,4}))?(?P<verb>[a-zA-Z])"
 )
-_DIGITS: Final = lazy_regex("[0-9]+")
+_DIGITS: Final = re.compile("[0-9]+")
 _FLAGS: Final = {"#": "sharp", "0": "zero", "+": "plus", "-": "minus", " ": "space"}
 
 

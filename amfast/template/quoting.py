@@ -5,8 +5,6 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from amfast.model.lazy_regex import lazy_regex
-
 REPLACEMENT: Final = "\ufffd"
 """This character stands for anything that is not a valid character."""
 RUNE_MAX: Final = 0x10FFFF
@@ -17,13 +15,13 @@ _ESCAPED: Final = {
 _UNESCAPED: Final = {escape[1]: char for char, escape in _ESCAPED.items()} | {"\\": "\\"}
 _ESCAPES: Final = frozenset('\\\n"')
 """A text without these needs no unquoting."""
-_NO_BACKQUOTE: Final = lazy_regex("[\0-\x08\n-\x1f`\x7f\ufeff\ud800-\udfff]")
+_NO_BACKQUOTE: Final = re.compile("[\0-\x08\n-\x1f`\x7f\ufeff\ud800-\udfff]")
 _ASCII_END: Final = 0x80
 _BMP_END: Final = 0x10000
 _SURROGATES: Final = range(0xD800, 0xE000)
 _STRAY_BYTES: Final = range(0xDC80, 0xDD00)
 
-_PIECE: Final = lazy_regex(
+_PIECE: Final = re.compile(
     r"""(?P<plain>[^\\\n]) | \\(?:
         x(?P<byte>[0-9a-fA-F]{2}) | (?P<octal>[0-7]{3}) |
         u(?P<short>[0-9a-fA-F]{4}) | U(?P<long>[0-9a-fA-F]{8}) | (?P<letter>[abfnrtv\\'"])

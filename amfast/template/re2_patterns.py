@@ -8,9 +8,8 @@ from typing import Final
 import re2
 
 from amfast.matching.regex import PatternError
-from amfast.model.lazy_regex import lazy_regex
 
-_ESCAPES = lazy_regex(r"\\Q.*?(?:\\E|\Z)|\\(.)", re.DOTALL)
+_ESCAPES = re.compile(r"\\Q.*?(?:\\E|\Z)|\\(.)", re.DOTALL)
 _GO_WORDS: Final = {
     "missing )": "missing closing )",
     "missing ]": "missing closing ]",

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator
 from functools import lru_cache
 from typing import Final
@@ -9,7 +10,6 @@ from typing import Final
 import re2
 
 from amfast.matching.regex import PatternError
-from amfast.model.lazy_regex import lazy_regex
 from amfast.template.meter import function_room, pause
 from amfast.template.quoting import bytes_of, can_backquote, quote, text_of, valid, whole
 from amfast.template.re2_patterns import compiled
@@ -32,7 +32,7 @@ _OPTIONS = re2.Options()
 _OPTIONS.max_mem = _MEMORY_MAX
 _OPTIONS.log_errors = False
 
-_GROUP_NAME: Final = lazy_regex(r"[A-Za-z0-9_]+")
+_GROUP_NAME: Final = re.compile(r"[A-Za-z0-9_]+")
 _INDEX_DIGITS_MAX: Final = 9
 
 

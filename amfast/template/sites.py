@@ -7,8 +7,9 @@ from copy import copy
 from functools import partial
 from typing import Any, Final, NoReturn
 
+from msgspec import Struct
+
 from amfast._ext.template.render_budget import FunctionCallSite, TemplateCallSite
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import drop_frames
 from amfast.template.access import (
     Fields,
@@ -44,8 +45,7 @@ _STEPS_PER_PART: Final = 8
 """Each printed character of a list, map or struct costs this many steps, as every element is visited."""
 
 
-@dataclass(slots=True)
-class ExecutedNode:
+class ExecutedNode(Struct):
     """A node that is executed."""
 
     tree: Tree
@@ -188,8 +188,7 @@ def _numbers(value: int, go_type: Type) -> Iterable[Value] | None:
     return (typed(number, go_type) for number in range(value))
 
 
-@dataclass(slots=True)
-class Argument:
+class Argument(Struct):
     """An argument of a method: a constant, or a value whose last part stands at ``node``."""
 
     node: Node

@@ -5,10 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import lru_cache
 from itertools import accumulate
-from typing import Final, Self
+from typing import Final, NamedTuple, Self
 
 from amfast._ext.template.render_budget import RenderRun, length_from
-from amfast.model.named_tuple import NamedTuple
 from amfast.template import html
 from amfast.template.access import type_of_all
 from amfast.template.builtin import BUILTINS

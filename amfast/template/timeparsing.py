@@ -6,7 +6,6 @@ import re
 from collections.abc import Callable
 from typing import Final
 
-from amfast.model.lazy_regex import lazy_regex
 from amfast.template.durations import DAYS, MONTHS
 from amfast.template.gotime import GoTime, quote
 from amfast.template.layouts import ZONES, elements, fraction_digits, is_fraction
@@ -14,14 +13,14 @@ from amfast.template.quoting import bytes_of, text_of
 from amfast.template.values import FunctionError
 from amfast.template.zones import UTC, fixed
 
-_INTEGER: Final = lazy_regex(r"([+-]?)([0-9]*)")
-_DIGITS: Final = lazy_regex(r"[0-9]+")
-_ONE_OR_TWO: Final = lazy_regex(r"[0-9][0-9]?")
-_ONE_TO_THREE: Final = lazy_regex(r"[0-9]{1,3}")
-_YEAR: Final = lazy_regex(r"[0-9]{4}")
-_FRACTION: Final = lazy_regex(r"[.,]([0-9]+)")
+_INTEGER: Final = re.compile(r"([+-]?)([0-9]*)")
+_DIGITS: Final = re.compile(r"[0-9]+")
+_ONE_OR_TWO: Final = re.compile(r"[0-9][0-9]?")
+_ONE_TO_THREE: Final = re.compile(r"[0-9]{1,3}")
+_YEAR: Final = re.compile(r"[0-9]{4}")
+_FRACTION: Final = re.compile(r"[.,]([0-9]+)")
 _OFFSETS: Final = {
-    form: lazy_regex(pattern)
+    form: re.compile(pattern)
     for form, pattern in (
         ("07", "(.)(..)()()"),
         ("0700", "(.)(..)(..)()"),
@@ -30,9 +29,9 @@ _OFFSETS: Final = {
         ("07:00:00", "(.)(..):(..):(..)"),
     )
 }
-_SPACES_OR_NOT: Final = lazy_regex(" +|[^ ]+")
-_SIGNED_HOURS: Final = lazy_regex(r"[+-]0*(?:[0-9]|1[0-9]|2[0-3])(?![0-9])")
-_ZONE: Final = lazy_regex(r"ChST|MeST|[A-Z]{3,6}")
+_SPACES_OR_NOT: Final = re.compile(" +|[^ ]+")
+_SIGNED_HOURS: Final = re.compile(r"[+-]0*(?:[0-9]|1[0-9]|2[0-3])(?![0-9])")
+_ZONE: Final = re.compile(r"ChST|MeST|[A-Z]{3,6}")
 
 _SIXTY: Final = 60
 _OFFSET_HOURS_MAX: Final = 24

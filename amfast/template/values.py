@@ -21,12 +21,11 @@ from __future__ import annotations
 
 from abc import abstractmethod
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from dataclasses import field
 from enum import Enum
 from functools import cache
 from typing import Any, Final, Self
 
-from amfast.model.dataclass import dataclass
+from msgspec import Struct, field
 
 Value = Any
 """A Go value, represented as the docstring of this module describes."""
@@ -68,8 +67,7 @@ UINTS: Final = frozenset(
 )
 
 
-@dataclass(frozen=True, slots=True, eq=False)
-class Type:
+class Type(Struct, frozen=True, eq=False):
     """A Go type; two are the same when they are the same object."""
 
     name: str
@@ -93,8 +91,7 @@ class Type:
         return self.name
 
 
-@dataclass(frozen=True, slots=True)
-class StructField:
+class StructField(Struct, frozen=True):
     """A field of a struct: its Go name, its type, the attribute that holds it, and its JSON name."""
 
     name: str
@@ -103,8 +100,7 @@ class StructField:
     json: str = ""
 
 
-@dataclass(frozen=True, slots=True)
-class Function:
+class Function(Struct, frozen=True):
     """A Go function. ``call`` gets Python values of the parameters' types, already checked and converted.
 
     It raises FunctionError where the Go function returns an error or panics. With ``variadic`` the last parameter's

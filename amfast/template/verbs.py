@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from amfast.model.dataclass import dataclass
+from msgspec import Struct
+
 from amfast.template.floats import format_float
 from amfast.template.meter import in_pieces
 from amfast.template.quoting import RUNE_MAX, bytes_of, can_backquote, is_printable, quote, quote_rune, rune
@@ -17,8 +18,7 @@ _SHARP_DIGITS: Final = 6
 """The digits that ``%#g`` shows without a precision."""
 
 
-@dataclass(slots=True)
-class Flags:
+class Flags(Struct):
     """The flags, width and precision of a verb. Those of ``%+v`` and ``%#v`` are kept separately."""
 
     minus: bool = False

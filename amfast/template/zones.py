@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
+import re
 import time
 import zoneinfo
 from collections.abc import Callable
 from datetime import datetime, timedelta
-from typing import ClassVar, Final
+from typing import ClassVar, Final, NamedTuple
 
-from amfast.model.dataclass import dataclass
-from amfast.model.lazy_regex import lazy_regex
-from amfast.model.named_tuple import NamedTuple
+from msgspec import Struct
+
 from amfast.template.values import STRING, Function, FunctionError, GoKind, Type
 
 _CYCLE_S: Final = 146_097 * 86_400
@@ -19,7 +19,7 @@ _FIRST_S: Final = -62_104_060_800
 """This is the year 2, the earliest for which Python can look up rules. No zone has a rule before it."""
 _END_S: Final = 253_339_228_800
 """This is the year 9998. Later times are mapped back by whole cycles."""
-_NAME: Final = lazy_regex(r"[A-Za-z0-9_+\-/]+")
+_NAME: Final = re.compile(r"[A-Za-z0-9_+\-/]+")
 
 LOCATION: Final = Type("*time.Location", GoKind.POINTER)
 
@@ -32,8 +32,7 @@ class Moment(NamedTuple):
     is_dst: bool
 
 
-@dataclass(frozen=True, slots=True)
-class Zone:
+class Zone(Struct, frozen=True):
     """A time zone. ``at`` maps seconds since the epoch to the abbreviation and offset in force."""
 
     name: str

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
 from http import HTTPStatus
+from typing import NamedTuple
 from urllib.parse import unquote_to_bytes
 
 from amfast._ext.http.http_message import RequestFields, ResponseFields
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.permission import ALL_GRANTS, Grants
 from amfast.web.upload import Upload
 

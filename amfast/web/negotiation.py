@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
+import re
 from typing import Final
 
-from amfast.model.lazy_regex import lazy_regex
 from amfast.web.errors import media_type_unreadable, media_type_unsupported, not_acceptable
 from amfast.web.message import WebRequest
 
 _NAME: Final = r"[!#$%&'*+\-.^_`|~0-9A-Za-z]+"
-_MEDIA_TYPE = lazy_regex(rf"\s*({_NAME})/({_NAME})\s*")
-_PARAMETER = lazy_regex(rf';\s*({_NAME})=({_NAME}|"(?:[^"\\]|\\.)*")\s*')
-_TRAILING = lazy_regex(r";?\s*")
-_ACCEPT_ITEM = lazy_regex(r'(?:[^",]|"(?:[^"\\]|\\.)*(?:"|\Z))+')
+_MEDIA_TYPE = re.compile(rf"\s*({_NAME})/({_NAME})\s*")
+_PARAMETER = re.compile(rf';\s*({_NAME})=({_NAME}|"(?:[^"\\]|\\.)*")\s*')
+_TRAILING = re.compile(r";?\s*")
+_ACCEPT_ITEM = re.compile(r'(?:[^",]|"(?:[^"\\]|\\.)*(?:"|\Z))+')
 
 
 def check_media_types(request: WebRequest) -> None:

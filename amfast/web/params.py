@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from functools import lru_cache
 from urllib.parse import unquote_plus
 
-from amfast.model.lazy_regex import lazy_regex
-
 _TRUE = frozenset(("true", "1", "yes", "ok", "y", "on", "selected", "checked", "t", "enabled"))
-_UNREADABLE = lazy_regex(";|%(?![0-9a-fA-F]{2})")
+_UNREADABLE = re.compile(";|%(?![0-9a-fA-F]{2})")
 
 
 class Params:

@@ -3,18 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import field
-from typing import Final, Literal, Protocol
+from typing import Final, Literal, NamedTuple, Protocol
+
+from msgspec import Struct, field
 
 from amfast._ext.alerts.alert_parser import PostedAlerts
 from amfast.history.query import Counting, HistoryQuery
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher
 from amfast.model.cluster_health import ClusterHealth
-from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
 from amfast.model.members import Unasked
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.permission import Grants
 from amfast.model.silence import Silence
 from amfast.model.timestamp import Time
@@ -71,8 +70,7 @@ type ReceiverFilter = Callable[[Collection[str]], bool]
 """The filter returns whether any of the named receivers is selected."""
 
 
-@dataclass(frozen=True, slots=True)
-class AlertFilter:
+class AlertFilter(Struct, frozen=True):
     """Selects among the unresolved alerts. ``takes_receivers`` is None if receivers do not matter."""
 
     matchers: Sequence[Matcher] = ()
@@ -113,8 +111,7 @@ class GroupSortKey(NamedTuple):
         return f"{self.quiet}.{-self.mildness}.{-self.age_ns}.{self.id}"
 
 
-@dataclass(frozen=True, slots=True)
-class SummaryPage:
+class SummaryPage(Struct, frozen=True):
     """Selects ``limit`` groups of the summary after a cursor, each with its worst ``alerts``."""
 
     limit: int
@@ -129,8 +126,7 @@ class SummaryPage:
     """Whether many incidents of one name and severity are one row."""
 
 
-@dataclass(frozen=True, slots=True)
-class LabelsAsked:
+class LabelsAsked(Struct, frozen=True):
     """Selects up to ``limit`` labels whose value contains ``part``, of one name or of all."""
 
     part: str
@@ -283,8 +279,7 @@ class Decisions(Protocol):
         ...
 
 
-@dataclass(frozen=True, slots=True)
-class ClusterStatus:
+class ClusterStatus(Struct, frozen=True):
     """The state of the cluster. ``name`` is None without one; ``peers`` are (name, address), with this node."""
 
     name: str | None
@@ -294,8 +289,7 @@ class ClusterStatus:
     """For each other member, why this node gets no alerts from it. The text is empty if it does."""
 
 
-@dataclass(frozen=True, slots=True)
-class IntegrationStatus:
+class IntegrationStatus(Struct, frozen=True):
     """One integration of a receiver, and the state of its deliveries. Times are nanoseconds since 1970."""
 
     name: str
@@ -322,8 +316,7 @@ class IntegrationStatus:
     """What did not work of the last attempt, although it succeeded."""
 
 
-@dataclass(frozen=True, slots=True)
-class Retested:
+class Retested(Struct, frozen=True):
     """An integration that was sent a test alert. The error is empty if it is failing no more."""
 
     name: str
@@ -336,8 +329,7 @@ Retest = Callable[[str, Labels], Awaitable[list[Retested]]]
 """Tries the failing integrations of the receiver with a name, given further labels. Raises AmfastError."""
 
 
-@dataclass(frozen=True, slots=True)
-class RouteStatus:
+class RouteStatus(Struct, frozen=True):
     """A route, and whether it takes the alert that was asked about."""
 
     receiver: str
@@ -433,8 +425,7 @@ class ClusterReader(Protocol):
         ...
 
 
-@dataclass(frozen=True, slots=True)
-class Ports:
+class Ports(Struct, frozen=True):
     """Everything behind the API. ``reload`` raises AmfastError; ``history`` is None when it is switched off."""
 
     alerts: AlertSink
@@ -455,8 +446,7 @@ class Ports:
     """It is false while the node first asks its peers, whose silences it may lack until then."""
 
 
-@dataclass(frozen=True, slots=True)
-class BuildInfo:
+class BuildInfo(Struct, frozen=True):
     """The facts about the program that the status API and ``build_info`` show."""
 
     version: str

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from dataclasses import KW_ONLY
+from dataclasses import KW_ONLY, dataclass
 from enum import Enum, auto
 from typing import Final
 
-from amfast.model.dataclass import dataclass
 from amfast.model.permission import Permission
 from amfast.web.message import Handler
 

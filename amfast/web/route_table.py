@@ -7,11 +7,12 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Iterator
-from dataclasses import replace
+from copy import replace
 from functools import partial
 from typing import Final
 
-from amfast.model.dataclass import dataclass
+from msgspec import Struct
+
 from amfast.model.permission import Permission
 from amfast.runtime.clock import Clock
 from amfast.web import management, ui_files
@@ -41,8 +42,7 @@ SEND: Final = Permission.SEND
 SILENCE: Final = Permission.SILENCE
 
 
-@dataclass(frozen=True, slots=True)
-class RouteTable:
+class RouteTable(Struct, frozen=True):
     """Makes the routes of one node from its parts."""
 
     ports: Ports

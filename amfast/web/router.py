@@ -8,7 +8,7 @@ from __future__ import annotations
 import html
 import posixpath
 from collections.abc import Callable
-from dataclasses import replace
+from copy import replace
 from typing import Final
 from urllib.parse import quote
 

@@ -3,17 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import field
+
+from msgspec import Struct, field
 
 from amfast.matching.matcher import MatcherMode
-from amfast.model.dataclass import dataclass
 from amfast.web.access.origins import AllowedOrigins
 from amfast.web.message import Headers
 from amfast.web.ports import BuildInfo
 
 
-@dataclass(frozen=True, slots=True)
-class SiteOptions:
+class SiteOptions(Struct, frozen=True):
     """The options of the site. ``route_prefix`` begins with a slash, and ends without one unless it is ``/``.
 
     Without ``timeout_ns``, requests have no time limit.

@@ -11,7 +11,6 @@ from typing import Final
 
 from xxhash import xxh3_64
 
-from amfast.model.lazy_regex import lazy_regex
 from amfast.web.compression import coding_for, compressing
 from amfast.web.message import Headers, Response, WebRequest, text_error
 from amfast.web.router import redirect
@@ -28,7 +27,7 @@ _POLICY: Final = (
     "base-uri 'none'; form-action 'none'"
 )
 """Whatever an alert holds, nothing runs and nothing is loaded that does not come from this node."""
-_COMMENT: Final = lazy_regex(rb"\n *(?://.*|/\*[^*]*(?:\*(?!/)[^*]*)*\*/)$", re.MULTILINE)
+_COMMENT: Final = re.compile(rb"\n *(?://.*|/\*[^*]*(?:\*(?!/)[^*]*)*\*/)$", re.MULTILINE)
 
 
 def without_comments(source: bytes) -> bytes:

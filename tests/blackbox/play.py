@@ -6,7 +6,7 @@ import asyncio
 import json
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import replace
+from copy import replace
 from functools import partial
 from math import inf
 from typing import Final, NamedTuple

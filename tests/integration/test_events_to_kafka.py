@@ -7,7 +7,7 @@ import json
 import logging
 import ssl
 from collections.abc import Awaitable, Callable
-from dataclasses import replace
+from copy import replace
 from pathlib import Path
 from typing import Any
 

@@ -6,7 +6,8 @@ See docs/development/alertmanager/api.md, Storing alerts.
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Container, Iterable, Sequence
-from dataclasses import dataclass, field, replace
+from copy import replace
+from dataclasses import dataclass, field
 from functools import cmp_to_key
 
 from amfast.matching.matcher import Matcher, MatchType

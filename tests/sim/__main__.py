@@ -7,6 +7,7 @@ import dataclasses
 import json
 import sys
 from collections.abc import Sequence
+from copy import replace
 from pathlib import Path
 from typing import NoReturn
 
@@ -101,7 +102,7 @@ def _plan(flags: argparse.Namespace) -> Scenario:
     if not 0 <= flags.loss < 1:
         raise AmfastError(f"--loss must be a share from 0 to less than 1, not {flags.loss:g}")
     weather = LinkConditions(0.0, flags.seconds, LinkQuality(loss=flags.loss))
-    return dataclasses.replace(plan, faults=(*plan.faults, weather))
+    return replace(plan, faults=(*plan.faults, weather))
 
 
 class _Progress:

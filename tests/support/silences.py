@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import itertools
 import logging
-from dataclasses import replace
+from copy import replace
 
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.mute.silences import SilenceLimits, Silences

@@ -1,6 +1,6 @@
 """Recordings of attempts are free of noise, and their comparison shows what a receiver has lost."""
 
-from dataclasses import replace
+from copy import replace
 from math import inf
 
 import pytest

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from amfast.model.dataclass import dataclass
+from msgspec import Struct
+
 from amfast.model.metric import Family, single
 
 _PREFIX = "alertmanager_tls_transport_"
 
 
-@dataclass(slots=True)
-class Counters:
+class Counters(Struct):
     """Totals since the start."""
 
     packet_bytes_sent: int = 0

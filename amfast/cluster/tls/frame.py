@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import Literal, NamedTuple
 
 from amfast._ext.codec.pb import decode_gossip_frame, encode_gossip_frame
 from amfast.cluster.address import parse_ip, split_host_port
 from amfast.model.errors import AmfastError
-from amfast.model.named_tuple import NamedTuple
 
 FRAME_BYTES_MAX = 65_536 + 1024
 """A frame holds at most one packet and its headers. Alertmanager has no limit."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, fields, replace
 from typing import ClassVar, Final, Self
@@ -17,14 +18,13 @@ from amfast.config.schema import Block, KeyRow, YamlCursor, key, rows_of
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.url import Url
 from amfast.model.hints import Hints
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.notice import CHATS
 from amfast.model.pace import UNPACED, Pace
 
 HTTP_CONFIG: Final = BlockOf(lambda: HttpConfig, based=True)
 OWN_HTTP: Final = "How HTTP requests are made. Replaces the global `http_config` as a whole."
 _TEXT_KEYS: Final = ("text", "message", "message_text", "content")
-_JSON: Final = lazy_regex(r"""\s*(?:\{\s*"|\{\{[^{}]*\btoJson\b[^{}]*\}\}\s*$)""")
+_JSON: Final = re.compile(r"""\s*(?:\{\s*"|\{\{[^{}]*\btoJson\b[^{}]*\}\}\s*$)""")
 """A template that begins as an object does, or that is one call of ``toJson``."""
 _CHAT_TIMEOUT_S: Final = 60
 USER_KEYS: Final = (
@@ -32,13 +32,13 @@ USER_KEYS: Final = (
     "http_config.basic_auth.username_file",
     "http_config.oauth2.client_id",
 )
-_READER_HEADER: Final = lazy_regex(
+_READER_HEADER: Final = re.compile(
     r"(?i)(?!.*(?:token|secret|passw|auth|key|sign))(?:.*[-_])?"
     r"(?:tenant|org|organi[sz]ation|team|channel|room|topic|recipient|to)s?(?:[-_]?(?:id|name))?$"
 )
 """The names of headers that plainly choose who reads a message, such as ``X-Scope-OrgID``."""
-_NO_AUDIENCE: Final = lazy_regex(r"password|^(?:http|tls)_config$|_ns$")
-_AUDIENCE_WORD: Final = lazy_regex(
+_NO_AUDIENCE: Final = re.compile(r"password|^(?:http|tls)_config$|_ns$")
+_AUDIENCE_WORD: Final = re.compile(
     r"(?:^|_)(?:to|cc|bcc|channel|room|chat|thread|topic|stream|user|recipient|responder|team|project|phone|number"
     r"|target|key|id)s?(?:_|$)|^(?:api_|webhook_)?url$"
 )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import ClassVar, Final
 
 from amfast.config.addresses import HOST_PORT, HostPort
@@ -20,7 +20,6 @@ from amfast.config.receivers.inspection import Keys, among, is_literal, keys_at,
 from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.tls import TlsConfig
-from amfast.model.dataclass import dataclass
 from amfast.model.pace import Pace, Rate
 
 _MICROSOFT_SERVERS: Final = ("smtp.office365.com", "smtp-legacy.office365.com", "smtp.office365.us")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import ClassVar
 
 from amfast.config.addresses import URL
@@ -11,7 +12,6 @@ from amfast.config.kinds import GO_DURATION, PATH, SECRET, TEMPLATE, UINT, Secre
 from amfast.config.receivers.common import OWN_HTTP, HttpIntegration, with_http
 from amfast.config.schema import YamlCursor, key
 from amfast.config.url import Url
-from amfast.model.dataclass import dataclass
 from amfast.model.hints import Hints
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Any, ClassVar, Final
 
 from amfast.config.addresses import URL
@@ -15,7 +15,6 @@ from amfast.config.receivers.common import HttpIntegration, default, needed, wit
 from amfast.config.receivers.inspection import Keys
 from amfast.config.schema import Block, BlockShape, JsonSchema, Kind, YamlCursor, key
 from amfast.config.url import Url
-from amfast.model.dataclass import dataclass
 from amfast.model.hints import Hints, Status
 
 _TYPE: Final = Word(("auto", "cloud", "datacenter"))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import ClassVar
 
 from amfast.config.addresses import SECRET_URL
@@ -11,7 +11,6 @@ from amfast.config.globals import global_of
 from amfast.config.kinds import BOOL, BOOL_OR_UNSET, PATH, TEMPLATE, Secret
 from amfast.config.receivers.common import HttpIntegration, default, with_http
 from amfast.config.schema import Block, YamlCursor, key
-from amfast.model.dataclass import dataclass
 from amfast.model.hints import Hints
 
 

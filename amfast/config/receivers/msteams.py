@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import ClassVar
 
 from amfast.config.addresses import SECRET_URL
@@ -9,7 +10,6 @@ from amfast.config.kinds import PATH, TEMPLATE, Secret
 from amfast.config.receivers.common import HttpIntegration, default
 from amfast.config.receivers.service_urls import ServiceUrl
 from amfast.config.schema import key
-from amfast.model.dataclass import dataclass
 from amfast.model.hints import Hints, Status
 from amfast.model.pace import Pace, Rate
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from types import MappingProxyType
 from typing import Any, ClassVar, Final
 
@@ -14,7 +14,6 @@ from amfast.config.receivers.common import HttpIntegration, needed, with_http
 from amfast.config.receivers.inspection import Keys, among
 from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.url import Url
-from amfast.model.dataclass import dataclass
 from amfast.model.hints import FIXED_ADDRESS, Hints
 
 _DETAILS: Final = {

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import ClassVar, Final
 
 from amfast.config.kinds import BOOL, GO_DURATION_WITH_UNIT, PATH, SECRET_TEMPLATE, TEMPLATE, Secret
 from amfast.config.receivers.common import HttpIntegration, default, listed
 from amfast.config.receivers.inspection import Keys
 from amfast.config.schema import key
-from amfast.model.dataclass import dataclass
 from amfast.model.hints import FIXED_ADDRESS, Hints, Status
 from amfast.model.pace import Pace
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import ClassVar, Final
 
 from amfast.config.addresses import SECRET_URL
@@ -11,7 +11,6 @@ from amfast.config.kinds import PATH, SECRET, TEMPLATE, TEXT, Secret, Word
 from amfast.config.receivers.common import HttpIntegration, default, with_http
 from amfast.config.receivers.service_urls import ServiceUrl
 from amfast.config.schema import YamlCursor, key
-from amfast.model.dataclass import dataclass
 from amfast.model.pace import Pace, Rate
 
 ROBOTS: Final = ("dingtalk", "feishu", "wecom")

@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 import re
-from typing import Final
+from typing import Final, NamedTuple
 
-from amfast.model.lazy_regex import lazy_regex
-from amfast.model.named_tuple import NamedTuple
-
-_URL: Final = lazy_regex(r"(?is)(https?)://([^/?#]*@)?([^/?#]*)([^?#]*)(\?[^#]+)?")
+_URL: Final = re.compile(r"(?is)(https?)://([^/?#]*@)?([^/?#]*)([^?#]*)(\?[^#]+)?")
 _USUAL_PORTS: Final = {"http": ":80", "https": ":443"}
 
 

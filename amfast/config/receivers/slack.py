@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import ClassVar, Final
 
 from amfast.config.addresses import SECRET_URL, URL
@@ -25,7 +25,6 @@ from amfast.config.receivers.common import HttpIntegration, default, with_http
 from amfast.config.receivers.service_urls import ServiceUrl
 from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.url import Url
-from amfast.model.dataclass import dataclass
 from amfast.model.hints import Hints
 from amfast.model.pace import Pace, Rate
 

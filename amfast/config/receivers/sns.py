@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import ClassVar, Final
 
 from amfast.config.containers import MapOf, Pairs, ValueBlockOf
 from amfast.config.kinds import BOOL, SECRET, TEMPLATE, TEXT, Secret
 from amfast.config.receivers.common import HttpIntegration, default, with_http
 from amfast.config.schema import Block, YamlCursor, key
-from amfast.model.dataclass import dataclass
 from amfast.model.hints import Hints
 
 _TARGETS: Final = ("topic_arn", "phone_number", "target_arn")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import ClassVar, Final
 
 from amfast.config.addresses import URL
@@ -10,7 +10,6 @@ from amfast.config.kinds import BOOL, GO_DURATION, INT, PATH, SECRET, TEMPLATE, 
 from amfast.config.receivers.common import HttpIntegration, default, inherited, with_http, with_secret
 from amfast.config.schema import YamlCursor, key
 from amfast.config.url import Url
-from amfast.model.dataclass import dataclass
 from amfast.model.hints import Hints
 from amfast.model.pace import Pace, Rate
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import ClassVar, Final
 
 from amfast.config.addresses import URL
@@ -12,7 +12,6 @@ from amfast.config.kinds import PATH, SECRET, TEMPLATE, Secret
 from amfast.config.receivers.common import HttpIntegration, default, with_http, with_secret
 from amfast.config.schema import YamlCursor, key
 from amfast.config.url import Url
-from amfast.model.dataclass import dataclass
 from amfast.model.hints import Hints
 
 _FIXED: Final = frozenset(

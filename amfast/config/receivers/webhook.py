@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Any, ClassVar
 
 from amfast.config.addresses import SECRET_TEMPLATE_URL
@@ -9,7 +10,6 @@ from amfast.config.containers import ANYTHING
 from amfast.config.kinds import GO_DURATION, PATH, UINT, Secret
 from amfast.config.receivers.common import HttpIntegration, with_http
 from amfast.config.schema import YamlCursor, key
-from amfast.model.dataclass import dataclass
 from amfast.model.hints import Hints
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import ClassVar, Final
 
 from amfast.config.addresses import URL
@@ -11,7 +11,6 @@ from amfast.config.kinds import BOOL, PATH, SECRET_TEMPLATE, TEMPLATE, Secret, W
 from amfast.config.receivers.common import HttpIntegration, default, listed, needed, with_http
 from amfast.config.schema import YamlCursor, key
 from amfast.config.url import Url
-from amfast.model.dataclass import dataclass
 from amfast.model.hints import Hints
 from amfast.model.pace import Pace, Rate
 

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from operator import attrgetter
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.flush_alerts import Alerts
-from amfast.model.named_tuple import NamedTuple
 from amfast.notify.decision.case import Case
 from amfast.notify.log.log_keys import Key
 

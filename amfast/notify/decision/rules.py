@@ -20,12 +20,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence
 from enum import Enum, StrEnum, auto
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.config.receivers.common import block_of
 from amfast.dispatch.flush import FLUSH_TIME_MIN_S, MARGIN_US
 from amfast.model.flush_alerts import Alerts
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.news import only, without
 from amfast.model.timestamp import NS
 from amfast.notify.decision import terms

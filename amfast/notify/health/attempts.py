@@ -10,12 +10,12 @@ error that a retry can mend ends when its destination takes a message. If the gr
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import Final
+from typing import Final, NamedTuple
+
+from msgspec import Struct
 
 from amfast.config.types import IntegrationConfig
-from amfast.model.dataclass import dataclass
 from amfast.model.flush_alerts import Alerts
-from amfast.model.named_tuple import NamedTuple
 from amfast.notify.health.failure_log import LoggedOutage
 from amfast.notify.queue.outage import Outage
 
@@ -27,8 +27,7 @@ _ABANDONED_US: Final = 120_000_000
 """If the next attempt of a group is late by this much, the group is gone or muted, and its failure is not shown."""
 
 
-@dataclass(slots=True, eq=False)
-class Attempt:
+class Attempt(Struct, eq=False):
     """The latest attempt to deliver one notification. Times are monotonic."""
 
     number: int = 0

@@ -11,13 +11,12 @@ from __future__ import annotations
 import logging
 from collections import Counter, OrderedDict, deque
 from collections.abc import Callable, Iterator
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.cluster_health import CLOCKS_APART_MAX_S
 from amfast.model.duplication import COPY_NS, DuplicateCause, Duplication
 from amfast.model.metric import Family
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import COLLISION_NS, NotificationLog

@@ -12,12 +12,11 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from itertools import islice
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.config.receivers.common import block_of
 from amfast.model.labels import Labels, make_labels
 from amfast.model.members import NONSENSE
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import Notification, NotifyError
 from amfast.model.pace import TemplatedAddress
 from amfast.model.timestamp import NS

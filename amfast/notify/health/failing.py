@@ -15,11 +15,11 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from functools import partial
+from typing import NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.config.integration_digests import address_digest, address_templates, settings_digest
 from amfast.config.types import IntegrationConfig
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.pace import Destination, DestinationOf
 from amfast.notify.health.attempts import Attempt, Attempts, TrackedIntegration
 from amfast.notify.health.failure_log import (

@@ -14,10 +14,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from enum import StrEnum
 from functools import lru_cache
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
-from amfast.model.named_tuple import NamedTuple
 from amfast.notify.log.log_keys import (
     ALL_GROUPS,
     FAILING,

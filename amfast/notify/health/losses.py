@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.events import NotNotified, fallback_details
 from amfast.model.labels import format_labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import NotifyError
 from amfast.model.outcome_words import NEVER_ARRIVED, NEVER_CONFIRMED, WAITED_FOR_PERMIT
 from amfast.model.timestamp import NS

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
-from dataclasses import field
 from typing import get_args
 
+from msgspec import Struct, field
+
 from amfast.config.receivers import BUILT
-from amfast.model.dataclass import dataclass
 from amfast.model.metric import Family, Histogram
 from amfast.model.notification import FailureReason
 from amfast.notify.health.duplicates import Duplicates
@@ -22,8 +22,7 @@ The other kinds have theirs once they are configured.
 LATENCY_BOUNDS_S = (1.0, 5.0, 10.0, 15.0, 20.0)
 
 
-@dataclass(slots=True)
-class IntegrationCounts:
+class IntegrationCounts(Struct):
     """The counters of one kind of integration."""
 
     notifications: int = 0

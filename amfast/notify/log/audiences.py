@@ -15,15 +15,14 @@ had its position when it was written.
 
 from __future__ import annotations
 
+import re
 from collections import defaultdict
 from collections.abc import Iterable
 from enum import IntEnum
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.config.receivers.common import block_of
-from amfast.model.lazy_regex import lazy_regex
-from amfast.model.named_tuple import NamedTuple
 from amfast.notify.log.formats import SIDE_SUFFIXES
 from amfast.notify.log.log_keys import ALL_GROUPS, FAILING, IntegrationName, Key
 from amfast.notify.log.writer import STAMP_HEAD
@@ -35,7 +34,7 @@ _UNKNOWN_ROUTING: Final = bytes(ROUTING_BYTES)
 STAMP_BYTES: Final = 15
 _SUFFIXES: Final = (*SIDE_SUFFIXES, FAILING)
 """The entries with these ends of their receivers go wherever their record goes."""
-_PARKED: Final = lazy_regex(rf"\(to ([0-9a-f]{{{2 * STAMP_BYTES}}})\) ")
+_PARKED: Final = re.compile(rf"\(to ([0-9a-f]{{{2 * STAMP_BYTES}}})\) ")
 _HOMES_MAX: Final = 10_000
 _EARLIER_MAX: Final = 8
 

@@ -26,10 +26,9 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
 from functools import lru_cache
 from itertools import islice
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
 from amfast.notify.log.log_keys import ALL_GROUPS, IntegrationName, Key, log_key, with_receiver
 from amfast.notify.log.receiver_data import texts_in, with_texts

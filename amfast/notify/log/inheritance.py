@@ -9,11 +9,11 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Collection
-from dataclasses import field
 from typing import Final
 
+from msgspec import Struct, field
+
 from amfast.dispatch.flush import Flush
-from amfast.model.dataclass import dataclass
 from amfast.model.flush_alerts import Alerts
 from amfast.notify.log.formats import handed_over_in, key_of_hand_over
 from amfast.notify.log.log_keys import IntegrationName, Key
@@ -25,8 +25,7 @@ _HEARD_KEPT_S: Final = 60.0
 """The first flushes within this time share one pass over the notification log."""
 
 
-@dataclass(slots=True)
-class _Heard:
+class _Heard(Struct):
     """What one integration has got, in any group. Times are wall times, by the hashes of alerts."""
 
     firing_ns: dict[int, int] = field(default_factory=dict)

@@ -15,10 +15,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 from itertools import chain, repeat
 from types import MappingProxyType
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
 from amfast.notify.log.receiver_data import announced_in
 

@@ -7,10 +7,9 @@ copy receiver data into that one, and the name would then be wrong.
 from __future__ import annotations
 
 from functools import lru_cache
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields, decode_part, encode_part
-from amfast.model.named_tuple import NamedTuple
 
 _TAG: Final = b"\xca\x3e"
 """This is the tag of field 1001 with a length."""

@@ -12,8 +12,9 @@ from functools import partial
 from operator import attrgetter
 from typing import Protocol
 
+from msgspec import Struct
+
 from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US
-from amfast.model.dataclass import dataclass
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Pace, Rate
 from amfast.notify.queue import limits
@@ -33,8 +34,7 @@ class Waiter(Protocol):
         """The ticket has left the queue. Without a permit, the message must refresh its alerts and enter again."""
 
 
-@dataclass(slots=True)
-class _WaitingTask:
+class _WaitingTask(Struct):
     answer: asyncio.Future[bool]
 
     def on_wait_over(self, *, has_permit: bool) -> None:

@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Container
-from dataclasses import field
 from heapq import heapify, heappop, heappush
 from itertools import count
-from typing import Final
+from typing import Final, NamedTuple
 
-from amfast.model.dataclass import dataclass
-from amfast.model.named_tuple import NamedTuple
+from msgspec import Struct, field
+
 from amfast.model.pace import Pace
 
 URGENT_RUN_MAX: Final = 10
@@ -67,8 +66,7 @@ class LineClaim(NamedTuple):
 NO_CLAIM: Final = LineClaim()
 
 
-@dataclass(slots=True, eq=False)
-class Ticket:
+class Ticket(Struct, eq=False):
     """A message's request for one attempt at its destination. Times are monotonic."""
 
     pace: Pace
@@ -125,8 +123,7 @@ _Place = tuple[int, int, int, bytes]
 """Since when a reader waits, the ``order_us`` and the number of its first ticket, and the reader."""
 
 
-@dataclass(slots=True)
-class _WaitingReader:
+class _WaitingReader(Struct):
     tickets: _Heap = field(default_factory=list)
     served_us: int = 0
     place: _Place | None = None

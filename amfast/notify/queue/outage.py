@@ -8,7 +8,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from amfast.model.dataclass import dataclass
+from msgspec import Struct
+
 from amfast.model.notification import NotifyError
 from amfast.notify.queue.line import Ticket
 
@@ -26,8 +27,7 @@ Raising the time blames an outage for the delay of messages that have since wait
 _UNKNOWN_ERROR: Final = NotifyError("the service was down", retry=True)
 
 
-@dataclass(slots=True)
-class Outage:
+class Outage(Struct):
     """The attempts that have failed since a destination last took a message. Times are monotonic."""
 
     taken_us: int = 0

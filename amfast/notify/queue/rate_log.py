@@ -9,10 +9,9 @@ attempt that counts against a rate. Alertmanager members pass such entries on wi
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.pace import Destination, Rate
 from amfast.notify.log.log_keys import RATE, log_key
 from amfast.notify.log.nflog import NotificationLog

@@ -5,10 +5,10 @@ from __future__ import annotations
 import math
 import resource
 from collections.abc import Callable, Sequence
-from dataclasses import field
 from typing import Final
 
-from amfast.model.dataclass import dataclass
+from msgspec import Struct, field
+
 from amfast.runtime.clock import Clock
 
 UNDER_WAY_MAX: Final = 2_000
@@ -42,8 +42,7 @@ def files_for_attempts() -> float:
     return math.inf if files == resource.RLIM_INFINITY else files * 3 // 4
 
 
-@dataclass(slots=True)
-class Traffic:
+class Traffic(Struct):
     """The state that all destination queues of a node share. Times are monotonic."""
 
     clock: Clock

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Collection, Iterator
-from dataclasses import replace
+from copy import replace
 from functools import partial
 from typing import Final
 

@@ -9,8 +9,8 @@ from __future__ import annotations
 import logging
 from collections.abc import Awaitable, Callable, Sequence
 from collections.abc import Set as AbstractSet
-from dataclasses import replace
-from typing import Final
+from copy import replace
+from typing import Final, NamedTuple
 
 from amfast._ext.alerts.table import StoredAlert
 from amfast.dispatch.flush import TIMER_RESOLUTION_US, DetachedGroup, Unusual, finished
@@ -18,7 +18,6 @@ from amfast.dispatch.group import Group
 from amfast.dispatch.snapshots import take_held_snapshot
 from amfast.events import Recording
 from amfast.model.flush_alerts import Alerts
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import Integration, Notification
 from amfast.model.unconfirmed import ReportGap
 from amfast.notify.delivery_context import DeliveryContext

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from typing import Final, Literal
+from typing import Final, Literal, NamedTuple
 
 from amfast.dispatch.group import Group
 from amfast.dispatch.group_state import GroupState
 from amfast.model.flush_alerts import Alerts
-from amfast.model.named_tuple import NamedTuple
 from amfast.notify.decision.due import MORE_FIRING, REPEAT, SOME_RESOLVED
 from amfast.notify.reading.dry_run import FLUSHES_FOR_ALL, WHOLE, Choose, DryNotification, DryRun, Scope
 from amfast.notify.reading.readers import ReceiverReader

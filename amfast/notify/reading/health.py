@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.config.types import IntegrationConfig
 from amfast.model.labels import format_labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.attempts import Attempt, Attempts
 from amfast.notify.health.failing import failing, untried_outage

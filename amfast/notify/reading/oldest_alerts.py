@@ -10,9 +10,10 @@ from collections import defaultdict
 from collections.abc import Hashable, Mapping
 from typing import Final
 
+from msgspec import Struct
+
 from amfast.dispatch.flush import spacing_ns
 from amfast.dispatch.group import Group
-from amfast.model.dataclass import dataclass
 from amfast.model.flush_alerts import Alerts
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.silences import Silences
@@ -30,8 +31,7 @@ _Positions = dict[int, int]
 """The positions of alerts by the time from which their age counts."""
 
 
-@dataclass(frozen=True, slots=True)
-class OldestAlerts:
+class OldestAlerts(Struct, frozen=True):
     """See :data:`amfast.notify.reading.dry_run.Choose`. An alert that may be muted has one of the marks."""
 
     silences: Silences

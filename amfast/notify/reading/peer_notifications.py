@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import deque
 from collections.abc import Callable, Iterator
 from typing import Final
@@ -18,7 +19,6 @@ from amfast.events import (
     warning_details,
 )
 from amfast.matching.matcher import MatcherError, MatcherMode, parse_matcher
-from amfast.model.lazy_regex import lazy_regex
 from amfast.notify.log.destination_details import destination_details
 from amfast.notify.log.log_keys import IntegrationName
 from amfast.notify.log.nflog import NotificationLog
@@ -37,7 +37,7 @@ from amfast.runtime.slices import batches
 EARLY_MAX: Final = 20_000
 """This many entries are held while the node joins its cluster and has no configuration yet."""
 GROUPS_MAX: Final = 5_000
-_LABEL: Final = lazy_regex(r'([^=]+)="((?:[^"\\]|\\.)*+)"(?:, |}$)')
+_LABEL: Final = re.compile(r'([^=]+)="((?:[^"\\]|\\.)*+)"(?:, |}$)')
 _UNKNOWN_REASON: Final = "unknown"
 
 

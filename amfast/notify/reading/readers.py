@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Generator, Iterable, Mapping
 from functools import cached_property
 from itertools import chain, filterfalse
+from typing import NamedTuple
 
 from amfast._ext.containers.hash_table import HashTable
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.flush import FlushPipeline
 from amfast.dispatch.group import Group
 from amfast.dispatch.snapshots import take_held_snapshot
-from amfast.model.named_tuple import NamedTuple
 from amfast.notify.health.attempts import UNANSWERED_US
 from amfast.notify.health.failing import Failing, failing
 from amfast.notify.health.failure_log import (

@@ -11,15 +11,16 @@ from __future__ import annotations
 import logging
 from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
+from typing import NamedTuple
+
+from msgspec import Struct
 
 from amfast.config.extra import ReceiverExtra
 from amfast.config.receivers.common import block_of
 from amfast.config.types import IntegrationConfig
 from amfast.dispatch.flush import STAGGER, Flush, Outcome, finished
 from amfast.events import Delivered, GroupInfo, Notified, wait_details, warning_details
-from amfast.model.dataclass import dataclass
 from amfast.model.flush_alerts import Alerts
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import Integration, Notification
 from amfast.model.outcome_words import AS_FALLBACK, CUT, ENDED_IN_LINE
 from amfast.model.pace import ChatOf, Destination, DestinationOf
@@ -559,8 +560,7 @@ class Delivery(DeliveryRecords):
             recording.to_history(delivered)
 
 
-@dataclass(slots=True, eq=False)
-class InLine:
+class InLine(Struct, eq=False):
     """What is left to do of a delivery whose message waits in the queue. Calling it continues the delivery.
 
     Thousands may wait at once, and a ``partial`` in place of this class would take four times the memory.

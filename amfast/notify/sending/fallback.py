@@ -10,11 +10,10 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from amfast.dispatch.flush import AwaitedFallback, Flush, finished
 from amfast.model.flush_alerts import Alerts
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import receiver_seen
 from amfast.model.timestamp import NS
 from amfast.notify.decision.rules import FALLBACK_KEPT_NS, has_news_for_fallback

@@ -13,12 +13,11 @@ from __future__ import annotations
 
 import asyncio
 import math
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.dispatch.flush import STAGGER, Flush
 from amfast.model.duration import format_duration
 from amfast.model.flush_alerts import Alerts
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
 from amfast.notify.decision.rules import begun_anew
 from amfast.notify.decision.terms import relapses

@@ -14,9 +14,10 @@ from contextlib import suppress
 from functools import cached_property, partial
 from typing import Final, Protocol
 
+from msgspec import Struct
+
 from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import STAGGER, Flush
-from amfast.model.dataclass import dataclass
 from amfast.model.metric import Family
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Destination
@@ -91,8 +92,7 @@ class Sending(Protocol):
     async def give_way(self) -> None: ...
 
 
-@dataclass(slots=True)
-class _DestinationState:
+class _DestinationState(Struct):
     """A destination's queue, with what this process reports to its peers about it. Times are monotonic."""
 
     kind: str

@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 import math
 from collections.abc import Awaitable, Callable
-from dataclasses import replace
+from copy import replace
 from typing import Final
 
 from amfast.config.receivers.common import block_of

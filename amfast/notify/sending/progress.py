@@ -37,13 +37,12 @@ flush makes a new one, which finds the ``Waiting`` of the first, and with it the
 from __future__ import annotations
 
 import asyncio
-from dataclasses import field
 from enum import Enum, auto
-from typing import Final, Literal
+from typing import Final, Literal, NamedTuple
+
+from msgspec import Struct, field
 
 from amfast._ext.codec.pb import EntryFields
-from amfast.model.dataclass import dataclass
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Destination, Pace
 from amfast.notify.decision.due import Due
@@ -105,8 +104,7 @@ class RunEnd(Enum):
     """The message is ``QUEUED``, and ``run`` has to be called again."""
 
 
-@dataclass(slots=True, eq=False)
-class FlushWait:
+class FlushWait(Struct, eq=False):
     """What a message needs within one flush, once it has had to wait or has failed. Times are monotonic."""
 
     refreshed_us: int
@@ -184,8 +182,7 @@ class Hold(NamedTuple):
     """When the first node may send if the integration recovers, so that only this group's own failure counts."""
 
 
-@dataclass(slots=True, eq=False)
-class Waiting:
+class Waiting(Struct, eq=False):
     """What is remembered from flush to flush of a message that could not be delivered at once."""
 
     entry: EntryFields | None
@@ -250,8 +247,7 @@ class Waiting:
         self.claim = self.claim._replace(news_us=now_us, throttled_attempts=0)
 
 
-@dataclass(slots=True, eq=False)
-class Takeover:
+class Takeover(Struct, eq=False):
     """Exists while a later flush or a reload waits for a message to end. The message then does not line up again."""
 
     limit: Timer

@@ -10,11 +10,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
-from dataclasses import replace
+from copy import replace
 from typing import Final
 from weakref import WeakValueDictionary
 
-from amfast.model.dataclass import dataclass
+from msgspec import Struct
+
 from amfast.model.notice import Notice
 from amfast.model.notification import Notification
 from amfast.model.pace import Destination
@@ -37,8 +38,7 @@ _RETRY_S: Final = 10.0
 """A reply whose attempt has failed is tried again after this time, unless the service names another."""
 
 
-@dataclass(frozen=True, slots=True, eq=False)
-class Reply:
+class Reply(Struct, frozen=True, eq=False):
     """A notice that answers a group's messages in one channel.
 
     ``notification`` holds the notice's text. It also holds alerts, as the receiver's templates may need them to choose

@@ -16,12 +16,12 @@ from __future__ import annotations
 import asyncio
 import math
 from collections.abc import Awaitable, Generator
-from dataclasses import field
 from typing import Final, Protocol
+
+from msgspec import Struct, field
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US
-from amfast.model.dataclass import dataclass
 from amfast.model.notice import Notice
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Destination, Rate
@@ -96,8 +96,7 @@ class WatchedMessage(Protocol):
     def send_notice(self, ticket: Ticket, notice: Notice) -> Awaitable[NotifyError | int]: ...
 
 
-@dataclass(slots=True)
-class Storms:
+class Storms(Struct):
     """Has a watcher for each channel, which sends the notices of storms there.
 
     While no message waits for its channel, a watcher has no task and refers to nothing of the configuration.

@@ -11,11 +11,10 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping
-from dataclasses import field
-from typing import Final, Protocol
+from typing import Final, NamedTuple, Protocol
 
-from amfast.model.dataclass import dataclass
-from amfast.model.named_tuple import NamedTuple
+from msgspec import Struct, field
+
 from amfast.model.notice import Notice
 from amfast.notify.decision.due import Due
 from amfast.notify.log.log_keys import Key
@@ -77,8 +76,7 @@ class ChannelGroups(Protocol):
     ) -> bool: ...
 
 
-@dataclass(slots=True)
-class _NameTally:
+class _NameTally(Struct):
     """The alerts of one name and severity.
 
     They are kept as sets of hashes, so that an alert counts only once if two receivers send it to the same channel.

@@ -15,10 +15,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from itertools import groupby
 from operator import attrgetter
-from typing import Final
+from typing import Final, NamedTuple
 from urllib.parse import quote_plus
 
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notice import LINE_CHARS
 from amfast.model.notification import receiver_seen
 from amfast.model.severity import rank_of

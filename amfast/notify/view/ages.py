@@ -12,10 +12,9 @@ carries the entry along without looking at it.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.model.incident import QUIET_S
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.span import UNKNOWN_STOP_NS, Span
 from amfast.model.timestamp import NS
 from amfast.notify.log.formats import READINGS_KEPT_NS, readings_entry, readings_in

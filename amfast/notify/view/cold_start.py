@@ -10,7 +10,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from amfast.model.dataclass import dataclass
+from msgspec import Struct
+
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.runtime.clock import Clock
@@ -20,8 +21,7 @@ REPEATED_S: Final = 120.0
 """With its defaults, Prometheus repeats a firing alert within this time."""
 
 
-@dataclass(frozen=True, slots=True)
-class ColdStart:
+class ColdStart(Struct, frozen=True):
     """Knows which alerts must not be notified yet."""
 
     clock: Clock

@@ -21,14 +21,14 @@ No entry has the alert as resolved, and Prometheus gives no alert such an end, s
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import field
+
+from msgspec import Struct, field
 
 from amfast._ext.alerts.alert_rows import end_restored
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.alerts.table import Table
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.alert import LEASE_NS
-from amfast.model.dataclass import dataclass
 from amfast.model.flush_alerts import Alerts
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels
@@ -48,8 +48,7 @@ _SHORT_LIVED_NS = 200 * NS
 """Prometheus gives an alert four minutes at least. One with less than this is somebody else's, and cannot wait."""
 
 
-@dataclass(frozen=True, slots=True)
-class RestoredAlerts:
+class RestoredAlerts(Struct, frozen=True):
     """``downtimes`` are in order, and each lasts from the writing of a file to its reading."""
 
     downtimes: Sequence[tuple[int, int]] = ()

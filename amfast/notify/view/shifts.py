@@ -10,12 +10,11 @@ Nothing tells a pager from a chat. So a receiver that comes on duty counts as a 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.dispatch.flush import Flush
 from amfast.model.alert import NEVER_NS
 from amfast.model.flush_alerts import Alerts
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.shift import NO_ROTA, Rota, Shift
 from amfast.model.span import Span
 from amfast.model.timestamp import NS

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
-from typing import ClassVar, Protocol
+from typing import ClassVar, NamedTuple, Protocol
 
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.mutes_found import MutesFound
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.shift import Shift
 from amfast.model.span import Span
 from amfast.notify.delivery_context import DeliveryContext

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Generator
 from typing import Protocol
 
+from msgspec import Struct
+
 from amfast._ext.alerts.table import StoredAlert
-from amfast.model.dataclass import dataclass
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.unconfirmed import ReportGap
@@ -35,8 +36,7 @@ class _Rules(Protocol):
     def may_still_inhibit(self, labels: Labels, /) -> bool: ...
 
 
-@dataclass(frozen=True, slots=True)
-class RunOut:
+class RunOut(Struct, frozen=True):
     """Joins what the store and the inhibition rules in force know of unconfirmed alerts."""
 
     copies: _Copies

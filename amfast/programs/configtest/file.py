@@ -5,7 +5,7 @@ from __future__ import annotations
 import posixpath
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Final, Self
 
 from amfast.config import unknown_keys
@@ -31,11 +31,9 @@ from amfast.config.schema import (
 from amfast.config.types import Config, named
 from amfast.matching.matcher import Matcher, MatcherMode, format_matchers
 from amfast.model.alert import NEVER_NS
-from amfast.model.dataclass import dataclass
 from amfast.model.duration import format_duration
 from amfast.model.errors import ConfigError
 from amfast.model.labels import Labels
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.own_alerts import SILENCE_ENDS_SOON, SILENCE_LABEL
 from amfast.model.schedule import ScheduleError, parse_schedule
 from amfast.model.timestamp import NS, Time, parse_rfc3339
@@ -51,7 +49,7 @@ LAST_DAY: Final = "2200-12-31"
 _STARTS_NS: Final = range(parse_rfc3339("2000-01-01T00:00:00Z").ns, parse_rfc3339("2200-01-01T00:00:00Z").ns)
 _TO_CHECK: Final = "receivers and integrations that the configuration must have"
 _KEYS_FOR_FLAGS: Final = {"--config.file": "config", "--config.extra": "extra"}
-_LOOSE_TIME: Final = lazy_regex(r"^([\d-]{10})[T ]([\d:.]+) ?(?:Z|([+-]\d\d):?(\d\d))$")
+_LOOSE_TIME: Final = re.compile(r"^([\d-]{10})[T ]([\d:.]+) ?(?:Z|([+-]\d\d):?(\d\d))$")
 """Libraries for YAML write a blank in place of the T, and ``date`` writes an offset without its colon."""
 
 

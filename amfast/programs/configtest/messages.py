@@ -6,7 +6,8 @@ import asyncio
 import json
 from collections.abc import Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import fields, replace
+from copy import replace
+from dataclasses import fields
 from email import message_from_bytes, policy
 from typing import Any, Final
 from urllib.parse import parse_qsl, urlsplit

@@ -3,19 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import field, replace
+from copy import replace
+from dataclasses import dataclass, field
 from functools import partial
 from itertools import islice
 from operator import attrgetter, itemgetter
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from amfast.config.types import Config, IntegrationConfig, RouteConfig
 from amfast.dispatch.route import build_routes
 from amfast.matching.matcher import Matcher, MatchType
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.labels import Labels, make_labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import Notification, NotifyError
 from amfast.model.schedule import schedule_of
 from amfast.model.silence import REPEAT, UNTIL, MatcherSpec, Silence, SilenceRefused

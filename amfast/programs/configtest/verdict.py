@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
-from typing import Final
+from copy import replace
+from typing import Final, NamedTuple
 
 from amfast.matching.matcher import format_matchers
 from amfast.model.duration import format_duration
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
 from amfast.programs.configtest.file import ExpectationBlock, Test
 

@@ -5,17 +5,16 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import field, replace
+from copy import replace
+from dataclasses import dataclass, field
 from operator import attrgetter
-from typing import Final, Literal
+from typing import Final, Literal, NamedTuple
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.config.types import Config, named
 from amfast.daemon.log_audiences import audiences_of
 from amfast.dispatch.route import Route, build_routes
-from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.own_alerts import EXPECT_LABEL
 from amfast.model.timestamp import NS
 from amfast.notify.decision.due import FIRST, REPEAT

@@ -7,7 +7,7 @@ are lost when there are most of them, and a repeat makes no new entry.
 
 from __future__ import annotations
 
-from dataclasses import replace
+from copy import replace
 from typing import Final
 
 from amfast.history.extent import NOT_WRITTEN

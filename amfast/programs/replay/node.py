@@ -7,10 +7,11 @@ import json
 import random
 from collections.abc import Callable, Collection, Coroutine, Iterable, Sequence
 from contextlib import ExitStack, suppress
-from dataclasses import field, replace
+from copy import replace
+from dataclasses import dataclass, field
 from itertools import groupby
 from operator import attrgetter
-from typing import Any, Final, Self
+from typing import Any, Final, NamedTuple, Self
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.codec.pb import encode_silence
@@ -23,10 +24,8 @@ from amfast.daemon.maintenance import WATCH_INTERVAL_S
 from amfast.daemon.own_alerts import Watchers
 from amfast.dispatch.route import RouteOptions, build_routes
 from amfast.model.alert import Alert
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.labels import Labels, format_labels, label_key
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.notice import Notice
 from amfast.model.notification import Integration, Notification
 from amfast.model.pace import DestinationOf

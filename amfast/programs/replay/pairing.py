@@ -9,16 +9,15 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import replace
+from copy import replace
 from itertools import islice, permutations
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from amfast.config.integration_digests import audience_digest
 from amfast.config.kinds import SECRET_TEXT, Secret
 from amfast.config.schema import Block, rows_of
 from amfast.config.secret_digests import FIRST_FILE, digest, secrets_by_file, secrets_in
 from amfast.config.types import Config, IntegrationConfig, named
-from amfast.model.named_tuple import NamedTuple
 from amfast.programs.replay.settings import is_printed_as
 
 PRESENT_ONLY: Final = " of the present file"

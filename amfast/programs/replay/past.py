@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import field, replace
+from copy import replace
+from dataclasses import dataclass, field
 from operator import attrgetter
 from typing import Final
 
-from amfast.model.dataclass import dataclass
 from amfast.model.silence import Silence
 from amfast.model.timestamp import NS
 

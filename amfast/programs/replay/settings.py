@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Collection, Iterator, Mapping
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 import yaml
 
@@ -19,7 +19,6 @@ from amfast.config.types import Config, Receiver, named
 from amfast.config.variables import names_in
 from amfast.dispatch.route import Route
 from amfast.model.duration import format_duration
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.permission import Permission
 from amfast.oncall.acknowledgements import AT_MOST_NS
 from amfast.programs.replay.routing import routes_by_receiver

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import replace
+from copy import replace
 from itertools import pairwise
 from operator import attrgetter
 from typing import Any, Final
@@ -13,7 +13,6 @@ from typing import Any, Final
 from amfast.model.coverage import Coverage
 from amfast.model.errors import AmfastError
 from amfast.model.labels import make_labels
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.own_alerts import EXPECT_LABEL, HEARTBEAT_MISSING, reminded_of
 from amfast.model.silence import RELEASED, MatcherSpec, Silence
 from amfast.model.timestamp import NS, parse_rfc3339
@@ -23,9 +22,9 @@ from amfast.template.quoting import unquote
 
 _TYPES: Final = {"=": 0, "=~": 1, "!=": 2, "!~": 3, "?": 4}
 _QUOTED: Final = r'"(?:[^"\\]|\\.)*+"'
-_MATCHER: Final = lazy_regex(rf"[{{,]({_QUOTED}|.*?)(=~|!=|!~|=|\?)({_QUOTED})(?=,|}}$)", re.DOTALL)
+_MATCHER: Final = re.compile(rf"[{{,]({_QUOTED}|.*?)(=~|!=|!~|=|\?)({_QUOTED})(?=,|}}$)", re.DOTALL)
 """This finds a matcher as the history writes it. A name such as ``service name`` may stand there without quotes."""
-_SPACE: Final = lazy_regex(r"[\s\ufeff]*")
+_SPACE: Final = re.compile(r"[\s\ufeff]*")
 _RESEND_NS: Final = 300 * NS
 """Prometheus repeats every firing alert within this time."""
 _NO_HISTORY: Final = "The node keeps no history, so only the alerts that fire now are replayed."

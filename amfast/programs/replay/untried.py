@@ -10,13 +10,13 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import chain, zip_longest
+from typing import NamedTuple
 
 from amfast.config.types import Config
 from amfast.dispatch.route import Route, build_routes
 from amfast.matching.matcher import Matcher, MatchType, format_matchers
 from amfast.matching.regions import ALL, NONE, Region, Regions, TooIntricateError
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.programs.replay.routing import inhibitions, timing
 
 

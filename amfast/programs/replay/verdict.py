@@ -8,13 +8,12 @@ other alert can be found that would fare otherwise. And no secret may be left un
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 from enum import StrEnum
 
 from amfast.config.kinds import SECRET_TEXT, Secret
 from amfast.config.secret_digests import FIRST_FILE, VARIABLES_OF, digest, secrets_by_file, variables_digest
 from amfast.config.types import Config
-from amfast.model.dataclass import dataclass
 from amfast.programs.replay.compare import Difference
 from amfast.programs.replay.pairing import Pairing, paired
 from amfast.programs.replay.past import Past

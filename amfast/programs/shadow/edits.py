@@ -10,14 +10,13 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.config.integration_digests import audience_digest, settings_digest
 from amfast.config.kinds import Secret
 from amfast.config.types import Config, named
 from amfast.dispatch.route import build_routes
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.own_alerts import is_own_alert
 from amfast.model.span import Span
 from amfast.programs.shadow.files import config_of

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cache
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.config.empty_lists import empty_lists
 from amfast.config.types import Config, InhibitRule
@@ -16,7 +16,6 @@ from amfast.matching.matcher import MatcherMode, format_matchers
 from amfast.matching.matcher_index import fulfils_any
 from amfast.model.duration import format_duration
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.programs.replay.printed import UnreadableError, read_printed
 from amfast.programs.replay.settings import PRESENT, Setting, compare_general, compare_settings
 from amfast.programs.shadow.node_facts import routes_of

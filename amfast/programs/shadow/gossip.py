@@ -10,7 +10,7 @@ import socket
 import ssl
 from collections.abc import Sequence
 from contextlib import ExitStack
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields, decode_entries, decode_full_state
 from amfast._ext.gossip.stream import StreamMessage, StreamReader, wrap_stream
@@ -21,7 +21,6 @@ from amfast.cluster.tls.context import client_source
 from amfast.cluster.tls.frame import stream_frame
 from amfast.config.cluster_tls import ClientTls
 from amfast.model.errors import AmfastError
-from amfast.model.named_tuple import NamedTuple
 from amfast.notify.log.formats import revealed
 
 TIMEOUT_S: Final = 10.0

@@ -17,7 +17,6 @@ from amfast.config.load import loads
 from amfast.dispatch.route import Route, build_routes
 from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import AmfastError
-from amfast.model.lazy_regex import lazy_regex
 from amfast.programs.replay.printed import UnreadableError, read_printed
 from amfast.programs.shadow.observed import WatchedConfig
 
@@ -30,8 +29,8 @@ _ROUTE_KEYS: Final = (
     "group_interval",
     "repeat_interval",
 )
-_GROUP_LABEL: Final = lazy_regex(r'([^\s,={]+)="((?:[^"\\]|\\.)*)"')
-_FAILED: Final = lazy_regex(
+_GROUP_LABEL: Final = re.compile(r'([^\s,={]+)="((?:[^"\\]|\\.)*)"')
+_FAILED: Final = re.compile(
     r'^alertmanager_notification_requests_failed_total\{[^\n]*?\bintegration="(\w+)"[^\n]*\} (\S+)$',
     re.MULTILINE,
 )

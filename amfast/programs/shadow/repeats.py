@@ -8,10 +8,10 @@ one at the end of the watch. The timers are the cluster's, so that a mistake in 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from amfast.dispatch.route import Route
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.own_alerts import is_own_alert
 from amfast.model.span import Span
 from amfast.programs.shadow.observed import Observed, Told

@@ -16,12 +16,11 @@ because that minute may have fallen between two of amfast's flushes.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 from enum import StrEnum
-from typing import Final
+from typing import Final, NamedTuple
 
-from amfast.model.dataclass import dataclass
 from amfast.model.incident import QUIET_S
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
 from amfast.programs.shadow.observed import NEVER_NS, Told, WatchedFiring

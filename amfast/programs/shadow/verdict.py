@@ -4,13 +4,11 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
-from dataclasses import field
-from typing import Final
+from dataclasses import dataclass, field
+from typing import Final, NamedTuple
 
 from amfast.config.receivers.common import is_audience_key
-from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.programs.shadow.files import TriedFile
 from amfast.programs.shadow.observed import NEVER_NS, Observed, Told
 from amfast.programs.shadow.rehearsal import MessageFlaw

@@ -5,12 +5,12 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from dataclasses import dataclass
 from typing import Any, Final
 from urllib.parse import urlencode
 
 from amfast.cli.declare import flag, words
 from amfast.matching.matcher import MatchType, written
-from amfast.model.dataclass import dataclass
 from amfast.model.duration import format_duration
 from amfast.model.error_code import ErrorCode
 from amfast.model.errors import AmfastError

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from contextlib import suppress
+from dataclasses import dataclass
 from typing import Any, Final
 
 from amfast.cli.declare import flag, words
-from amfast.model.dataclass import dataclass
 from amfast.model.silence import ACKNOWLEDGED, KARMA_PREFIX
 from amfast.model.timestamp import ZERO
 from amfast.programs.tool import formats, times

@@ -7,21 +7,20 @@ import time
 from base64 import b64encode
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
+from dataclasses import dataclass
 from email.utils import mktime_tz, parsedate_tz
 from functools import cached_property
 from http import HTTPStatus
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from math import inf
-from typing import Any, Final, Protocol
+from typing import Any, Final, NamedTuple, Protocol
 from urllib.parse import SplitResult, unquote, urlencode, urljoin, urlsplit
 
 from amfast import __version__
 from amfast.client.errors import why
-from amfast.model.dataclass import dataclass
 from amfast.model.error_code import ERROR_HEADER, ErrorCode
 from amfast.model.errors import AmfastError
 from amfast.model.metric import gauge_in
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
 from amfast.programs.tool import wrong_server
 from amfast.programs.tool.formats import printable

@@ -19,10 +19,9 @@ from amfast.matching.matcher import (
 )
 from amfast.model.errors import AmfastError
 from amfast.model.goquote import quote
-from amfast.model.lazy_regex import lazy_regex
 from amfast.programs.tool.formats import printable
 
-_LIST: Final = lazy_regex(r"\s*(?P<name>[\w:.-]*)\s*(?P<list>\{.*?(?P<end>\})?)\s*", re.DOTALL)
+_LIST: Final = re.compile(r"\s*(?P<name>[\w:.-]*)\s*(?P<list>\{.*?(?P<end>\})?)\s*", re.DOTALL)
 _MODES: Final = {"classic-mode": MatcherMode.CLASSIC, "utf8-strict-mode": MatcherMode.UTF8}
 
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 import os
 import sys
 from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Final
 
 from amfast.cli.declare import flag
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.version import KNOWN_VERSIONS, REFERENCE_VERSION
 from amfast.programs.tool.api import Api, Direct, Transport, WithoutCredentials, WithToken

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import ipaddress
+from dataclasses import dataclass
 from http import HTTPStatus
 from operator import itemgetter
 from typing import Any, Final
 
-from amfast.model.dataclass import dataclass
 from amfast.model.members import shown_name
 from amfast.programs.tool import formats
 from amfast.programs.tool.api import ApiError

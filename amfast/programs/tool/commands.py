@@ -24,7 +24,8 @@ needs, such as the configuration or the templates.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
-from dataclasses import fields, replace
+from copy import replace
+from dataclasses import fields
 from importlib import import_module
 from typing import Any, Final
 

@@ -6,15 +6,14 @@ import re
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
+from dataclasses import dataclass
 from ipaddress import ip_address
 from typing import Any, Final
 from urllib.parse import urlsplit
 
 from amfast.cli.declare import flag, words
 from amfast.model.coverage import Coverage as HistoryCoverage
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.timestamp import NS, Time, format_nano, parse_rfc3339
 from amfast.programs.tool import formats, times
 from amfast.programs.tool.api import Api, ApiError
@@ -33,7 +32,7 @@ Labels choose the alert; a first word without = is the alertname. An alert that 
   amfast-tool explain HostDown --at='sun 03:00'     would this page then?
   amfast-tool explain HostDown --all-nodes          as each node of the cluster sees it
   amfast-tool explain HostDown --output=extended    also routes and groups"""
-_TIME: Final = lazy_regex(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z")
+_TIME: Final = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z")
 _NOT_FOUND: Final = 404
 _DAY: Final = slice(0, 10)
 _MINUTE: Final = slice(11, 16)

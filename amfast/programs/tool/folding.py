@@ -9,11 +9,10 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.silence import ACKNOWLEDGED, NAMED, RELEASED
 
 _QUOTED: Final = r'"(?:[^"\\]|\\.)*"'
-_MATCHER: Final = lazy_regex(
+_MATCHER: Final = re.compile(
     rf'(?P<name>{_QUOTED}|[^\s{{}},=!~"]+)(?P<operator>=~|!~|!=|=)(?P<value>{_QUOTED})'
 )
 _VALUE_CHARS_MAX: Final = 100

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import codecs
 import json
+import re
 from collections.abc import Callable
 from contextlib import suppress
 from typing import Any, Final
 
-from amfast.model.lazy_regex import lazy_regex
-
-_BEFORE_ITEM: Final = lazy_regex(r"\s*[\[,]\s*")
-_END: Final = lazy_regex(r"\s*(\[\s*)?\]\s*")
+_BEFORE_ITEM: Final = re.compile(r"\s*[\[,]\s*")
+_END: Final = re.compile(r"\s*(\[\s*)?\]\s*")
 
 
 class ListParser:

@@ -9,13 +9,12 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import combinations
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.config.types import Config, IntegrationConfig, Receiver, RouteConfig, named
 from amfast.dispatch.route import Route
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.samples import samples
-from amfast.model.named_tuple import NamedTuple
 
 
 class _Merging(NamedTuple):

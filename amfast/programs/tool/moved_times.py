@@ -7,10 +7,9 @@ a window's open start is the one nearest to the old start, and its open end is t
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.model.errors import AmfastError
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import DAY_S, NS, Time
 from amfast.programs.tool import times
 from amfast.programs.tool.typed_times import Tense, days_between_occurrences

@@ -12,15 +12,14 @@ from typing import Final
 
 from amfast.cli import grammar
 from amfast.model.errors import AmfastError
-from amfast.model.lazy_regex import lazy_regex
 from amfast.programs.tool import defaults
 from amfast.programs.tool.call import AMTOOL, Call, Common
 from amfast.programs.tool.commands import program
 
 _INTERRUPTED: Final = 130
-_CONTROLS: Final = lazy_regex("[\x00-\x08\x0b-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069\ud800-\udfff]")
+_CONTROLS: Final = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069\ud800-\udfff]")
 """Characters that move the cursor of a terminal, change its colours or reverse its text, and invalid bytes."""
-_UNPAIRED: Final = lazy_regex("[\ud800-\udc7f\udd00-\udfff]")
+_UNPAIRED: Final = re.compile("[\ud800-\udc7f\udd00-\udfff]")
 """JSON can name these halves of characters, but UTF-8 has no bytes for them."""
 
 

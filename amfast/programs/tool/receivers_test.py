@@ -10,7 +10,7 @@ import sys
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextvars import ContextVar
-from dataclasses import field
+from dataclasses import dataclass, field
 from email import message_from_bytes, policy
 from typing import Any
 from urllib.parse import urlsplit
@@ -25,7 +25,6 @@ from amfast.config.types import Config, Receiver
 from amfast.daemon.loop_clock import LoopClock
 from amfast.daemon.sample_alerts import route_to
 from amfast.dispatch.route import build_routes
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError, ConfigError
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import format_labels

@@ -5,7 +5,8 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
-from dataclasses import replace
+from copy import replace
+from dataclasses import dataclass
 from difflib import get_close_matches
 from functools import cache, partial
 from os.path import realpath
@@ -13,7 +14,6 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from amfast.cli.declare import flag
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.programs.tool import formats, history, times
 from amfast.programs.tool.api import ApiError

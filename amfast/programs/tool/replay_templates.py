@@ -6,16 +6,16 @@ The tool often runs where only the configuration file is, so a file that is not 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import replace
+from copy import replace
 from functools import partial
 from os.path import realpath
+from typing import NamedTuple
 
 from amfast.config.files import read_bytes
 from amfast.config.load import loads, read_extra_bytes
 from amfast.config.types import Config
 from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import AmfastError
-from amfast.model.named_tuple import NamedTuple
 from amfast.receivers.template_warnings import typos
 from amfast.template import globs, gotime
 from amfast.template.loading import load_templates

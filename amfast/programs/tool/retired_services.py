@@ -7,6 +7,7 @@ inferred from the reports on Jenkins' plug-in, which sends the same kind of card
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import suppress
@@ -16,10 +17,9 @@ from typing import Final
 from amfast.config.files import read_secret
 from amfast.config.kinds import Secret
 from amfast.config.types import Config, IntegrationConfig
-from amfast.model.lazy_regex import lazy_regex
 
 _URL_KEYS: Final = ("webhook_url", "url", "api_url")
-_CONNECTOR: Final = lazy_regex(
+_CONNECTOR: Final = re.compile(
     r"(?i)https?://(?:[\w.-]+\.webhook\.office\.com(?::\d+)?/|outlook\.office(?:365)?\.com(?::\d+)?/webhook)"
 )
 

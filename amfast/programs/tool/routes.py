@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.config.load import load, loads
 from amfast.dispatch.route import Route, build_routes
 from amfast.matching.matcher import format_matchers
 from amfast.model.errors import AmfastError
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.programs.tool.call import Call
 from amfast.programs.tool.formats import expected, lines
 from amfast.template.rendering import problem

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
+
 from amfast.cli.declare import flag
-from amfast.model.dataclass import dataclass
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import replace
+from copy import replace
+from dataclasses import dataclass
 from http import HTTPStatus
 from typing import Any, Final
 from urllib.parse import quote
 
 from amfast.cli.declare import flag, words
 from amfast.cli.values import parse_duration_ns
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.timestamp import Time, parse_rfc3339
 from amfast.programs.tool import formats, series, silence_import, times
 from amfast.programs.tool.api import ApiError
@@ -24,7 +24,7 @@ from amfast.programs.tool.silence_tables import tables
 from amfast.programs.tool.silence_update import UpdateOptions, update_named
 from amfast.programs.tool.typed_times import Tense, parse_length
 
-_PREFIX: Final = lazy_regex(r"[0-9a-fA-F-]{4,35}")
+_PREFIX: Final = re.compile(r"[0-9a-fA-F-]{4,35}")
 """A whole ID has 36 characters. Fewer than four would too easily name a silence by accident."""
 _IDS_SHOWN: Final = 3
 _DURATION: Final = "1h"

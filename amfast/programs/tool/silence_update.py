@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from copy import replace
+from dataclasses import dataclass
 from typing import Any, Final
 from urllib.parse import quote
 
 from amfast.cli.declare import flag, words
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.silence import ACKNOWLEDGED, NAMED
 from amfast.model.timestamp import NS, Time, parse_rfc3339

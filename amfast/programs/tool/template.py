@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Final
 
 from amfast.cli.declare import flag
-from amfast.model.dataclass import dataclass
 from amfast.programs.tool.call import Call
 from amfast.programs.tool.commands import command, group
 

@@ -4,21 +4,19 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 from itertools import groupby
 from operator import attrgetter, itemgetter
 from typing import Final
 from xml.etree.ElementTree import Element, SubElement, indent, tostring
 
-from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels, format_labels
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.timestamp import NS, Time, format_nano, parse_rfc3339
 from amfast.programs.configtest.run import ConfigTestResult
 from amfast.programs.configtest.verdict import SentNotification, after
 from amfast.programs.tool.formats import printable
 
-_TIME: Final = lazy_regex(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z")
+_TIME: Final = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z")
 _SENT_SHOWN: Final = 20
 _ALERTS_SHOWN: Final = 3
 

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+import re
 import time
 from typing import Final
 
 from amfast.model.errors import AmfastError
 from amfast.model.goquote import quote
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.timestamp import NS, Time, format_ms, format_nano, parse_rfc3339
 from amfast.programs.tool.typed_times import Tense, parse_length, parse_time, parse_written_time
 
@@ -15,8 +15,8 @@ DATE_FORMAT: Final = "2006-01-02 15:04:05 MST"
 START_HELP: Final = "When it begins, as 22:00, 'sunday 03:00' or 2026-12-18T22:00:00Z."
 END_HELP: Final = "When it ends, in the same way; overrides the duration."
 
-_UTC: Final = lazy_regex(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z")
-_AGO: Final = lazy_regex(r"[0-9]+[wdhms]")
+_UTC: Final = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z")
+_AGO: Final = re.compile(r"[0-9]+[wdhms]")
 
 
 def shown(text: str, layout: str) -> str:

@@ -6,8 +6,9 @@ are rendered with and without the route labels of a fallback, so it does not mat
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping
-from dataclasses import replace
+from copy import replace
 from typing import Final
 
 from amfast.config.receivers.common import block_of, default
@@ -17,7 +18,6 @@ from amfast.config.receivers.webhook import WebhookConfig
 from amfast.config.types import Config, IntegrationConfig, Receiver, named
 from amfast.daemon import sample_alerts
 from amfast.dispatch.route import Route
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.notification import Notification, receiver_seen
 from amfast.notify.decision.due import FIRST
 from amfast.notify.sending.fallback import FOR_LABEL, REASON_LABEL
@@ -37,7 +37,7 @@ _READ_KEYS: Final = (
     *("details", "note", "tags", "labels", "fields", "custom_fields"),
 )
 """The keys whose texts people read at a service that is no chat. The others choose an address or a priority."""
-_LINK: Final = lazy_regex(r"""\w+://[^\s"'<>|)]*""")
+_LINK: Final = re.compile(r"""\w+://[^\s"'<>|)]*""")
 """The default links of a fallback lead to the receiver that has failed, but nobody reads a link's address."""
 _NOW_NS: Final = 10**18
 

@@ -8,14 +8,15 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Collection, Sequence
-from dataclasses import field, replace
+from copy import replace
 from itertools import pairwise
 from typing import Any, Final
+
+from msgspec import Struct, field
 
 from amfast._ext.alerts.table import StoredAlert
 from amfast.history.query import HistoryQuery, NoHistory, TooMuch
 from amfast.matching.matcher import Matcher, MatchType
-from amfast.model.dataclass import dataclass
 from amfast.model.entry_kinds import CHANGES
 from amfast.model.incident import QUIET_S
 from amfast.model.timestamp import NS, parse_rfc3339
@@ -34,8 +35,7 @@ _OUTAGE_NS: Final = 3600 * NS
 """Alerts that were last notified so long before the group's last notification belong to an earlier outage."""
 
 
-@dataclass(frozen=True, slots=True)
-class Fates:
+class Fates(Struct, frozen=True):
     """See :class:`amfast.web.ports.GroupFates`. ``stored`` finds an alert of this node by its fingerprint."""
 
     history: HistoryReader | None
@@ -50,8 +50,7 @@ class Fates:
         )
 
 
-@dataclass(frozen=True, slots=True)
-class _Inquiry:
+class _Inquiry(Struct, frozen=True):
     """The searches for one request, and the members that any of them has not reached."""
 
     history: HistoryReader | None

@@ -7,7 +7,8 @@ import json
 import logging
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import astuple, replace
+from copy import replace
+from dataclasses import astuple
 from itertools import count
 from typing import Any, Final, Protocol
 

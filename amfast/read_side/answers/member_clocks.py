@@ -5,14 +5,13 @@ from __future__ import annotations
 import asyncio
 import logging
 import struct
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.cluster.peer import Peer
 from amfast.cluster.questions import NOTHING, Form, Question, Topic, Unanswered
 from amfast.cluster.roster import STARTED
 from amfast.model.cluster_health import CLOCKS_APART_MAX_S, Finding
 from amfast.model.duration import format_duration
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
 from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import Signal

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
-from dataclasses import replace
+from copy import replace
 
 from amfast.cluster.roster import ACCESS, INSTALLATION, Roster
 from amfast.model.cluster_health import ClusterHealth, Finding

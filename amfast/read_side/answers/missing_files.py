@@ -9,17 +9,16 @@ import asyncio
 import logging
 import stat
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import replace
+from copy import replace
 from functools import partial
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.config.file_names import files_in
 from amfast.config.receivers.common import HttpIntegration
 from amfast.config.receivers.email import EmailConfig
 from amfast.config.types import Config, IntegrationConfig, Receiver
 from amfast.model.metric import Family, single
-from amfast.model.named_tuple import NamedTuple
 from amfast.read_side.answers.in_force import InForce
 from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import UNTIL_WOKEN, Rounds, Signal

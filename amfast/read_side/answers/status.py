@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
+from copy import replace
 from typing import Final
 
 from amfast.cluster.peer import Peer

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from typing import NamedTuple
 
 from amfast._ext.alerts.table import StoredAlert
 from amfast.model.alert import NEVER_NS
 from amfast.model.labels import Labels
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.silence import Silence
 from amfast.model.timestamp import NS
 from amfast.read_side.explain import explanation as ex

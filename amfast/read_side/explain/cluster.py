@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from amfast.matching.matcher import Matcher
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.notify.reading.health import SeenAttempt
 from amfast.read_side.explain.sentences import attempt_elsewhere

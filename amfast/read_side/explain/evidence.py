@@ -9,13 +9,13 @@ from __future__ import annotations
 import json
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Generator, Iterable, Sequence
-from dataclasses import field
 from typing import Any, Final
+
+from msgspec import Struct, field
 
 from amfast.history.query import LAST_NS, HistoryQuery, NoHistory, TooMuch
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.coverage import Coverage, Gap
-from amfast.model.dataclass import dataclass
 from amfast.model.entry_kinds import CHANGES, OF_FLUSHES, TEST_REASON
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, make_labels
@@ -43,8 +43,7 @@ _ANSWER_NS: Final = 60 * NS
 """A notification may be answered this long after its alert's end, and a member be missed as long after its death."""
 
 
-@dataclass(slots=True)
-class Evidence:
+class Evidence(Struct):
     """One page of the history, or why there is none."""
 
     alerts: dict[str, tuple[Labels, LastFiring]] = field(default_factory=dict)

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from contextlib import ExitStack
-from dataclasses import replace
+from copy import replace
 from functools import partial
 from heapq import nsmallest
 from typing import Final, Protocol
+
+from msgspec import Struct
 
 from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
 from amfast._ext.alerts.table import StoredAlert
@@ -23,7 +25,6 @@ from amfast.memory.budget import MemoryBudget, room_bytes
 from amfast.memory.estimates import FORECAST_ALERT_BYTES
 from amfast.model.alert import NEVER_NS
 from amfast.model.cluster_health import Flood
-from amfast.model.dataclass import dataclass
 from amfast.model.group_name import id_of
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, label_key, make_labels
@@ -90,8 +91,7 @@ class Routing(Protocol):
         ...
 
 
-@dataclass(frozen=True, slots=True)
-class ExplainerParts:
+class ExplainerParts(Struct, frozen=True):
     """The parts of the node that an explanation draws on."""
 
     clock: Clock

@@ -5,17 +5,16 @@ Times are nanoseconds since 1970, or None.
 
 from __future__ import annotations
 
-from dataclasses import field
-from typing import Final, Literal
+from typing import Final, Literal, NamedTuple
+
+from msgspec import Struct, field
 
 from amfast.matching.matcher import Matcher
 from amfast.model.alert import NEVER_NS
 from amfast.model.cluster_health import Flood
 from amfast.model.coverage import Coverage
-from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
 from amfast.model.members import shown_name
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.span import Span
 from amfast.model.unannounced import WhyUnannounced
 from amfast.notify.reading.forecast import NextNotification
@@ -26,8 +25,7 @@ State = Literal["firing", "resolved", "absent"]
 EndedBy = Literal["sender", "expiry"]
 
 
-@dataclass(frozen=True, slots=True)
-class ExplainedSilence:
+class ExplainedSilence(Struct, frozen=True):
     """A silence that matches the alert, and holds now or will hold later."""
 
     id: str
@@ -39,8 +37,7 @@ class ExplainedSilence:
     """When somebody acknowledged; None unless the silence is an acknowledgement."""
 
 
-@dataclass(frozen=True, slots=True)
-class ExplainedInhibition:
+class ExplainedInhibition(Struct, frozen=True):
     """An alert that inhibits this one for as long as it fires."""
 
     fingerprint: str
@@ -55,8 +52,7 @@ class ExplainedInhibition:
     """The labels that have to be the same."""
 
 
-@dataclass(frozen=True, slots=True)
-class Interval:
+class Interval(Struct, frozen=True):
     """A time interval that mutes a group."""
 
     name: str
@@ -68,8 +64,7 @@ class Interval:
     until_ns: int | None
 
 
-@dataclass(frozen=True, slots=True)
-class RefusingRoute:
+class RefusingRoute(Struct, frozen=True):
     """A route that does not take the alert although its parent does."""
 
     receiver: str
@@ -78,8 +73,7 @@ class RefusingRoute:
     """The first matcher that the labels do not fulfil."""
 
 
-@dataclass(frozen=True, slots=True)
-class LastNotification:
+class LastNotification(Struct, frozen=True):
     """An integration's last notification of the alert."""
 
     fires: bool
@@ -104,8 +98,7 @@ class LastNotification:
         return not (self.is_cut or self.has_only_changes)
 
 
-@dataclass(frozen=True, slots=True)
-class ExplainedIntegration:
+class ExplainedIntegration(Struct, frozen=True):
     """One integration of the receiver."""
 
     kind: str
@@ -142,8 +135,7 @@ class ExplainedIntegration:
         return f"{self.kind}[{self.index}]"
 
 
-@dataclass(frozen=True, slots=True)
-class ExplainedFallback:
+class ExplainedFallback(Struct, frozen=True):
     """The receiver that is notified when an integration of the group's own keeps failing."""
 
     receiver: str
@@ -155,8 +147,7 @@ class ExplainedFallback:
     integrations: tuple[ExplainedIntegration, ...]
 
 
-@dataclass(frozen=True, slots=True)
-class ExplainedGroup:
+class ExplainedGroup(Struct, frozen=True):
     """The alert's group on one of the routes that take it."""
 
     id: str
@@ -259,8 +250,7 @@ class UnansweredAttempt(NamedTuple):
     is_retried: bool
 
 
-@dataclass(slots=True)
-class LastFiring:
+class LastFiring(Struct):
     """What the history has of the last firing of an alert. Integrations are given by receiver and name.
 
     The receiver has its role, as ``roles.py`` explains.
@@ -360,8 +350,7 @@ class LastFiring:
         )
 
 
-@dataclass(frozen=True, slots=True)
-class Unknown:
+class Unknown(Struct, frozen=True):
     """What is known of labels that no alert has."""
 
     near: tuple[tuple[str, str], ...] = ()
@@ -387,8 +376,7 @@ class ExplainedMember(NamedTuple):
         return shown_name(self.name, self.address)
 
 
-@dataclass(frozen=True, slots=True)
-class Turn:
+class Turn(Struct, frozen=True):
     """This node's turn to notify in its cluster."""
 
     node: ExplainedMember
@@ -399,8 +387,7 @@ class Turn:
     is_settled: bool
 
 
-@dataclass(frozen=True, slots=True)
-class Explanation:
+class Explanation(Struct, frozen=True):
     """The explanation of one alert, as this node sees it."""
 
     now_ns: int

@@ -3,15 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from dataclasses import replace
+from copy import replace
 from itertools import chain
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from amfast.model.alert import NEVER_NS
 from amfast.model.duration import parse_duration
 from amfast.model.entry_kinds import MUTED_GROUPS, MUTES, NOTIFICATIONS, OF_FLUSHES
 from amfast.model.incident import QUIET_S
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.outcome_words import CUT, ENDED_IN_LINE, NEVER_ARRIVED, NEVER_CONFIRMED
 from amfast.model.silence import Silence
 from amfast.model.timestamp import NS, parse_rfc3339

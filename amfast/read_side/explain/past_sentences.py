@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from dataclasses import replace
+from copy import replace
 from itertools import islice
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.model.alert import NEVER_NS
 from amfast.model.duration import format_duration
 from amfast.model.incident import QUIET_S
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
 from amfast.read_side.explain.evidence import hole_in, period_of
 from amfast.read_side.explain.explanation import (

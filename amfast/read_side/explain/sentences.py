@@ -6,7 +6,7 @@ Times have the API's form, such as ``2026-12-18T03:14:20Z``, so that the caller 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
+from copy import replace
 from typing import Final
 
 from amfast.matching.matcher import format_matchers

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Sequence
-from dataclasses import replace
+from copy import replace
 
 from amfast.model.alert import NEVER_NS
 from amfast.read_side.explain.explanation import ExplainedGroup, ExplainedIntegration

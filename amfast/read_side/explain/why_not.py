@@ -7,7 +7,7 @@ The causes come from the history: failures, mutes, and what a group has recorded
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import replace
+from copy import replace
 from typing import Final
 
 from amfast.model.duration import format_duration

@@ -7,6 +7,8 @@ from contextlib import closing
 from functools import cache, lru_cache, partial
 from typing import Final, cast
 
+from msgspec import Struct
+
 from amfast._ext.alerts.table_version import firing_checksum
 from amfast._ext.containers.large import large_list
 from amfast._ext.listing.alert_states import AlertStates, Passing
@@ -19,7 +21,6 @@ from amfast.dispatch.group import Group
 from amfast.matching.matcher import Matcher
 from amfast.matching.search_thread import SearchThread
 from amfast.memory.budget import MemoryBudget
-from amfast.model.dataclass import dataclass
 from amfast.model.metric import Family
 from amfast.model.severity import rank_of
 from amfast.mute.intervals import IntervalsByName
@@ -54,8 +55,7 @@ Counted = dict[tuple[str, ...], tuple[int, ...]]
 """The numbers of active, suppressed and unprocessed alerts, by the values of the metric's further labels."""
 
 
-@dataclass(frozen=True, slots=True)
-class _Query:
+class _Query(Struct, frozen=True):
     """What one request asks for. It keeps the results of its searches when its listing begins again."""
 
     selection: AlertFilter

@@ -12,15 +12,14 @@ from __future__ import annotations
 import hashlib
 from collections import Counter
 from collections.abc import Generator, Iterable, Mapping, Sequence
-from dataclasses import field
 from functools import cached_property
 from operator import attrgetter
-from typing import Final
+from typing import Final, NamedTuple
+
+from msgspec import Struct, field
 
 from amfast._ext.listing.name_counts import NameCounts
 from amfast.dispatch.group import Group
-from amfast.model.dataclass import dataclass
-from amfast.model.named_tuple import NamedTuple
 from amfast.read_side.queries.fold_delivery import FoldDelivery
 from amfast.read_side.queries.incident_rows import IncidentRow
 from amfast.read_side.queries.incident_stories import IncidentStage, Stories
@@ -47,8 +46,7 @@ class _AlikeRows(NamedTuple):
     rows: list[IncidentRow]
 
 
-@dataclass(eq=False)
-class Fold:
+class Fold(Struct, eq=False):
     """The alerts of one name and severity, and the rows that have some of them."""
 
     kind: int

@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Generator
-from typing import Final
+from typing import Final, NamedTuple
 from weakref import WeakKeyDictionary
 
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.group import Group
 from amfast.model.duration import format_duration
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import Time, format_ms
 from amfast.notify.reading.forecast import Forecast
 from amfast.notify.reading.oldest_alerts import OldestAlerts

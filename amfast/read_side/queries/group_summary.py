@@ -6,7 +6,7 @@ import json
 from collections.abc import Callable, Collection, Generator, Iterable, Mapping, Sequence
 from functools import lru_cache
 from heapq import heapify, heappop, heappush, nsmallest
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast._ext.alerts.grouping import GroupRows
 from amfast._ext.codec.instant import format_times_ms
@@ -21,7 +21,6 @@ from amfast.dispatch.group import Group
 from amfast.memory.budget import MemoryBudget, answer_bytes, room_bytes
 from amfast.memory.estimates import SPOT_BYTES
 from amfast.model.json_text import encode_for_html
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.severity import rank_of
 from amfast.model.silence import NO_COMMENT, Silence
 from amfast.model.timestamp import Time, format_ms

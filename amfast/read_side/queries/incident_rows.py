@@ -14,12 +14,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Generator, Mapping, Sequence
 from functools import cache
+from typing import NamedTuple
 
 from amfast._ext.alerts.grouping import GroupRows
 from amfast._ext.listing.summary import SummaryWriter
 from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route
-from amfast.model.named_tuple import NamedTuple
 from amfast.notify.reading.readers import ReceiverReader
 from amfast.runtime.slices import STEP_ITEMS
 

@@ -10,18 +10,17 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Generator, Mapping
-from dataclasses import field
 from enum import IntEnum
-from typing import Final
+from typing import Final, NamedTuple
+
+from msgspec import Struct, field
 
 from amfast._ext.alerts.grouping import GroupRows
 from amfast._ext.listing.summary import SummaryWriter
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route
-from amfast.model.dataclass import dataclass
 from amfast.model.duration import format_duration
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import Time, format_ms
 from amfast.notify.reading.readers import IntegrationReader, ReceiverReader, starts_after
 from amfast.notify.reading.receipts import Receipt
@@ -55,8 +54,7 @@ class _RowAlerts(NamedTuple):
 _BySpot = dict[tuple[GroupRows, ...], _RowAlerts]
 
 
-@dataclass(slots=True)
-class _GroupStory:
+class _GroupStory(Struct):
     """The active alerts of a row that are in one group."""
 
     active: int = 0
@@ -66,8 +64,7 @@ class _GroupStory:
     """When the oldest began of which a lead was not notified, and its hash."""
 
 
-@dataclass(slots=True)
-class _ReceiverStory:
+class _ReceiverStory(Struct):
     """What one receiver has got of a row."""
 
     receiver: ReceiverReader

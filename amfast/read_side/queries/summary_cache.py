@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from dataclasses import field
 from typing import Final
+
+from msgspec import Struct, field
 
 from amfast._ext.listing.alert_states import Passing
 from amfast.memory.budget import MemoryBudget, answer_bytes
-from amfast.model.dataclass import dataclass
 from amfast.runtime.clock import Clock
 
 SUMMARIES_KEPT: Final = 32
@@ -24,8 +24,7 @@ Summarize = Callable[[Passing | None, object], Awaitable[bytes]]
 """Computes an answer, given which alerts have passed its filter before, and the state of alerts and silences."""
 
 
-@dataclass(slots=True)
-class _Summary:
+class _Summary(Struct):
     """The answer to one query. One client's request computes it, and the others wait for it."""
 
     lock: asyncio.Lock = field(default_factory=asyncio.Lock)

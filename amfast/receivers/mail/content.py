@@ -13,7 +13,6 @@ from xxhash import xxh3_64_intdigest
 from amfast.config.mailboxes import mailboxes
 from amfast.config.receivers.common import default
 from amfast.config.receivers.email import MIME_HEADERS, EmailConfig
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.timestamp import NS
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, most_alerts
@@ -35,7 +34,7 @@ _HTML: Final = default("email.default.html")
 _TEXT: Final = '{{ template "__text_alert_list" .Alerts }}'
 _TRACE_BYTES: Final = 1024
 """Servers count the headers that they add towards their limit, so this much of it is left free."""
-_BODY_TAG: Final = lazy_regex(r"<body\b[^<>]*>", re.IGNORECASE)
+_BODY_TAG: Final = re.compile(r"<body\b[^<>]*>", re.IGNORECASE)
 _DEFAULT_MARK: Final = '<meta name="generator" content="amfast">'
 """The default HTML is known by this, because a file of templates may define its name anew."""
 _ROWS_MAX: Final = 400

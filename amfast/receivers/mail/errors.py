@@ -10,7 +10,6 @@ from aiosmtplib import SMTPResponseException, SMTPStatus
 
 from amfast.client.errors import suspect_of, why
 from amfast.config.addresses import HostPort
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.notification import FailureReason, NotifyError
 
 PERMANENT_RETRY_S: Final = 5.0
@@ -22,7 +21,7 @@ SIZE_HINT: Final = "shorten html and text"
 _REPLY_CHARS_MAX: Final = 256
 _MALFORMED: Final = "Malformed SMTP response line: "
 """The library puts this before a line that has no code."""
-_CHINESE: Final = lazy_regex(rb"[\x80-\xff]{3}")
+_CHINESE: Final = re.compile(rb"[\x80-\xff]{3}")
 """Chinese in GBK has runs of such bytes, whereas words in Western languages have them singly."""
 
 _FULL: Final = r"\b[45]\.2\.2\b|mailbox (is )?full|quota|out of storage"
@@ -49,17 +48,17 @@ _HINTS: Final = (
 _AUTH_CODES: Final = (530, 534, 535, 538)
 _RECIPIENT_LIMIT_CODES: Final = (452, 552)
 """Servers use these codes both for one recipient too many (RFC 5321, 4.5.3.1.10) and for a full mailbox."""
-_RECIPIENT_LIMIT_TEXT: Final = lazy_regex(r"^[45]\.5\.3\b|too many recipients", re.IGNORECASE)
-_TOO_LARGE: Final = lazy_regex(
+_RECIPIENT_LIMIT_TEXT: Final = re.compile(r"^[45]\.5\.3\b|too many recipients", re.IGNORECASE)
+_TOO_LARGE: Final = re.compile(
     r"^5\d\d (5\.3\.4|5\.2\.3)\b|^5.*\b(message|mail) (size|length|.*too (large|big|long))"
     rf"|^552(?! 5\.[27]\.|.*({_FULL}))",
     re.IGNORECASE,
 )
-_THROTTLED: Final = lazy_regex(r"throttl|(sending|submission) rate|rate.?limit|too much mail", re.IGNORECASE)
-_CROWDED: Final = lazy_regex(
+_THROTTLED: Final = re.compile(r"throttl|(sending|submission) rate|rate.?limit|too much mail", re.IGNORECASE)
+_CROWDED: Final = re.compile(
     r"concurrent|too many (\w+ )?(connections|sessions)|connection limit|thread limit", re.IGNORECASE
 )
-_SAYS_UNAVAILABLE: Final = lazy_regex(r"(not |un)available|shutting down|maintenance", re.IGNORECASE)
+_SAYS_UNAVAILABLE: Final = re.compile(r"(not |un)available|shutting down|maintenance", re.IGNORECASE)
 _MAILBOX_PROTOCOLS: Final = {"* OK": "IMAP", "+OK": "POP3"}
 _CONNECT_HINTS: Final = {
     "connection": "see smarthost",

@@ -10,7 +10,6 @@ from typing import Final
 
 from amfast._ext.template.escape import quoted_printable
 from amfast.config.mailboxes import ascii_address, mailboxes
-from amfast.model.lazy_regex import lazy_regex
 from amfast.receivers.requests import cut_to_chars
 from amfast.runtime.pausing import pause_point
 from amfast.runtime.slices import STEP_BYTES
@@ -27,12 +26,12 @@ _ADDRESS_HEADERS: Final = frozenset(("From", "To", "Cc", "Bcc", "Reply-To", "Sen
 _BOUNDARY: Final = "=_alerts"
 """This boundary cannot occur in quoted-printable text."""
 
-_CONTROLS: Final = lazy_regex("[\0-\b\n-\x1f\x7f-\x9f\u2028\u2029]+")
+_CONTROLS: Final = re.compile("[\0-\b\n-\x1f\x7f-\x9f\u2028\u2029]+")
 """This matches line breaks and other control characters."""
-_PRINTABLE: Final = lazy_regex(r"[\t -~]*")
-_WORDS: Final = lazy_regex(r"[\t ]*[^\t ]+")
+_PRINTABLE: Final = re.compile(r"[\t -~]*")
+_WORDS: Final = re.compile(r"[\t ]*[^\t ]+")
 _UNESCAPED: Final = frozenset(f"{ascii_letters}{digits}!*+-/")
-_QUOTES_NEEDED: Final = lazy_regex(r'[()<>\[\]:;@\\,."]')
+_QUOTES_NEEDED: Final = re.compile(r'[()<>\[\]:;@\\,."]')
 
 
 def header(name: str, value: str, *, has_utf8: bool = False) -> bytes:

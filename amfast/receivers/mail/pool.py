@@ -5,8 +5,9 @@ from __future__ import annotations
 import asyncio
 import random
 from collections.abc import Mapping
-from dataclasses import field
 from typing import Final
+
+from msgspec import Struct, field
 
 from amfast.client.answers import Answer
 from amfast.client.http import HttpClient
@@ -14,7 +15,6 @@ from amfast.client.tls import ClientTlsContexts
 from amfast.client.tokens import Tokens
 from amfast.config.http import HttpConfig
 from amfast.config.receivers.email import EmailConfig
-from amfast.model.dataclass import dataclass
 from amfast.model.notification import NotifyError
 from amfast.receivers.mail.client import Mail
 from amfast.receivers.mail.connection import SmtpConnection, settings_of
@@ -38,8 +38,7 @@ def tokens_through(http: HttpClient, clock: Clock, rng: random.Random) -> Tokens
     return Tokens(post, clock, rng)
 
 
-@dataclass(slots=True)
-class _Server:
+class _Server(Struct):
     """The connections to one server."""
 
     mails: int = 0

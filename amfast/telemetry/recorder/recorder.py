@@ -10,12 +10,13 @@ from collections.abc import Awaitable, Callable, Iterator, Sequence
 from functools import partial
 from typing import Final
 
+from msgspec import Struct
+
 from amfast.config.http import HttpConfig
 from amfast.config.observability import EventRecorder as RecorderConfig
 from amfast.config.observability import KafkaOutput as KafkaConfig
 from amfast.config.observability import WebhookOutput as WebhookConfig
 from amfast.events import Event, Recording
-from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.metric import Family, single
 from amfast.runtime.clock import Clock
@@ -49,8 +50,7 @@ def check_can_record(config: RecorderConfig) -> None:
         check_kafka()
 
 
-@dataclass(frozen=True, slots=True)
-class RecorderEnvironment:
+class RecorderEnvironment(Struct, frozen=True):
     """What the outputs need of the node."""
 
     post: Post

@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import re
-from dataclasses import replace
+from copy import replace
 from enum import Enum, auto
 from typing import Final
 
-from amfast.model.lazy_regex import lazy_regex
 from amfast.template.html.context import Attr, Context, Element, HtmlState
 
 
@@ -39,7 +38,7 @@ _OTHERS: Final = {
     "srcdoc": AttributeKind.HTML,
     "srclang": AttributeKind.PLAIN,
 }
-_SMELLS_OF_URL: Final = lazy_regex("src|ur[il]")
+_SMELLS_OF_URL: Final = re.compile("src|ur[il]")
 _ATTRS: Final = {
     AttributeKind.URL: Attr.URL,
     AttributeKind.SRCSET: Attr.SRCSET,
@@ -52,7 +51,7 @@ _LOWER: Final = {ord("\u0130"): "i", ord("\u212a"): "k"} | {
 }
 """This maps all characters whose lower case is a letter of ASCII."""
 
-_META_URL: Final = lazy_regex("url[ \t\n\f\r]*=", re.ASCII | re.IGNORECASE)
+_META_URL: Final = re.compile("url[ \t\n\f\r]*=", re.ASCII | re.IGNORECASE)
 
 
 def lowered(name: str) -> str:

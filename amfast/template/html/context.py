@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import field, replace
+from copy import replace
+from dataclasses import dataclass, field
 from enum import Enum
 from typing import Final
 
-from amfast.model.dataclass import dataclass
+from msgspec import Struct
 
 
 class HtmlState(Enum):
@@ -128,8 +129,7 @@ VALUE_STATES: Final = {
 """The value of each kind of attribute starts in this state."""
 
 
-@dataclass(frozen=True, slots=True)
-class EscapeProblem:
+class EscapeProblem(Struct, frozen=True):
     """Why a template cannot be escaped, and where: a location (``name:line:column``) or a line, if known."""
 
     text: str

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 import re
-from dataclasses import replace
+from copy import replace
 from typing import Final
 
-from amfast.model.lazy_regex import lazy_regex
 from amfast.template.content import CSS
 from amfast.template.html import urls
 from amfast.template.html.context import Context, HtmlState, failed
@@ -15,9 +14,9 @@ from amfast.template.html.tags import SPACE, skip_space
 from amfast.template.quoting import quote
 from amfast.template.values import Value
 
-_TOKEN: Final = lazy_regex(r"""["']|/[/*]|\(""")
+_TOKEN: Final = re.compile(r"""["']|/[/*]|\(""")
 _IN_IDENTIFIER: Final = r"[a-zA-Z0-9_-]|[^\x00-\x7f\ufffe\uffff]"
-_URL_WORD: Final = lazy_regex(f"(?<!{_IN_IDENTIFIER})[uU][rR][lL]\\Z")
+_URL_WORD: Final = re.compile(f"(?<!{_IN_IDENTIFIER})[uU][rR][lL]\\Z")
 _URL_WORD_LENGTH: Final = 3
 _QUOTED_URL_STATES: Final = {'"': HtmlState.CSS_DOUBLE_URL, "'": HtmlState.CSS_SINGLE_URL}
 _TOKEN_STATES: Final = {
@@ -27,22 +26,22 @@ _TOKEN_STATES: Final = {
     "/*": HtmlState.CSS_BLOCK_COMMENT,
 }
 _STRING_ENDS: Final = {
-    HtmlState.CSS_DOUBLE: lazy_regex(r'[\\"]'),
-    HtmlState.CSS_DOUBLE_URL: lazy_regex(r'[\\"]'),
-    HtmlState.CSS_SINGLE: lazy_regex(r"[\\']"),
-    HtmlState.CSS_SINGLE_URL: lazy_regex(r"[\\']"),
-    HtmlState.CSS_URL: lazy_regex(r"[\\\t\n\f\r )]"),
+    HtmlState.CSS_DOUBLE: re.compile(r'[\\"]'),
+    HtmlState.CSS_DOUBLE_URL: re.compile(r'[\\"]'),
+    HtmlState.CSS_SINGLE: re.compile(r"[\\']"),
+    HtmlState.CSS_SINGLE_URL: re.compile(r"[\\']"),
+    HtmlState.CSS_URL: re.compile(r"[\\\t\n\f\r )]"),
 }
-_LINE_END: Final = lazy_regex("[\n\f\r]")
+_LINE_END: Final = re.compile("[\n\f\r]")
 
-_ESCAPE: Final = lazy_regex(
+_ESCAPE: Final = re.compile(
     r"\\(?:(0[0-9a-fA-F]{5}|10[0-9a-fA-F]{4}|[0-9a-fA-F]{1,5})(?:\r\n|[\t\n\f\r ])?|(.)|\Z)", re.DOTALL
 )
 _SURROGATES: Final = range(0xD800, 0xE000)
 
-_SPECIAL: Final = lazy_regex("([\0\t\n\f\r\"&'()+/:;<>\\\\{}])(?=([0-9a-fA-F\t\n\f\r ]|\\Z)?)")
-_UNSAFE_VALUE: Final = lazy_regex("""[\0"'()/;@\\[\\\\\\]`{}<>]|--""")
-_NAME_CHAR: Final = lazy_regex("[a-zA-Z0-9_]+")
+_SPECIAL: Final = re.compile("([\0\t\n\f\r\"&'()+/:;<>\\\\{}])(?=([0-9a-fA-F\t\n\f\r ]|\\Z)?)")
+_UNSAFE_VALUE: Final = re.compile("""[\0"'()/;@\\[\\\\\\]`{}<>]|--""")
+_NAME_CHAR: Final = re.compile("[a-zA-Z0-9_]+")
 _PROGRAMS: Final = ("expression", "mozbinding")
 
 

@@ -6,9 +6,7 @@ import re
 from html.entities import html5
 from typing import Final
 
-from amfast.model.lazy_regex import lazy_regex
-
-_REFERENCE: Final = lazy_regex("&(?:#[xX]([0-9a-fA-F]*);?|#([0-9]+);?|([a-zA-Z0-9]+;?))")
+_REFERENCE: Final = re.compile("&(?:#[xX]([0-9a-fA-F]*);?|#([0-9]+);?|([a-zA-Z0-9]+;?))")
 _NUMBER_LENGTH_MIN: Final = 4
 """Go does not read a shorter reference as a number. The length includes the semicolon."""
 _BARE_NAME_MAX: Final = 6

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 import re
-from dataclasses import replace
+from copy import replace
 from typing import Final
 
-from amfast.model.lazy_regex import lazy_regex
 from amfast.template.html.context import Context, HtmlState, Slash, failed
 from amfast.template.html.tags import QUOTED_MAX
 from amfast.template.quoting import quote
@@ -15,7 +14,7 @@ _SPACE: Final = (
     "\f\n\r\t\v \u00a0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a"
     "\u2028\u2029\u202f\u205f\u3000\ufeff"
 )
-_TOKEN: Final = lazy_regex("//|/\\*|#!|<!--|-->|[\"`'/{}<#-]")
+_TOKEN: Final = re.compile("//|/\\*|#!|<!--|-->|[\"`'/{}<#-]")
 _STATES: Final = {
     '"': HtmlState.JS_DOUBLE,
     "'": HtmlState.JS_SINGLE,
@@ -35,16 +34,16 @@ _KEYWORDS_BEFORE_REGEXP: Final = frozenset({
     "try", "typeof", "void",
 })  # fmt: skip
 _KEYWORD_LENGTH_MAX: Final = 10
-_WORD: Final = lazy_regex("[$0-9A-Z_a-z]*$")
+_WORD: Final = re.compile("[$0-9A-Z_a-z]*$")
 
 _STRING_TOKENS: Final = {
-    HtmlState.JS_DOUBLE: lazy_regex(r'[\\"]'),
-    HtmlState.JS_SINGLE: lazy_regex(r"[\\']"),
-    HtmlState.JS_REGEXP: lazy_regex(r"[\\/\[\]]"),
+    HtmlState.JS_DOUBLE: re.compile(r'[\\"]'),
+    HtmlState.JS_SINGLE: re.compile(r"[\\']"),
+    HtmlState.JS_REGEXP: re.compile(r"[\\/\[\]]"),
 }
-_LITERAL_TOKEN: Final = lazy_regex(r"[\\`]|\$\{")
-_END_TAG: Final = lazy_regex("</script", re.ASCII | re.IGNORECASE)
-_LINE_END: Final = lazy_regex("[\n\r\u2028\u2029]")
+_LITERAL_TOKEN: Final = re.compile(r"[\\`]|\$\{")
+_END_TAG: Final = re.compile("</script", re.ASCII | re.IGNORECASE)
+_LINE_END: Final = re.compile("[\n\r\u2028\u2029]")
 
 
 def script(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from amfast.model.lazy_regex import lazy_regex
 from amfast.template.content import JS, JS_STR
 from amfast.template.gojson import encode
 from amfast.template.html.printed import printed
@@ -13,8 +12,8 @@ from amfast.template.meter import translated
 from amfast.template.printf import sprint, text
 from amfast.template.values import FunctionError, Value, type_of
 
-_WORD_CHAR: Final = lazy_regex("[$0-9A-Z_a-z]")
-_TAG: Final = lazy_regex("<(/?)[sS\u017f]cript", re.ASCII | re.IGNORECASE)
+_WORD_CHAR: Final = re.compile("[$0-9A-Z_a-z]")
+_TAG: Final = re.compile("<(/?)[sS\u017f]cript", re.ASCII | re.IGNORECASE)
 
 _CONTROLS: Final = {code: f"\\u{code:04x}" for code in range(0x20)} | {
     ord("\t"): "\\t",

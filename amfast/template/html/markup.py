@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+import re
 from typing import Final
 
 from amfast._ext.template.template_text import html_escaped
-from amfast.model.lazy_regex import lazy_regex
 from amfast.template.content import HTML, HTML_ATTR
 from amfast.template.html import tags
 from amfast.template.html.attributes import AttributeKind, kind_of, lowered
@@ -30,7 +30,7 @@ _KEPT_UNQUOTED: Final = (
 """Noncharacters are written as references, and so is U+FFFD, which stands for bytes that are no UTF-8."""
 _UNQUOTED: Final = _KEPT_UNQUOTED | {ord("&"): "&amp;"}
 
-_SAFE_NAME: Final = lazy_regex("[0-9a-z]+")
+_SAFE_NAME: Final = re.compile("[0-9a-z]+")
 
 
 def text(*values: Value) -> str:

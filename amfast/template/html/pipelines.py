@@ -5,7 +5,7 @@ After Go's html/template, escape.go (escapeAction, ensurePipelineContains).
 
 from __future__ import annotations
 
-from dataclasses import replace
+from copy import replace
 from typing import Final
 
 from amfast.template.html.context import COMMENTS, Context, Delim, HtmlState, Slash, UrlPart, failed

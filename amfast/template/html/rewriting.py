@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Generator, Mapping
-from dataclasses import replace
+from copy import replace
 from typing import Any
 
 from amfast.template.html.pipelines import escaped

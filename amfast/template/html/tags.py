@@ -8,10 +8,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from dataclasses import replace
+from copy import replace
 from typing import Final
 
-from amfast.model.lazy_regex import lazy_regex
 from amfast.template.html.attributes import attr_of
 from amfast.template.html.context import (
     COMMENTS,
@@ -31,9 +30,9 @@ SPACE: Final = " \t\n\f\r"
 QUOTED_MAX: Final = 32
 """Some errors quote this many characters of the template."""
 
-_MARKUP: Final = lazy_regex("<(?:(!--)|(/?)([a-zA-Z][a-zA-Z0-9]*(?:[:-][a-zA-Z0-9]+)*))")
-_SPACE_END: Final = lazy_regex(f"[^{SPACE}]")
-_NAME_END: Final = lazy_regex(f"""[{SPACE}=>'"<]""")
+_MARKUP: Final = re.compile("<(?:(!--)|(/?)([a-zA-Z][a-zA-Z0-9]*(?:[:-][a-zA-Z0-9]+)*))")
+_SPACE_END: Final = re.compile(f"[^{SPACE}]")
+_NAME_END: Final = re.compile(f"""[{SPACE}=>'"<]""")
 _NAME_QUOTES: Final = "'\"<"
 
 _ELEMENTS: Final = {
@@ -51,7 +50,7 @@ _BODY_STATES: Final = {
 }
 _END_TAG_NAMES: Final = {element: name for name, element in _ELEMENTS.items()} | {Element.META: ""}
 _END_TAGS: Final = {
-    element: lazy_regex(f"</{name}(?=[> \t\n\f/])", re.ASCII | re.IGNORECASE)
+    element: re.compile(f"</{name}(?=[> \t\n\f/])", re.ASCII | re.IGNORECASE)
     for element, name in _END_TAG_NAMES.items()
 }
 _QUOTES: Final = {'"': Delim.DOUBLE, "'": Delim.SINGLE}

@@ -8,14 +8,13 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from amfast.model.lazy_regex import lazy_regex
 from amfast.template.html.context import COMMENTS, SCRIPT_LITERALS, Context, Delim, HtmlState
 from amfast.template.html.transitions import ContextReader
 
-_STRAY: Final = lazy_regex("<(?!!doctype)", re.ASCII | re.IGNORECASE)
+_STRAY: Final = re.compile("<(?!!doctype)", re.ASCII | re.IGNORECASE)
 _STRAY_LENGTH: Final = len("<!doctype")
-_SCRIPT_TAG: Final = lazy_regex("<([sS\u017f]cript|/[sS\u017f]cript|!--)", re.ASCII | re.IGNORECASE)
-_LINE_END: Final = lazy_regex("[\n\r\u2028\u2029]")
+_SCRIPT_TAG: Final = re.compile("<([sS\u017f]cript|/[sS\u017f]cript|!--)", re.ASCII | re.IGNORECASE)
+_LINE_END: Final = re.compile("[\n\r\u2028\u2029]")
 _START_LENGTHS: Final = {
     HtmlState.HTML_COMMENT: 4,
     HtmlState.JS_HTML_OPEN_COMMENT: 4,

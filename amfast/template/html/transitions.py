@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import re
 from typing import Final
 
-from amfast.model.dataclass import dataclass
-from amfast.model.lazy_regex import lazy_regex
+from msgspec import Struct
+
 from amfast.template.html import attributes, css, js, tags, urls
 from amfast.template.html.attributes import lowered
 from amfast.template.html.context import Attr, Context, Delim, Element, HtmlState, failed
@@ -46,11 +47,11 @@ TRANSITIONS: Final[dict[HtmlState, tags.Transition]] = {
 }
 
 DELIM_ENDS: Final = {
-    Delim.DOUBLE: lazy_regex('"'),
-    Delim.SINGLE: lazy_regex("'"),
-    Delim.SPACE: lazy_regex("[ \t\n\f\r>]"),
+    Delim.DOUBLE: re.compile('"'),
+    Delim.SINGLE: re.compile("'"),
+    Delim.SPACE: re.compile("[ \t\n\f\r>]"),
 }
-_DOUBTFUL: Final = lazy_regex("[\"'<=`]")
+_DOUBTFUL: Final = re.compile("[\"'<=`]")
 """Browsers disagree on whether these characters end an attribute value without quotes."""
 
 _TRIMMED: Final = "\t\n\v\f\r \x85\xa0\u1680\u2028\u2029\u202f\u205f\u3000" + "".join(
@@ -69,8 +70,7 @@ _SCRIPT_TYPES: Final = frozenset(
 )
 
 
-@dataclass(slots=True)
-class ContextReader:
+class ContextReader(Struct):
     """Reads one text from context to context."""
 
     source: str

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+import re
 import string
-from dataclasses import replace
+from copy import replace
 from typing import Final
 
-from amfast.model.lazy_regex import lazy_regex
 from amfast.template.content import SRCSET, URL
 from amfast.template.html.context import Context, UrlPart
 from amfast.template.html.printed import FAILSAFE, printed
@@ -14,18 +14,18 @@ from amfast.template.meter import in_pieces
 from amfast.template.quoting import bytes_of
 from amfast.template.values import Value
 
-_QUERY: Final = lazy_regex("[#?]")
-_NOT_SPACE: Final = lazy_regex("[^ \t\n\f\r]")
+_QUERY: Final = re.compile("[#?]")
+_NOT_SPACE: Final = re.compile("[^ \t\n\f\r]")
 _SCHEMES: Final = frozenset({"http", "https", "mailto"})
 
 _UNRESERVED: Final = frozenset((string.ascii_letters + string.digits + "-._~").encode())
 _RESERVED: Final = frozenset(b"!#$&*+,/:;=?@[]")
 _ESCAPED: Final = [chr(byte) if byte in _UNRESERVED else f"%{byte:02x}" for byte in range(256)]
 _NORMAL: Final = [chr(byte) if byte in _RESERVED else text for byte, text in enumerate(_ESCAPED)]
-_NORMAL_ALREADY: Final = lazy_regex(r"(?:[-._~!#$&*+,/:;=?@\[\]A-Za-z0-9]|%[0-9a-fA-F]{2})*+")
-_PERCENT: Final = lazy_regex(rb"(%[0-9a-fA-F]{2})")
+_NORMAL_ALREADY: Final = re.compile(r"(?:[-._~!#$&*+,/:;=?@\[\]A-Za-z0-9]|%[0-9a-fA-F]{2})*+")
+_PERCENT: Final = re.compile(rb"(%[0-9a-fA-F]{2})")
 
-_SOURCE: Final = lazy_regex(r"([\t\n\f\r ]*+)([^\t\n\f\r ]*+)([\t\n\f\r 0-9a-zA-Z]*+)")
+_SOURCE: Final = re.compile(r"([\t\n\f\r ]*+)([^\t\n\f\r ]*+)([\t\n\f\r 0-9a-zA-Z]*+)")
 """One entry of a ``srcset``: space, a URL, and its descriptor."""
 
 

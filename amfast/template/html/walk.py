@@ -8,10 +8,11 @@ failed walk has found out is undone.
 from __future__ import annotations
 
 from collections.abc import Generator, Mapping
-from dataclasses import field, replace
+from copy import replace
 from typing import Any, Final
 
-from amfast.model.dataclass import dataclass
+from msgspec import Struct, field
+
 from amfast.template.errors import TemplateError
 from amfast.template.html.context import DEAD, Context, EscapeProblem, HtmlState, failed, joined
 from amfast.template.html.pipelines import escapers
@@ -39,16 +40,14 @@ _PIECE_LENGTH: Final = 64
 type Walk = Generator[Any, Any, Context]
 
 
-@dataclass(slots=True)
-class Loop:
+class Loop(Struct):
     """The contexts at each ``break`` and ``continue`` of a ``range``."""
 
     breaks: list[tuple[Context, BreakNode]] = field(default_factory=list)
     continues: list[tuple[Context, ContinueNode]] = field(default_factory=list)
 
 
-@dataclass(frozen=True, slots=True)
-class Body:
+class Body(Struct, frozen=True):
     """The template that is being walked, under the name that it has in its context."""
 
     name: str

@@ -6,10 +6,9 @@ import asyncio
 import binascii
 from base64 import b64decode
 from collections.abc import Awaitable, Callable
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.config.web_config import RateLimit
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.permission import Grants, Permission
 from amfast.runtime.clock import Clock
 from amfast.web import bounds

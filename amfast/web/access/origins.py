@@ -14,14 +14,13 @@ from typing import Final
 
 from amfast.matching.regex import Pattern, PatternError
 from amfast.model.errors import AmfastError
-from amfast.model.lazy_regex import lazy_regex
 from amfast.runtime.clock import Clock
 from amfast.web.errors import RequestRefused
 from amfast.web.message import Handler, Headers, Response, WebRequest
 
 _HOST: Final = r"(?:[\w.-]+|\[[0-9a-f:.]+\])(?::\d+)?"
-_URL: Final = lazy_regex(rf"(?i)(https?)://(?:[^/@]*@)?({_HOST})(?:/[\w./~%-]*)?")
-_SUBDOMAINS: Final = lazy_regex(rf"(?i)(https?://)\*(\.{_HOST})")
+_URL: Final = re.compile(rf"(?i)(https?)://(?:[^/@]*@)?({_HOST})(?:/[\w./~%-]*)?")
+_SUBDOMAINS: Final = re.compile(rf"(?i)(https?://)\*(\.{_HOST})")
 _DEFAULT_PORTS: Final = {"http": ":80", "https": ":443"}
 
 _READS: Final = ("GET", "HEAD", "OPTIONS")

@@ -11,13 +11,13 @@ headers from 10.0.0.6 name nobody.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from functools import cached_property, lru_cache
 from hashlib import sha256
 from ipaddress import IPv6Address, ip_address, ip_network
 from typing import Final
 
 from amfast.config.access import Access, AccessProxy, AccessRule
-from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
 from amfast.model.permission import Grants, Permission
 from amfast.web.message import WebRequest

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from amfast.model.dataclass import dataclass
+from msgspec import Struct
+
 from amfast.runtime.clock import Clock
 from amfast.web.message import WebRequest
 
@@ -16,8 +17,7 @@ _PERSISTS_US: Final = 100_000_000
 _CLIENTS_MAX: Final = 200
 
 
-@dataclass(slots=True)
-class _RefusedClient:
+class _RefusedClient(Struct):
     address: str
     user: str | None
     since_us: int

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Collection, Iterator
-from dataclasses import replace
+from copy import replace
 from functools import partial
 from typing import Final
 

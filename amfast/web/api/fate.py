@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+import re
 from typing import Final
 
 from amfast.history.query import HistoryQuery
 from amfast.matching.matcher import MatcherMode
-from amfast.model.lazy_regex import lazy_regex
 from amfast.web.api.filters import OF_FILTER, BadParameter, parse_filter, receiver_pattern
 from amfast.web.json_out import json_response
 from amfast.web.message import Response, WebRequest
@@ -14,7 +14,7 @@ from amfast.web.params import params_of
 from amfast.web.ports import GroupFates
 
 NAMED_MAX: Final = 100
-_FINGERPRINT: Final = lazy_regex(r"[0-9a-f]{16}")
+_FINGERPRINT: Final = re.compile(r"[0-9a-f]{16}")
 
 
 async def get_fate(fate: GroupFates, mode: MatcherMode, request: WebRequest) -> Response:

@@ -4,15 +4,14 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterable, Mapping
+from dataclasses import dataclass
 from typing import Final
 from weakref import WeakValueDictionary
 
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, MatcherError, MatcherMode, parse_matcher, parse_matchers
 from amfast.matching.regex import CompileBudget, Pattern, PatternError
-from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
-from amfast.model.lazy_regex import lazy_regex
 from amfast.web.params import Params
 from amfast.web.ports import STATES, AlertFilter, GroupSortKey, LabelsAsked, ReceiverFilter, SummaryPage
 
@@ -33,9 +32,9 @@ FEW_MATCHERS: Final = 100
 """So many are taken however many alerts or receivers the node has."""
 MATCHES_MAX: Final = 2_000_000
 """With more than a few, matchers times alerts may be this much. Each pair takes a byte of memory and a test."""
-_QUOTED = lazy_regex(r'\\[^,]|"(?:[^"\\]++|\\.)*+"?', re.DOTALL)
-_NUMBER = lazy_regex(r"[0-9]{1,6}")
-_CURSOR = lazy_regex(r"([0-4])\.([0-9])\.(-?[0-9]{1,21})\.([0-9a-f]{16})")
+_QUOTED = re.compile(r'\\[^,]|"(?:[^"\\]++|\\.)*+"?', re.DOTALL)
+_NUMBER = re.compile(r"[0-9]{1,6}")
+_CURSOR = re.compile(r"([0-4])\.([0-9])\.(-?[0-9]{1,21})\.([0-9a-f]{16})")
 
 
 class BadParameter(Exception):  # noqa: N818 - an answer more than an error

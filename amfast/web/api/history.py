@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Awaitable
-from dataclasses import replace
+from copy import replace
 from typing import Final
 
 from amfast.history.query import (
@@ -21,7 +22,6 @@ from amfast.history.query import (
 from amfast.matching.matcher import MatcherMode
 from amfast.model.duration import parse_duration
 from amfast.model.entry_kinds import KINDS, OF_NODES, OF_RECEIVERS, ON_REQUEST
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.runtime.clock import Clock
 from amfast.web.api.filters import (
@@ -43,7 +43,7 @@ ALERTS_MAX: Final = 10_000
 STEPS: Final = 24
 _DAY_NS: Final = 24 * 3600 * NS
 _OFF: Final = "the history is switched off (--history.size=0)"
-_AFTER = lazy_regex(r"([0-9]{1,19})|([0-9]{1,19})\.([0-9]{1,31})")
+_AFTER = re.compile(r"([0-9]{1,19})|([0-9]{1,19})\.([0-9]{1,31})")
 """A page begins after the entry with an id, or after a position."""
 
 

@@ -9,11 +9,11 @@ from __future__ import annotations
 
 import codecs
 import json
+import re
 from collections.abc import Mapping
 from typing import Any, Final
 
 from amfast._ext.codec.instant import read_time
-from amfast.model.lazy_regex import lazy_regex
 from amfast.model.timestamp import Time, parse_rfc3339
 
 VALUES_MAX: Final = 2_000_000
@@ -21,8 +21,8 @@ VALUES_MAX: Final = 2_000_000
 
 type Pairs = tuple[tuple[str, Any], ...]
 
-_SPACE = lazy_regex(r"[ \t\r\n]*")
-_LONE_SURROGATE = lazy_regex("[\ud800-\udfff]")
+_SPACE = re.compile(r"[ \t\r\n]*")
+_LONE_SURROGATE = re.compile("[\ud800-\udfff]")
 _REPLACEMENT: Final = "\ufffd"
 _ONE_EACH: Final = "amfast.replace-each-byte"
 

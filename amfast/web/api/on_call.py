@@ -4,15 +4,14 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from dataclasses import replace
+from copy import replace
 from functools import partial
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import MatchType, written
 from amfast.model.duration import DurationError, parse_duration
 from amfast.model.error_code import ErrorCode
-from amfast.model.named_tuple import NamedTuple
 from amfast.model.silence import NO_COMMENT, Silence, SilenceRefused
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.oncall.acknowledgements import AT_MOST_NS, NewAcknowledgement, NotConfirmed, OnlyMuted, TakenBack

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Awaitable
 from typing import Final
 
-from amfast.model.lazy_regex import lazy_regex
 from amfast.runtime.clock import Clock
 from amfast.web.message import Handler, Response, WebRequest
 from amfast.web.ports import SilenceStore, StatusReader
@@ -17,8 +17,8 @@ _POLL_S: Final = 0.01
 VERSIONS_MAX: Final = 16
 _SEARCHED_BYTES: Final = 256 * 1024
 _ID: Final = r"[0-9a-f]{8}-[0-9a-f-]{27}"
-_NAMED_ID: Final = lazy_regex(rf'["/]({_ID})')
-_VERSION: Final = lazy_regex(rf"({_ID})@([0-9]{{1,20}})")
+_NAMED_ID: Final = re.compile(rf'["/]({_ID})')
+_VERSION: Final = re.compile(rf"({_ID})@([0-9]{{1,20}})")
 
 _Versions = list[tuple[str, int]]
 """The ids of silences, each with the time of its update."""

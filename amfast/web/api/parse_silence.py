@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any, Final
 
+from msgspec import Struct
+
 from amfast.matching.regex import CompileBudget, Pattern, PatternError
-from amfast.model.dataclass import dataclass
 from amfast.model.error_code import ErrorCode
 from amfast.model.goquote import quote
 from amfast.model.labels import Labels, make_labels
@@ -39,8 +40,7 @@ type _Matcher = tuple[str | None, str | None, bool | None, bool]
 """A matcher is its name, its value, whether it is a regular expression, and whether it must match. None is unset."""
 
 
-@dataclass(slots=True)
-class _Posted:
+class _Posted(Struct):
     id: str = ""
     comment: str | None = None
     created_by: str | None = None

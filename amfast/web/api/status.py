@@ -7,9 +7,10 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Iterable, Sequence
-from dataclasses import asdict
 from functools import partial
 from typing import Final
+
+from msgspec.structs import asdict
 
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import MatcherMode, MatchType

@@ -8,18 +8,16 @@ from __future__ import annotations
 import ipaddress
 import re
 
-from amfast.model.lazy_regex import lazy_regex
+_SCHEME = re.compile(r"[A-Za-z][A-Za-z0-9+.\-]*:", re.ASCII)
+_BROKEN_ESCAPE = re.compile(r"%(?![0-9A-Fa-f]{2})")
+_CONTROL = re.compile(r"[\x00-\x1f\x7f]")
+_USER = re.compile(r"[A-Za-z0-9\-._:~!$&'()*+,;=%@]*", re.ASCII)
+_HOST = re.compile(r"(?:[A-Za-z0-9\-_.~!$&'()*+,;=:<>\]\"]|[^\x00-\x7f]|%25|%[89A-Fa-f][0-9A-Fa-f])*")
+_ZONE = re.compile(r"(?:[^\x00-\x20%\x7f]|%[0-9A-Fa-f]{2})+")
+_PORT = re.compile(r"(?::[0-9]*)?", re.ASCII)
 
-_SCHEME = lazy_regex(r"[A-Za-z][A-Za-z0-9+.\-]*:", re.ASCII)
-_BROKEN_ESCAPE = lazy_regex(r"%(?![0-9A-Fa-f]{2})")
-_CONTROL = lazy_regex(r"[\x00-\x1f\x7f]")
-_USER = lazy_regex(r"[A-Za-z0-9\-._:~!$&'()*+,;=%@]*", re.ASCII)
-_HOST = lazy_regex(r"(?:[A-Za-z0-9\-_.~!$&'()*+,;=:<>\]\"]|[^\x00-\x7f]|%25|%[89A-Fa-f][0-9A-Fa-f])*")
-_ZONE = lazy_regex(r"(?:[^\x00-\x20%\x7f]|%[0-9A-Fa-f]{2})+")
-_PORT = lazy_regex(r"(?::[0-9]*)?", re.ASCII)
-
-_UUID = lazy_regex(r"[0-9A-Fa-f]{8}-[0-9A-Fa-f]{4}-[0-9A-Fa-f]{4}-[0-9A-Fa-f]{4}-[0-9A-Fa-f]{12}", re.ASCII)
-_BARE_UUID = lazy_regex(r"[0-9A-Fa-f]{32}", re.ASCII)
+_UUID = re.compile(r"[0-9A-Fa-f]{8}-[0-9A-Fa-f]{4}-[0-9A-Fa-f]{4}-[0-9A-Fa-f]{4}-[0-9A-Fa-f]{12}", re.ASCII)
+_BARE_UUID = re.compile(r"[0-9A-Fa-f]{32}", re.ASCII)
 _BRACED_LENGTH, _URN = 38, "urn:uuid:"
 
 

@@ -7,13 +7,13 @@ The parser is llhttp, through ``httptools``. A head that it has parsed before is
 from __future__ import annotations
 
 import asyncio
+import re
 from typing import Final, cast
 from urllib.parse import quote_from_bytes
 
 import httptools
 
 from amfast._ext.http.http_protocol import ConnectionIO
-from amfast.model.lazy_regex import lazy_regex
 from amfast.web import bounds
 from amfast.web.message import (
     ArrivingRequest,
@@ -51,9 +51,9 @@ _UNUSUAL_METHODS: Final = frozenset(("HEAD", "CONNECT"))
 _TEXT: Final = frozenset((*range(0x20, 0x7F), *b"\r\n"))
 _ROOM_BYTES_MIN: Final = 4096
 _ASCII: Final = bytes(range(128))
-_BLANK_LINE: Final = lazy_regex(rb"(?m)^\r?\n")
-_EMPTY_LINES: Final = lazy_regex(rb"[\r\n]+")
-_EXPECTS_CONTINUE: Final = lazy_regex(rb"(?i)(?:^|[ \t,])100-continue(?:$|[ \t,])")
+_BLANK_LINE: Final = re.compile(rb"(?m)^\r?\n")
+_EMPTY_LINES: Final = re.compile(rb"[\r\n]+")
+_EXPECTS_CONTINUE: Final = re.compile(rb"(?i)(?:^|[ \t,])100-continue(?:$|[ \t,])")
 
 
 type KnownHead = tuple[str, RequestTarget, list[tuple[bytes, bytes]], dict[bool, Handler]]

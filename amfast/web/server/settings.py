@@ -6,7 +6,7 @@ import logging
 import ssl
 from collections.abc import Callable
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.config.contexts import RenewedContext, server_source
 from amfast.config.files import read_bytes
@@ -16,7 +16,6 @@ from amfast.config.schema import is_null
 from amfast.config.server_tls import IF_GIVEN, REQUIRED
 from amfast.config.web_config import WebConfig, parse_web_config
 from amfast.model.errors import AmfastError, ConfigError
-from amfast.model.named_tuple import NamedTuple
 from amfast.runtime.named_files import NAMED_FILES
 from amfast.runtime.tls import certificates_in, subject_names
 from amfast.web.message import Headers

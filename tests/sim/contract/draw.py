@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Callable
-from dataclasses import replace
+from copy import replace
 from random import Random
 
 from tests.sim.contract.prometheus import Rule

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import shutil
 from collections import Counter, defaultdict
-from dataclasses import replace
+from copy import replace
 from pathlib import Path
 from typing import Any, Final
 

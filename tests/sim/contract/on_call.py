@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from copy import replace
 from random import Random
 
 from tests.sim.checkers import Violations

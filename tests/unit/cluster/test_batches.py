@@ -3,7 +3,7 @@
 import asyncio
 import logging
 import random
-from dataclasses import replace
+from copy import replace
 from statistics import mean
 
 import pytest

@@ -1,7 +1,7 @@
 """A node whose peers are silent or slow takes alerts, and is ready and notifies only when it has tried them all."""
 
 import asyncio
-from dataclasses import replace
+from copy import replace
 from functools import partial
 
 from amfast.cluster.address import parse_ip

@@ -1,7 +1,7 @@
 """A complete cluster lacks nobody however its peers are named, and a wrong advertised address is found."""
 
 import logging
-from dataclasses import replace
+from copy import replace
 
 import pytest
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from pathlib import Path
 from typing import ClassVar
 
@@ -15,7 +16,6 @@ from amfast.config.receivers import BLOCKS
 from amfast.config.receivers.common import HttpIntegration, IntegrationBlock
 from amfast.config.schema import key
 from amfast.config.types import IntegrationConfig
-from amfast.model.dataclass import dataclass
 
 GLOBAL = "global: {smtp_from: a@x, smtp_smarthost: 'mx:25', wechat_api_secret: s, wechat_api_corp_id: c}\n"
 HOOK = "url: 'http://gateway/hook'"

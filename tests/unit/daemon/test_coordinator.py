@@ -7,7 +7,7 @@ import gc
 import json
 import weakref
 from collections.abc import Awaitable, Callable
-from dataclasses import replace
+from copy import replace
 from functools import partial
 from inspect import iscoroutine
 from pathlib import Path

@@ -1,7 +1,7 @@
 """Whole nodes on virtual time answer only the members that may ask, and say who gets around the access rules."""
 
 import json
-from dataclasses import replace
+from copy import replace
 
 import pytest
 

@@ -1,6 +1,6 @@
 """An alert that nobody repeats is notified, repeated, escalated and shared after restarts and crashes."""
 
-from dataclasses import replace
+from copy import replace
 
 import pytest
 

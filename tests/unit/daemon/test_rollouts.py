@@ -1,7 +1,7 @@
 """The examples for Kubernetes, rolled out as fast as any version of Kubernetes does it, on virtual time."""
 
 import json
-from dataclasses import replace
+from copy import replace
 from functools import partial
 from pathlib import Path
 

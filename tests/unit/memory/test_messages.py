@@ -3,8 +3,8 @@
 import asyncio
 import json
 import tracemalloc
-from copy import copy
-from dataclasses import dataclass, replace
+from copy import copy, replace
+from dataclasses import dataclass
 from functools import partial
 
 import pytest

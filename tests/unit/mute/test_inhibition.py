@@ -5,7 +5,7 @@ from __future__ import annotations
 import gc
 import random
 from collections.abc import Collection
-from dataclasses import replace
+from copy import replace
 from itertools import pairwise
 
 import pytest

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import itertools
 import logging
-from dataclasses import replace
+from copy import replace
 from random import Random
 from typing import Final
 

@@ -1,6 +1,6 @@
 """What a pipeline does about the alerts that its stages drop."""
 
-import dataclasses
+from copy import replace
 
 import pytest
 from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
@@ -61,7 +61,7 @@ def test_an_alert_that_has_joined_the_retries_counts_as_stopped_by_a_mute_only_w
         pager = FakeIntegration(clock)
         pager.failures = [NotifyError("down", retry=True) for _ in range(100)]
         node = Node(clock)
-        context = dataclasses.replace(node.context, on_stopped=lambda _flush, alerts: stopped.update(alerts))
+        context = replace(node.context, on_stopped=lambda _flush, alerts: stopped.update(alerts))
         fallback = FallbackSettings("team", "sms", HOUR_NS, [DeliveryTarget(FakeIntegration(clock))])
         pipeline = Pipeline(node.pipeline.stages, [pager], context, fallback if has_fallback else None)
         clock.call_later(20, lambda: node.muted.update("ab"))

@@ -1,7 +1,7 @@
 """When a lead with a ``min_age`` of one minute is called. Times are seconds after 08:00, and A fires from second 40."""
 
 from contextlib import contextmanager
-from dataclasses import replace
+from copy import replace
 
 import pytest
 

@@ -3,7 +3,7 @@
 import asyncio
 import gc
 import tracemalloc
-from dataclasses import replace
+from copy import replace
 
 import pytest
 

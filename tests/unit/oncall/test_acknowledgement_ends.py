@@ -1,6 +1,6 @@
 """When one node releases an acknowledged alert, and who may end an acknowledgement."""
 
-from dataclasses import replace
+from copy import replace
 
 import pytest
 

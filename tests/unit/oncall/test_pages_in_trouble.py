@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from contextlib import contextmanager
-from dataclasses import replace
+from copy import replace
 from functools import partial
 
 import pytest

@@ -1,7 +1,7 @@
 """Windows that are added again, copied, imported or moved. Virtual time begins on 2027-01-15 at 08:00 UTC."""
 
 import logging
-from dataclasses import replace
+from copy import replace
 from random import Random
 from uuid import UUID
 

@@ -10,7 +10,7 @@ import subprocess
 import sys
 from contextlib import suppress
 from contextvars import copy_context
-from dataclasses import replace
+from copy import replace
 from pathlib import Path
 
 import pytest

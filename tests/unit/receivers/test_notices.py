@@ -6,7 +6,7 @@ import asyncio
 import json
 import re
 from collections.abc import Iterator
-from dataclasses import replace
+from copy import replace
 from typing import Any
 from unicodedata import normalize
 from urllib.parse import unquote

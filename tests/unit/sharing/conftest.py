@@ -1,6 +1,6 @@
 """Fixtures that several files of this folder use."""
 
-from dataclasses import replace
+from copy import replace
 
 import pytest
 

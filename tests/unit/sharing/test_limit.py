@@ -1,6 +1,6 @@
 """Nodes that share alerts agree on them under --alerts.per-alertname-limit."""
 
-from dataclasses import replace
+from copy import replace
 
 import pytest
 

@@ -6,7 +6,7 @@ import contextlib
 import json
 import tempfile
 from collections.abc import Sequence
-from dataclasses import replace
+from copy import replace
 from pathlib import Path
 
 import pytest

@@ -6,7 +6,7 @@ import asyncio
 import secrets
 import sys
 from collections.abc import Sequence
-from dataclasses import replace
+from copy import replace
 from typing import Final
 
 from amfast.programs.load.console import in_loop, make_folder, on_signals, show

@@ -9,7 +9,7 @@ import copy
 import json
 import os
 from collections.abc import Callable, Iterator
-from dataclasses import replace
+from copy import replace
 from functools import partial
 from pathlib import Path
 from random import Random

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import json
-from dataclasses import replace
+from copy import replace
+from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
@@ -15,7 +16,6 @@ from amfast.config.receivers import BUILT
 from amfast.config.schema import key
 from amfast.history.extent import NOT_WRITTEN
 from amfast.model.coverage import NOT_RUNNING
-from amfast.model.dataclass import dataclass
 from amfast.model.silence import ACKNOWLEDGED, REPEAT, UNTIL
 from amfast.model.timestamp import NS
 from amfast.programs.replay.compare import compare

@@ -1,7 +1,7 @@
 """The log and the health name a silence that only excludes, and the cluster counts as well all the same."""
 
 import logging
-from dataclasses import replace
+from copy import replace
 
 import pytest
 

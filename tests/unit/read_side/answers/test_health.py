@@ -3,7 +3,7 @@
 import asyncio
 import errno
 import json
-from dataclasses import replace
+from copy import replace
 
 import pytest
 

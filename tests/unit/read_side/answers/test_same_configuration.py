@@ -1,6 +1,6 @@
 """The health compares configurations by their content."""
 
-from dataclasses import replace
+from copy import replace
 
 from amfast.read_side.answers.health_findings import conclude
 from tests.support.health import CONFIG, health, problems, reload

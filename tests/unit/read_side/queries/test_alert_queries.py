@@ -7,7 +7,7 @@ import gc
 import itertools
 import json
 import random
-from dataclasses import replace
+from copy import replace
 
 import pytest
 
