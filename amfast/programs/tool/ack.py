@@ -16,12 +16,12 @@ from amfast.model.error_code import ErrorCode
 from amfast.model.errors import AmfastError
 from amfast.model.silence import UNDO_NS
 from amfast.model.timestamp import NS
+from amfast.model.typed_times import Tense, parse_time
 from amfast.programs.tool import folding, formats, times
 from amfast.programs.tool.api import ApiError
 from amfast.programs.tool.call import Call
 from amfast.programs.tool.commands import command
 from amfast.programs.tool.post_silence import author
-from amfast.programs.tool.typed_times import Tense, parse_time
 
 _ABOUT: Final = """\
 Acknowledge the alerts that fire now: repeats and escalation stop, and the resolution is still notified.

@@ -10,10 +10,10 @@ from typing import Any, Final
 from amfast.cli.declare import flag, words
 from amfast.model.silence import ACKNOWLEDGED, KARMA_PREFIX
 from amfast.model.timestamp import ZERO
+from amfast.model.typed_times import Tense
 from amfast.programs.tool import formats, times
 from amfast.programs.tool.call import Call, Common
 from amfast.programs.tool.commands import command, group
-from amfast.programs.tool.typed_times import Tense
 
 _QUERY: Final = """\
 List alerts: those that are active or acknowledged, unless flags say otherwise.

@@ -12,7 +12,7 @@ from typing import Any, Final, NoReturn
 
 from amfast.model.errors import AmfastError
 from amfast.model.labels import make_labels
-from amfast.programs.tool.typed_times import parse_written_time
+from amfast.model.typed_times import parse_written_time
 from amfast.template import gotime
 from amfast.template.alert_lists import TemplateAlert, TemplateAlerts
 from amfast.template.data import Data, DataItself

@@ -15,12 +15,12 @@ from amfast.cli.declare import flag, words
 from amfast.model.coverage import Coverage as HistoryCoverage
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import NS, Time, format_nano, parse_rfc3339
+from amfast.model.typed_times import Tense
 from amfast.programs.tool import formats, times
 from amfast.programs.tool.api import Api, ApiError
 from amfast.programs.tool.call import Call
 from amfast.programs.tool.commands import command
 from amfast.programs.tool.coverage import CoverageWatch
-from amfast.programs.tool.typed_times import Tense
 
 _ABOUT: Final = """\
 Say why somebody was notified of an alert, or was not. The answer has the last and the next notification of each

@@ -17,13 +17,13 @@ from amfast.model.entry_kinds import BY_ALERT, CHANGES, KINDS, TEST_REASON
 from amfast.model.errors import AmfastError
 from amfast.model.json_text import encode_for_html
 from amfast.model.timestamp import NS, ZERO, Time, format_nano
+from amfast.model.typed_times import Tense
 from amfast.programs.tool import folding, formats, times
 from amfast.programs.tool.api import ApiError
 from amfast.programs.tool.call import Call
 from amfast.programs.tool.commands import command
 from amfast.programs.tool.coverage import CoverageWatch
 from amfast.programs.tool.history_lines import joined
-from amfast.programs.tool.typed_times import Tense
 
 _PAGE: Final = 1000
 ALERTS_MAX: Final = 10_000

@@ -11,8 +11,8 @@ from typing import Final, NamedTuple
 
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import DAY_S, NS, Time
+from amfast.model.typed_times import Tense, days_between_occurrences
 from amfast.programs.tool import times
-from amfast.programs.tool.typed_times import Tense, days_between_occurrences
 
 _DAY_NS: Final = DAY_S * NS
 _WEEK_NS: Final = 7 * _DAY_NS

@@ -15,12 +15,12 @@ from typing import TYPE_CHECKING, Final
 
 from amfast.cli.declare import flag
 from amfast.model.errors import AmfastError
+from amfast.model.typed_times import Tense
 from amfast.programs.tool import formats, history, times
 from amfast.programs.tool.api import ApiError
 from amfast.programs.tool.call import Call
 from amfast.programs.tool.commands import command
 from amfast.programs.tool.coverage import CoverageWatch
-from amfast.programs.tool.typed_times import Tense
 
 if TYPE_CHECKING:
     from amfast.config.types import Config, Receiver

@@ -15,6 +15,7 @@ from amfast.cli.declare import flag, words
 from amfast.cli.values import parse_duration_ns
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import Time, parse_rfc3339
+from amfast.model.typed_times import Tense, parse_length
 from amfast.programs.tool import formats, series, silence_import, times
 from amfast.programs.tool.api import ApiError
 from amfast.programs.tool.call import AMTOOL, Call
@@ -22,7 +23,6 @@ from amfast.programs.tool.commands import command, group
 from amfast.programs.tool.post_silence import author, naming_missing, naming_refused, post
 from amfast.programs.tool.silence_tables import tables
 from amfast.programs.tool.silence_update import UpdateOptions, update_named
-from amfast.programs.tool.typed_times import Tense, parse_length
 
 _PREFIX: Final = re.compile(r"[0-9a-fA-F-]{4,35}")
 """A whole ID has 36 characters. Fewer than four would too easily name a silence by accident."""

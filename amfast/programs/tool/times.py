@@ -9,7 +9,7 @@ from typing import Final
 from amfast.model.errors import AmfastError
 from amfast.model.goquote import quote
 from amfast.model.timestamp import NS, Time, format_ms, format_nano, parse_rfc3339
-from amfast.programs.tool.typed_times import Tense, parse_length, parse_time, parse_written_time
+from amfast.model.typed_times import Tense, parse_length, parse_time, parse_written_time
 
 DATE_FORMAT: Final = "2006-01-02 15:04:05 MST"
 START_HELP: Final = "When it begins, as 22:00, 'sunday 03:00' or 2026-12-18T22:00:00Z."

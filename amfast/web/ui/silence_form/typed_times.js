@@ -1,5 +1,5 @@
 /**
- * Reads the times and durations that people type, as `amfast/programs/tool/typed_times.py` does. Both pass the cases of
+ * Reads the times and durations that people type, as `amfast/model/typed_times.py` does. Both pass the cases of
  * `tests/vectors/typed_times.json`.
  */
 

@@ -11,9 +11,9 @@ import pytest
 
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import parse_rfc3339
+from amfast.model.typed_times import Tense, parse_length, parse_time
 from amfast.programs.tool.decode import decode
 from amfast.programs.tool.times import for_api
-from amfast.programs.tool.typed_times import Tense, parse_length, parse_time
 from tests.support.typed_times import TABLE
 
 TIMES = [(block["now"], block["zone"], *case) for block in TABLE["times"] for case in block["cases"]]
