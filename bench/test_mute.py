@@ -24,6 +24,7 @@ from amfast.mute.inhibition import Inhibitor
 from amfast.mute.silences import Silences
 from tests.support.alerts import Source
 from tests.support.expressions import words
+from tests.support.states import silencing
 
 NOW_NS = 1_800_000_000_000_000_000
 HOUR_NS = 3600 * 10**9
@@ -176,7 +177,7 @@ def test_no_silence_matches(benchmark: BenchmarkFixture, count: int, shared: boo
         return (MatcherSpec(0, "alertname", name), MatcherSpec(0, "instance", f"10.9.9.{n}:9100"))
 
     labels: Labels = make_labels(LABELS)
-    assert benchmark(silences(specs, count).silencing, labels) == ()
+    assert benchmark(silencing, silences(specs, count), labels) == ()
 
 
 @pytest.mark.parametrize("routes", [50, 2000])

@@ -21,7 +21,7 @@ from amfast._ext.codec.pb import (
 )
 from amfast.cluster.long_messages import ArrivingState
 from amfast.model.metric import Histogram
-from amfast.runtime.slices import STEP_BYTES, completed
+from amfast.runtime.slices import STEP_BYTES
 
 GOSSIP_BYTES_MAX = 700
 """A Part of up to half a packet travels by gossip. A longer one goes by TCP and is never passed on."""
@@ -271,10 +271,6 @@ class Channels:
     def add(self, key: str, state: ReplicatedState, flooded: FloodedState | None = None) -> Channel:
         channel = self.by_key[key] = Channel(key, state, self, flooded)
         return channel
-
-    def local_state(self) -> bytes:
-        """Return the full state for a push/pull; empty while there are no channels."""
-        return b"".join(completed(self.gathering(STATE_BYTES_MAX)))
 
     def gathering(self, size_max: int) -> Generator[None, None, list[bytes]]:
         """Give the pieces of the full state, which are gathered in steps.

@@ -218,14 +218,6 @@ class Silences:
         """
         return await self._verdicts.search(labels, key, deadline_us)
 
-    def silencing(self, labels: Labels, key: int | None = None) -> tuple[str, ...]:
-        """Ids of the silences active now that match the labels, in the order they came.
-
-        ``key`` is a number that no other labels have, if the caller has one.
-        """
-        matching = self.matching(labels, key)
-        return self.active(matching) if matching else ()
-
     def active(self, silence_ids: tuple[str, ...], now_ns: int | None = None) -> tuple[str, ...]:
         """Choose the silences that are active now, or at another time. If all are, it gives the tuple that it got."""
         at_ns = self._clock.now_ns() if now_ns is None else now_ns
@@ -547,11 +539,8 @@ class Silences:
 
     # Replication and files: both carry the same delimited records
 
-    def marshal(self) -> bytes:
-        return b"".join(self.marshalling())
-
     def marshalling(self) -> Iterator[bytes]:
-        """Give the parts of what :meth:`marshal` does, in steps."""
+        """Give all records as they are stored and gossiped, in steps."""
         return map(join_records, sized_batches(large_list(self._by_id.values())))
 
     def merge(self, data: bytes) -> int:

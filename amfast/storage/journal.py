@@ -155,11 +155,6 @@ class Journal:
             self._on_failure(OSError("changes come faster than the disk takes them"))
 
     @property
-    def is_written(self) -> bool:
-        """Whether everything added so far is on disk or was given up."""
-        return self._next is None and self._under_way is None
-
-    @property
     def is_write_pending(self) -> bool:
         """Whether :meth:`wait_written` would have to wait. Nobody waits for a write that was given up."""
         latest = self._next or self._under_way

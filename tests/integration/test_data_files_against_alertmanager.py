@@ -15,6 +15,7 @@ from amfast.storage.recovery import record_end
 from tests.support.fallbacks import Site
 from tests.support.official_records import OFFICIAL, delimited, undelimited
 from tests.support.reference import PARTNERS, OurAlertmanager, ReferenceAlertmanager, StableAlertmanager
+from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
 
 CONFIG = "route: {receiver: d}\nreceivers: [{name: d}]\n"
@@ -169,7 +170,7 @@ def test_alertmanager_keeps_what_a_fallback_has_written_into_the_log(
         async with Site(clock) as site:
             site.post({"i": "a"})
             await clock.sleep(130)
-            return site.nodes[0].nflog.marshal()
+            return marshalled(site.nodes[0].nflog)
 
     def entries() -> dict[str, Any]:
         found = list(map(OFFICIAL["MeshEntry"].FromString, records(tmp_path / "data" / "nflog")))

@@ -19,6 +19,7 @@ from tests.support.alert_restarts import at_once
 from tests.support.alert_side import body_of, post
 from tests.support.alerts import alert
 from tests.support.notification_log import LogKey
+from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock
 
 HOUR_S = 3600
@@ -49,10 +50,10 @@ def test_an_expired_silence_and_an_old_entry_go_an_hour_after_their_retention(tm
         assert len(list(app._silences.list())) == 1
         await clock.sleep(HOUR_S)
         assert list(app._silences.list()) == []
-        assert app._silences.marshal()
-        assert app._nflog.marshal()
+        assert marshalled(app._silences)
+        assert marshalled(app._nflog)
         await clock.sleep(0.3 * HOUR_S)
-        assert app._silences.marshal() == app._nflog.marshal() == b""
+        assert marshalled(app._silences) == marshalled(app._nflog) == b""
 
     run(main, tmp_path, "--data.retention=2h", "--data.maintenance-interval=5m")
 

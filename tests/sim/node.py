@@ -25,6 +25,7 @@ from tests.sim.network import SimNetwork
 from tests.sim.state import LastWriterWins
 from tests.sim.streams import SimExchange
 from tests.sim.timing import GossipTiming
+from tests.support.states import full_state
 
 PORT = 9094
 CHANNEL = "sim"
@@ -337,7 +338,7 @@ class SimNode:
             self._channels.receive_update(message.user_state)
         if message.kind != "push_pull":
             return _NO_BYTES
-        reply = self.core.push_pull_reply(message.join, self._channels.local_state())
+        reply = self.core.push_pull_reply(message.join, full_state(self._channels))
         self._merge(message)
         return reply
 
@@ -379,7 +380,7 @@ class SimNode:
             if then is not None:
                 then()
 
-        request = self.core.push_pull_request(join, self._channels.local_state())
+        request = self.core.push_pull_request(join, full_state(self._channels))
         self._dial(ip, request, self._context.timing.tcp_timeout_us, on_reply)
 
     def _ping(self, ip: bytes, name: str, seq_no: int, deadline_us: int) -> None:

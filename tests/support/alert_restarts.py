@@ -30,6 +30,7 @@ from amfast.template.loading import load_templates
 from amfast.web.ports import AlertFilter
 from tests.support.alert_side import make_store, post
 from tests.support.flushes import muters
+from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock
 
 LOG = logging.getLogger("test")
@@ -114,7 +115,7 @@ class Life:
     async def start(self, before: Life | None = None) -> Life:
         """Start. The log of the last process is always on disk."""
         if before is not None:
-            self.nflog.load(before.nflog.marshal())
+            self.nflog.load(marshalled(before.nflog))
         news = DowntimeNews(self.nflog)
         news.begin()
         restored = await self.file.restore()

@@ -27,6 +27,7 @@ from amfast.notify.sending.fallback import FallbackSettings
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert
 from tests.support.flushes import HOUR_NS, flush_at
+from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, VirtualLoop
 
 KEY = log_key("{}:{}", "team", "webhook", 0)
@@ -159,7 +160,7 @@ class Team:
         """Take the entry that another member writes now."""
         peer_log = self.new_log(writer)
         peer_log.record(key, hashes(firing), hashes(resolved), HOUR_NS)
-        self.nflog.merge(peer_log.marshal())
+        self.nflog.merge(marshalled(peer_log))
 
 
 @contextmanager

@@ -29,6 +29,7 @@ from tests.sim.contract.run import without_collector
 from tests.sim.contract.world import ContractWorld
 from tests.sim.seeds import stream
 from tests.support.notification_log import LogKey
+from tests.support.states import silencing
 
 LASTS_S = 900.0
 """How long a run lasts, in simulated time."""
@@ -92,7 +93,7 @@ class Forecasts:
                 one.fingerprint,
                 one.fields()[4][0] < began_ns,  # and so not received by this process
                 one.ends_at_ns <= now_ns,
-                app.silences.silencing(one.labels, one.key),
+                silencing(app.silences, one.labels, one.key),
                 tuple(map(app.silences.get, app.silences.matching(one.labels, one.key))),  # pending ones too
                 bool(
                     queries.mutes.inhibiting(

@@ -32,6 +32,7 @@ from tests.support.alert_side import make_store
 from tests.support.flushes import muters
 from tests.support.recording_server import Reply
 from tests.support.services.base import Call, Service, ServiceHttp, as_text
+from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock
 
 LOG = logging.getLogger("test")
@@ -169,7 +170,7 @@ class Cluster:
         """Replace a process by one that has its notification log, and no alerts."""
         old = self.nodes[position]
         await old.coordinator.stop()
-        new = self.nodes[position] = Member(self, position, old.nflog.marshal())
+        new = self.nodes[position] = Member(self, position, marshalled(old.nflog))
         await new.coordinator.apply(self.load())
 
     def gossip(self, record: bytes) -> None:

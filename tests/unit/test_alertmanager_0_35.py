@@ -30,6 +30,7 @@ from tests.support.alerts import alert
 from tests.support.coordinated_node import Node
 from tests.support.corpus import framed
 from tests.support.http import GivenHttp, at_once, notification, notify
+from tests.support.states import silencing
 from tests.support.templates import renderer
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
 
@@ -339,10 +340,10 @@ def test_a_silence_is_over_at_exactly_its_end() -> None:
         side, end_ns = AlertSide(clock), clock.now_ns() + 10 * NS
         silence = Silence("", ((MatcherSpec(0, "a", "1"),),), clock.now_ns(), end_ns, 0, "", "", {})
         side.silences.set(silence)
-        assert side.silences.silencing({"a": "1"})
+        assert silencing(side.silences, {"a": "1"})
         await clock.sleep(10)
         assert clock.now_ns() == end_ns
-        assert not side.silences.silencing({"a": "1"})
+        assert not silencing(side.silences, {"a": "1"})
         assert [silence.state(at_ns) for at_ns in (end_ns - 1, end_ns)] == ["active", "expired"]
 
     run_virtual(main)

@@ -26,9 +26,6 @@ CALLED_BY_LIBRARIES = {
 }
 """These are the methods that asyncio, httptools, io, requests and botocore call."""
 KEPT = {
-    # The simulator calls these.
-    *("amfast.storage.journal.is_written", "amfast.cluster.channels.local_state"),
-    *("amfast.notify.log.nflog.marshal", "amfast.mute.silences.marshal", "amfast.mute.silences.silencing"),
     "amfast.receivers.prompt_sender",  # The manual of a release has documented it.
     "amfast.programs.load.shape.TWELFTH",  # The benchmarks use it, and it has to change with the labels beside it.
 }

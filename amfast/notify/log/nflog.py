@@ -441,11 +441,8 @@ class NotificationLog:
         self.persistence.hurry()
         self.on_hurry()
 
-    def marshal(self) -> bytes:
-        return b"".join(self.marshalling())
-
     def marshalling(self) -> Iterator[bytes]:
-        """Give the parts of what :meth:`marshal` does, in steps."""
+        """Give all records as they are stored and gossiped, in steps."""
         return self._marshalling((), are_taken=False)
 
     def marshalling_ordinary(self) -> Iterator[bytes]:

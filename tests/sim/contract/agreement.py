@@ -12,6 +12,7 @@ from amfast.programs.virtual.loop import ProcessClock, VirtualProcess, WallClock
 from tests.sim.checkers import Violations
 from tests.sim.clock import MILLION
 from tests.sim.contract.world import ContractWorld
+from tests.support.states import marshalled
 
 States = tuple[frozenset[object], frozenset[object]]
 """The entries of the log and the silences, without expired ones."""
@@ -60,7 +61,7 @@ class AgreementChecker:
 
     def _blobs(self) -> list[tuple[bytes, bytes]]:
         serving = [node for node in self._world.nodes if node.serving]
-        return [(node.app.nflog.marshal(), node.app.silences.marshal()) for node in serving]
+        return [(marshalled(node.app.nflog), marshalled(node.app.silences)) for node in serving]
 
     def _states(self, log_blob: bytes, silences: bytes) -> States:
         now_ns = self._clock.now_ns()
@@ -79,4 +80,4 @@ class AgreementChecker:
             merged_log.merge(blob)
         for blob in silences:
             merged.merge(blob)
-        return self._states(merged_log.marshal(), merged.marshal())
+        return self._states(marshalled(merged_log), marshalled(merged))

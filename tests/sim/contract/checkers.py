@@ -11,6 +11,7 @@ from tests.sim.clock import MILLION
 from tests.sim.contract.node import ContractNode
 from tests.sim.contract.receiver import UNCONFIRMED, ReceivedNotification
 from tests.sim.contract.world import ContractWorld
+from tests.support.states import silencing
 
 _REASONS_A_MEETING = 20
 """Turns of two nodes rarely coincide. A run may have one such duplicate, and one more per this many reasons."""
@@ -65,13 +66,12 @@ class StaleNewsChecker:
         now_us = self._world.now_us
         before = self._knowledge[node.index]
         current = self._knowledge[node.index] = {}  # Alerts that the node has removed are no longer known.
-        silencing = node.app.silences.silencing
         for stored in node.app.store:
             fingerprint = stored.fingerprint
             is_over = stored.ends_at_ns <= now_ns
             # Acknowledged alerts stay in the notifications of a receiver that knows them.
             is_silenced = not node.app.silences.kinds.are_acknowledgements(
-                silencing(stored.labels, stored.key)
+                silencing(node.app.silences, stored.labels, stored.key)
             )
             knowledge = before.get(fingerprint) or _AlertKnowledge(
                 is_over, now_us, is_silenced, now_us, stored.ends_at_ns

@@ -18,6 +18,7 @@ from tests.sim.checkers import Violations
 from tests.sim.clock import MILLION
 from tests.sim.contract.node import ContractNode
 from tests.sim.contract.world import ContractWorld
+from tests.support.states import marshalled
 
 _READ_EVERY_S = 10
 _CLOSE_S = 0.001
@@ -63,9 +64,9 @@ class DiskChecker:
         now_us = self._world.now_us
         silences, entries = self._written.get(node.index, (b"", b""))
         if _is_written(app.silences):
-            silences = app.silences.marshal()
+            silences = marshalled(app.silences)
         if _is_written(app.nflog):
-            entries = app.nflog.marshal()
+            entries = marshalled(app.nflog)
         self._written[node.index] = silences, entries
         before = self._firing.get(node.index, {})
         self._firing[node.index] = {
@@ -120,7 +121,7 @@ class DiskChecker:
         entries = NotificationLog(clock=clock, retention_ns=MILLION)
         for name, state in (("silences", silences), ("nflog", entries)):
             SnapshotFile(Path(), name, state, clock=clock, log=log, run=disk.run, disk=disk).load()
-        return silences.marshal(), entries.marshal()
+        return marshalled(silences), marshalled(entries)
 
     def on_serving(self, node: ContractNode) -> None:
         """Check that a process that begins to serve has the alerts and timers of the previous one."""
@@ -181,7 +182,7 @@ class DiskChecker:
 
 
 def _is_written(state: Silences | NotificationLog) -> bool:
-    return isinstance(state.persistence, Journal) and state.persistence.is_written
+    return isinstance(state.persistence, Journal) and not state.persistence.is_write_pending
 
 
 def _firing(node: ContractNode) -> list[int]:

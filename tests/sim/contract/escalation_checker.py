@@ -19,6 +19,7 @@ from tests.sim.contract.notification_checker import MissedNotifications
 from tests.sim.contract.prometheus import Rule
 from tests.sim.contract.receiver import ReceivedNotification
 from tests.sim.contract.world import ContractWorld
+from tests.support.states import silencing
 
 _POLLED_S: Final = 2.0
 _PROMETHEUS_WRONG_S: Final = 3.0
@@ -97,7 +98,7 @@ class EscalationChecker:
     def _read_node(self, node: ContractNode) -> None:
         for stored in node.app.store:
             labels = stored.labels
-            if node.app.silences.silencing(labels, stored.key):
+            if silencing(node.app.silences, labels, stored.key):
                 self._silenced_s[node.index, f"{stored.fingerprint:016x}"] = self._world.now_s
             if stored.ends_at_ns > node.now_ns() and labels["severity"] != "info":
                 view = self._note(node, stored)
@@ -128,11 +129,11 @@ class EscalationChecker:
         self._incidents_s[fingerprint] = began_s, now_s
         if stored.is_restored:  # It is not notified if a peer's entry is newer.
             view.since_s = max(view.since_s, now_s + world.promises.flush_s)
-        if silencing := silences.silencing(stored.labels, stored.key):
+        if silence_ids := silencing(silences, stored.labels, stored.key):
             goes_on = now_s - view.silenced_s[1] <= _POLLED_S
             silenced_from_s = view.silenced_s[0] if goes_on else now_s
             view.silenced_s = (silenced_from_s, now_s)
-            view.acknowledgements = silencing if silences.kinds.are_acknowledgements(silencing) else ()
+            view.acknowledgements = silence_ids if silences.kinds.are_acknowledgements(silence_ids) else ()
         group = self._groups.get(fingerprint)
         if group and (entry := node.app.nflog.peek((group, LEAD, "webhook", 0))):
             view.is_logged |= alert_hash(stored.labels) in entry.firing

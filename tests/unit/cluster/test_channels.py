@@ -11,6 +11,7 @@ from amfast.cluster.channels import BACKLOG_BYTES_MAX, OVERSIZE_QUEUE_MAX, STATE
 from amfast.cluster.log_rate_limit import LINES_A_SECOND, LogRateLimit
 from amfast.cluster.long_messages import ArrivingState
 from amfast.runtime.slices import STEP_BYTES, exhaust
+from tests.support.states import full_state
 
 LOG = logging.getLogger("test.cluster")
 
@@ -119,17 +120,17 @@ def test_an_unusable_update_changes_nothing(wires, caplog, part, warning):
 
 def test_the_full_state_holds_every_channel_in_order(wires):
     wires.sil.seen = [b"a", b"b"]
-    state = wires.channels.local_state()
+    state = full_state(wires.channels)
     assert decode_full_state(state) == [("nfl", b""), ("sil", b"ab")]
     assert (wires.channels.full_state.sent, wires.channels.full_state.sent_bytes) == (1, len(state))
 
 
 def test_without_channels_the_full_state_is_empty():
-    assert Channels(lambda _: None, lambda _: None, LOG, lambda: True).local_state() == b""
+    assert full_state(Channels(lambda _: None, lambda _: None, LOG, lambda: True)) == b""
 
 
 def test_an_empty_full_state_is_the_reference_bytes(wires):
-    assert wires.channels.local_state().hex() == "0a050a036e666c0a050a0373696c"
+    assert full_state(wires.channels).hex() == "0a050a036e666c0a050a0373696c"
 
 
 def test_unknown_parts_of_a_full_state_are_skipped(wires, caplog):
@@ -190,7 +191,7 @@ def test_a_broken_full_state_is_refused_whole(wires, caplog):
 
 def test_a_record_that_no_receiver_takes_is_left_out_and_the_rest_is_sent(wires, caplog):
     wires.nfl.seen, wires.sil.seen = [b"entry"], [bytes(21 << 20), b"silence"]
-    first, second = (decode_full_state(wires.channels.local_state()) for _ in range(2))
+    first, second = (decode_full_state(full_state(wires.channels)) for _ in range(2))
     assert first == [("nfl", b"entry"), ("sil", b"")]
     assert second == [("nfl", b"entry"), ("sil", b"silence")]
     assert [record.message for record in caplog.records] == [
@@ -204,7 +205,7 @@ def test_a_state_that_no_receiver_takes_at_once_comes_with_several_exchanges(wir
     wires.nfl.seen, wires.sil.seen = [bytes(1 << 20)] * others, records
     came, exchanges = set(), 0
     while len(came) < len(records):
-        state = wires.channels.local_state()
+        state = full_state(wires.channels)
         assert len(state) <= STATE_BYTES_MAX
         (_, entries), (_, silences) = decode_full_state(state)
         assert len(entries) == others << 20, "what is short is there whole"
@@ -215,7 +216,7 @@ def test_a_state_that_no_receiver_takes_at_once_comes_with_several_exchanges(wir
 
 def test_two_states_that_are_too_large_share_the_room(wires):
     wires.nfl.seen, wires.sil.seen = ([bytes(1 << 20)] * 30 for _ in range(2))
-    assert [len(data) >> 20 for _, data in decode_full_state(wires.channels.local_state())] == [9, 10]
+    assert [len(data) >> 20 for _, data in decode_full_state(full_state(wires.channels))] == [9, 10]
 
 
 def test_a_record_that_no_receiver_takes_is_dropped_and_counted(wires):

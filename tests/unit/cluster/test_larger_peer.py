@@ -29,6 +29,7 @@ from amfast.memory.budget import MemoryBudget
 from amfast.memory.estimates import ENTRY_BYTES, HASH_BYTES, STATE_COPIES
 from amfast.memory.limit import MemoryLimit
 from amfast.notify.log.nflog import NotificationLog
+from tests.support.states import marshalled
 from tests.unit.cluster.virtual_cluster import Records, record
 
 MIB = 1 << 20
@@ -139,7 +140,7 @@ def test_a_state_beyond_the_limit_brings_all_silences_and_ordinary_entries(
             ):
                 await (dial(peer, stream) if is_dialled else peer.join())
                 assert tracemalloc.get_traced_memory()[1] < 9 * MIB < len(state)
-                assert (silences.seen, count_of("pager", log.marshal())) == (SILENCES, 100)
+                assert (silences.seen, count_of("pager", marshalled(log))) == (SILENCES, 100)
                 assert log.room.refused
 
     asyncio.run(main())
@@ -157,7 +158,7 @@ def test_an_update_that_spans_several_records_is_taken_whole_or_passed_over(limi
                 tracemalloc.start()
             await dial(peer, stream)
             assert tracemalloc.get_traced_memory()[1] < 8 * MIB
-            assert (huge in log.marshal(), log.count_entries()) == (is_taken, 1 + is_taken)
+            assert (huge in marshalled(log), log.count_entries()) == (is_taken, 1 + is_taken)
 
     asyncio.run(main())
 

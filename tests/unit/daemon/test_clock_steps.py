@@ -19,6 +19,7 @@ from tests.support.notification_log import KEY, LogKey
 from tests.support.pipelines import FakeIntegration, Node
 from tests.support.seed import SEED
 from tests.support.silences import build, wish
+from tests.support.states import silencing
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
 
 HOUR_S = 3600
@@ -125,21 +126,21 @@ def test_a_silence_that_was_begun_or_ended_by_a_clock_ahead_has_begun_or_ended_o
         changes: list[bytes] = []
         here, peer = build(clock, changes), build(clock)
 
-        def silencing() -> tuple[int, ...]:
+        def counts() -> tuple[int, ...]:
             while changes:
                 peer.merge(changes.pop(0))
-            return tuple(len(node.silencing({"job": "a"})) for node in (here, peer))
+            return tuple(len(silencing(node, {"job": "a"})) for node in (here, peer))
 
         ended = here.set(wish(clock, ends_s=20 * HOUR_S))
         clock.skew_ns = 2 * HOUR_NS
         here.expire(ended)
-        assert silencing() == (0, 0)
+        assert counts() == (0, 0)
         clock.skew_ns = 0
-        assert silencing() == (0, 0), "it stays ended"
+        assert counts() == (0, 0), "it stays ended"
         clock.skew_ns = 2 * HOUR_NS
         begun = here.set(wish(clock, ends_s=20 * HOUR_S))
         clock.skew_ns = 0
-        assert silencing() == (1, 1)
+        assert counts() == (1, 1)
         await clock.sleep(60)
         seen = here.get(begun)
         assert seen is not None
@@ -147,12 +148,12 @@ def test_a_silence_that_was_begun_or_ended_by_a_clock_ahead_has_begun_or_ended_o
             here.set(replace(seen, comment="changed", starts_at_ns=seen.starts_at_ns // 10**6 * 10**6))
             == begun
         )
-        assert silencing() == (1, 1), "it is still the one that has begun"
+        assert counts() == (1, 1), "it is still the one that has begun"
         peer_changes: list[bytes] = []
         peer.on_change = peer_changes.append
         peer.expire(begun)
         here.merge(peer_changes[0])
-        assert silencing() == (0, 0)
+        assert counts() == (0, 0)
 
     run_virtual(main)
 
@@ -255,7 +256,7 @@ def test_nothing_is_forgotten_for_good_while_the_clock_is_years_ahead_for_a_whil
                 for _ in range(looks):
                     await clock.sleep(900)
                     assert (silences.collect_garbage(), log.collect_garbage()) == (0, 0)
-        assert silences.silencing({"job": "a"}) != ()
+        assert silencing(silences, {"job": "a"}) != ()
 
     run_virtual(main)
 

@@ -19,6 +19,7 @@ from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert
 from tests.support.expressions import choice, expression, values, values_of_choice
 from tests.support.muted_flushes import REGEXP, Flushed, silence
+from tests.support.states import silencing
 from tests.support.virtual import VirtualClock, run_virtual
 
 SEEDS = range(40)
@@ -78,7 +79,7 @@ def silenced_in_flush(side: AlertSide, pipeline: Flushed) -> set[str]:
     return {
         alerts.labels_at(at)["host"]
         for at, key in asked
-        if side.silences.silencing(alerts.labels_at(at), key)
+        if silencing(side.silences, alerts.labels_at(at), key)
     }
 
 

@@ -15,6 +15,7 @@ from amfast.mute.silences import CHECKED_MAX, ENDED_SILENCE_NS
 from amfast.mute.stored_silences import record_of
 from tests.support.nodes import Nodes
 from tests.support.silences import HOUR_NS, build, wish
+from tests.support.states import silencing
 from tests.support.virtual import VirtualClock, run_virtual
 
 CONFIG = """
@@ -69,7 +70,7 @@ def test_ended_silences_mute_again_when_a_peer_had_extended_them(count: int) -> 
         silences.collect_garbage()
         assert silences.matching({"job": "a"}) == ()
         silences.merge(b"".join(record_of(one, ends_at_ns + HOUR_NS).data for one in extended))
-        assert silences.silencing({"job": "a"}) == ids
+        assert silencing(silences, {"job": "a"}) == ids
 
     run_virtual(main)
 

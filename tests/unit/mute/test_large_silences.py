@@ -17,6 +17,7 @@ from amfast.model.silence import MatcherSpec, Silence
 from amfast.mute.large_silences import SMALL_BYTES_MAX
 from amfast.mute.silences import Silences
 from tests.support.nodes import Nodes
+from tests.support.states import marshalled, silencing
 from tests.support.virtual import VirtualClock, run_virtual
 
 HOUR_NS: Final = 3600 * 10**9
@@ -87,7 +88,7 @@ def test_matchers_that_were_replaced_while_the_ones_before_were_read_mute_nothin
             silences.merge(record("id", clock.now_ns(), matcher))
             await clock.sleep(1)
         for _ in range(2):
-            assert [pod for pod in "abc" if silences.silencing({"pod": pod})] == ["c"]
+            assert [pod for pod in "abc" if silencing(silences, {"pod": pod})] == ["c"]
             await clock.sleep(2 * READING_S)
 
     run_virtual(main)
@@ -121,15 +122,15 @@ def test_large_silences_hold_as_if_they_had_been_read_at_once(seed: int) -> None
                 else:
                     one.merge(data)
             await clock.sleep(rng.choice([0, 1, READING_S, 100, 4000]))
-            known = {pod: plain.silencing({"pod": pod}) for pod in "abc"}
+            known = {pod: silencing(plain, {"pod": pod}) for pod in "abc"}
             if tested.large.are_read:
-                assert {pod: tested.silencing({"pod": pod}) for pod in "abc"} == known
+                assert {pod: silencing(tested, {"pod": pod}) for pod in "abc"} == known
             for pod in "abc":
-                assert set(tested.silencing({"pod": pod})) <= set(known[pod])
+                assert set(silencing(tested, {"pod": pod})) <= set(known[pod])
         await tested.large.wait_read()
-        assert [tested.silencing({"pod": pod}) for pod in "abc"] == [
-            plain.silencing({"pod": pod}) for pod in "abc"
+        assert [silencing(tested, {"pod": pod}) for pod in "abc"] == [
+            silencing(plain, {"pod": pod}) for pod in "abc"
         ]
-        assert tested.marshal() == plain.marshal()
+        assert marshalled(tested) == marshalled(plain)
 
     run_virtual(main)

@@ -32,6 +32,7 @@ from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert
 from tests.support.flushes import silencer
 from tests.support.nodes import Nodes
+from tests.support.states import marshalled, silencing
 from tests.support.virtual import VirtualClock, run_virtual
 
 HOUR_NS: Final = 3600 * 10**9
@@ -93,10 +94,10 @@ def test_many_silences_are_known_at_once_and_found_a_slice_at_a_time() -> None:
         silences = build(clock, queue)
         data = many(10 * STEP_ITEMS, clock.now_ns())
         assert silences.merge(data) == 10 * STEP_ITEMS
-        assert silences.marshal() == data
+        assert marshalled(silences) == data
         changes = await sizes_of_slices(silences)
         assert (sum(changes), max(changes)) == (10 * STEP_ITEMS, STEP_ITEMS)
-        assert silences.silencing({"pod": "pod999xy"}) == ("id-999",)
+        assert silencing(silences, {"pod": "pod999xy"}) == ("id-999",)
 
     run_virtual(main)
 
@@ -147,7 +148,7 @@ def test_the_history_hears_of_an_alert_once_however_many_silences_mute_it() -> N
         ]
         assert len(list(heard[0].silences)) == ALIKE
         assert len(heard) == 1, "or each would take kilobytes"
-        found = [silences.silencing(some) for some in labels]
+        found = [silencing(silences, some) for some in labels]
         assert found[0] is found[1] is found[2]
 
     run_virtual(main)
@@ -181,7 +182,7 @@ def test_a_node_that_is_stopped_keeps_all_that_has_come() -> None:
         channels = node.app.peer._node.channels
         nodes.loop.at(nodes.loop.now_us, channels.receive_full_state, encode_full_state([("nfl", state)]))
         nodes.restart(0)
-        assert len(decode_entries(node.app.nflog.marshal())) == 5000
+        assert len(decode_entries(marshalled(node.app.nflog))) == 5000
 
 
 def drawn(rng: Random, now_ns: int) -> bytes:
@@ -234,12 +235,14 @@ def test_many_at_once_come_to_the_same_as_one_after_the_other(
                 for one in some:
                     plain.merge(one)
                 await merge(tested, b"".join(some), clock, in_slices=rng.random() < 0.5)
-            assert decode_silences(tested.marshal()) == decode_silences(plain.marshal())
+            assert decode_silences(marshalled(tested)) == decode_silences(marshalled(plain))
             assert list(tested.list()) == list(plain.list())
             await clock.sleep(rng.choice([0, 0, 1, 3, 100, 4000]))
             if not tested.are_indexed and rng.random() < 0.5:
                 await tested.wait_indexed()
-            found, known_ids = ({pod: one.silencing({"pod": pod}) for pod in PODS} for one in (tested, plain))
+            found, known_ids = (
+                {pod: silencing(one, {"pod": pod}) for pod in PODS} for one in (tested, plain)
+            )
             if tested.are_indexed:
                 assert found == known_ids
             assert all(set(found[pod]) <= set(known_ids[pod]) for pod in PODS)

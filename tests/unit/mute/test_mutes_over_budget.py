@@ -22,6 +22,7 @@ from tests.support.alerts import alert
 from tests.support.flushes import silencer
 from tests.support.random_matchers import any_labels, any_matchers
 from tests.support.searches import joined
+from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
 
 STEPS = 60
@@ -64,7 +65,7 @@ async def two_sides(
         await side.dispatcher.run()
     for silence in some_silences(rng, clock.now_ns(), matchers_max):
         sides[0].silences.set(silence)
-    sides[1].silences.merge(sides[0].silences.marshal())
+    sides[1].silences.merge(marshalled(sides[0].silences))
     return sides
 
 

@@ -16,6 +16,7 @@ from amfast.model.silence import MatcherSpec, Silence, SilenceNotFound, SilenceR
 from amfast.model.silence_limits import CREATED_BYTES_MAX, MATCHERS_MAX
 from tests.support.official_records import OFFICIAL, delimited, undelimited
 from tests.support.silences import HOUR_NS, JOB_A, build, wish
+from tests.support.states import marshalled, silencing
 from tests.support.virtual import VirtualClock, run_virtual
 
 
@@ -32,8 +33,8 @@ def test_a_silence_is_pending_then_active_then_expired_and_mutes_only_while_acti
             stored = silences.get(silence_id)
             assert stored is not None
             assert stored.state(clock.now_ns()) == state
-            assert silences.silencing({"job": "a"}) == muting
-        assert silences.silencing({"job": "b"}) == ()
+            assert silencing(silences, {"job": "a"}) == muting
+        assert silencing(silences, {"job": "b"}) == ()
 
     run_virtual(main)
 
@@ -138,7 +139,7 @@ def test_a_change_wins_over_what_a_peer_with_a_fast_clock_said() -> None:
         await clock.sleep(1)
         assert here.expire(silence_id)
         assert peer.merge(changes[-1]) == 1, "the peer takes the change over"
-        assert here.merge(peer.marshal()) == 0, "and does not undo it"
+        assert here.merge(marshalled(peer)) == 0, "and does not undo it"
 
     run_virtual(main)
 
@@ -147,7 +148,7 @@ def test_a_silence_until_the_end_of_time_survives_a_restart() -> None:
     async def main(clock: VirtualClock) -> None:
         here, again = build(clock), build(clock)
         here.set(wish(clock, ends_at_ns=253_402_300_799 * 10**9))
-        again.load(here.marshal())
+        again.load(marshalled(here))
         assert list(again.list()) == list(here.list())
 
     run_virtual(main)
@@ -168,7 +169,7 @@ def test_what_could_not_be_read_again_or_would_stall_everything_is_refused() -> 
             silence={"id": "a", "matchers": [matcher]}, expires_at={"seconds": 2**32}
         )
         assert silences.merge(delimited(old_form.SerializeToString())) == 0
-        assert silences.marshal() == b""
+        assert marshalled(silences) == b""
 
     run_virtual(main)
 
@@ -178,8 +179,8 @@ def test_a_silence_with_the_most_matchers_that_are_allowed_mutes_here_and_at_a_p
         here, peer = build(clock), build(clock)
         some = tuple(MatcherSpec(0, "job", "a") for _ in range(MATCHERS_MAX // 2))
         silence_id = here.set(wish(clock, matcher_sets=(some, some)))
-        peer.merge(here.marshal())
-        assert here.silencing({"job": "a"}) == peer.silencing({"job": "a"}) == (silence_id,)
+        peer.merge(marshalled(here))
+        assert silencing(here, {"job": "a"}) == silencing(peer, {"job": "a"}) == (silence_id,)
 
     run_virtual(main)
 
@@ -195,8 +196,8 @@ def test_the_largest_silence_can_be_ended_and_read_by_everybody_then() -> None:
         silence_id = here.set(largest)
         await clock.sleep(1.123456789)
         here.expire(silence_id)
-        again.load(here.marshal())
-        peer.merge(here.marshal())
+        again.load(marshalled(here))
+        peer.merge(marshalled(here))
         for silences in (here, peer, again):
             assert [one.state(clock.now_ns()) for one in silences.list()] == ["expired"]
 
@@ -263,7 +264,7 @@ def test_silences_that_are_made_after_a_start_come_after_those_of_the_file() -> 
         before, again = build(clock), build(clock)
         for name in "abc":
             before.set(wish(clock, comment=name))
-        again.load(before.marshal())
+        again.load(marshalled(before))
         again._new_id = lambda: "later"
         again.set(wish(clock, comment="d"))
         assert [one.comment for one in again.list()] == ["a", "b", "c", "d"]
@@ -288,7 +289,7 @@ def test_a_silence_is_as_large_as_alertmanager_stores_it() -> None:
     async def main(clock: VirtualClock) -> None:
         silences, large = build(clock), wish(clock, comment="x" * 200)
         silences.set(large)
-        official = OFFICIAL["MeshSilence"].FromString(undelimited(silences.marshal()))
+        official = OFFICIAL["MeshSilence"].FromString(undelimited(marshalled(silences)))
         official.silence.ClearField("matchers")  # for older versions, and not counted
         size = official.ByteSize()
         build(clock, silence_bytes_max=size).set(large)
@@ -362,7 +363,7 @@ def test_a_refused_replacement_leaves_the_old_silence_active() -> None:
         assert old is not None
         with pytest.raises(SilenceRefused):
             silences.set(replace(old, matcher_sets=((MatcherSpec(0, "job", "b"),),)))
-        assert silences.silencing({"job": "a"}) == (silence_id,)
+        assert silencing(silences, {"job": "a"}) == (silence_id,)
 
     run_virtual(main)
 
@@ -379,7 +380,7 @@ def test_every_change_reaches_a_peer_whatever_the_order() -> None:
             for record in (*order, *order):
                 there.merge(record)
             assert list(there.list()) == list(here.list())
-            assert there.silencing({"job": "a"}) == ()
+            assert silencing(there, {"job": "a"}) == ()
 
     run_virtual(main)
 
@@ -393,7 +394,7 @@ def test_what_a_later_version_says_of_a_silence_stays_when_it_is_changed_here() 
         assert seen is not None
         assert here.set(replace(seen, comment="changed", unknown=b"")) == "a"
         here.expire("a")
-        assert unknown in here.marshal()
+        assert unknown in marshalled(here)
 
     run_virtual(main)
 
@@ -406,7 +407,7 @@ def test_what_is_over_or_known_hides_nothing_that_a_peer_says_after_it() -> None
         ids = [peer.set(wish(clock)) for _ in range(2)]
         here.merge(changes[0])
         assert here.merge(over + changes[0] + changes[1]) == 1
-        assert here.silencing({"job": "a"}) == tuple(ids)
+        assert silencing(here, {"job": "a"}) == tuple(ids)
 
     run_virtual(main)
 
@@ -415,12 +416,12 @@ def test_what_a_peer_says_again_is_neither_stored_nor_written_again(monkeypatch:
     async def main(clock: VirtualClock) -> None:
         here, peer = build(clock), build(clock)
         here.set(wish(clock))
-        peer.merge(here.marshal())
+        peer.merge(marshalled(here))
         written: list[bytes] = []
         monkeypatch.setattr(peer.persistence, "add", written.append)
         before = peer.version
         for _ in range(3):
-            assert peer.merge(here.marshal()) == 0
+            assert peer.merge(marshalled(here)) == 0
         assert (written, peer.version) == ([], before)
 
     run_virtual(main)
@@ -438,7 +439,7 @@ def test_patterns_of_a_silence_that_take_too_long_in_all_are_as_one_that_does_no
             assert "too large" not in caplog.text
             theirs = replace(wish(clock, matcher_sets=(some,)), id=silence_id)
             silences.merge(encode_silence(theirs, clock.now_ns() + HOUR_NS))
-        assert silences.silencing({"job": "a"}) == ()
+        assert silencing(silences, {"job": "a"}) == ()
 
     run_virtual(main)
     (record,) = caplog.records
@@ -453,9 +454,9 @@ def test_a_peers_pattern_that_does_not_compile_is_kept_and_never_matches(
         here, there = build(clock, changes), build(clock)
         here.set(wish(clock, matcher_sets=((MatcherSpec(1, "job", "(a"),),)))
         assert there.merge(changes[0]) == 1
-        assert there.silencing({"job": "a"}) == ()
+        assert silencing(there, {"job": "a"}) == ()
         assert len(list(there.list())) == 1
-        assert there.marshal() == changes[0]
+        assert marshalled(there) == changes[0]
 
     run_virtual(main)
     assert "Compiling silence matchers failed" in caplog.text
@@ -495,14 +496,14 @@ def test_an_end_outlives_every_silence_it_ended() -> None:
             await clock.sleep(7200)
             here.collect_garbage()
         assert (list(here.list()), here.get(silence_id)) == ([], None), "as the retention is over"
-        assert away.silencing({"job": "a"}) == (silence_id,)
-        assert here.merge(away.marshal()) == 0
-        assert away.merge(here.marshal()) == 1
-        assert here.silencing({"job": "a"}) == away.silencing({"job": "a"}) == ()
+        assert silencing(away, {"job": "a"}) == (silence_id,)
+        assert here.merge(marshalled(away)) == 0
+        assert away.merge(marshalled(here)) == 1
+        assert silencing(here, {"job": "a"}) == silencing(away, {"job": "a"}) == ()
         for _ in range(2):
             await clock.sleep(month_s)
             assert here.collect_garbage() == away.collect_garbage()
-        assert here.marshal() == away.marshal() == b""
+        assert marshalled(here) == marshalled(away) == b""
 
     run_virtual(main)
 
@@ -531,7 +532,7 @@ def test_an_end_outlives_also_what_others_had_made_of_the_silence() -> None:
                 other.collect_garbage()
         for other in others:
             other.merge(longer)
-            assert other.silencing({"job": "a"}) == ()
+            assert silencing(other, {"job": "a"}) == ()
 
     run_virtual(main)
 
@@ -586,7 +587,7 @@ def test_the_index_finds_what_trying_every_silence_finds() -> None:
                 if silence.state(clock.now_ns()) == "active" and _matches(silence, labels)
             )
             key = rng.choice([None, label_key(labels)])
-            assert silences.silencing(labels, key) == expected, f"seed {seed}"
+            assert silencing(silences, labels, key) == expected, f"seed {seed}"
 
     run_virtual(main)
 
@@ -598,7 +599,7 @@ def test_of_a_label_set_that_was_asked_about_only_later_silences_are_tried() -> 
         def tried(*added: str) -> tuple[float, int]:
             for pattern in added:
                 silences.set(wish(clock, matcher_sets=((MatcherSpec(1, "job", pattern),),)))
-            found = len(silences.silencing({"job": "a"}))
+            found = len(silencing(silences, {"job": "a"}))
             counts = {family.name: dict(family.samples) for family in silences.metrics()}
             return counts["alertmanager_silences_query_silences_scanned_total"][()], found  # type: ignore[return-value]
 
@@ -617,7 +618,7 @@ def test_of_alerts_known_by_a_number_a_few_silences_are_tried_once_as_well() -> 
         def tried(pattern: str = "") -> tuple[float, int]:
             if pattern:
                 silences.set(wish(clock, matcher_sets=((MatcherSpec(1, "job", pattern),),)))
-            found = len(silences.silencing({"job": "a"}, 7))
+            found = len(silencing(silences, {"job": "a"}, 7))
             counts = {family.name: dict(family.samples) for family in silences.metrics()}
             return counts["alertmanager_silences_query_silences_scanned_total"][()], found  # type: ignore[return-value]
 
@@ -645,7 +646,7 @@ def test_a_silence_holds_also_where_it_takes_long_to_find_that_out(pattern: str,
         specs = [(MatcherSpec(1, "job", pattern + tail),) for tail in ("", "|x", "c")]
         ids = [silences.set(wish(clock, matcher_sets=(some,))) for some in specs]
         assert await silences.search({"job": value}, 1) == (tuple(ids[:2]), True)
-        assert silences.silencing({"job": value}) == tuple(ids[:2])
+        assert silencing(silences, {"job": value}) == tuple(ids[:2])
 
     run_virtual(main)
 
@@ -655,7 +656,7 @@ def test_a_silence_that_a_peer_gave_other_matchers_mutes_no_more_what_it_did(col
     async def main(clock: VirtualClock) -> None:
         silences = build(clock)
         ids = [silences.set(wish(clock, matcher_sets=((MatcherSpec(1, "job", "a.*"),),))) for _ in range(20)]
-        assert silences.silencing({"job": "a"}) == tuple(ids)
+        assert silencing(silences, {"job": "a"}) == tuple(ids)
         for _ in range(collected):
             silences.collect_garbage()
         first = silences.get(ids[0])
@@ -664,8 +665,8 @@ def test_a_silence_that_a_peer_gave_other_matchers_mutes_no_more_what_it_did(col
             first, matcher_sets=((MatcherSpec(1, "job", "b.*"),),), updated_at_ns=first.updated_at_ns + 1
         )
         silences.merge(encode_silence(theirs, clock.now_ns() + HOUR_NS))
-        assert silences.silencing({"job": "a"}) == tuple(ids[1:])
-        assert silences.silencing({"job": "b"}) == (ids[0],)
+        assert silencing(silences, {"job": "a"}) == tuple(ids[1:])
+        assert silencing(silences, {"job": "b"}) == (ids[0],)
 
     run_virtual(main)
 
@@ -683,13 +684,13 @@ def test_however_many_label_sets_are_asked_about_so_many_are_remembered(
         }
         for number in range(100):
             job = f"x{number}"
-            assert silences.silencing({"job": job}) == tuple(
+            assert silencing(silences, {"job": job}) == tuple(
                 silence_id for silence_id, end in ids.items() if job.endswith(end)
             )
             assert len(silences._verdicts._verdicts) <= 10
             assert len(silences._verdicts._leaving) <= 1
         silences.collect_garbage()
-        assert silences.silencing({"job": "x95"}) == ("id-6",)
+        assert silencing(silences, {"job": "x95"}) == ("id-6",)
         silences.collect_garbage()
         assert len(silences._verdicts._old_verdicts) == 1, "nobody has asked about the others since"
 
@@ -725,17 +726,17 @@ def test_what_is_read_from_a_file_mutes_as_what_was_made_here() -> None:
         assert there.merge(records) == len(specs)
         here.load(records)
         for labels in ({"job": "a"}, {"job": "b", "env": "prod"}, {"job": "bc"}, {"env": "x"}, {}):
-            assert here.silencing(labels) == there.silencing(labels)
+            assert silencing(here, labels) == silencing(there, labels)
         assert here.index.needed_pairs() == there.index.needed_pairs()
         assert list(here.list()) == list(there.list())
-        assert here.marshal() == there.marshal() == records
+        assert marshalled(here) == marshalled(there) == records
         here.expire("s0")
-        assert here.silencing({"job": "a"}) == ()
+        assert silencing(here, {"job": "a"}) == ()
         await clock.sleep(2 * 3600)
         assert here.collect_garbage() == 0
         await clock.sleep(3600)
         assert here.collect_garbage() == len(specs)
-        assert here.silencing({"job": "b"}) == ()
+        assert silencing(here, {"job": "b"}) == ()
 
     run_virtual(main)
 
@@ -747,8 +748,8 @@ def test_of_two_records_with_one_id_in_a_file_the_last_one_counts() -> None:
         earlier = wish(clock, id="s", updated_at_ns=1, matcher_sets=((MatcherSpec(0, "job", "b"),),))
         silences.load(b"".join(encode_silence(one, clock.now_ns() + HOUR_NS) for one in (later, earlier)))
         assert list(silences.list()) == [earlier]
-        assert silences.silencing({"job": "a"}) == ()
-        assert silences.silencing({"job": "b"}) == ("s",)
+        assert silencing(silences, {"job": "a"}) == ()
+        assert silencing(silences, {"job": "b"}) == ("s",)
 
     run_virtual(main)
 

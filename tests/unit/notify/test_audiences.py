@@ -7,6 +7,7 @@ import pytest
 from amfast._ext.codec.pb import decode_entries, encode_entry
 from tests.support.edits import DB1, DB2, config, edit, end, fire_for, heard, hook
 from tests.support.nodes import Nodes
+from tests.support.states import marshalled
 
 HOSTS = "chat pager gateway trial"
 WAYS = pytest.mark.parametrize("how", ["reload", "restart", "kill"])
@@ -166,7 +167,7 @@ def test_an_entry_follows_a_new_name_and_then_a_new_password(how):
 
 
 def as_alertmanager_writes_it(nodes: Nodes) -> bytes:
-    (entry,) = decode_entries(nodes.nodes[0].app.nflog.marshal())
+    (entry,) = decode_entries(marshalled(nodes.nodes[0].app.nflog))
     return encode_entry(entry._replace(unknown=b"", timestamp_ns=entry.timestamp_ns + 1), entry.expires_at_ns)
 
 
@@ -182,7 +183,7 @@ def test_an_entry_of_alertmanager_counts_for_who_had_its_position_when_it_was_wr
         fire_for(nodes, 3, DB1)
         nflog, of_go = nodes.nodes[0].app.nflog, as_alertmanager_writes_it(nodes)
         assert merged(nodes, of_go) == 1
-        assert nflog.marshal() == of_go
+        assert marshalled(nflog) == of_go
         silence = nodes.silence("instance=db1", for_s=3600)
         edit(nodes, config({"team": ["pager", "chat"]}))
         assert merged(nodes, of_go) == 0
@@ -207,6 +208,6 @@ def test_alertmanager_finds_the_entries_at_the_positions_of_the_edited_file():
         edit(nodes, config({"ops": ["pager", "chat"]}, to="ops"))
         fire_for(nodes, 2, DB1)
         entries = sorted(
-            decode_entries(nodes.nodes[0].app.nflog.marshal()), key=lambda entry: entry.timestamp_ns
+            decode_entries(marshalled(nodes.nodes[0].app.nflog)), key=lambda entry: entry.timestamp_ns
         )
         assert [entry[1:4] for entry in entries] == [("ops", "webhook", 1), ("ops", "webhook", 0)]

@@ -10,6 +10,7 @@ import pytest
 from amfast.model.alert import Alert
 from tests.support.alerts import alert
 from tests.support.pipelines import FakeIntegration, Node
+from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
 
 FIRES, IS_OVER, OTHER = alert(i="1"), alert(i="1", ends=0), alert(i="2")
@@ -21,16 +22,16 @@ async def crossed(clock: VirtualClock, *alert_sets: tuple[Alert, ...]) -> tuple[
     nodes = [Node(clock, webhook) for _ in alert_sets[1:]]
     await nodes[0].flush(*alert_sets[0])
     for node in nodes[1:]:
-        node.nflog.merge(nodes[0].nflog.marshal())
+        node.nflog.merge(marshalled(nodes[0].nflog))
     await clock.sleep(300)
     for node, word in zip(nodes, alert_sets[1:], strict=True):
         await node.flush(*word)
         await clock.sleep(0.2)
-    logs = [node.nflog.marshal() for node in nodes]
+    logs = [marshalled(node.nflog) for node in nodes]
     for node in nodes:
         for log in logs:
             node.nflog.merge(log)
-    assert len({node.nflog.marshal() for node in nodes}) == 1, (
+    assert len({marshalled(node.nflog) for node in nodes}) == 1, (
         "what goes from peer to peer is as it was written"
     )
     for one in nodes:
@@ -77,11 +78,11 @@ def test_an_alert_that_was_notified_since_is_not_doubted() -> None:
         await clock.sleep(0.2)
         await there.flush(IS_OVER, OTHER)
         await clock.sleep(300)
-        third.nflog.merge(here.nflog.marshal())
+        third.nflog.merge(marshalled(here.nflog))
         await third.flush(FIRES, OTHER)
         await third.flush(FIRES, OTHER, alert(i="4"))
         for node in (third, there):
-            here.nflog.merge(node.nflog.marshal())
+            here.nflog.merge(marshalled(node.nflog))
         webhook.sent.clear()
         await here.flush(FIRES, OTHER, alert(i="4"))
         assert webhook.sent == []

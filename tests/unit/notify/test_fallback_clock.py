@@ -21,6 +21,7 @@ from tests.support.fallbacks import (
 from tests.support.nodes import Nodes
 from tests.support.services.base import as_text
 from tests.support.small_cluster import Hook
+from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
 
 PAUSE = as_text(429, "", {"Retry-After": "86400"})
@@ -196,7 +197,7 @@ def test_the_entry_of_a_member_that_knows_no_such_clock_stops_it_if_it_shows_a_l
             clock.skew_ns += (written_s - 400) * 10**9
             member.record((b'{}:{g="third"}', "pager", "webhook", 0), firing, (2,), DAY_S * 10**9)
             clock.skew_ns -= (written_s - 400) * 10**9
-            site.gossip(member.marshal())
+            site.gossip(marshalled(member))
             await clock.sleep(200)
             site.post(OTHER)
             await clock.sleep(200)

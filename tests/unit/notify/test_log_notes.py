@@ -15,6 +15,7 @@ from amfast.notify.log.writer import is_later, signature
 from tests.support.cases import case_of, set_notes
 from tests.support.deliveries import KEY, Team, hashes, team_with
 from tests.support.flushes import HOUR_NS
+from tests.support.states import marshalled
 
 DAY_S = 86_400
 NO_NUMBERS = pytest.mark.parametrize("word", ["soon", "9" * 5000], ids=["text", "too long"])
@@ -121,7 +122,7 @@ def test_a_group_takes_over_what_a_stopped_node_owed_unless_that_is_outdated_or_
     set_notes(stopped, KEY, owed=hashes("ab"))
     set_notes(stopped, KEY, pending=hashes("c"))
     stopped.hand_over()
-    team.nflog.merge(stopped.marshal())
+    team.nflog.merge(marshalled(stopped))
     team.pass_s(10)
     if since_the_stop == "a message":
         team.hear_from_peer("d")

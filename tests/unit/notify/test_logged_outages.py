@@ -23,6 +23,7 @@ from amfast.notify.queue.outage import Outage
 from amfast.runtime.slices import exhaust
 from tests.support.alerts import at
 from tests.support.notification_log import HOUR_NS, build
+from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, VirtualLoop
 
 NAME = ("pager", "webhook", 0)
@@ -216,10 +217,10 @@ def test_a_page_is_not_lost_if_a_peer_has_delivered_and_then_logged_the_end_of_i
     node.reload(pager=EDITED)
     node.begin_outage()
     attempt = node.attempt()
-    peer.log.merge(node.log.marshal())
+    peer.log.merge(marshalled(node.log))
     peer.deliver_another_group()
     peer.record([])
-    node.log.merge(peer.log.marshal())
+    node.log.merge(marshalled(peer.log))
     node.abandon(attempt)
     assert node.state() == "well"
 
@@ -255,7 +256,7 @@ def test_a_cut_does_not_reset_the_time_of_a_fallback(node):
 
 def test_a_node_does_not_excuse_the_outage_of_a_peer(node, peer):
     peer.begin_outage(is_unreached=True)
-    node.log.merge(peer.log.marshal())
+    node.log.merge(marshalled(peer.log))
     node.begin_outage(is_unreached=True)
     node.rejoin()
     assert node.state() == "failing"
@@ -267,7 +268,7 @@ def test_an_excused_outage_still_holds_at_a_peer_that_has_failed_too(node, peer,
     if has_failed:
         peer.begin_outage()
     node.rejoin()
-    peer.log.merge(node.log.marshal())
+    peer.log.merge(marshalled(node.log))
     assert peer.state() == state
 
 
@@ -286,7 +287,7 @@ def test_giving_up_an_attempt_of_the_cut_counts_only_if_the_service_answered_it(
 def test_new_settings_stop_the_time_of_a_fallback_and_the_old_ones_are_still_failing(node, peer):
     node.begin_outage()
     node.reload(pager=EDITED)
-    peer.log.merge(node.log.marshal())
+    peer.log.merge(marshalled(node.log))
     assert (node.state(), peer.state(), outage_since_ns(node.log, KEY)) == ("untried", "failing", None)
 
 

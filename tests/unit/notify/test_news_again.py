@@ -13,6 +13,7 @@ from amfast.notify.decision.terms import new_incidents, reminders
 from tests.support.alerts import alert, at
 from tests.support.deliveries import ESCALATION, KEY, Team, hashes, team_with
 from tests.support.flush_alerts import OneGroup
+from tests.support.states import marshalled
 
 RENAMED = '{}/{team="db"}:{}'
 
@@ -262,7 +263,7 @@ def test_only_alertmanager_is_corrected_and_only_if_it_calls_a_group_with_an_ack
         team.hear_from_peer(firing, "b", writer=writer)
         team.deliver(acknowledged="a")
         assert team.pager.messages == ["a b", *corrections]
-        (shared,) = decode_entries(team.nflog.marshal())
+        (shared,) = decode_entries(marshalled(team.nflog))
         assert set(shared.firing) == hashes(firing), "Alertmanager must find nothing to resolve again"
 
 

@@ -12,6 +12,7 @@ from amfast.notify.log.nflog import NotificationLog, without_known
 from amfast.notify.log.receiver_data import LISTED, texts_in, with_texts
 from tests.support.cases import set_notes
 from tests.support.notification_log import HOUR_NS, KEY, build
+from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
 
 
@@ -35,12 +36,12 @@ def test_hidden_firing_alerts_reach_amfast_and_the_files_but_mean_nothing_in_an_
         here, peer, restarted = build(clock), build(clock), build(clock)
         here.sign_as("here")
         here.record(KEY, {7, 3}, {9}, HOUR_NS, with_texts(b"", {"thread": "1"}), hides_firing=True)
-        (shared,) = decode_entries(here.marshal())
+        (shared,) = decode_entries(marshalled(here))
         assert (shared.firing, shared.resolved) == ((), (9,))
-        peer.merge(here.marshal())
-        restarted.load(peer.marshal())
+        peer.merge(marshalled(here))
+        restarted.load(marshalled(peer))
         assert here.peek(KEY) == peer.peek(KEY) == restarted.peek(KEY)
-        assert restarted.marshal() == here.marshal()
+        assert marshalled(restarted) == marshalled(here)
         of_go = revealed(shared._replace(unknown=b""))
         assert (of_go.firing, texts_in(of_go.receiver_data)) == ((), {"thread": "1"})
 
@@ -59,7 +60,7 @@ def test_what_fires_is_remembered_until_it_is_to_be_repeated_however_long_that_i
             await clock.sleep(990 * 3600)
             log.collect_garbage()
         again = build(clock)
-        again.load(log.marshal())
+        again.load(marshalled(log))
         assert [again.query(KEY._replace(idx=index)) is None for index in range(3)] == [False, True, False]
 
     run_virtual(main)
@@ -226,8 +227,8 @@ def test_a_group_of_half_a_million_alerts_is_known_to_peers_and_after_a_restart_
         here.record(KEY, many, set(), HOUR_NS)
         here.record(KEY._replace(idx=1), {1}, set(), HOUR_NS)
         assert sum(map(peer.merge, changes)) == 2
-        assert late_peer.merge(here.marshal()) == 2
-        again.load(here.marshal())
+        assert late_peer.merge(marshalled(here)) == 2
+        again.load(marshalled(here))
         for log in (peer, late_peer, again):
             entry = log.query(KEY)
             assert entry is not None
@@ -278,10 +279,10 @@ def test_what_is_marshalled_is_what_is_loaded() -> None:
         log, again = build(clock), build(clock)
         for index in range(5):
             log.record(KEY._replace(idx=index), {index}, set(), HOUR_NS, receiver_data=b"")
-        again.load(log.marshal())
-        assert again.marshal() == log.marshal()
+        again.load(marshalled(log))
+        assert marshalled(again) == marshalled(log)
         with pytest.raises(ValueError):
-            again.load(log.marshal()[:-1])
+            again.load(marshalled(log)[:-1])
 
     run_virtual(main)
 
@@ -344,8 +345,8 @@ def test_nodes_that_both_replace_the_entry_of_a_fast_clock_agree_on_the_later_no
             log.merge(ahead)
             log.record(KEY, firing, (), HOUR_NS)
             await clock.sleep(20)
-        second.merge(first.marshal())
-        first.merge(second.marshal())
+        second.merge(marshalled(first))
+        first.merge(marshalled(second))
         assert first.peek(KEY).firing == second.peek(KEY).firing == (3,)
 
     run_virtual(main)
@@ -385,8 +386,8 @@ def test_nodes_that_write_an_entry_at_the_very_same_time_agree_on_one() -> None:
         for name, log, firing in (("z", first, {2}), ("a", second, {3})):
             log.sign_as(name)
             log.record(KEY, firing, (), HOUR_NS)
-        assert (first.merge(second.marshal()), second.merge(first.marshal())) == (0, 1)
-        assert first.marshal() == second.marshal()
-        assert first.merge(second.marshal()) == 0
+        assert (first.merge(marshalled(second)), second.merge(marshalled(first))) == (0, 1)
+        assert marshalled(first) == marshalled(second)
+        assert first.merge(marshalled(second)) == 0
 
     run_virtual(main)

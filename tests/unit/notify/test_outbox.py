@@ -16,6 +16,7 @@ from amfast.notify.sending.outbox import Outbox
 from amfast.notify.sending.progress import Hold
 from tests.support.flushes import HOUR_NS, flush_at
 from tests.support.small_cluster import Cluster, Hook
+from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.permits import CRITICAL, DOWN, KEY, WARNING, Sender, due_with, paced
 
@@ -54,7 +55,7 @@ def test_a_restart_remembers_how_much_of_a_rate_is_used() -> None:
         before = Member(clock, "first", paced(1, 60))
         before.send()
         await clock.sleep(20)
-        after = Member(clock, "first", paced(1, 60), stored=before.log.marshal())
+        after = Member(clock, "first", paced(1, 60), stored=marshalled(before.log))
         assert await after.permit_s(after.wait()) == 60
 
     run_virtual(main)
@@ -103,7 +104,7 @@ def test_nothing_is_reported_without_a_rate_or_a_backlog() -> None:
         await member.outbox.report_attempt(member.destination)
         member.send()
         await clock.sleep(1)
-        assert not member.log.marshal()
+        assert not marshalled(member.log)
 
     run_virtual(main)
 
@@ -190,7 +191,7 @@ def test_a_message_counts_for_a_whole_window_if_the_clock_of_its_sender_is_up_to
         first, second = Member(slow_clock, "first", paced(1, 300)), Member(clock, "second", paced(1, 300))
         await clock.sleep(60)
         first.send()
-        second.log.merge(first.log.marshal())
+        second.log.merge(marshalled(first.log))
         assert await second.permit_s(second.wait()) == 60 + counted_s
 
     run_virtual(main)
@@ -204,7 +205,7 @@ def test_a_long_report_is_small_and_has_the_latest_arrivals_exactly_and_none_too
         rate_log.record_use(member.log, clock, member.destination, 1, use, 3600 * 10**6)
         (entry,) = member.log.entries()
         read = rate_log.read_use(entry, clock, is_news=True)
-        assert len(member.log.marshal()) < 1400
+        assert len(marshalled(member.log)) < 1400
         assert read.announced == use.announced
         assert read.arrivals_us[-50:] == pytest.approx(arrivals_us[-50:], abs=1000)
         assert all(read_us >= true_us for read_us, true_us in zip(read.arrivals_us, arrivals_us, strict=True))

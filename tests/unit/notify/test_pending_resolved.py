@@ -15,6 +15,7 @@ from tests.support.alerts import alert
 from tests.support.cases import set_notes
 from tests.support.notification_log import LogKey
 from tests.support.pipelines import FakeIntegration, Node
+from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
 
 CONFIG = """
@@ -58,7 +59,7 @@ def test_a_resolution_is_notified_after_the_silence_even_if_the_log_has_forgotte
             whole.node.nflog.collect_garbage()
             await whole.side.store.collect_garbage()
         assert whole.notified == [(30, ["1"])]
-        assert whole.node.nflog.marshal() == b""
+        assert marshalled(whole.node.nflog) == b""
         whole.node.muted = set()
         await clock.sleep(3600)
         assert [names for _, names in whole.notified] == [["1"], ["1"]]

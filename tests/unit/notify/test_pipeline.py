@@ -15,6 +15,7 @@ from amfast.notify.traced import TracedPipeline
 from amfast.telemetry.tracing.tracer import OtelTracer
 from tests.support.alerts import alert
 from tests.support.pipelines import FakeIntegration, Node
+from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
 
 
@@ -110,7 +111,7 @@ def test_a_delivery_after_retries_is_no_collision(failures: int) -> None:
         await here.flush(alert(i="1"))
         clock.skew_ns = 10**8
         await there.flush(alert(i="1"))
-        here.nflog.merge(there.nflog.marshal())
+        here.nflog.merge(marshalled(there.nflog))
         assert here.nflog.take_collision("{}:{}") is not bool(failures)
 
     run_virtual(main)
@@ -357,7 +358,7 @@ def test_a_notification_queued_for_a_dead_receiver_is_dropped_once_a_peer_has_de
         waiting = asyncio.ensure_future(node.flush(alert(i="1"), later=(alert(i="1"),)))
         await clock.sleep(1)
         await peer.flush(alert(i="1"))
-        node.nflog.merge(peer.nflog.marshal())
+        node.nflog.merge(marshalled(peer.nflog))
         await waiting
         assert (len(other.sent), webhook.attempts) == (1, [])
 

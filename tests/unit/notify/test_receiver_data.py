@@ -12,6 +12,7 @@ from amfast.notify.log.receiver_data import texts_in, with_texts
 from tests.support.alerts import alert
 from tests.support.official_records import OFFICIAL, texts
 from tests.support.pipelines import FakeIntegration, Node
+from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
 
 FROM_GO = bytes.fromhex(
@@ -116,7 +117,7 @@ def test_what_an_alertmanager_kept_is_used_by_the_node_that_notifies_next() -> N
         assert node.nflog.merge(FROM_GO) == 1
         await node.flush(alert(i="1"))
         assert slack.found == [FROM_GO_TEXTS]
-        (entry,) = pb.decode_entries(node.nflog.marshal())
+        (entry,) = pb.decode_entries(marshalled(node.nflog))
         kept = {name: (text, 0, 0.0) for name, text in FROM_GO_TEXTS.items()}
         assert official(entry.receiver_data) == kept | {
             "told": ("1", 0, 0.0),

@@ -13,6 +13,7 @@ from amfast.notify.log.writer import signature
 from tests.support.alerts import at
 from tests.support.deliveries import KEY, team_with
 from tests.support.flushes import HOUR_NS, flush_at
+from tests.support.states import marshalled
 
 NOW_NS = at(0).ns
 CHEAP = settings(max_examples=50)
@@ -129,8 +130,8 @@ def test_a_peer_and_a_restart_get_the_notes_from_the_side_entries(
     with team_with() as team:
         team.nflog.keep(KEY, record, flush_at(NOW_NS))
         peer, restarted = team.new_log("peer"), team.new_log("here")
-        peer.merge(team.nflog.marshal())
-        restarted.load(team.nflog.marshal())
+        peer.merge(marshalled(team.nflog))
+        restarted.load(marshalled(team.nflog))
         assert team.nflog.record_of(KEY) == peer.record_of(KEY) == restarted.record_of(KEY) == record
 
 

@@ -6,6 +6,7 @@ from amfast._ext.codec.pb import EntryFields, decode_entries
 from amfast.notify.log.record import NO_RECORD, Lost, Partial, Record
 from tests.support.deliveries import KEY, team_with
 from tests.support.flushes import HOUR_NS, flush_at
+from tests.support.states import marshalled
 
 NOW_NS = 1_800_000_000_000_000_000
 DEBTS = Record(owed=frozenset({26, 27}), pending=frozenset({28}))
@@ -59,25 +60,25 @@ def stored(name: str, data: bytes = b"", *, hours: int = 2, **fields) -> EntryFi
 )
 def test_a_side_entry_keeps_its_form(nflog, record, entry):
     nflog.keep(KEY, record, flush_at(NOW_NS))
-    assert decode_entries(nflog.marshal()) == [entry]
+    assert decode_entries(marshalled(nflog)) == [entry]
 
 
 def test_an_empty_side_entry_withdraws_a_mail_to_some_recipients(nflog):
     for record in MAIL, NO_RECORD:
         nflog.keep(KEY, record, flush_at(NOW_NS))
-    assert decode_entries(nflog.marshal()) == [stored("team (some recipients)", timestamp_ns=NOW_NS + 1)]
+    assert decode_entries(marshalled(nflog)) == [stored("team (some recipients)", timestamp_ns=NOW_NS + 1)]
 
 
 def test_the_entry_of_a_stop_keeps_its_form(nflog):
     nflog.keep(KEY, DEBTS)
     nflog.hand_over()
     data = b"B\x16\n\x0bunannounced\x12\x07\n\x0526 27B\x0f\n\x07pending\x12\x04\n\x0228"
-    assert decode_entries(nflog.marshal()) == [stored("team (owed)", data, group_key=b"(all groups)")]
+    assert decode_entries(marshalled(nflog)) == [stored("team (owed)", data, group_key=b"(all groups)")]
 
 
 def test_hidden_firing_alerts_keep_their_form(nflog):
     nflog.record(KEY, (26, 27), (), HOUR_NS, hides_firing=True)
-    assert decode_entries(nflog.marshal()) == [stored("team", b"B\x18\n\ramfast.firing\x12\x07\n\x0526 27")]
+    assert decode_entries(marshalled(nflog)) == [stored("team", b"B\x18\n\ramfast.firing\x12\x07\n\x0526 27")]
 
 
 def test_the_rows_keep_their_form(nflog):

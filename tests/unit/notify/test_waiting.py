@@ -20,6 +20,7 @@ from tests.support.services.base import Rate, as_text
 from tests.support.services.on_call import PagerdutyService
 from tests.support.services.teams import WorkflowService
 from tests.support.small_cluster import Cluster, Hook
+from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.destinations import (
     DINGTALK,
@@ -467,7 +468,7 @@ def test_a_report_of_any_number_of_arrivals_is_small_and_makes_none_older(count:
         use = rate_log.RateUse(arrivals_us, clock.us_at(3000), 0, None)
         rate_log.record_use(nflog, clock, Destination("wechat", b"digest"), 7, use, 3600 * 10**6)
         read = rate_log.read_use(next(nflog.entries()), clock, is_news=False)
-        assert len(nflog.marshal()) < 1100
+        assert len(marshalled(nflog)) < 1100
         assert all(later >= true for later, true in zip(read.arrivals_us, arrivals_us, strict=True))
         assert (read.busy_us, read.urgent_us) == (pytest.approx(use.busy_us, abs=1000), 0)
 

@@ -9,6 +9,7 @@ from amfast.model.timestamp import NS, Time, format_ms
 from amfast.mute.silences import Silences
 from amfast.oncall.series import Series
 from amfast.runtime.slices import exhaust
+from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock
 
 DAY_S = 86_400
@@ -44,7 +45,7 @@ def meet(*members: Member) -> None:
     for _ in range(2):
         for member in members:
             for other in members:
-                member.silences.merge(other.silences.marshal())
+                member.silences.merge(marshalled(other.silences))
             exhaust(member.series.check())
 
 

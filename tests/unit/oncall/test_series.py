@@ -13,6 +13,7 @@ from amfast.model.silence import REPEAT, UNTIL, MatcherSpec
 from amfast.model.timestamp import NS, Time, format_ms, parse_rfc3339
 from amfast.runtime.slices import completed, exhaust
 from tests.support.nodes import Nodes
+from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.oncall.series_members import Member, meet, run_apart
 
@@ -95,7 +96,7 @@ def test_nodes_apart_make_the_same_bytes_and_stop_after_the_last_day() -> None:
         one.plan(days=3)
         meet(one, other)
         await run_apart(clock, 30, one, other)
-        assert one.silences.marshal() == other.silences.marshal()
+        assert marshalled(one.silences) == marshalled(other.silences)
         assert (len(one.having("expired")), len(one.having("pending"))) == (2, 1)
         await run_apart(clock, 70, one)
         assert (len(one.having("expired")), one.having("pending"), completed(one.series.planned(3))) == (
@@ -177,7 +178,7 @@ def test_a_series_goes_on_after_all_nodes_were_down_for_less_than_the_retention(
         before, after = Member(clock), Member(clock)
         before.plan()
         await clock.sleep(down_hours * 3600)
-        after.silences.load(before.silences.marshal())
+        after.silences.load(marshalled(before.silences))
         exhaust(after.series.check())
         assert (len(after.having("active")), len(after.having("pending"))) == (active, pending)
 

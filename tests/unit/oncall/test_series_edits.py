@@ -15,6 +15,7 @@ from amfast.notify.reading.other_time import as_of
 from amfast.oncall.series_edits import SeriesEdits
 from amfast.runtime.slices import completed
 from tests.support.nodes import Nodes
+from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.oncall.series_members import DAY_S, Member, meet, run_apart
 
@@ -327,10 +328,10 @@ def test_an_edit_at_a_member_that_guards_nothing_leaves_one_series(edit: Callabl
         series_id = node.having("pending")[0].id
         await run_apart(clock, 27, node)
         meet(node, peer)
-        unguarded.silences.merge(node.silences.marshal())
+        unguarded.silences.merge(marshalled(node.silences))
         edit(unguarded)
         for member in node, peer:
-            member.silences.merge(unguarded.silences.marshal())
+            member.silences.merge(marshalled(unguarded.silences))
         await run_apart(clock, 24 * 8, node, peer)
         assert [series.id for series in completed(node.series.planned(1))] == [series_id]
         assert len(node.having("pending")) == 1

@@ -16,6 +16,7 @@ from amfast.oncall.series import Series
 from amfast.oncall.series_edits import SeriesEdits
 from amfast.oncall.windows import day_of
 from amfast.runtime.slices import completed, exhaust
+from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, VirtualLoop
 from tests.unit.oncall.incidents import member_of
 
@@ -251,11 +252,11 @@ def test_a_window_becomes_a_later_one_with_its_very_times_but_not_with_its_end_a
 
 def test_a_node_that_learns_of_an_earlier_last_day_ends_all_later_windows_at_one_check(node, other_node):
     node.post(node.wish(RUNS_LATER))
-    other_node.silences.merge(node.silences.marshal())
+    other_node.silences.merge(marshalled(node.silences))
     node.post(node.coming()[0], annotations={UNTIL: "2027-01-15"})
     other_node.pass_ns(28 * HOUR_NS)
     assert other_node.starts() == ["16T12", "17T12"]
-    other_node.silences.merge(node.silences.marshal())
+    other_node.silences.merge(marshalled(node.silences))
     other_node.pass_ns(NS)
     assert other_node.starts() == []
 

@@ -156,7 +156,6 @@ def test_a_node_that_notifies_nobody_of_new_alerts_is_noticed(monkeypatch):
 
 def test_a_node_that_forgets_its_silences_is_noticed(monkeypatch):
     leave_all_to_the_rules(monkeypatch)
-    monkeypatch.setattr("amfast.mute.silences.Silences.marshal", lambda _silences: b"")
     monkeypatch.setattr("amfast.notify.view.stages.SilenceStage.__call__", pass_everything)
     assert "is not silenced, and has known better" in found("calm", 101)
 

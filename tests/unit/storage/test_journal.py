@@ -22,6 +22,7 @@ from amfast.web.api.silences import SilencesApi
 from amfast.web.message import WebRequest, parse_target
 from tests.support.alert_restarts import at_once
 from tests.support.silence_restarts import Life, contents_of
+from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
 
 
@@ -35,7 +36,7 @@ def test_what_was_answered_is_there_after_a_crash_without_any_snapshot(tmp_path:
         await first.silences.wait_written()
         assert not (tmp_path / "silences").exists()
         second = Life(tmp_path, clock)
-        assert second.silences.marshal() == first.silences.marshal()
+        assert marshalled(second.silences) == marshalled(first.silences)
         await second.add("c")
         assert Life(tmp_path, clock).ids() == {"a", "b", "c"}
 
@@ -48,7 +49,7 @@ def test_what_peers_sent_is_in_the_journal_too(tmp_path: Path) -> None:
         there = Life(tmp_path / "there", clock)
         await there.add("a")
         here = Life(tmp_path, clock)
-        assert here.silences.merge(there.silences.marshal()) == 1
+        assert here.silences.merge(marshalled(there.silences)) == 1
         assert here.silences.is_write_pending
         await here.silences.wait_written()
         assert Life(tmp_path, clock).ids() == {"a"}

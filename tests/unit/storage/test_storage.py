@@ -30,6 +30,7 @@ from amfast.storage.snapshot import SnapshotFile
 from tests.support.alert_restarts import at_once
 from tests.support.crashes import CrashAt, open_files
 from tests.support.notification_log import LogKey
+from tests.support.states import marshalled
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
 from tests.support.waiting import PATIENCE_S
 
@@ -396,8 +397,8 @@ def test_a_damaged_file_is_set_aside_and_what_can_be_read_is_kept(
         state = NotificationLog(clock=clock, retention_ns=120 * HOUR_NS)
         file = snapshot(tmp_path, state, clock)
         file.load()
-        assert state.marshal() == b"".join(records[:3] + records[4:])
-        assert (tmp_path / "nflog").read_bytes() == state.marshal(), "it is on disk at once"
+        assert marshalled(state) == b"".join(records[:3] + records[4:])
+        assert (tmp_path / "nflog").read_bytes() == marshalled(state), "it is on disk at once"
         aside = tmp_path / "nflog.damaged-2027-01-15T08:00:00Z"
         assert aside.read_bytes() == damaged
         assert samples(file)["amfast_nflog_damaged_files_total"] == [((), 1.0)]
@@ -477,7 +478,7 @@ def test_a_length_that_leads_astray_costs_its_own_record_only() -> None:
             astray = [*records[:4], bytes([length]) + records[4][1:], *records[5:]]
             state = NotificationLog(clock=clock, retention_ns=120 * HOUR_NS)
             found = salvage(b"".join(astray), state.load, state.is_certain)
-            assert state.marshal() == b"".join(records[:4] + records[5:])
+            assert marshalled(state) == b"".join(records[:4] + records[5:])
             assert found.lost_bytes == len(records[4])
 
     run_virtual(main)
@@ -514,7 +515,7 @@ def test_whatever_happens_to_a_file_all_before_it_is_kept(place: int, change: st
             end += len(records[untouched])
             untouched += 1
         assert kept[:untouched] == records[:untouched]
-        state.marshal()
+        marshalled(state)
 
     run_virtual(main)
 
@@ -550,7 +551,7 @@ def test_behind_damage_a_record_of_any_length_is_found() -> None:
                 log.record(LogKey(key, "team", "webhook", 0), {1}, (), HOUR_NS)
             again = NotificationLog(clock=clock, retention_ns=120 * HOUR_NS)
             found = salvage(b"\xff" * 4 + b"".join(records), again.load, again.is_certain)
-            assert (again.marshal(), found.lost_bytes) == (log.marshal(), 4), length
+            assert (marshalled(again), found.lost_bytes) == (marshalled(log), 4), length
 
     run_virtual(main)
 

@@ -11,6 +11,7 @@ from amfast.model.timestamp import NS
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS
 from amfast.web.message import Response, WebRequest, parse_target
 from tests.support.seed import SEED
+from tests.support.states import silencing
 from tests.support.web import RealClock, StandIns, make_site
 
 
@@ -60,7 +61,7 @@ def test_a_silence_for_very_many_hosts_is_taken_in_slices() -> None:
         return asked.result(), turns
 
     def is_silenced(instance: str) -> bool:
-        return bool(stand_ins.silences.silencing({"instance": instance}))
+        return bool(silencing(stand_ins.silences, {"instance": instance}))
 
     response, turns = asyncio.run(post(f"({hosts}):[0-9]+"))
     assert response.status == 200

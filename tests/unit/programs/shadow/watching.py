@@ -19,6 +19,7 @@ from amfast.programs.shadow.watch import Watch
 from amfast.programs.virtual.loop import START_NS
 from tests.support.manual import ROOT
 from tests.support.nodes import Nodes
+from tests.support.states import marshalled
 
 RULE = "{source_matchers: [alertname=Outage], target_matchers: [alertname=Slow]}"
 CONFIG = f"""
@@ -101,7 +102,7 @@ class Shadow:
             raise AmfastError("connection refused")
         app = self.nodes.nodes[0].app
         members = sorted(name for name, _ in app.peer.members())
-        return PulledState(members, list(app.nflog.entries()), app.silences.marshal())
+        return PulledState(members, list(app.nflog.entries()), marshalled(app.silences))
 
     def pass_s(self, seconds: int) -> None:
         for _ in range(seconds // LOOK_S):

@@ -20,6 +20,7 @@ from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert, at
 from tests.support.group_rows import sorted_rows
 from tests.support.random_matchers import any_labels
+from tests.support.states import silencing
 from tests.support.virtual import VirtualClock, run_virtual
 
 ALERTS = 5000
@@ -370,7 +371,7 @@ def test_a_list_shows_what_silences_and_rules_say_whatever_came_before(seed: int
                 )
                 side.silences.set(Silence("", (specs,), now_ns, now_ns + 10**12, 0, "me", "why", {}))
             for one in json.loads(b"".join(side.queries.alerts(AlertFilter()))):
-                assert tuple(one["status"]["silencedBy"]) == side.silences.silencing(one["labels"])
+                assert tuple(one["status"]["silencedBy"]) == silencing(side.silences, one["labels"])
                 assert tuple(one["status"]["inhibitedBy"]) == side.inhibitor.inhibiting(one["labels"])
 
     run_virtual(scenario)

@@ -19,6 +19,7 @@ from amfast.web.ports import AlertFilter
 from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert
 from tests.support.muted_flushes import EQUAL, NOT_EQUAL, NOT_REGEXP, REGEXP, Flushed, silence
+from tests.support.states import silencing
 from tests.support.virtual import VirtualClock, run_virtual
 
 HOSTS = tuple(f"{kind}-{number}.example.org" for kind in ("db", "web") for number in range(12))
@@ -69,7 +70,7 @@ def test_whatever_a_silence_mutes_is_asked_about(seed: int) -> None:
             muted = {
                 place
                 for place, key in every
-                if side.silences.silencing(pipeline.alerts.labels_at(place), key)
+                if silencing(side.silences, pipeline.alerts.labels_at(place), key)
             }
             assert muted <= {place for place, _ in asked}
 

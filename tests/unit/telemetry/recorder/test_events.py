@@ -38,6 +38,7 @@ from amfast.telemetry.recorder.event_format import V2, data_of
 from tests.support.alert_side import make_store, post, route_to
 from tests.support.alerts import alert, at
 from tests.support.flushes import muters
+from tests.support.states import silencing
 from tests.support.virtual import VirtualClock, run_virtual
 
 LOG = logging.getLogger("test")
@@ -345,7 +346,7 @@ def test_questions_of_listings_are_not_recorded() -> None:
         node = Node(clock)
         node.silence("t", "1")
         node.post(alert(t="1", s="high", ends=1000), alert(t="1", s="low", ends=1000))
-        assert node.silences.silencing({"t": "1"}) == ("s",)
+        assert silencing(node.silences, {"t": "1"}) == ("s",)
         assert node.inhibitor.inhibiting({"t": "1", "s": "low"})
         assert node.recorded(SilenceMuted, InhibitionMuted) == []
 
