@@ -190,7 +190,7 @@ class DryNode:
         self._firing: set[int] = set()
         self._stack = ExitStack()
         self._random = random.Random(0)  # noqa: S311 - a replay is repeatable
-        self._machine = VirtualFiles(self._random) if has_disk else None
+        self._machine = VirtualFiles() if has_disk else None
         self._build_process()
         self._coordinator: Coordinator
         self._watchers: Watchers

@@ -10,7 +10,6 @@ from amfast._ext.codec.pb import decode_entries, decode_silences
 from amfast.model.group_name import GroupName
 from amfast.mute.silences import Silences
 from amfast.notify.log.nflog import NotificationLog
-from amfast.programs.virtual.disk import Loss, VirtualDisk
 from amfast.programs.virtual.loop import ProcessClock, VirtualProcess, WallClock
 from amfast.storage.journal import Journal
 from amfast.storage.snapshot import SnapshotFile
@@ -18,6 +17,7 @@ from tests.sim.checkers import Violations
 from tests.sim.clock import MILLION
 from tests.sim.contract.node import ContractNode
 from tests.sim.contract.world import ContractWorld
+from tests.sim.disk import Loss, LossyDisk
 from tests.support.states import marshalled
 
 _READ_EVERY_S = 10
@@ -116,7 +116,7 @@ class DiskChecker:
         loop = self._world.loop
         process = VirtualProcess(loop)
         clock = ProcessClock(loop, process, WallClock())
-        disk = VirtualDisk(node.machine.copy(), process, Random(0))
+        disk = LossyDisk(node.machine.copy(), process, Random(0))
         silences = Silences(clock=clock, retention_ns=MILLION, new_id=str, log=log)
         entries = NotificationLog(clock=clock, retention_ns=MILLION)
         for name, state in (("silences", silences), ("nflog", entries)):

@@ -6,10 +6,10 @@ from collections.abc import Callable, Mapping
 from random import Random
 from typing import Final
 
-from amfast.programs.virtual.disk import Loss
 from tests.sim.contract.config import RECEIVERS
 from tests.sim.contract.receiver import UNCONFIRMED, Mode, ReceivedNotification
 from tests.sim.contract.world import ContractWorld
+from tests.sim.disk import Loss
 from tests.sim.network import LinkQuality
 
 BALANCER: Final = "balancer"

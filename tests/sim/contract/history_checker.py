@@ -12,12 +12,12 @@ from typing import Any, Final
 from amfast.history.history import LOOK_S, WRITE_S
 from amfast.history.query import HistoryQuery, NoHistory, Position
 from amfast.model.timestamp import NS, parse_rfc3339
-from amfast.programs.virtual.disk import Loss
 from tests.sim.checkers import Violations
 from tests.sim.clock import MILLION
 from tests.sim.contract.node import ContractNode
 from tests.sim.contract.receiver import ReceivedNotification
 from tests.sim.contract.world import ContractWorld
+from tests.sim.disk import Loss
 from tests.sim.node import name_of
 
 _UNWRITTEN_S: Final = WRITE_S + 2 * LOOK_S

@@ -15,13 +15,13 @@ from amfast.daemon.app import App
 from amfast.daemon.environment import Environment, Http
 from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import AmfastError
-from amfast.programs.virtual.disk import VirtualDisk, VirtualFiles
 from amfast.programs.virtual.loop import ProcessClock, VirtualLoop, VirtualProcess, WallClock
 from amfast.receivers.mail.client import MailClient
 from tests.sim.clock import MILLION
 from tests.sim.contract.node_network import Port
 from tests.sim.contract.promises import Promises
 from tests.sim.contract.receiver import Client, SimReceiver
+from tests.sim.disk import LossyDisk, LossyFiles
 from tests.sim.node import PORT, name_of
 
 RESOLVE_TIMEOUT_NS = 300 * 10**9
@@ -50,8 +50,8 @@ class ContractNode:
     def __init__(self, index: int, context: ContractContext, port: Port) -> None:
         self.index = index
         self.wall = WallClock()
-        self.machine = VirtualFiles(Random(f"{context.seed}/disk {index}"))
-        self.disk: VirtualDisk
+        self.machine = LossyFiles(Random(f"{context.seed}/disk {index}"))
+        self.disk: LossyDisk
         """The disk, as the present process sees it."""
         self.serving = False
         """This is true while the node accepts alerts."""
@@ -88,7 +88,7 @@ class ContractNode:
         self._port.open(process)
         rng = Random(f"{context.seed}/node {self.index}/life {self.lives}")
         disk_rng = Random(f"{context.seed}/disk {self.index}/life {self.lives}")
-        self.disk = VirtualDisk(self.machine, process, disk_rng)
+        self.disk = LossyDisk(self.machine, process, disk_rng)
         http, mail = self.clients(process)
         environment = Environment(
             network=self._port,

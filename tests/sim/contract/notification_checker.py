@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from amfast.programs.virtual.disk import Loss
 from tests.sim.checkers import Violations
 from tests.sim.clock import MILLION
 from tests.sim.contract.node import ContractNode
 from tests.sim.contract.prometheus import RESOLVED_KEPT_S, Prometheus, Rule
 from tests.sim.contract.receiver import ReceivedNotification
 from tests.sim.contract.world import ContractWorld
+from tests.sim.disk import Loss
 
 
 class MissedNotifications:

@@ -14,11 +14,11 @@ from amfast.model.silence import REPEAT, UNTIL, MatcherSpec, Silence, SilenceRef
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.oncall.acknowledgements import OnlyMuted
 from amfast.oncall.windows import window_id
-from amfast.programs.virtual.disk import Loss
 from amfast.programs.virtual.loop import START_NS
 from amfast.web.ports import AlertFilter
 from tests.sim.contract.node import ContractNode
 from tests.sim.contract.world import ContractWorld
+from tests.sim.disk import Loss
 
 EDITED: Final = "edited"
 DAY_NS: Final = 86_400 * NS

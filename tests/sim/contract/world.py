@@ -7,7 +7,6 @@ from collections.abc import Callable, Iterable, Sequence
 
 from amfast.model.group_name import GroupName
 from amfast.model.silence import MatcherSpec, Silence
-from amfast.programs.virtual.disk import Loss
 from amfast.programs.virtual.loop import VirtualLoop
 from tests.sim.clock import MILLION
 from tests.sim.contract.acknowledged_times import AcknowledgedTimes
@@ -19,6 +18,7 @@ from tests.sim.contract.prometheus import Prometheus, Rule
 from tests.sim.contract.promises import Promises
 from tests.sim.contract.receiver import Mode, ReceivedNotification, SimReceiver
 from tests.sim.digest import Digest
+from tests.sim.disk import Loss
 from tests.sim.network import LinkQuality, SimNetwork
 from tests.sim.node import ip_of
 from tests.sim.seeds import stream

@@ -31,7 +31,7 @@ def flood(nodes: Nodes, ends_in_s: float = 100_000) -> None:
 @pytest.fixture
 def nodes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Nodes]:
     # The virtual disk would keep its files in the memory that is measured.
-    monkeypatch.setattr("amfast.programs.virtual.disk._VirtualFile.change", lambda _file, _data: None)
+    monkeypatch.setattr("tests.sim.disk.LossyFile.change", lambda _file, _data: None)
     with Nodes(CONFIG).with_histories(tmp_path) as flooded:
         flood(flooded)
         flooded.pass_s(70)

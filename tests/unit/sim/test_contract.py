@@ -18,7 +18,6 @@ from amfast.notify.decision import rules
 from amfast.notify.decision.due import MORE_FIRING
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.sending.fallback_clock import FallbackClock
-from amfast.programs.virtual.disk import VirtualDisk
 from amfast.sharing.policy import Policy
 from amfast.storage.alerts import AlertsFile, Restored
 from tests.sim import __main__ as command
@@ -31,6 +30,7 @@ from tests.sim.contract.promises import Promises
 from tests.sim.contract.receiver import ReceivedNotification
 from tests.sim.contract.run import run
 from tests.sim.contract.world import ContractWorld
+from tests.sim.disk import LossyDisk
 from tests.support.predictions import leave_all_to_the_rules
 
 ROOT = Path(__file__).parents[3]
@@ -173,12 +173,12 @@ async def pass_everything(_stage, _flush, alerts):
 
 
 def test_a_journal_that_is_not_synced_is_noticed(monkeypatch):
-    monkeypatch.setattr(VirtualDisk, "fdatasync", lambda _disk, _file: None)
+    monkeypatch.setattr(LossyDisk, "fdatasync", lambda _disk, _file: None)
     assert "has forgotten" in found("disks", 101)
 
 
 def test_a_file_that_gets_its_name_before_it_is_synced_is_noticed(monkeypatch):
-    monkeypatch.setattr(VirtualDisk, "fsync", lambda _disk, _file: None)
+    monkeypatch.setattr(LossyDisk, "fsync", lambda _disk, _file: None)
     assert "damaged" in found("disks", 101)
 
 

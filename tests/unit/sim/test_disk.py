@@ -7,11 +7,12 @@ from random import Random
 
 import pytest
 
-from amfast.programs.virtual.disk import Gone, VirtualDisk, VirtualFiles
+from amfast.programs.virtual.disk import Gone
 from amfast.programs.virtual.loop import VirtualLoop, VirtualProcess
 from amfast.storage.atomic_files import open_if_there, read_all, sync_folder, write_all, write_atomically
 from amfast.storage.frames import frame
 from amfast.storage.journal import HEADER, Journal
+from tests.sim.disk import LossyDisk, LossyFiles
 
 FILE = Path("data/silences")
 
@@ -24,7 +25,7 @@ def loop():
 
 
 def mount(loop, machine):
-    return VirtualDisk(machine, VirtualProcess(loop), Random(1))
+    return LossyDisk(machine, VirtualProcess(loop), Random(1))
 
 
 def cut_off(disk, calls):
@@ -34,7 +35,7 @@ def cut_off(disk, calls):
 
 def left_of_a_write(loop, seed, *, synced):
     """What a machine without power has of two writes behind one that was synced."""
-    machine = VirtualFiles(Random(seed))
+    machine = LossyFiles(Random(seed))
     disk = mount(loop, machine)
     file = disk.open(FILE, os.O_WRONLY | os.O_CREAT)
     sync_folder(FILE.parent, disk)
@@ -63,7 +64,7 @@ def test_what_was_synced_stays(loop):
 def test_a_new_name_may_be_lost_until_its_folder_was_synced(loop):
     seen = set()
     for seed in range(50):
-        machine = VirtualFiles(Random(seed))
+        machine = LossyFiles(Random(seed))
         disk = mount(loop, machine)
         disk.close(disk.open(FILE, os.O_WRONLY | os.O_CREAT))
         machine.lose("unsynced")
@@ -75,7 +76,7 @@ def test_whatever_call_the_power_goes_at_a_file_is_the_old_or_the_new_one(loop):
     seen = set()
     for calls in range(15):
         for seed in range(20):
-            machine = VirtualFiles(Random(seed))
+            machine = LossyFiles(Random(seed))
             disk = mount(loop, machine)
             write_atomically(FILE, [b"old"], disk)
             cut_off(disk, calls)
@@ -87,7 +88,7 @@ def test_whatever_call_the_power_goes_at_a_file_is_the_old_or_the_new_one(loop):
 
 
 def test_a_process_that_ended_changes_nothing_any_more(loop):
-    machine = VirtualFiles(Random(1))
+    machine = LossyFiles(Random(1))
     disk = mount(loop, machine)
     write_atomically(FILE, [b"old"], disk)
     cut_off(disk, 0)
@@ -99,7 +100,7 @@ def test_a_process_that_ended_changes_nothing_any_more(loop):
 
 
 def test_a_disk_that_is_replaced_is_empty_and_one_whose_process_was_killed_is_as_it_was(loop):
-    machine = VirtualFiles(Random(1))
+    machine = LossyFiles(Random(1))
     disk = mount(loop, machine)
     write_all(disk.open(FILE, os.O_WRONLY | os.O_CREAT), b"not synced", disk)
     machine.lose("nothing")
@@ -110,7 +111,7 @@ def test_a_disk_that_is_replaced_is_empty_and_one_whose_process_was_killed_is_as
 
 def test_what_a_new_process_reads_in_a_journal_outlasts_its_machine(loop):
     for seed in range(20):
-        machine = VirtualFiles(Random(seed))
+        machine = LossyFiles(Random(seed))
         before = mount(loop, machine)
         write_all(before.open(FILE, os.O_WRONLY | os.O_CREAT), HEADER + frame(b"a record"), before)
         machine.lose("nothing")  # it was killed before it could sync

@@ -12,12 +12,12 @@ from typing import Any
 
 import pytest
 
-from amfast.programs.virtual.disk import VirtualDisk, VirtualFiles
 from amfast.runtime.slices import completed
 from amfast.storage import disk as storage
 from amfast.storage.disk import MACHINE
 from amfast.storage.journal import WAIT_MAX_S, Journal
 from amfast.storage.snapshot import LOOK_S
+from tests.sim.disk import LossyDisk, LossyFiles
 from tests.support.alert_restarts import at_once
 from tests.support.crashes import FULL, CrashAt, FailingDisk, open_files
 from tests.support.silence_restarts import Life, contents_of
@@ -195,9 +195,9 @@ def test_a_crash_at_any_call_forgets_nothing_that_was_answered(tmp_path: Path) -
 def test_power_that_goes_at_any_call_takes_nothing_that_was_answered() -> None:
     seen = set()
     for number in range(500):
-        machine = VirtualFiles(Random(number))
+        machine = LossyFiles(Random(number))
         power = SimpleNamespace(alive=True)
-        disk = VirtualDisk(machine, power, Random(number))  # type: ignore[arg-type]
+        disk = LossyDisk(machine, power, Random(number))  # type: ignore[arg-type]
         disk.calls_left, disk.cut = number // 5, lambda: setattr(power, "alive", False)  # noqa: B023
         answered: set[str] = set()
 
@@ -211,7 +211,7 @@ def test_power_that_goes_at_any_call_takes_nothing_that_was_answered() -> None:
         machine.lose("unsynced")
 
         async def look(clock: VirtualClock) -> None:
-            again = Life(Path(), clock, VirtualDisk(machine, SimpleNamespace(alive=True), Random(1)))  # type: ignore[arg-type]  # noqa: B023
+            again = Life(Path(), clock, LossyDisk(machine, SimpleNamespace(alive=True), Random(1)))  # type: ignore[arg-type]  # noqa: B023
             assert again.ids() >= answered  # noqa: B023
             assert again.damages() == 0
 
