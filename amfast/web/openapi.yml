@@ -367,17 +367,13 @@ paths:
       - {name: group, in: query, description: The `id` of a group in the summary., schema: {type: string}}
       - name: event
         in: query
-        description: List only entries of these kinds.
+        description: List only entries of these kinds. The default is all but `unannounced`.
         schema: {type: array, items: {$ref: '#/components/schemas/HistoryEvent'}}
       - name: since
         in: query
         description: &when A time in RFC 3339, or a duration before now, such as `24h`.
         schema: {type: string}
       - {name: until, in: query, description: *when, schema: {type: string}}
-      - name: allEvents
-        in: query
-        description: List all kinds but `unannounced`, also for a User-Agent of amfast-tool, which otherwise gets those up to `silence`.
-        schema: {type: boolean}
       - *after
       - name: limit
         in: query

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Awaitable
-from copy import replace
 from typing import Final
 
 from amfast.history.query import (
@@ -21,7 +20,7 @@ from amfast.history.query import (
 )
 from amfast.matching.matcher import MatcherMode
 from amfast.model.duration import parse_duration
-from amfast.model.entry_kinds import KINDS, OF_NODES, OF_RECEIVERS, ON_REQUEST
+from amfast.model.entry_kinds import KINDS
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.runtime.clock import Clock
 from amfast.web.api.filters import (
@@ -64,11 +63,6 @@ class HistoryApi:
             question = read_question(params, self._mode, self._clock.now_ns())
         except BadParameter as error:
             return json_response(400, str(error))
-        is_tool = (request.header(b"user-agent") or "").startswith("amfast-tool/")
-        if is_tool and not question.kinds and not params.last("allEvents"):
-            # The tool of revision c85b1dd fails at kinds that it does not know. Later ones send allEvents.
-            later_kinds = OF_NODES + OF_RECEIVERS + ON_REQUEST
-            question = replace(question, kinds=[kind for kind in KINDS if kind not in later_kinds])
         return self._answer(self._history, question)
 
     def get_counts(self, request: WebRequest) -> Response | Awaitable[Response]:

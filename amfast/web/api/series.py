@@ -48,7 +48,6 @@ class SeriesApi:
         if not any_id:
             return json_in_portions(_portions([series for series in planned if not series.has_ended]))
         series_id = await in_steps(self._decisions.series_edits.search(any_id), self._clock.pause)
-        # Earlier versions ignore the parameter and list all series, so a client needs to see that it was used.
         matching = [
             _planned(series) | {"foundBy": any_id, "hasEnded": series.has_ended}
             for series in planned

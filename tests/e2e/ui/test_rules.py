@@ -280,17 +280,6 @@ def test_the_list_is_shown_while_the_node_has_not_said_who_is_signed_in(node: No
     expect(button(page, "Acknowledge")).to_have_count(0)
 
 
-def test_with_a_node_of_an_earlier_version_the_name_comes_from_its_status(
-    node: Node, visitor: Visitor
-) -> None:
-    visitor.context.set_extra_http_headers({"X-User": "ada", "X-Groups": "desk"})
-    visitor.context.route("**/api/v2/user", lambda route: route.fulfill(status=404, json={"code": 404}))
-    page = visitor.open(f"{node.api.base_url}/#/silences/new")
-    expect(page.get_by_label("Your name")).to_have_value("ada")
-    expect(page.locator("#freshness")).to_have_text("Live")
-    expect(page.locator("#user")).to_be_hidden()
-
-
 def test_the_history_says_who_has_reloaded_and_a_long_name_fits_a_phone(node: Node, visitor: Visitor) -> None:
     name = "augusta.ada.king.countess.of.lovelace@engines.example.org"
     page = sign_in(visitor, node, "desk", "status", name)

@@ -51,19 +51,15 @@ CRITICAL = ["ApiDown", "NodeLost"]
 WARNINGS = ["DiskBusy", "JobFailed", "PodNotReady", "QueueGrowing", "SlowQueries", "TargetDown"]
 
 
-def started(programs: Programs, sink: Sink, kind: str) -> Node:
+@pytest.fixture
+def node(programs: Programs, sink: Sink) -> Node:
     (programs.folder / "amfast.yml").write_text(json.dumps(EXTRA))
     config = CONFIG.replace("WORKS", sink.url()).replace("FAILS", f"http://127.0.0.1:{free_port()}/")
     flags = ["--cluster.listen-address=", f"--config.extra={programs.folder}/amfast.yml"]
-    node = Node(programs, "node", kind, config, flags=flags)
+    node = Node(programs, "node", "amfast", config, flags=flags)
     node.start()
     eventually(node.api.is_ready, "the node is ready")
     return node
-
-
-@pytest.fixture
-def node(programs: Programs, sink: Sink) -> Node:
-    return started(programs, sink, "amfast")
 
 
 @pytest.fixture
@@ -406,28 +402,3 @@ def test_axe_finds_nothing_in_folds_or_in_their_dialog(node: Node, ada: Page, sc
         expect(ada.get_by_role("dialog")).to_be_visible()
         assert faults(ada) == [], theme
         ada.keyboard.press("Escape")
-
-
-def test_the_list_and_its_buttons_work_when_a_node_of_the_last_release_answers(
-    node: Node, ada: Page, tmp_path_factory: pytest.TempPathFactory, sink: Sink
-) -> None:
-    programs = Programs(tmp_path_factory.mktemp("old"))
-    try:
-        old = started(programs, sink, "old")
-        for one in (node, old):
-            one.api.post_alerts(*storm("Many", 8))
-        ada.goto(node.api.base_url)
-        button = ada.get_by_role("button", name="Acknowledge 8 alerts")
-        button.wait_for()
-
-        def pass_to_old(route: Any) -> None:
-            url = route.request.url.replace(node.api.base_url, old.api.base_url)
-            route.fulfill(response=route.fetch(url=url, headers={"Content-Type": "application/json"}))
-
-        ada.route(re.compile("/acknowledgements|summary(?!.*live=true)"), pass_to_old)
-        button.click()
-        expect(ada.locator("#notices")).to_contain_text("Acknowledged 8 alerts of Many")
-        expect_counts(old, acknowledged=8)
-        ada.unroute_all(behavior="ignoreErrors")
-    finally:
-        programs.stop()

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -12,7 +11,6 @@ import pytest
 
 from amfast.model.silence import REPEAT, UNTIL
 from amfast.programs.tool.history import describe
-from amfast.web.message import WebRequest, parse_target
 from tests.support.nodes import Nodes
 from tests.unit.history.configs import CONFIG, DOWN
 
@@ -216,24 +214,13 @@ def test_a_page_after_the_end_of_an_acknowledgement_has_that_reason(nodes: Nodes
     assert reasons == ["first notification", "an acknowledgement has ended"]
 
 
-def test_the_tool_of_c85b1dd_gets_only_the_kinds_that_it_can_print(nodes: Nodes) -> None:
-    async def kinds(query: str, agent: bytes) -> set[str]:
-        request = WebRequest(
-            "GET", parse_target(f"/api/v2/history?{query}".encode()), [(b"user-agent", agent)]
-        )
-        response = await nodes.nodes[0].app._answer(request)
-        return {entry["event"] for entry in json.loads(response.body)["entries"]}
-
+@pytest.mark.parametrize(("query", "kinds"), [("", {"fired", "started"}), ("event=fired", {"fired"})])
+def test_the_history_lists_the_events_of_nodes_unless_kinds_are_named(
+    nodes: Nodes, query: str, kinds: set[str]
+) -> None:
     nodes.post(DOWN)
     nodes.pass_s(2)
-    for query, agent, expected in (
-        ("since=24h&alerts=10&limit=50&after=", b"amfast-tool/0.1.0", {"fired"}),
-        ("event=started", b"amfast-tool/0.1.0", {"started"}),
-        ("allEvents=true", b"amfast-tool/0.2.0", {"fired", "started"}),
-        ("", b"curl/8", {"fired", "started"}),
-        ("event=fired", b"curl/8", {"fired"}),
-    ):
-        assert nodes._within(0, kinds(query, agent), 0.05) - {"joined"} == expected
+    assert {entry["event"] for entry in entries(nodes, query)} - {"joined"} == kinds
 
 
 def test_the_history_of_a_receiver_has_an_alert_that_a_reload_has_moved_to_it(tmp_path: Path) -> None:

@@ -132,22 +132,17 @@ function asAtTheTap({ commonLabels = {} }, selection) {
 }
 
 /**
- * A node refuses heartbeats alone, and one of 0.4.0 also beside other alerts. Leave out those that a row hides, and ask
- * the person about any others.
+ * A node refuses heartbeats alone, unless the person confirms.
  *
  * @param {Group} group
  * @param {AlertSelection} selection
  * @param {string} author
  * @returns {Promise<api.Acknowledged[]>}
  */
-function acknowledgeShown({ id, commonLabels: { alertname } = {} }, selection, author) {
+function acknowledgeShown({ id }, selection, author) {
   return api.acknowledge(id, selection, author, false).catch((error) => {
     if (!(error instanceof api.Failed && error.status === NOT_CONFIRMED)) {
       throw error;
-    }
-    if (alertname) {
-      const matchers = [...(selection.matchers ?? []), ...matchersFor({ alertname })];
-      return acknowledgeShown({ id }, { ...selection, matchers }, author);
     }
     const question = `${error.message.replace(/ \(confirm=.*/, "")}. Acknowledge it all the same?`;
     return confirm(question) ? api.acknowledge(id, selection, author, true) : [];
@@ -216,19 +211,11 @@ async function askName(action) {
 }
 
 /**
- * What the person may not expect of an acknowledgement. An earlier version of the node says less.
+ * What the person may not expect of an acknowledgement.
  *
  * @param {import("./api.js").Acknowledged} answer
  */
-function remarks({
-  stillRinging = [],
-  recovered = 0,
-  leftOut = {},
-  notAllowed = 0,
-  heartbeats = [],
-  notNotified = { alerts: 0, receivers: [] },
-  replaces = [],
-}) {
+function remarks({ stillRinging = [], recovered = 0, leftOut, notAllowed = 0, heartbeats = [], notNotified, replaces }) {
   const muted = Object.values(leftOut).reduce((sum, number) => sum + number, 0);
   return [
     ...stillRinging.map((service) => ` ${service} goes on ringing until you acknowledge there too.`),

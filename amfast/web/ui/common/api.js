@@ -176,7 +176,7 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  * @typedef {object} Page of the summary
  * @property {number} [limit]
  * @property {boolean} [isLive] when the node has reported a change: all browsers then get the same answer
- * @property {boolean} [mayFold] whether a row may be a fold. A node of 0.6.0 or earlier makes none
+ * @property {boolean} [mayFold] whether a row may be a fold
  */
 
 export { Failed, Unreached };
@@ -222,23 +222,9 @@ export function summary(selection, { limit = 50, isLive = false, mayFold = false
   return incidents(query(selection, { limit, ...(mayFold && { fold: "true" }), ...(isLive && { live: "true" }) }));
 }
 
-/**
- * A node of an earlier release gives plain groups, each of which tells only of its own receiver.
- *
- * @param {string} parameters
- */
-async function incidents(parameters) {
-  const answer = await ask(`alerts/groups/summary?incidents=true&${parameters}`);
-  for (const group of answer.groups) {
-    const { id, receiver, alerts, undelivered, escalation } = group;
-    const unanswered = undelivered ? "undelivered" : "unacknowledged";
-    const inactive = alerts.acknowledged ? "acknowledged" : "quiet";
-    group.stage ??= alerts.active ? unanswered : inactive;
-    group.receivers ??= [
-      { name: receiver.name, groups: [id], undelivered, minAge: escalation?.minAge, escalatesAt: escalation?.at },
-    ];
-  }
-  return answer;
+/** @param {string} parameters */
+function incidents(parameters) {
+  return ask(`alerts/groups/summary?incidents=true&${parameters}`);
 }
 
 /**
@@ -345,7 +331,6 @@ export function expire(id) {
  * @typedef {object} Series of maintenance windows
  * @property {string} id
  * @property {string} silenceID of its running or next window
- * @property {string} [foundBy] the id that was asked for
  * @property {boolean} [hasEnded] it was ended after its running window
  * @property {string[]} matchers
  * @property {string} createdBy
@@ -371,8 +356,7 @@ export function series(windows) {
 export async function seriesWith(id) {
   /** @type {Series[]} */
   const listed = await ask(`series?id=${encodeURIComponent(id)}`);
-  // A node of an earlier version lists all series.
-  return listed.find((series) => series.id === id || series.foundBy === id);
+  return listed.at(0);
 }
 
 /**
@@ -392,13 +376,13 @@ export function changeWindow(action, id) {
  * @property {string} silenceID
  * @property {string} endsAt
  * @property {number} alerts
- * @property {Record<string, number>} [leftOut]
+ * @property {Record<string, number>} leftOut
  * @property {string[]} [heartbeats] the names of those that were left out
  * @property {number} [recovered] how many of the alerts do not fire at the moment
  * @property {number} [notAllowed] how many alerts were left out because the rules give them to other people
  * @property {string[]} [stillRinging] the services that have got an alert, and learn of no acknowledgement
- * @property {{ alerts: number, receivers: string[] }} [notNotified]
- * @property {string[]} [replaces] the other people whose acknowledgements it has replaced
+ * @property {{ alerts: number, receivers: string[] }} notNotified
+ * @property {string[]} replaces the other people whose acknowledgements it has replaced
  */
 
 /**
@@ -542,21 +526,14 @@ export function history(extraParameters, selection = {}) {
  */
 
 /**
- * What has become of the alerts of a group. Nothing is known of them if the node is of an earlier version.
+ * What has become of the alerts of a group.
  *
  * @param {AlertSelection} selection
  * @param {{ id: string, also?: string[], only?: string[] }} named the group, and fingerprints of its alerts
  * @returns {Promise<GroupFate>}
  */
-export async function fate(selection, named) {
-  try {
-    return await ask(`alerts/groups/fate?${query(selection, named)}`);
-  } catch (error) {
-    if (error instanceof Failed && error.status === 404) {
-      return { alerts: [], isCut: false, isInGap: false, end: null, unread: "this node is of an earlier version" };
-    }
-    throw error;
-  }
+export function fate(selection, named) {
+  return ask(`alerts/groups/fate?${query(selection, named)}`);
 }
 
 /** @typedef {{ alertname: string, fired: number, alerts: number, notifications: number }} Noise */

@@ -14,7 +14,6 @@ import { fromSilence, matchersFor, writeMatcher } from "./matchers.js";
  * @typedef {{ silence: boolean, acknowledge: boolean, takeBack: boolean, isAll: boolean, own?: api.Counts }} Allowed
  */
 
-const NOT_FOUND = 404;
 const REMINDER = "SilenceEndsSoon";
 /** Each reminder takes a request. A group with this many may have one of the user among the rest. */
 const REMINDERS_ASKED = 20;
@@ -27,13 +26,10 @@ let onChange = () => {};
 /** This ends with the node's first answer. If there is none, the header says why. */
 export const firstAnswer = learn();
 
-/** Ask the node. Without an answer, as from an earlier version behind a balancer, what is known stays. */
+/** Ask the node. Without an answer, what is known stays. */
 export async function learn() {
   const turn = ++askedTurn;
-  const answer = await api
-    .user()
-    .catch((error) => (error.status === NOT_FOUND && !currentUser ? userInStatus() : undefined))
-    .catch(() => undefined);
+  const answer = await api.user().catch(() => undefined);
   if (answer && turn > answeredTurn) {
     const before = rulesAsText();
     currentUser = answer;
@@ -42,10 +38,6 @@ export async function learn() {
       onChange();
     }
   }
-}
-
-async function userInStatus() {
-  return { name: (await api.status()).user, hasRules: false, may: [], only: [] };
 }
 
 /** A text that differs whenever the web UI has to offer something else. */

@@ -33,7 +33,7 @@ const MINUTE_MS = 60_000;
 const SILENT_MS = 1_500;
 /** The web UI is out of date if the node has been silent for this long, or if a refresh has taken as long. */
 const STALE_MS = 9_000;
-/** A stream that has been silent for this long is given up. A node of an earlier release is silent for five seconds. */
+/** A stream that has been silent for this long is given up. */
 const RECONNECT_MS = 7_000;
 /** A tab that is shown again has this long to catch up before it warns. */
 const GRACE_MS = 4_000;
