@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-CHATS: Final[frozenset[str]] = frozenset()
-"""The manual of 0.6.0 had people list their chats here. A kind that is listed still counts as having ``is_chat``."""
 LINE_CHARS: Final = 500
 """A longer headline or line is cut, so that it leaves room for the others."""
 

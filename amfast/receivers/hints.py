@@ -17,10 +17,6 @@ from amfast.model.hints import Hints, Status
 from amfast.model.notification import Integration, Notification, NotifyError
 from amfast.model.suspects import Suspect
 
-_Kind, _Status = Hints, Status
-_KINDS: Final[Mapping[str, Hints]] = {}
-"""The manuals up to 0.6.0 had people enter their kinds here, under the two names above. Such an entry still counts."""
-
 _NAMES_KEY: Final = re.compile(
     r"^(cannot read )?\w+(_file|_key|_secret|url|token|payload)\b|^payload|\b(tls|http)_config\b",
     re.IGNORECASE,
@@ -60,7 +56,7 @@ _BY_REASON: Final = {
 
 def hint(config: IntegrationConfig, error: NotifyError) -> str:
     """Return which keys of the configuration mend the error, or ""."""
-    kind = _KINDS.get(config.kind) or config.hints()
+    kind = config.hints()
     advice = _advice(kind, error)
     timeout = " and timeout" if hasattr(config, "timeout_ns") else ""
     roles = {**kind._asdict(), "timeout": timeout}

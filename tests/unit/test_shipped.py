@@ -26,7 +26,6 @@ CALLED_BY_LIBRARIES = {
 }
 """These are the methods that asyncio, httptools, io, requests and botocore call."""
 KEPT = {
-    "amfast.receivers.prompt_sender",  # The manual of a release has documented it.
     "amfast.programs.load.shape.TWELFTH",  # The benchmarks use it, and it has to change with the labels beside it.
 }
 

@@ -18,7 +18,6 @@ from amfast.config.schema import Block, KeyRow, YamlCursor, key, rows_of
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.url import Url
 from amfast.model.hints import Hints
-from amfast.model.notice import CHATS
 from amfast.model.pace import UNPACED, Pace
 
 HTTP_CONFIG: Final = BlockOf(lambda: HttpConfig, based=True)
@@ -83,7 +82,6 @@ class IntegrationBlock(Block):
         """Enter a class that names a kind for :func:`block_of`."""
         if "kind" in vars(cls):
             _BY_KIND[cls.kind] = cls
-            cls.is_chat |= cls.kind in CHATS
             if cls.is_chat and not cls.default_timeout_s:
                 cls.default_timeout_s = _CHAT_TIMEOUT_S
 
@@ -178,10 +176,6 @@ def declared_kinds() -> Iterable[type[IntegrationBlock]]:
 def block_of(kind: str) -> type[IntegrationBlock]:
     """The class that declares what is true of a kind. An unknown kind has the defaults."""
     return _BY_KIND.get(kind, IntegrationBlock)
-
-
-Integration = IntegrationBlock
-"""The manual of 0.3.0 has this name, so kinds that people have written may import it."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -53,10 +53,10 @@ class Msteamsv2Config(HttpIntegration):
         )
 
     def checked(self, cursor: YamlCursor) -> Msteamsv2Config:
+        config = with_http(self, cursor)
         own_http = self.http_config
         if own_http is None or own_http.proxy_url is not None:
-            return with_http(self, cursor)
-        # Other kinds refuse these keys. Here 0.3.0 took them, and a workflow's URL is often all the login it needs.
-        for name in own_http.references():
-            cursor.warn(f"{name} names something in a secret manager, and there is none")
-        return replace(self, http_config=replace(own_http, proxy_url=global_of(cursor).http_config.proxy_url))
+            return config
+        return replace(
+            config, http_config=replace(own_http, proxy_url=global_of(cursor).http_config.proxy_url)
+        )

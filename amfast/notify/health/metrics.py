@@ -13,12 +13,6 @@ from amfast.model.metric import Family, Histogram
 from amfast.model.notification import FailureReason
 from amfast.notify.health.duplicates import Duplicates
 
-INTEGRATIONS = BUILT
-"""The kinds of ``alertmanager.yml`` have their series from the start, so that rates work before the first notification.
-
-The other kinds have theirs once they are configured.
-"""
-
 LATENCY_BOUNDS_S = (1.0, 5.0, 10.0, 15.0, 20.0)
 
 
@@ -40,7 +34,9 @@ class NotifyCounts:
         self._by_receiver = by_receiver
         self._sent: dict[tuple[str, ...], IntegrationCounts] = {}
         if not by_receiver:
-            self._sent = {(kind,): IntegrationCounts() for kind in INTEGRATIONS}
+            # The kinds of alertmanager.yml have their series from the start, so that rates work before the first
+            # notification. The other kinds have theirs once they are configured.
+            self._sent = {(kind,): IntegrationCounts() for kind in BUILT}
         self._shown: Iterable[tuple[str, ...]] = self._sent
         self.suppressed: defaultdict[str, int] = defaultdict(int)
         """The alerts that stages have dropped, by reason."""

@@ -17,6 +17,7 @@ from typing import Final, Protocol
 from msgspec import Struct
 
 from amfast._ext.codec.pb import EntryFields
+from amfast.config.receivers import BUILT
 from amfast.dispatch.flush import STAGGER, Flush
 from amfast.model.metric import Family
 from amfast.model.notification import NotifyError
@@ -24,7 +25,6 @@ from amfast.model.pace import Destination
 from amfast.notify.decision.due import Due
 from amfast.notify.decision.rules import Fate, settle
 from amfast.notify.health.failure_log import outage_since_ns
-from amfast.notify.health.metrics import INTEGRATIONS
 from amfast.notify.log.formats import key_named_in
 from amfast.notify.log.inheritance import Inheritance
 from amfast.notify.log.log_keys import RATE, IntegrationName, Key
@@ -469,7 +469,7 @@ class Outbox:
 
     def metrics(self) -> Iterator[Family]:
         now_us = self._clock.monotonic_us()
-        waiting: Counter[str] = Counter(dict.fromkeys(INTEGRATIONS, 0))
+        waiting: Counter[str] = Counter(dict.fromkeys(BUILT, 0))
         paused = waiting.copy()
         for state in self._destinations.values():
             if state.queue.in_line:

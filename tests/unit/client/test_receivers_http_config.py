@@ -532,10 +532,5 @@ def test_every_kind_of_receiver_reports_a_reference_to_a_secret_manager(kind: st
     keys = entry(kind, 1, "").partition(", http_config")[0].replace(", alert_source_token: t", "")
     keys += ", http_config: {authorization: {credentials_ref: vault}}"
     text = f"route: {{receiver: r}}\nreceivers: [{{name: r, {kind}_configs: [{{{keys}}}]}}]"
-    config = loads(text, "am.yml")
-    if kind == "msteamsv2":
-        assert not config.unsupported, "0.3.0 started with this configuration"
-        (line,) = config.warnings
-    else:
-        (line,) = config.unsupported
+    (line,) = loads(text, "am.yml").unsupported
     assert "credentials_ref names something in a secret manager" in line

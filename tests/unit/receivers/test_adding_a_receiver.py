@@ -12,11 +12,11 @@ from types import ModuleType
 import pytest
 
 from amfast.config.receivers import common
-from amfast.receivers import prompt_sender, sender
+from amfast.receivers import sender
 
 PAGE = Path(__file__).parents[3] / "docs" / "development" / "adding-a-receiver.md"
 PACKAGE = Path(sender.__file__).parents[1]
-EARLIER_KEYS = """
+KEYS_OF_A_CHAT = """
 from dataclasses import dataclass
 from typing import ClassVar
 
@@ -24,15 +24,20 @@ from amfast.config.addresses import SECRET_URL
 from amfast.config.kinds import TEMPLATE, Secret
 from amfast.config.receivers.common import HttpIntegration
 from amfast.config.schema import key
+from amfast.model.hints import Hints, Status
 
 
 @dataclass(frozen=True, slots=True)
 class PigeonConfig(HttpIntegration):
     kind: ClassVar[str] = "pigeon"
+    is_chat: ClassVar = True
     loft_url: Secret | None = key(SECRET_URL, None, "Address of the loft.")
     message: str = key(TEMPLATE, "{{ .CommonLabels.alertname }}", "Text of the message.")
+
+    def hints(self):
+        return Hints("{loft_url}", "{loft_url}", "to", ((Status(418), "feed the pigeon"),))
 """
-EARLIER_CHAT = """
+CHAT = """
 from amfast.receivers.chat import Chat
 from amfast.receivers.limits import Limit
 from amfast.receivers.payload import check_status
@@ -46,15 +51,6 @@ class Pigeon(Chat):
     async def announce(self, fallback, notice):
         await self.ask(Request(self.config.loft_url.reveal(), notice.fitted(Limit(100)).encode()))
 """
-EARLIER_ENTRIES = {
-    "config/receivers/__init__.py": (r"((?:PRINTED|BUILT): Final = \()", r'\1"pigeon",'),
-    "notify/health/metrics.py": ("INTEGRATIONS = BUILT", 'INTEGRATIONS = (*BUILT, "pigeon")'),
-    "model/notice.py": (r"(CHATS: .* = frozenset\()", r'\1{"pigeon"}'),
-    "receivers/hints.py": (
-        r"(_KINDS: .* = \{)",
-        r'\1"pigeon": _Kind("{loft_url}", "{loft_url}", "to", ((_Status(418), "feed the pigeon"),))',
-    ),
-}
 USE_OF_THE_KIND = """
 import pytest
 
@@ -96,23 +92,18 @@ def test_the_example_of_the_manual_passes_its_own_test(monkeypatch: pytest.Monke
     module.test_a_message_names_its_addressee()
 
 
-def test_the_import_of_messenger_that_the_manual_once_showed_still_works() -> None:
-    assert prompt_sender.Messenger is sender.Messenger
+def test_the_imports_that_are_called_public_work() -> None:
+    section = (PAGE.parents[2] / "CONTRIBUTING.md").read_text().partition("## What is public")[2]
+    exec(re.findall(r"```python\n(.*?)```", section, re.DOTALL)[0], {})
 
 
-def test_the_base_class_keeps_the_name_that_releases_have_documented():
-    assert issubclass(common.HttpIntegration, common.Integration)
-
-
-def test_a_chat_that_follows_the_manual_of_an_earlier_release_works_with_its_entries_in_the_tables(tmp_path):
+def test_a_chat_needs_only_its_two_modules_and_its_name_in_two_lists(tmp_path):
     package = tmp_path / "amfast"
     shutil.copytree(PACKAGE, package, ignore=shutil.ignore_patterns("*.c", "*.cpp", "ui"))
-    (package / "config/receivers/pigeon.py").write_text(EARLIER_KEYS)
-    (package / "receivers/pigeon.py").write_text(EARLIER_CHAT)
-    for name, (table, with_entry) in EARLIER_ENTRIES.items():
-        source, count = re.subn(table, with_entry, (package / name).read_text())
-        assert count, name
-        (package / name).write_text(source)
+    (package / "config/receivers/pigeon.py").write_text(KEYS_OF_A_CHAT)
+    (package / "receivers/pigeon.py").write_text(CHAT)
+    lists = package / "config/receivers/__init__.py"
+    lists.write_text(re.sub(r"((?:PRINTED|BUILT): Final = \()", r'\1"pigeon",', lists.read_text()))
     (tmp_path / "tests").symlink_to(PAGE.parents[2] / "tests")
     run = subprocess.run(
         [sys.executable, "-c", USE_OF_THE_KIND], cwd=tmp_path, capture_output=True, text=True, check=False
