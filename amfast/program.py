@@ -8,18 +8,16 @@ import os
 import shlex
 import sys
 from collections.abc import Sequence
-from copy import replace
 from pathlib import Path
 
 from amfast.cli import flags, grammar
 from amfast.cli.checks import check_options
-from amfast.cli.declare import Command
 from amfast.cli.example import EXAMPLE
-from amfast.cli.flags import DAEMON, Options
+from amfast.cli.flags import Options
+from amfast.cli.texts import TextAsked
 from amfast.config.json_schema import extra_json_schema, json_schema
 from amfast.daemon import process
 from amfast.model.errors import AmfastError
-from amfast.model.version import API_VERSION
 from amfast.telemetry import logs
 
 _INTERRUPTED = 130
@@ -29,29 +27,23 @@ log = logging.getLogger("amfast")
 
 def main(argv: Sequence[str] | None = None) -> int:
     """Run the program with ``argv`` (without its name, default: the process's) and return the exit status."""
-    program = _called(Path(sys.argv[0]).name)
+    called = Path(sys.argv[0]).name
+    name = called if called.endswith("alertmanager") else "amfast"
     try:
-        options = flags.parse(sys.argv[1:] if argv is None else argv, program)
-    except grammar.TextAsked as text_asked:
+        options = flags.parse(sys.argv[1:] if argv is None else argv, name)
+    except TextAsked as text_asked:
         return _print(text_asked.text)
     except grammar.UsageError as error:
-        advice = "" if error.has_suggestion else ", try --help"
-        print(f"{program.name}: error: {error}{advice}", file=sys.stderr)  # noqa: T201 - a command line's answer
+        advice = "" if str(error).endswith("?") else ", try --help"
+        print(f"{name}: error: {str(error).removesuffix('.')}{advice}", file=sys.stderr)  # noqa: T201 - a command line's answer
         return 1
     if options.config_example:
-        return _print(EXAMPLE if program is DAEMON else _for_archive(EXAMPLE, program.name))
+        return _print(EXAMPLE if name == "amfast" else _for_archive(EXAMPLE, name))
     if options.config_schema or options.config_extra_schema:
         schema = json_schema() if options.config_schema else extra_json_schema()
         return _print(json.dumps(schema, indent=2) + "\n")
     logs.setup(options.log_level, options.log_format, sys.stderr)
-    return _run(options, program.name)
-
-
-def _called(name: str) -> Command:
-    """The daemon's command line. Under a name that ends in ``alertmanager``, ``--version`` shows Alertmanager's."""
-    if name.endswith("alertmanager"):
-        return replace(DAEMON, name=name, version=API_VERSION)
-    return DAEMON
+    return _run(options, name)
 
 
 def _for_archive(text: str, name: str) -> str:

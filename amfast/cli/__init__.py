@@ -1,5 +1,5 @@
-"""Declares and parses command lines, with the grammar and the errors of Alertmanager's.
+"""Command lines, parsed by Click.
 
-Begin with ``declare.py``: a flag is a field of a dataclass. ``flags.py`` declares those of the daemon, ``grammar.py``
-parses arguments against such declarations, and ``texts.py`` makes help and completion of them.
+Begin with ``declare.py``: a flag is a field of a frozen dataclass. ``flags.py`` declares those of the daemon,
+``grammar.py`` teaches Click where Alertmanager's command lines differ, and ``texts.py`` has ``--version`` and its like.
 """

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from amfast.cli.flags import FEATURES, FLAGS, Options
+from amfast.cli.features import FEATURES
+from amfast.cli.flags import FLAGS, Options
 from amfast.model.errors import AmfastError
 
 _LABEL_BYTES_MAX = 255
@@ -32,7 +33,7 @@ def check_options(options: Options) -> None:
     _check_features(options)
     for name in ("config_file", "storage_path"):
         if not getattr(options, name):
-            raise AmfastError(f"--{FLAGS[name].name} must not be empty")
+            raise AmfastError(f"{FLAGS[name].opts[0]} must not be empty")
     _check_positive(options, _POSITIVE, "")
     if options.cluster_listen_address:
         _check_positive(options, _POSITIVE_IN_A_CLUSTER, " when clustering is on")
@@ -62,4 +63,4 @@ def _check_positive(options: Options, names: tuple[str, ...], when: str) -> None
     for name in names:
         value_s = getattr(options, name)
         if value_s <= 0:
-            raise AmfastError(f"--{FLAGS[name].name} must be greater than 0{when}, not {value_s:g}s")
+            raise AmfastError(f"{FLAGS[name].opts[0]} must be greater than 0{when}, not {value_s:g}s")

@@ -1,133 +1,75 @@
-"""Declares command lines: each flag is a field of a dataclass, and each command has such a dataclass."""
+"""Declares Click's options and arguments as the fields of a dataclass, so that their values are typed and frozen."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field, fields
-from functools import partial
-from typing import Any, Literal
+from collections.abc import Callable
+from dataclasses import field, fields
+from typing import Any, Final
 
-from amfast import __version__
+import click
+
 from amfast.cli import values
-
-Effect = Literal["full", "none"]
-"""``none``: the flag is accepted, and the log warns that it has no effect."""
+from amfast.model.errors import AmfastError
 
 
-@dataclass(frozen=True, slots=True)
-class Flag:
-    """What the command line needs to know of a flag, besides the field that holds its value."""
+class _Parsed[Value](click.ParamType[Value]):
+    def __init__(self, name: str, parse: Callable[[str], Value]) -> None:
+        self.name = name
+        self._parse = parse
 
-    name: str
-    kind: str
-    """``string``, ``strings`` (repeatable), ``switch`` (no value), ``words`` or a key of :data:`PARSERS`."""
-    default: str | None
-    """The default as it would be typed; None if there is none, as for a switch that is off.
+    def convert(self, value: str, param: click.Parameter | None, ctx: click.Context | None) -> Value:
+        try:
+            return self._parse(value)
+        except AmfastError as error:
+            self.fail(str(error), param, ctx)
 
-    A switch with the default ``auto`` is None unless it is given.
+
+DURATION: Final = _Parsed("duration", lambda text: values.parse_duration_ns(text) / 1e9)
+INTEGER: Final = _Parsed("integer", values.parse_int)
+FLOAT: Final = _Parsed("float", values.parse_float)
+SIZE: Final = _Parsed("size", values.parse_size)
+MEMORY: Final = _Parsed("size", values.parse_memory_limit)
+FILE: Final = click.Path(exists=True, dir_okay=False)
+
+
+def option(*names: str, since: str = "", has_effect: bool = True, **settings: Any) -> Any:  # noqa: ANN401 - the field's type
+    """The field for a ``click.Option``, whose default is written as it is typed. Without one, the field is empty.
+
+    ``since`` is the first Alertmanager that has the flag, if that is later than 0.25.
     """
-    help: str
-    effect: Effect = "full"
-    """What the program does with it."""
-    required: bool = False
-    short: str = ""
-    """One letter for use with a single dash."""
-    hidden: bool = False
-    """Whether help and completion leave it out."""
-    most: int = 0
-    """The most words that may be given; 0 for no limit."""
-
-
-CHOICES: Mapping[str, Sequence[str]] = {"markup": ("html", "text"), "output": ("simple", "extended", "json")}
-"""The possible values of each kind."""
-PARSERS: dict[str, Callable[[str], Any]] = {
-    "string": str,
-    "strings": str,
-    "duration": lambda text: values.parse_duration_ns(text) / 1e9,
-    "int": values.parse_int,
-    "size": values.parse_size,
-    "memory": values.parse_memory_limit,
-    "float": values.parse_float,
-    "level": values.parse_log_level,
-    "format": values.parse_log_format,
-    "file": values.parse_file,
-    **{kind: partial(values.parse_choice, choices) for kind, choices in CHOICES.items()},
-}
-"""The parser of each kind. It raises AmfastError. Switches have none."""
-
-
-def flag(  # noqa: PLR0913 - each argument is a column of the table of flags
-    name: str,
-    kind: str,
-    default: str | None,
-    help_text: str,
-    *,
-    effect: Effect = "full",
-    required: bool = False,
-    short: str = "",
-    hidden: bool = False,
-    since: str = "",
-) -> Any:  # noqa: ANN401 - it stands for the field's own type
-    """Declare the field of one flag. ``since`` is the first Alertmanager that has it, if that is later than 0.25."""
     if since:
-        help_text += f" Alertmanager does not have this flag before {since}."
-    value: object
-    if kind == "switch":
-        value = None if default == "auto" else default == "true"
-    elif kind == "strings":
-        value = () if default is None else (default,)
-    elif default is None and (kind == "file" or kind in CHOICES):
-        value = ""
-    else:
-        value = PARSERS[kind](default or "")
-    declared = Flag(name, kind, default, help_text, effect, required, short, hidden)
-    return field(default=value, metadata={"flag": declared})
+        settings["help"] += f" Alertmanager does not have this flag before {since}."
+    if not has_effect:
+        settings["help"] += " Without effect."
+    default = settings.get("default", () if settings.get("multiple") else "")
+    settings["show_default"] = bool(default)
+    if default and "type" in settings:
+        default = settings["type"](default)
+    metadata = {"parameter": lambda name: click.Option([*names, name], **settings), "has_effect": has_effect}
+    return field(default=default, metadata=metadata)
 
 
-def words(name: str, help_text: str, *, most: int = 0) -> Any:  # noqa: ANN401 - it stands for the field's own type
-    """Declare the field for words without a flag. Without ``most`` there may be any number."""
-    return field(default=(), metadata={"flag": Flag(name, "words", None, help_text, most=most)})
+def switch(name: str, *short: str, default: bool | None = False, **settings: Any) -> Any:  # noqa: ANN401 - the field's type
+    """The field for an option without a value, which ``--no-`` before its name turns off."""
+    return option(f"{name}/--no-{name.removeprefix('--')}", *short, default=default, **settings)
 
 
-def flags_of(options: type) -> dict[str, Flag]:
-    """The flags of a dataclass by the names of their fields, in the order of the help."""
-    return {name: flag for name, flag in _declared(options).items() if flag.kind != "words"}
+def argument(metavar: str, *, nargs: int = -1, **settings: Any) -> Any:  # noqa: ANN401 - the field's type
+    """The field for a ``click.Argument``: any number of words, or with ``nargs=1`` one or None."""
+    settings |= {"metavar": metavar, "nargs": nargs, "required": False}
+    metadata = {"parameter": lambda name: click.Argument([name], **settings)}
+    return field(default=None if nargs == 1 else (), metadata=metadata)
 
 
-def words_of(options: type) -> dict[str, Flag]:
-    """The field for words without a flag, by its name. There is one at most."""
-    return {name: flag for name, flag in _declared(options).items() if flag.kind == "words"}
+def parameters_of(options: type) -> list[click.Parameter]:
+    """The options and arguments of a dataclass, named after its fields."""
+    return [one.metadata["parameter"](one.name) for one in fields(options) if one.metadata]
 
 
-def _declared(options: type) -> dict[str, Flag]:
+def given_to(options: type, ctx: click.Context) -> dict[str, Any]:
+    """The values that somebody has given for the fields of a dataclass."""
     return {
-        attribute.name: attribute.metadata["flag"]
-        for attribute in fields(options)
-        if "flag" in attribute.metadata
+        one.name: ctx.params[one.name]
+        for one in fields(options)
+        if ctx.get_parameter_source(one.name) not in (None, click.ParameterSource.DEFAULT)
     }
-
-
-@dataclass(frozen=True, slots=True)
-class Command:
-    """A program, or one of its commands. One that has commands itself cannot run."""
-
-    name: str
-    about: str = ""
-    """Paragraphs with empty lines between them. Indented lines are shown as they are.
-
-    The list of commands shows the words before the first full stop, colon or semicolon, and has room for 63 characters.
-    """
-    flags: Mapping[str, Flag] = field(default_factory=dict)
-    """The flags, by the names of the fields that take their values."""
-    words: Mapping[str, Flag] = field(default_factory=dict)
-    """The positional arguments, by the names of the fields that take their values."""
-    commands: Mapping[str, Command] = field(default_factory=dict)
-    """The commands below this one, by name."""
-    default: str = ""
-    """The command that runs if none is named."""
-    aliases: Mapping[str, str] = field(default_factory=dict)
-    """Other words for the commands below this one, which help and completion leave out."""
-    run: Callable[..., int | None] | None = None
-    """The function that runs the command. It gives an exit status."""
-    version: str = __version__
-    """The text of ``--version``."""

@@ -1,36 +1,28 @@
-"""Parses a command line. Gives a command with the values of its flags, or the text that was asked for.
+"""Teaches Click the command lines of Alertmanager and amtool (docs/development/alertmanager/process.md, Command line).
 
-The grammar and the errors are Alertmanager's (docs/development/alertmanager/process.md, Command line). As there,
-arguments are first split into commands, flags and values; then the values are read; then it is decided whether text,
-error or values count.
+There, ``@file`` stands for arguments, a flag may stand before or after a command, a group may have a default command,
+and a flag that is repeated or lacks its value is an error.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+import re
+from collections.abc import Sequence
+from itertools import pairwise
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any, Final, override
+
+import click
 
 from amfast.cli import texts
-from amfast.cli.declare import CHOICES, PARSERS, Command, Flag
 from amfast.cli.near import near_names
-from amfast.cli.values import parse_switch, quote
 from amfast.model.errors import AmfastError
 
-_ARGUMENTS_MAX = 100_000
+_ARGUMENTS_MAX: Final = 100_000
 """The most arguments that are read from files. This ends files that name themselves."""
-
-_FILE_BYTES_MAX = 1 << 20
-
-_TEXTS = (
-    "help-long",
-    "help-man",
-    "version",
-    "completion-script-bash",
-    "completion-script-zsh",
-    "completion-script-fish",
-)
-_SYNONYMS = {
+_FILE_BYTES_MAX: Final = 1 << 20
+_TEXT_FLAG: Final = re.compile(rf"--(?:no-)?({'|'.join(texts.WRITERS)})(?:=.*)?")
+_SYNONYMS: Final = {
     "query": ("list", "ls", "show", "get"),
     "add": ("create", "new"),
     "expire": ("delete", "remove", "rm"),
@@ -39,346 +31,166 @@ _SYNONYMS = {
     "check-config": ("validate",),
 }
 """What other programs call these commands."""
-_HIDDEN = {name: Flag(name, "switch", None, "") for name in ("help", "completion-bash", *_TEXTS)}
-_HIDDEN["-h"] = _HIDDEN["help"]
 
 
 class UsageError(AmfastError):
     """Arguments that cannot be understood."""
 
-    def __init__(self, text: str, suggestion: str = "") -> None:
-        super().__init__(text + suggestion)
-        self.has_suggestion = bool(suggestion)
 
-
-class MissingValueError(UsageError):
-    """The last flag needs a value."""
-
-    def __init__(self, flag: Flag, shown: str) -> None:
-        super().__init__(f"expected argument for flag {shown}")
-        self.flag = flag
-
-
-class TextAsked(Exception):  # noqa: N818 - it is an answer, not an error
-    """The arguments ask for a text, such as the help, instead of a run."""
-
-    def __init__(self, text: str) -> None:
-        super().__init__(text)
-        self.text = text
-
-
-def read(
-    program: Command,
-    argv: Sequence[str],
-    width: int = 0,
-    defaults: Callable[[], Mapping[str, str]] = dict[str, str],
-    warn: Callable[[str], object] = lambda _text: None,
-) -> tuple[Command, dict[str, Any]]:
-    """Return the command that the arguments choose, and the values of its flags by field.
-
-    ``width`` is that of the help in columns; 0 means that of the terminal. ``defaults`` returns values from files, by
-    the names of the flags. They count only for flags of the program and of the command itself. Flags that are not given
-    anywhere are left out. ``warn`` gets a line if an argument looks like a misspelt command.
-
-    Raises UsageError, and TextAsked for ``--help``, ``--version`` and the like.
-    """
-    line = _CommandLine(program)
-    error = line.read(argv)
-    path = line.path
-    values, value_error = _read_values(path, line.arguments)
-    names = {name for name, _ in line.arguments}
-    for name, _ in line.arguments:
-        if name in _TEXTS:
-            raise TextAsked(_text(program, name, width))
-    if "completion-bash" in names:
-        raise TextAsked(_completions(program, _words_to_complete(argv)))
-    if line.doubt:
-        warn(f"Warning: {line.doubt}\n")
-    if error is not None:
-        raise error
-    if value_error is not None and "help" not in names:
-        raise value_error
-    if "help" in names or (program.commands and len(path) == 1):
-        raise TextAsked(texts.help_text(path[: line.typed_count], width or texts.terminal_width()))
-    if path[-1].commands:
-        raise UsageError(f"must select a subcommand of '{path[-1].name}'")
-    values = {**_read_defaults(path, defaults()), **values}
-    missing = [
-        f"'--{flag.name}'"
-        for field, flag in _flags_along(path).items()
-        if flag.required and field not in values
-    ]
-    if missing:
-        raise UsageError(f"required flag(s) {', '.join(missing)} not provided")
-    return path[-1], values
-
-
-def _words_to_complete(argv: Sequence[str]) -> Sequence[str]:
-    if "--completion-bash" not in argv:
-        return ()
-    return argv[argv.index("--completion-bash") + 1 :]
-
-
-def _completions(program: Command, typed: Sequence[str]) -> str:
-    """The words that can stand in place of the last one, one in a line."""
-    *before, word = [argument for argument in typed if argument != "="] or [""]
-    if typed and typed[-1] == "=":  # bash passes ``=`` as a word of its own
-        before, word = [*before, word], ""
-    line = _CommandLine(program)
-    error = line.read(before)
-    if isinstance(error, MissingValueError):
-        completions = CHOICES.get(error.flag.kind, ())
-    elif word.startswith("-"):
-        completions = texts.flags_for(line.path, word)
-    else:
-        completions = list(line.path[line.typed_count - 1].commands)
-    return "".join(f"{completion}\n" for completion in completions)
-
-
-def _text(program: Command, name: str, width: int) -> str:
-    if name == "version":
-        return texts.version_text(program)
-    if name == "help-long":
-        return texts.help_text([program], width or texts.terminal_width(), everything=True)
-    if name == "help-man":
-        return texts.man_text(program)
-    return texts.completion_script(program, name.rpartition("-")[2])
-
-
-def _flags_along(path: Sequence[Command]) -> dict[str, Flag]:
-    """The flags of a command and those above it, by field."""
-    return {field: flag for command in path for field, flag in command.flags.items()}
-
-
-class _ArgumentToken(NamedTuple):
-    """``kind`` is ``long``, ``short`` or ``value``; ``text`` comes without dashes."""
-
-    kind: str
-    text: str
-
-    @property
-    def shown(self) -> str:
-        """The flag as errors quote it."""
-        return f"'--{self.text}'" if self.kind == "long" else f"'-{self.text}'"
-
-
-class _CommandLine:
-    """The part of a command line that was read so far."""
-
-    def __init__(self, program: Command) -> None:
-        self.path = [program]
-        """The commands, from the program down to the chosen one."""
-        self.typed_count = 1
-        """How many of the commands were typed. The others are defaults."""
-        self.arguments: list[tuple[str, str]] = []
-        """The flags and words that were given, with their names."""
-        self.doubt = ""
-        """A sentence about a word that was taken for an argument, but may be meant as a command."""
-        self._flags = dict(_HIDDEN)
-        """The flags by name, and by letter."""
-        self._enter(program)
-
-    def read(self, argv: Sequence[str]) -> UsageError | None:
-        """Read on to the end, or to an error, which is returned."""
-        tokens = self._tokens(argv)
-        try:
-            for token in tokens:
-                if token.kind == "value":
-                    self._choose(token.text)
-                    continue
-                self.arguments.append(self._flag_and_value(token, tokens))
-                if self.arguments[-1][0] == "completion-bash":
-                    return None  # the user is still typing what follows
-        except UsageError as error:
-            return error
-        while self._enter_default():
-            pass
-        return None
-
-    def _enter(self, command: Command) -> None:
-        for flag in command.flags.values():
-            self._flags[flag.name] = flag
-            if flag.short:
-                self._flags["-" + flag.short] = flag
-
-    def _enter_default(self) -> bool:
-        """Choose the default command if none is named. Gives whether there is one."""
-        command = self.path[-1].commands.get(self.path[-1].default)
-        if command is None:
-            return False
-        self.path.append(command)
-        self._enter(command)
-        return True
-
-    def _choose(self, name: str) -> None:
-        """Choose the command of this name. After ``help``, the next one is shown and not run."""
-        parent = self.path[-1]
-        command = parent.commands.get(parent.aliases.get(name, name))
-        if command is not None:
-            self.path.append(command)
-            self.typed_count = len(self.path)
-            self._enter(command)
-        elif (
-            name == "help"
-            and parent.commands
-            and len(self.path) == 1
-            and ("help", "true") not in self.arguments
-        ):
-            self.arguments.append(("help", "true"))
-        elif ("help", "true") not in self.arguments and self._enter_default():
-            if name.islower() and name.isalpha() and (meant := _command_like(name, parent)):
-                self.doubt = f"{quote(name)} is no command of {quote(parent.name)}{meant}"
-            self._choose(name)
-        elif parent.commands:
-            raise UsageError(f"expected command but got {quote(name)}", _command_like(name, parent))
-        else:
-            self._take_word(name)
-
-    def _take_word(self, text: str) -> None:
-        for flag in self.path[-1].words.values():
-            if not flag.most or [name for name, _ in self.arguments].count(flag.name) < flag.most:
-                self.arguments.append((flag.name, text))
-                return
-        raise UsageError(f"unexpected {text}")
-
-    def _flag_and_value(self, token: _ArgumentToken, tokens: Iterator[_ArgumentToken]) -> tuple[str, str]:
-        name = token.text
-        value = "true"
-        if token.kind == "short":
-            flag = self._flags.get("-" + name)
-        else:
-            flag = self._flags.get(name)
-            if flag is None and name.startswith("no-"):
-                negated = self._flags.get(name[3:])
-                if negated is not None and negated.kind == "switch":
-                    flag = negated
-                    value = "false"
-        if flag is None:
-            if self._enter_default():
-                return self._flag_and_value(token, tokens)
-            raise UsageError(f"unknown {token.kind} flag {token.shown}", _flag_like(token, self.path))
-        if flag.kind != "switch":
-            value = _value(flag, token, tokens)
-        return flag.name, value
-
-    def _tokens(self, argv: Sequence[str]) -> Iterator[_ArgumentToken]:
-        """Split the arguments.
-
-        ``@file`` stands for the lines of a file. After ``--``, nothing has a special meaning.
-        """
-        waiting = list(reversed(argv))
-        from_files = 0
-        while waiting:
-            argument = waiting.pop()
-            if argument == "--":
-                yield from (_ArgumentToken("value", rest) for rest in reversed(waiting))
-                return
-            if argument.startswith("@"):
-                lines = _file_arguments(argument[1:])
-                from_files += 1 + len(lines)
-                if from_files > _ARGUMENTS_MAX:
-                    raise UsageError(f"more than {_ARGUMENTS_MAX} arguments from files such as {argument}")
-                waiting += reversed(lines)
-            elif argument.startswith("--"):
-                name, has_value, value = argument[2:].partition("=")
-                yield _ArgumentToken("long", name)
-                if has_value:
-                    yield _ArgumentToken("value", value)
-            elif argument.startswith("-"):
-                yield _ArgumentToken("short", argument[1:2])
-                if argument[2:]:
-                    # By the time this generator resumes, the caller has chosen the command that the flag belongs to.
-                    flag = self._flags.get(argument[:2])
-                    if flag is not None and flag.kind != "switch":
-                        yield _ArgumentToken("value", argument[2:])
-                    else:
-                        waiting.append("-" + argument[2:])
-            else:
-                yield _ArgumentToken("value", argument)
-
-
-def _command_like(name: str, parent: Command) -> str:
-    """The end of a sentence that suggests a command; empty if none is near."""
-    words = {command: command for command in parent.commands}
-    words |= {word: meant for meant in parent.commands for word in _SYNONYMS.get(meant, ())}
-    return "".join(f", did you mean {quote(words[near])}?" for near in near_names(name, words))
-
-
-def _flag_like(token: _ArgumentToken, path: Sequence[Command]) -> str:
-    """The end of a sentence that suggests a flag; empty if none is near."""
-    names = ["help", "version", *(flag.name for flag in _flags_along(path).values() if not flag.hidden)]
-    return "".join(f", did you mean '--{near}'?" for near in near_names(token.text, names))
-
-
-def _value(flag: Flag, token: _ArgumentToken, tokens: Iterator[_ArgumentToken]) -> str:
-    """The value after a flag."""
-    missing = MissingValueError(flag, token.shown)
+def invoke(program: click.Command, name: str, argv: Sequence[str], obj: object = None) -> Any:  # noqa: ANN401 - any result
+    """Run the command that the arguments choose. Raises UsageError, and TextAsked for the like of ``--help``."""
+    if "--completion-bash" in argv:
+        raise texts.TextAsked(texts.completions(program, name, argv[argv.index("--completion-bash") + 1 :]))
     try:
-        value = next(tokens, None)
-    except UsageError:
-        raise missing from None
-    if value is None or value.kind != "value":
-        raise missing
-    return value.text
+        with program.make_context(name, _expanded(argv), obj=obj, max_content_width=120) as ctx:
+            return program.invoke(ctx)
+    except click.UsageError as error:
+        # After a stray blank, a URL with its password is an argument of its own, which Click quotes.
+        raise UsageError(re.sub(r"(?<![^\s'(])[^\s'(]\S*@", "<secret>@", _message(error))) from None
 
 
-def _file_arguments(path: str) -> list[str]:
-    """The lines of an arguments file, without blank ones and comments, which start with ``#``."""
-    if not path:
-        raise UsageError("expected @ file to expand arguments from")
+def _message(error: click.UsageError) -> str:
+    if isinstance(error, click.NoSuchOption) and error.ctx:
+        options = [one for one in error.ctx.command.get_params(error.ctx) if one.get_help_record(error.ctx)]
+        names = [name[2:] for one in options for name in one.opts if name.startswith("--")]
+        near = near_names(error.option_name.lstrip("-"), names)
+        return error.message + "".join(f" Did you mean '--{name}'?" for name in near)
+    if (
+        isinstance(error, click.BadParameter)
+        and error.ctx
+        and error.param
+        and error.ctx.get_parameter_source(error.param.name) is click.ParameterSource.DEFAULT_MAP
+    ):
+        error.param_hint = f"{error.param.opts[0][2:]} of the configuration file"
+    return error.format_message()
+
+
+def _expanded(argv: Sequence[str]) -> list[str]:
+    """The arguments with the lines of each ``@file``. What follows a flag such as ``--version`` is not looked at."""
+    waiting = list(reversed(argv))
+    words: list[str] = []
+    from_files = 0
+    while waiting and waiting[-1] != "--":
+        word = waiting.pop()
+        if text_flag := _TEXT_FLAG.fullmatch(word):
+            return [*(one for one in words if one not in ("-h", "--help")), f"--{text_flag[1]}"]
+        if word.startswith("@"):
+            lines = _lines_of(word[1:])
+            waiting += reversed(lines)
+            if (from_files := from_files + 1 + len(lines)) > _ARGUMENTS_MAX:
+                raise UsageError(f"more than {_ARGUMENTS_MAX} arguments from files such as {word}")
+        else:
+            words.append("--help" if word == "--no-help" else word)
+    return [*words, *reversed(waiting)]
+
+
+def _lines_of(path: str) -> list[str]:
+    """The lines of a file, without blank ones and comments."""
+    failure = f"failed to read arguments from {path!r}"
     try:
         with Path(path).open("rb") as file:
             data = file.read(_FILE_BYTES_MAX + 1)
-    except IsADirectoryError:
-        raise UsageError(
-            f"failed to read arguments from {quote(path)}: read {path}: is a directory"
-        ) from None
     except (OSError, ValueError) as error:
-        reason = (getattr(error, "strerror", None) or str(error)).lower()
-        raise UsageError(f"failed to open arguments file {quote(path)}: open {path}: {reason}") from None
+        raise UsageError(f"{failure}: {getattr(error, 'strerror', error)}") from None
     if len(data) > _FILE_BYTES_MAX:
-        raise UsageError(f"failed to read arguments from {quote(path)}: more than {_FILE_BYTES_MAX} bytes")
-    lines = data.decode("utf-8", "surrogateescape").split("\n")
+        raise UsageError(f"{failure}: more than {_FILE_BYTES_MAX} bytes")
+    if b"\0" in data:
+        raise UsageError(f"{failure}: save it as UTF-8")
+    lines = data.decode("utf-8-sig", "surrogateescape").split("\n")
     return [line.removesuffix("\r") for line in lines if line.strip() and not line.startswith("#")]
 
 
-def _read_values(
-    path: Sequence[Command], arguments: Sequence[tuple[str, str]]
-) -> tuple[dict[str, Any], UsageError | None]:
-    """The values by field name, up to the first one that is invalid or repeated."""
-    accepted = {**_flags_along(path), **path[-1].words}
-    by_name = {flag.name: (field, flag.kind) for field, flag in accepted.items()}
-    values: dict[str, Any] = {}
-    for name, text in arguments:
-        if name not in by_name:  # a flag such as help, of which the first counts
-            continue
-        field, kind = by_name[name]
-        if kind in ("strings", "words"):
-            values[field] = (*values.get(field, ()), text)
-            continue
-        if field in values:
-            return values, UsageError(f"flag '{name}' cannot be repeated")
-        try:
-            if kind == "switch":
-                values[field] = text == "true"
-            else:
-                values[field] = PARSERS[kind](text)
-        except AmfastError as error:
-            return values, UsageError(str(error))
-    return values, None
+class Command(click.Command):
+    """A command that takes the options of the groups above it, too."""
+
+    def __init__(self, name: str, about: str, **settings: Any) -> None:  # noqa: ANN401 - Click's
+        """Indented paragraphs of ``about`` are shown as they are. Lists show it up to a full stop or colon."""
+        summary = re.split(r"[.:;](?:\s|$)", about, maxsplit=1)[0] + "."
+        super().__init__(name, help=about.replace("\n\n ", "\n\n\b\n "), short_help=summary, **settings)
+
+    @override
+    def get_params(self, ctx: click.Context) -> list[click.Parameter]:
+        above = ctx.parent.command.get_params(ctx.parent) if ctx.parent else []
+        own_names = {one.name for one in self.params}
+        return [*self.params, *(one for one in above if one.name not in own_names)]
+
+    @override
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        if ctx.resilient_parsing:
+            return super().parse_args(ctx, args)
+        args = self._with_values(ctx, args)
+        _, rest, given = self.make_parser(ctx).parse_args(list(args))
+        if rest:
+            ctx.fail(f"Got unexpected extra argument ({rest[0]})")
+        if not any(one.is_eager for one in given):
+            for one in given:
+                if not one.multiple and given.count(one) > 1:
+                    ctx.fail(f"Option {one.opts[0]!r} cannot be repeated.")
+            ctx.default_map = self.defaults(ctx)
+        return super().parse_args(ctx, args)
+
+    def defaults(self, ctx: click.Context) -> dict[str, Any]:  # noqa: ARG002 - for those that override it
+        """Values from elsewhere. They are not asked for the help, which would show their secrets."""
+        return {}
+
+    def _with_values(self, ctx: click.Context, args: list[str]) -> list[str]:
+        """Click would take the next flag for a forgotten value. One that begins with a dash needs ``=`` or ``--``."""
+        options = (one for one in self.get_params(ctx) if isinstance(one, click.Option))
+        names = {name: one.opts[0] for one in options if not one.is_flag for name in one.opts}
+        for index, (word, value) in enumerate(pairwise(args)):
+            if word == "--":
+                break
+            if word in names and value == "--" and args[index + 2 :]:
+                return [*args[:index], f"{names[word]}={args[index + 2]}", "--", *args[index + 3 :]]
+            if word in names and value.startswith("-"):
+                ctx.fail(f"Option {word!r} requires an argument.")
+        return args
 
 
-def _read_defaults(path: Sequence[Command], defaults: Mapping[str, str]) -> dict[str, Any]:
-    """The values of the flags that a file names. Raises UsageError."""
-    values: dict[str, Any] = {}
-    for field, flag in {**path[0].flags, **path[-1].flags}.items():
-        text = defaults.get(flag.name)
-        if text is None:
-            continue
+class Group(Command, click.Group):
+    """Hands all options on to the command that is named, or else to its ``default``."""
+
+    def __init__(self, name: str, about: str, default: str = "", **settings: Any) -> None:  # noqa: ANN401 - Click's
+        super().__init__(name, about, no_args_is_help=False, **settings)
+        self.default = default
+
+    @override
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        if not ctx.resilient_parsing:
+            args = self._with_values(ctx, args)
+        return click.Group.parse_args(self, ctx, self._command_first(ctx, args))
+
+    def _command_first(self, ctx: click.Context, args: list[str]) -> list[str]:
+        default = [self.default] if self.default else []
         try:
-            is_switch = flag.kind == "switch"
-            value = parse_switch(text) if is_switch else PARSERS[flag.kind](text)
-        except AmfastError as error:
-            raise UsageError(f"{flag.name} of the configuration file: {error}") from None
-        values[field] = (value,) if flag.kind == "strings" else value
-    return values
+            _, rest, given = self.make_parser(ctx).parse_args(list(args))
+        except click.NoSuchOption:
+            return [*default, *args]
+        options = args[: len(args) - len(rest)]
+        if not rest:
+            if ctx.resilient_parsing or any(one.is_eager for one in given):
+                return args
+            return [*default, *args] if ctx.parent else ["--help"]
+        word = rest[0]
+        if self.get_command(ctx, word):
+            return [word, *options, *rest[1:]]
+        if word == "help" and not ctx.parent and "--help" not in options:
+            return self._command_first(ctx, ["--help", *options, *rest[1:]])
+        if not ctx.resilient_parsing:
+            if not default:
+                ctx.fail(f"No such command {word!r}.{self._suggestion(ctx, word)}")
+            if word.isalpha() and word.islower() and (suggestion := self._suggestion(ctx, word)):
+                click.echo(f"Warning: {word!r} is no command of {self.name!r}.{suggestion}", err=True)
+        return [*default, *args]
+
+    def _suggestion(self, ctx: click.Context, word: str) -> str:
+        meant = {
+            known: name for name in self.list_commands(ctx) for known in (name, *_SYNONYMS.get(name, ()))
+        }
+        return "".join(f" Did you mean {meant[near]!r}?" for near in near_names(word, meant))
+
+    @override
+    def shell_complete(self, ctx: click.Context, incomplete: str) -> list[Any]:
+        if incomplete.startswith("-") and (default := self.get_command(ctx, self.default)):
+            return default.shell_complete(click.Context(default, ctx), incomplete)
+        return super().shell_complete(ctx, incomplete)

@@ -7,10 +7,7 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Sequence
-from pathlib import Path
 
-from amfast.model import goquote
 from amfast.model.errors import AmfastError
 
 _UNITS_NS = {
@@ -127,47 +124,3 @@ def parse_memory_limit(text: str) -> int | None:
         if not limit or limit >= _MEMORY_MIN:
             return limit
     raise AmfastError(f"not a size such as 256MiB or 1GiB, nor auto or 0: {quote(text)}")
-
-
-def parse_log_level(text: str) -> str:
-    """``debug``, ``info``, ``warn`` or ``error`` in any case, returned in lower case. Raises AmfastError."""
-    if text.lower() not in ("debug", "info", "warn", "error"):
-        raise AmfastError(f"unrecognized log level {goquote.quote(text)}")
-    return text.lower()
-
-
-def parse_log_format(text: str) -> str:
-    """``logfmt`` or ``json``, in lower case only. Raises AmfastError."""
-    if text not in ("logfmt", "json"):
-        raise AmfastError(f"unrecognized log format {goquote.quote(text)}")
-    return text
-
-
-def parse_choice(choices: Sequence[str], text: str) -> str:
-    """One of the known values. Raises AmfastError."""
-    if text not in choices:
-        raise AmfastError(f"enum value must be one of {','.join(choices)}, got '{text}'")
-    return text
-
-
-def parse_switch(text: str) -> bool:
-    """The value of a switch in a file. Raises AmfastError."""
-    if text in ("1", "t", "T", "TRUE", "true", "True"):
-        return True
-    if text in ("0", "f", "F", "FALSE", "false", "False"):
-        return False
-    raise AmfastError(f"strconv.ParseBool: parsing {quote(text)}: invalid syntax")
-
-
-def parse_file(text: str) -> str:
-    """The name of a file that can be opened. Raises AmfastError."""
-    if not text:
-        raise AmfastError("open : no such file or directory")
-    try:
-        with Path(text).open("rb"):
-            return text
-    except IsADirectoryError:
-        raise AmfastError(f"read {text}: is a directory") from None
-    except (OSError, ValueError) as error:
-        reason = (getattr(error, "strerror", None) or str(error)).lower()
-        raise AmfastError(f"open {text}: {reason}") from None

@@ -68,7 +68,7 @@ def test_on_a_bare_machine_it_runs_at_once_and_brings_its_tools(guest):
     assert guest.run(f"stat --format=%U:%G {DATA}") == "prometheus:prometheus\n"
     assert f"file={CONFIG_FILE}" in guest.run(f"journalctl --unit={NAME}")
     assert "amfast" in guest.run(f"{NAME} --version; amtool check-config {CONFIG_FILE}")
-    assert "usage: amfast-tool" in guest.run("amfast-tool --help")
+    assert "Usage: amfast-tool" in guest.run("amfast-tool --help")
     guest.run("test -s /usr/share/man/man1/amtool.1.gz -a -s /usr/share/bash-completion/completions/amtool")
 
 

@@ -16,7 +16,7 @@ MARK = re.compile(r"Alertmanager does not have this flag(?: before 0\.(\d+))?\."
 @pytest.mark.parametrize("is_stable", [True, False], ids=["stable", "newer"])
 def test_the_help_marks_exactly_the_flags_with_which_alertmanager_would_not_start(is_stable: bool) -> None:
     program = go_program(is_stable=is_stable)
-    marks = {flag.name: MARK.search(flag.help) for flag in FLAGS.values()}
+    marks = {flag.opts[0][2:]: MARK.search(flag.help or "") for flag in FLAGS.values()}
     version = versions_of(program)[0]
     marked = {name for name, mark in marks.items() if mark and (not mark[1] or version < (0, int(mark[1])))}
 

@@ -150,7 +150,7 @@ def test_the_wheel_runs_in_an_empty_environment_and_folder(wheel, checkout, tmp_
     assert (
         date == run("git", "show", "--no-patch", "--format=  build date:       %cs", folder=checkout).rstrip()
     )
-    assert run(python, "-m", "amfast", "--help", folder=empty).startswith("usage: amfast ")
+    assert run(python, "-m", "amfast", "--help", folder=empty).startswith("Usage: amfast ")
     assert run(home / "bin" / "amfast-load", "--version", folder=empty).startswith("amfast-load 0.")
     render = ("template", "render", "--template.glob=x", '--template.text={{ template "__alertmanager" . }}')
     assert run(home / "bin" / "amfast-tool", *render, folder=empty) == "Alertmanager"

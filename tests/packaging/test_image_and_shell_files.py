@@ -52,9 +52,12 @@ def test_the_debian_package_changes_the_defaults_of_both_paths_and_no_other(tmp_
     change = ["sed", "-f", PACKAGING / "debian" / "paths.sed", declared.__file__]
     (tmp_path / "flags.py").write_bytes(subprocess.check_output(change))
     theirs = runpy.run_path(str(tmp_path / "flags.py"))["FLAGS"]
-    assert {one.name: one.default for name, one in theirs.items() if one != declared.FLAGS[name]} == {
-        "config.file": "/etc/prometheus/alertmanager.yml",
-        "storage.path": "/var/lib/prometheus/alertmanager/",
+    changed = [
+        one for name, one in theirs.items() if one.to_info_dict() != declared.FLAGS[name].to_info_dict()
+    ]
+    assert {one.opts[0]: one.default for one in changed} == {
+        "--config.file": "/etc/prometheus/alertmanager.yml",
+        "--storage.path": "/var/lib/prometheus/alertmanager/",
     }
 
 

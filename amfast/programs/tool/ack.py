@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import Any, Final
 from urllib.parse import urlencode
 
-from amfast.cli.declare import flag, words
+from amfast.cli.declare import argument, option, switch
 from amfast.matching.matcher import MatchType, written
 from amfast.model.duration import format_duration
 from amfast.model.error_code import ErrorCode
@@ -40,14 +40,14 @@ _NOT_CONFIRMED: Final = 409
 class AckOptions:
     """The flags of ``ack``."""
 
-    author: str = flag("author", "string", None, "Who acknowledges; the user's name by default.", short="a")
-    at_most: str = flag("at-most", "string", "4h", "When it ends at the latest, as 2h or 'until 09:00'.")
-    comment: str = flag("comment", "string", None, "What is being done.", short="c")
-    confirm: bool = flag(
-        "confirm", "switch", None, "Acknowledge heartbeats too, although their repeats then stop."
+    author: str = option("--author", "-a", help="Who acknowledges; the user's name by default.")
+    at_most: str = option(
+        "--at-most", default="4h", help="When it ends at the latest, as 2h or 'until 09:00'."
     )
-    receiver: str = flag("receiver", "string", None, RECEIVER_HELP, short="r")
-    matchers: tuple[str, ...] = words("matcher", "What the labels of the alerts must fulfil.")
+    comment: str = option("--comment", "-c", help="What is being done.")
+    confirm: bool = switch("--confirm", help="Acknowledge heartbeats too, although their repeats then stop.")
+    receiver: str = option("--receiver", "-r", help=RECEIVER_HELP)
+    matchers: tuple[str, ...] = argument("[MATCHER]...", help="What the labels of the alerts must fulfil.")
 
 
 def run(options: AckOptions, call: Call) -> None:

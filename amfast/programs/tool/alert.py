@@ -7,7 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any, Final
 
-from amfast.cli.declare import flag, words
+from amfast.cli.declare import argument, option, switch
 from amfast.model.silence import ACKNOWLEDGED, KARMA_PREFIX
 from amfast.model.timestamp import ZERO
 from amfast.model.typed_times import Tense
@@ -31,16 +31,14 @@ Post an alert, as Prometheus would. A first word without = is the alertname.
 class AlertQueryOptions:
     """The flags of ``alert query``."""
 
-    inhibited: bool = flag("inhibited", "switch", None, "List alerts that others inhibit.", short="i")
-    silenced: bool = flag("silenced", "switch", None, "List silenced alerts.", short="s")
-    active: bool = flag("active", "switch", None, "List active alerts.", short="a")
-    unprocessed: bool = flag(
-        "unprocessed", "switch", None, "List alerts whose state is not known yet.", short="u"
+    inhibited: bool = switch("--inhibited", "-i", help="List alerts that others inhibit.")
+    silenced: bool = switch("--silenced", "-s", help="List silenced alerts.")
+    active: bool = switch("--active", "-a", help="List active alerts.")
+    unprocessed: bool = switch("--unprocessed", "-u", help="List alerts whose state is not known yet.")
+    receiver: str = option(
+        "--receiver", "-r", help="List alerts of receivers that match this regular expression."
     )
-    receiver: str = flag(
-        "receiver", "string", None, "List alerts of receivers that match this regular expression.", short="r"
-    )
-    matchers: tuple[str, ...] = words("matcher", "What the labels must fulfil.")
+    matchers: tuple[str, ...] = argument("[MATCHER]...", help="What the labels must fulfil.")
 
 
 def query(options: AlertQueryOptions, call: Call) -> None:
@@ -115,13 +113,13 @@ def _columns(common: Common) -> formats.Columns:
 class AlertAddOptions:
     """The flags of ``alert add``."""
 
-    generator_url: str = flag("generator-url", "string", None, "Where the alert comes from.")
-    start: str = flag("start", "string", None, "When it began, as 03:00, '10m ago' or 2026-12-18T22:00:00Z.")
-    end: str = flag("end", "string", None, "When it ends, as 05:00, 'in 1h' or now.")
-    annotations: tuple[str, ...] = flag(
-        "annotation", "strings", None, "An annotation, as name=value. May be given several times."
+    generator_url: str = option("--generator-url", help="Where the alert comes from.")
+    start: str = option("--start", help="When it began, as 03:00, '10m ago' or 2026-12-18T22:00:00Z.")
+    end: str = option("--end", help="When it ends, as 05:00, 'in 1h' or now.")
+    annotations: tuple[str, ...] = option(
+        "--annotation", multiple=True, help="An annotation, as name=value. May be given several times."
     )
-    labels: tuple[str, ...] = words("label", "The labels, as name=value.")
+    labels: tuple[str, ...] = argument("[LABEL]...", help="The labels, as name=value.")
 
 
 def add(options: AlertAddOptions, call: Call) -> None:

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from typing import Any, Final
 
-from amfast.cli.flags import FEATURES
+from amfast.cli.features import FEATURES
 from amfast.matching.matcher import (
     Matcher,
     MatcherError,

@@ -9,7 +9,9 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Final
 
-from amfast.cli.declare import flag
+import click
+
+from amfast.cli.declare import DURATION, FILE, option, switch
 from amfast.model.errors import AmfastError
 from amfast.model.version import KNOWN_VERSIONS, REFERENCE_VERSION
 from amfast.programs.tool.api import Api, Direct, Transport, WithoutCredentials, WithToken
@@ -27,28 +29,34 @@ AMTOOL: Final = "amtool"
 class Common:
     """The flags of all commands, from the command line or from the files of :mod:`amfast.programs.tool.defaults`."""
 
-    date_format: str = flag(
-        "date.format", "string", "2006-01-02 15:04:05 MST", "How times are printed, in the way of Go."
+    date_format: str = option(
+        "--date.format", default="2006-01-02 15:04:05 MST", help="How times are printed, in the way of Go."
     )
-    verbose: bool = flag("verbose", "switch", None, "Say what the node is asked.", short="v")
-    alertmanager_url: str = flag(
-        "alertmanager.url", "string", None, "The node to talk to, such as http://localhost:9093."
+    verbose: bool = switch("--verbose", "-v", help="Say what the node is asked.")
+    alertmanager_url: str = option(
+        "--alertmanager.url", help="The node to talk to, such as http://localhost:9093."
     )
-    output: str = flag(
-        "output", "output", "simple", "Form of the output: simple, extended or json.", short="o"
+    output: str = option(
+        "--output",
+        "-o",
+        type=click.Choice(["simple", "extended", "json"]),
+        default="simple",
+        help="Form of the output: simple, extended or json.",
     )
-    timeout_s: float = flag("timeout", "duration", "30s", "How long the node may take to answer.")
-    http_config_file: str = flag(
-        "http.config.file", "file", None, "File with an http_config: how to talk to the node."
+    timeout_s: float = option(
+        "--timeout", type=DURATION, default="30s", help="How long the node may take to answer."
     )
-    token_file: str = flag(
-        "token-file", "string", None, "File with a bearer token; otherwise AMFAST_TOKEN may have one."
+    http_config_file: str = option(
+        "--http.config.file", type=FILE, help="File with an http_config: how to talk to the node."
     )
-    version_check: bool = flag(
-        "version-check", "switch", "true", "Warn when the node is of another version of Alertmanager."
+    token_file: str = option(
+        "--token-file", help="File with a bearer token; otherwise AMFAST_TOKEN may have one."
     )
-    enable_feature: str = flag(
-        "enable-feature", "string", "", "classic-mode or utf8-strict-mode: how matchers are read."
+    version_check: bool = switch(
+        "--version-check", default=True, help="Warn when the node is of another version of Alertmanager."
+    )
+    enable_feature: str = option(
+        "--enable-feature", help="classic-mode or utf8-strict-mode: how matchers are read."
     )
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Final
 
-from amfast.cli.declare import flag, words
+from amfast.cli.declare import FILE, argument, option, switch
 from amfast.programs.tool.call import Call
 from amfast.programs.tool.commands import EXPAND_ENV, command
 
@@ -14,15 +14,14 @@ from amfast.programs.tool.commands import EXPAND_ENV, command
 class CheckOptions:
     """The flags of ``check-config``."""
 
-    paths: tuple[str, ...] = words("file", "Configuration files; what comes in by default.")
-    config_extra: str = flag(
-        "config.extra",
-        "file",
-        None,
-        "The amfast.yml to check with each of them. Lists what Alertmanager would not do.",
+    paths: tuple[str, ...] = argument("[FILE]...", help="Configuration files; what comes in by default.")
+    config_extra: str = option(
+        "--config.extra",
+        type=FILE,
+        help="The amfast.yml to check with each of them. Lists what Alertmanager would not do.",
     )
-    config_expand_env: bool = flag("config.expand-env", "switch", None, EXPAND_ENV)
-    strict: bool = flag("strict", "switch", None, "Fail on warnings too.")
+    config_expand_env: bool = switch("--config.expand-env", help=EXPAND_ENV)
+    strict: bool = switch("--strict", help="Fail on warnings too.")
 
 
 def run(options: CheckOptions, call: Call) -> None:

@@ -4,8 +4,8 @@ To add one, write ``amfast/programs/tool/NAME.py``, and give it a line in :data:
 
     @dataclass(frozen=True, slots=True, kw_only=True)
     class ExplainOptions:
-        labels: tuple[str, ...] = words("label", "The alert, as name=value.")
-        everywhere: bool = flag("all-nodes", "switch", None, "Ask each node of the cluster.")
+        labels: tuple[str, ...] = argument("[LABEL]...", help="The alert, as name=value.")
+        everywhere: bool = switch("--all-nodes", help="Ask each node of the cluster.")
 
 
     def run(options: ExplainOptions, call: Call) -> int | None:
@@ -23,15 +23,16 @@ needs, such as the configuration or the templates.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
-from copy import replace
-from dataclasses import fields
+from collections.abc import Callable
 from importlib import import_module
-from typing import Any, Final
+from typing import Any, Final, override
 
-from amfast import __version__
-from amfast.cli.declare import Command, flags_of, words_of
-from amfast.model.version import API_VERSION
+import click
+
+from amfast.cli import texts
+from amfast.cli.declare import given_to, parameters_of
+from amfast.cli.grammar import Command, Group
+from amfast.programs.tool import defaults
 from amfast.programs.tool.call import AMTOOL, Call, Common
 
 MODULES: Final = {
@@ -59,59 +60,63 @@ EXPAND_ENV: Final = (
 
 def command[Options](
     name: str, about: str, options: type[Options], run: Callable[[Options, Call], int | None]
-) -> Command:
+) -> click.Command:
     """A command whose flags are the fields of a dataclass.
 
-    A field without a declaration gets the value of the common flag with the same field.
+    A field without a declaration gets the value of the flag of a group above with the same field.
     """
-    declared: type = options
-    names = {field.name for field in fields(declared)}
 
-    def run_with(values: Mapping[str, Any], call: Call) -> int | None:
-        return run(options(**{name: value for name, value in values.items() if name in names}), call)
+    @click.pass_context
+    def callback(ctx: click.Context, /, **_values: object) -> int | None:
+        call: Call = ctx.obj(Common(**given_to(Common, ctx)))
+        return run(options(**given_to(options, ctx)), call)
 
-    return Command(name, about, flags_of(options), words_of(options), run=run_with)
+    return _Command(name, about, params=parameters_of(options), callback=callback)
 
 
 def group(
-    name: str, about: str, *commands: Command, default: str = "", options: type | None = None
-) -> Command:
+    name: str, about: str, *commands: click.Command, default: str = "", options: type | None = None
+) -> Group:
     """A command that has commands, of which one may be meant where none is named, and maybe flags for all of them."""
-    flags = {} if options is None else flags_of(options)
-    aliases = {"list": default} if default == "query" else {}
-    return Command(
-        name,
-        about,
-        flags,
-        commands={child.name: child for child in commands},
-        default=default,
-        aliases=aliases,
-    )
+    return _Group(name, about, default, commands=commands, params=parameters_of(options) if options else [])
 
 
-class _Commands(Mapping[str, Command]):
-    """All commands. The module of one is loaded when it is looked up."""
-
-    def __init__(self, *, has_aliases: bool) -> None:
-        self._has_aliases = has_aliases
-
-    def __getitem__(self, name: str) -> Command:
-        loaded: Command = import_module(f"amfast.programs.tool.{MODULES[name]}").COMMAND
-        return loaded if self._has_aliases else replace(loaded, aliases={})
-
-    def __iter__(self) -> Iterator[str]:
-        return iter(MODULES)
-
-    def __len__(self) -> int:
-        return len(MODULES)
-
-
-def program(name: str) -> Command:
-    """The tool under the name by which it was called."""
+def program(name: str) -> Group:
+    """The tool under the name by which it was called. The object of its context makes a Call of the common flags."""
     about = "Shows what a node of amfast or Alertmanager does, or would do, and changes its silences."
-    # Scripts ask amtool for its version to find out what it can do.
-    version = API_VERSION if name == AMTOOL else __version__
-    # To amtool, the word in "silence list" is an alertname.
-    return Command(
-        name, about, flags_of(Common), commands=_Commands(has_aliases=name != AMTOOL), version=version
-    )
+    return _Tool(name, about, params=[*parameters_of(Common), *texts.options()])
+
+
+class _Command(Command):
+    @override
+    def defaults(self, ctx: click.Context) -> dict[str, Any]:
+        """As in amtool, the files count for the flags of the tool and of the command, and not of a group between."""
+        in_files = defaults.read()
+        return {
+            one.name: [text] if one.multiple else text
+            for one in (*ctx.find_root().command.params, *self.params)
+            if isinstance(one, click.Option)
+            and not one.is_eager
+            and (text := in_files.get(one.opts[0][2:])) is not None
+        }
+
+
+class _Group(Group):
+    @override
+    def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
+        # To amtool, the word in "silence list" is an alertname.
+        is_query = cmd_name == "list" and ctx.find_root().info_name != AMTOOL
+        return super().get_command(ctx, "query" if is_query else cmd_name)
+
+
+class _Tool(Group):
+    """Loads the module of a command when it is looked up."""
+
+    @override
+    def list_commands(self, ctx: click.Context) -> list[str]:
+        return list(MODULES)
+
+    @override
+    def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
+        module = MODULES.get(cmd_name)
+        return import_module(f"amfast.programs.tool.{module}").COMMAND if module else None

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Final
 
-from amfast.cli.declare import flag, words
+from amfast.cli.declare import FILE, argument, option, switch
 from amfast.model.errors import AmfastError
 from amfast.programs.tool import formats
 from amfast.programs.tool.call import Call
@@ -41,10 +41,10 @@ def show(_options: ConfigShowOptions, call: Call) -> None:
 class RoutesOptions:
     """The flags that all commands of ``config routes`` share."""
 
-    config_file: str = flag(
-        "config.file", "file", None, "A configuration file; overrides that of --alertmanager.url."
+    config_file: str = option(
+        "--config.file", type=FILE, help="A configuration file; overrides that of --alertmanager.url."
     )
-    config_expand_env: bool = flag("config.expand-env", "switch", None, EXPAND_ENV)
+    config_expand_env: bool = switch("--config.expand-env", help=EXPAND_ENV)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -69,14 +69,11 @@ class RoutesTestOptions:
 
     config_file: str = ""
     config_expand_env: bool = False
-    receivers: str = flag(
-        "verify.receivers",
-        "string",
-        None,
-        "Receivers that are expected, separated by commas; others are a failure.",
+    receivers: str = option(
+        "--verify.receivers", help="Receivers that are expected, separated by commas; others are a failure."
     )
-    shows_tree: bool = flag("tree", "switch", None, "Print the routes that match, too.")
-    labels: tuple[str, ...] = words("label", "The labels, as name=value.")
+    shows_tree: bool = switch("--tree", help="Print the routes that match, too.")
+    labels: tuple[str, ...] = argument("[LABEL]...", help="The labels, as name=value.")
 
 
 def test_routes(options: RoutesTestOptions, call: Call) -> int:

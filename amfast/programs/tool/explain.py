@@ -11,7 +11,7 @@ from ipaddress import ip_address
 from typing import Any, Final
 from urllib.parse import urlsplit
 
-from amfast.cli.declare import flag, words
+from amfast.cli.declare import INTEGER, argument, option, switch
 from amfast.model.coverage import Coverage as HistoryCoverage
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import NS, Time, format_nano, parse_rfc3339
@@ -43,18 +43,18 @@ _SECOND: Final = slice(11, 19)
 class ExplainOptions:
     """The flags of ``explain``."""
 
-    all_nodes: bool = flag(
-        "all-nodes",
-        "switch",
-        None,
-        "Ask each node of the cluster: at its address there, with the port of --alertmanager.url and no password.",
+    all_nodes: bool = switch(
+        "--all-nodes",
+        help="Ask each node of the cluster: at its address there, with the port of --alertmanager.url and no password.",
     )
-    nodes: tuple[str, ...] = flag(
-        "node", "strings", None, "Another node to ask, too, by its URL. May be given several times."
+    nodes: tuple[str, ...] = option(
+        "--node", multiple=True, help="Another node to ask, too, by its URL. May be given several times."
     )
-    at: str = flag("at", "string", None, "Say what would happen if it began to fire then, as 'sunday 03:00'.")
-    limit: int = flag("limit", "int", "10", "How many alerts to explain, where several fit.")
-    matchers: tuple[str, ...] = words("label", "The labels of the alert, as name=value.")
+    at: str = option("--at", help="Say what would happen if it began to fire then, as 'sunday 03:00'.")
+    limit: int = option(
+        "--limit", type=INTEGER, default="10", help="How many alerts to explain, where several fit."
+    )
+    matchers: tuple[str, ...] = argument("[LABEL]...", help="The labels of the alert, as name=value.")
 
 
 def run(options: ExplainOptions, call: Call) -> int:

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from sys import intern
 from typing import Any, Final
 
-from amfast.cli.declare import flag, words
+from amfast.cli.declare import INTEGER, argument, option
 from amfast.model.duration import format_duration
 from amfast.model.entry_kinds import BY_ALERT, CHANGES, KINDS, TEST_REASON
 from amfast.model.errors import AmfastError
@@ -63,25 +63,21 @@ class NoHistoryError(AmfastError):
 class HistoryOptions:
     """The flags of ``history``."""
 
-    since: str = flag("since", "string", _DAY, "From when on, as 2h, 03:00, 'yesterday 22:00' or 2026-12-18.")
-    until: str = flag(
-        "until",
-        "string",
-        None,
-        "Up to when, in the same way. If that is over a day ago, --since is a day before.",
+    since: str = option(
+        "--since", default=_DAY, help="From when on, as 2h, 03:00, 'yesterday 22:00' or 2026-12-18."
     )
-    receiver: str = flag(
-        "receiver", "string", None, "Only what is about this receiver; a regular expression."
+    until: str = option(
+        "--until", help="Up to when, in the same way. If that is over a day ago, --since is a day before."
     )
-    group: str = flag("group", "string", None, "Only what is about this group, by its ID.")
-    events: tuple[str, ...] = flag(
-        "event",
-        "strings",
-        None,
-        f"Only {', '.join(KINDS)}, ack, acked, resolved or expired. May be given several times.",
+    receiver: str = option("--receiver", help="Only what is about this receiver; a regular expression.")
+    group: str = option("--group", help="Only what is about this group, by its ID.")
+    events: tuple[str, ...] = option(
+        "--event",
+        multiple=True,
+        help=f"Only {', '.join(KINDS)}, ack, acked, resolved or expired. May be given several times.",
     )
-    limit: int = flag("limit", "int", "50", "How many entries to show; 0 for all.")
-    matchers: tuple[str, ...] = words("matcher", "What the labels of alerts must fulfil.")
+    limit: int = option("--limit", type=INTEGER, default="50", help="How many entries to show; 0 for all.")
+    matchers: tuple[str, ...] = argument("[MATCHER]...", help="What the labels of alerts must fulfil.")
 
 
 def run(options: HistoryOptions, call: Call) -> None:

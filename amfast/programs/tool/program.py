@@ -6,13 +6,12 @@ import os
 import re
 import sys
 from collections.abc import Sequence
-from dataclasses import fields
 from functools import partial
 from typing import Final
 
 from amfast.cli import grammar
+from amfast.cli.texts import TextAsked
 from amfast.model.errors import AmfastError
-from amfast.programs.tool import defaults
 from amfast.programs.tool.call import AMTOOL, Call, Common
 from amfast.programs.tool.commands import program
 
@@ -26,18 +25,8 @@ _UNPAIRED: Final = re.compile("[\ud800-\udc7f\udd00-\udfff]")
 def run(name: str, argv: Sequence[str]) -> int:
     """Run a command, for the name under which the tool was called. The status is 0, or 1 after an error."""
     try:
-        command, values = grammar.read(program(name), argv, defaults=defaults.read, warn=_warn)
-        names = {field.name for field in fields(Common)}
-        common = Common(**{name: value for name, value in values.items() if name in names})
-        write_exactly = partial(_print, is_exact=True)
-        write = write_exactly if name == AMTOOL else _print
-        call = Call(name, common, write, write_exactly, _warn)
-        if common.enable_feature:
-            call.words  # noqa: B018 - unknown names are an error, whatever is asked
-        if command.run is None:
-            return 0
-        return command.run(values, call) or 0
-    except grammar.TextAsked as answer:
+        return grammar.invoke(program(name), name, argv, partial(_call, name)) or 0
+    except TextAsked as answer:
         _print(answer.text)
         return 0
     except AmfastError as error:
@@ -45,6 +34,14 @@ def run(name: str, argv: Sequence[str]) -> int:
         return 1
     except KeyboardInterrupt:
         return _INTERRUPTED
+
+
+def _call(name: str, common: Common) -> Call:
+    write_exactly = partial(_print, is_exact=True)
+    call = Call(name, common, write_exactly if name == AMTOOL else _print, write_exactly, _warn)
+    if common.enable_feature:
+        call.words  # noqa: B018 - unknown names are an error, whatever is asked
+    return call
 
 
 def _escaped(text: str, characters: re.Pattern[str]) -> str:

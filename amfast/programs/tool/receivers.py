@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import Any, Final
 from urllib.parse import urlencode
 
-from amfast.cli.declare import flag, words
+from amfast.cli.declare import DURATION, FILE, argument, option, switch
 from amfast.model.errors import AmfastError
 from amfast.programs.tool import formats
 from amfast.programs.tool.call import Call
@@ -20,28 +20,32 @@ from amfast.programs.tool.commands import EXPAND_ENV, command, group
 class ReceiversTestOptions:
     """The flags of ``receivers test``."""
 
-    names: tuple[str, ...] = words("receiver", "Receivers to try; all by default.")
-    config_file: str = flag("config.file", "string", "alertmanager.yml", "The configuration of the node.")
-    config_extra: str = flag("config.extra", "file", None, "The amfast.yml of the node.")
-    config_expand_env: bool = flag("config.expand-env", "switch", None, EXPAND_ENV)
-    shows: bool = flag(
-        "dry-run", "switch", None, "Print what would be sent, secrets hidden, and send nothing."
+    names: tuple[str, ...] = argument("[RECEIVER]...", help="Receivers to try; all by default.")
+    config_file: str = option(
+        "--config.file", default="alertmanager.yml", help="The configuration of the node."
     )
-    alert_file: str = flag(
-        "alert.file",
-        "file",
-        None,
-        "File with the alerts, as JSON: as Prometheus posts or lists them, as a webhook gets them, or a single one.",
+    config_extra: str = option("--config.extra", type=FILE, help="The amfast.yml of the node.")
+    config_expand_env: bool = switch("--config.expand-env", help=EXPAND_ENV)
+    shows: bool = switch("--dry-run", help="Print what would be sent, secrets hidden, and send nothing.")
+    alert_file: str = option(
+        "--alert.file",
+        type=FILE,
+        help="File with the alerts, as JSON: as Prometheus posts or lists them, as a webhook gets them, or a single "
+        "one.",
     )
-    labels: tuple[str, ...] = flag(
-        "label", "strings", None, "Label of the made-up alert, as name=value. May be given several times."
+    labels: tuple[str, ...] = option(
+        "--label",
+        multiple=True,
+        help="Label of the made-up alert, as name=value. May be given several times.",
     )
-    annotations: tuple[str, ...] = flag(
-        "annotation", "strings", None, "Annotation of the made-up alert, in the same way."
+    annotations: tuple[str, ...] = option(
+        "--annotation", multiple=True, help="Annotation of the made-up alert, in the same way."
     )
-    resolved: bool = flag("resolved", "switch", None, "Send the alerts as resolved, as after a first test.")
-    external_url: str = flag("web.external-url", "string", "http://localhost:9093", "Where links lead.")
-    timeout_s: float = flag("timeout", "duration", "10s", "How long to wait for answers.")
+    resolved: bool = switch("--resolved", help="Send the alerts as resolved, as after a first test.")
+    external_url: str = option(
+        "--web.external-url", default="http://localhost:9093", help="Where links lead."
+    )
+    timeout_s: float = option("--timeout", type=DURATION, default="10s", help="How long to wait for answers.")
 
 
 def test(options: ReceiversTestOptions, call: Call) -> None:
@@ -89,14 +93,16 @@ def _pairs(name: str, texts: Sequence[str]) -> dict[str, str]:
 class RetestOptions:
     """The arguments of ``receivers retest``."""
 
-    names: tuple[str, ...] = words(
-        "receiver", "Receivers to try. People are notified, so there is no default."
+    names: tuple[str, ...] = argument(
+        "[RECEIVER]...", help="Receivers to try. People are notified, so there is no default."
     )
-    is_for_all: bool = flag(
-        "all", "switch", None, "Try every receiver that is failing, or has a warning of a failure."
+    is_for_all: bool = switch(
+        "--all", help="Try every receiver that is failing, or has a warning of a failure."
     )
-    labels: tuple[str, ...] = flag(
-        "label", "strings", None, "Label of the made-up alert, as name=value. May be given several times."
+    labels: tuple[str, ...] = option(
+        "--label",
+        multiple=True,
+        help="Label of the made-up alert, as name=value. May be given several times.",
     )
 
 

@@ -13,7 +13,7 @@ from os.path import realpath
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from amfast.cli.declare import flag
+from amfast.cli.declare import FILE, option, switch
 from amfast.model.errors import AmfastError
 from amfast.model.typed_times import Tense
 from amfast.programs.tool import formats, history, times
@@ -57,35 +57,33 @@ and 3 if no change was found but one cannot be ruled out, as when the history is
 class ReplayOptions:
     """The flags of ``replay``."""
 
-    config_file: str = flag("config.file", "file", None, "The configuration to try.")
-    config_extra: str = flag(
-        "config.extra", "file", None, "The amfast.yml to try; the present one by default."
+    config_file: str = option("--config.file", type=FILE, help="The configuration to try.")
+    config_extra: str = option(
+        "--config.extra", type=FILE, help="The amfast.yml to try; the present one by default."
     )
-    config_expand_env: bool = flag(
-        "config.expand-env",
-        "switch",
-        None,
-        "With --present, compare ${NAME} in secrets by its value where that is set. No variable has to be set.",
+    config_expand_env: bool = switch(
+        "--config.expand-env",
+        help="With --present, compare ${NAME} in secrets by its value where that is set. No variable has to be set.",
     )
-    present: str = flag("present", "file", None, "The one to compare it with; that of the node by default.")
-    present_extra: str = flag(
-        "present.extra",
-        "file",
-        None,
-        "The amfast.yml that belongs to --present. The default is that of the node, or none if you give --events.",
+    present: str = option(
+        "--present", type=FILE, help="The one to compare it with; that of the node by default."
     )
-    events: str = flag(
-        "events",
-        "file",
-        None,
-        "Alerts to replay, in place of those of the node: what amfast-tool history --output=json has printed, or "
+    present_extra: str = option(
+        "--present.extra",
+        type=FILE,
+        help="The amfast.yml that belongs to --present. The default is that of the node, or none if you give --events.",
+    )
+    events: str = option(
+        "--events",
+        type=FILE,
+        help="Alerts to replay, in place of those of the node: what amfast-tool history --output=json has printed, or "
         "event_recorder has written.",
     )
-    since: str = flag(
-        "since", "string", "24h", "From when on, as 2h, 03:00, 'yesterday 22:00' or 2026-12-18."
+    since: str = option(
+        "--since", default="24h", help="From when on, as 2h, 03:00, 'yesterday 22:00' or 2026-12-18."
     )
-    receivers: str = flag("receivers", "string", None, "Only these receivers; a regular expression.")
-    json: bool = flag("json", "switch", None, "Print JSON, with all alerts and not only their names.")
+    receivers: str = option("--receivers", help="Only these receivers; a regular expression.")
+    json: bool = switch("--json", help="Print JSON, with all alerts and not only their names.")
 
 
 def run(options: ReplayOptions, call: Call) -> int:

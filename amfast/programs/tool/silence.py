@@ -11,7 +11,7 @@ from http import HTTPStatus
 from typing import Any, Final
 from urllib.parse import quote
 
-from amfast.cli.declare import flag, words
+from amfast.cli.declare import INTEGER, argument, option, switch
 from amfast.cli.values import parse_duration_ns
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import Time, parse_rfc3339
@@ -55,14 +55,14 @@ Add silences from a file, and print their IDs.
 class SilenceQueryOptions:
     """The flags of ``silence query``."""
 
-    expired: bool = flag("expired", "switch", None, "List silences that have ended instead.")
-    quiet: bool = flag("quiet", "switch", None, "Print IDs only.", short="q")
-    created_by: str = flag("created-by", "string", None, "List silences of this author.")
-    id: str = flag("id", "string", None, "List the silence or the recurring silence with this ID.")
-    within: str = flag(
-        "within", "string", "0", "List silences that end this soon, or with --expired ended this lately."
+    expired: bool = switch("--expired", help="List silences that have ended instead.")
+    quiet: bool = switch("--quiet", "-q", help="Print IDs only.")
+    created_by: str = option("--created-by", help="List silences of this author.")
+    id: str = option("--id", help="List the silence or the recurring silence with this ID.")
+    within: str = option(
+        "--within", default="0", help="List silences that end this soon, or with --expired ended this lately."
     )
-    matchers: tuple[str, ...] = words("matcher", "What the matchers of the silence must fulfil.")
+    matchers: tuple[str, ...] = argument("[MATCHER]...", help="What the matchers of the silence must fulfil.")
 
 
 def query(options: SilenceQueryOptions, call: Call) -> None:
@@ -116,32 +116,27 @@ def _show(silences: list[Any], call: Call, *, quiet: bool, is_whole: bool = Fals
 class SilenceAddOptions:
     """The flags of ``silence add``."""
 
-    author: str = flag("author", "string", None, "Who silences; the user's name by default.", short="a")
-    needs_comment: bool = flag("require-comment", "switch", "true", "Refuse without a comment.", hidden=True)
-    duration: str = flag(
-        "duration",
-        "string",
-        None,
-        f"How long it lasts, such as 30m or 1d12h; {_DURATION} by default.",
-        short="d",
+    author: str = option("--author", "-a", help="Who silences; the user's name by default.")
+    needs_comment: bool = switch(
+        "--require-comment", default=True, help="Refuse without a comment.", hidden=True
     )
-    start: str = flag("start", "string", None, times.START_HELP)
-    end: str = flag("end", "string", None, times.END_HELP)
-    comment: str = flag("comment", "string", None, "Why.", short="c")
-    repeat: str = flag(
-        "repeat",
-        "string",
-        None,
-        "Makes the silence recur: days (daily, mon-fri, '2nd tue', 'day 15', last), times and zone.",
+    duration: str = option(
+        "--duration", "-d", help=f"How long it lasts, such as 30m or 1d12h; {_DURATION} by default."
     )
-    until: str = flag("until", "string", None, "The last day on which it recurs, as 2027-06-30.")
-    annotations: tuple[str, ...] = flag(
-        "annotation",
-        "strings",
-        None,
-        "An annotation of the silence, as name=value. May be given several times.",
+    start: str = option("--start", help=times.START_HELP)
+    end: str = option("--end", help=times.END_HELP)
+    comment: str = option("--comment", "-c", help="Why.")
+    repeat: str = option(
+        "--repeat",
+        help="Makes the silence recur: days (daily, mon-fri, '2nd tue', 'day 15', last), times and zone.",
     )
-    matchers: tuple[str, ...] = words("matcher", "What the labels of alerts must fulfil.")
+    until: str = option("--until", help="The last day on which it recurs, as 2027-06-30.")
+    annotations: tuple[str, ...] = option(
+        "--annotation",
+        multiple=True,
+        help="An annotation of the silence, as name=value. May be given several times.",
+    )
+    matchers: tuple[str, ...] = argument("[MATCHER]...", help="What the labels of alerts must fulfil.")
 
 
 def add(options: SilenceAddOptions, call: Call) -> None:
@@ -208,7 +203,9 @@ def _times(options: SilenceAddOptions, call: Call) -> tuple[Time, Time, dict[str
 class ExpireOptions:
     """The flags of ``silence expire``."""
 
-    ids: tuple[str, ...] = words("id", "Silences to end, by their IDs or the beginnings of those.")
+    ids: tuple[str, ...] = argument(
+        "[ID]...", help="Silences to end, by their IDs or the beginnings of those."
+    )
 
 
 def expire(options: ExpireOptions, call: Call) -> None:
@@ -241,7 +238,9 @@ def expire(options: ExpireOptions, call: Call) -> None:
 class WindowOptions:
     """The flags of ``silence finish`` and ``silence skip``."""
 
-    ids: tuple[str, ...] = words("id", "Recurring silences, each by any of its IDs or the beginning of one.")
+    ids: tuple[str, ...] = argument(
+        "[ID]...", help="Recurring silences, each by any of its IDs or the beginning of one."
+    )
 
 
 def finish(options: WindowOptions, call: Call) -> None:
@@ -316,16 +315,16 @@ def update(options: UpdateOptions, call: Call) -> None:
 class ImportOptions:
     """The flags of ``silence import``."""
 
-    force: bool = flag("force", "switch", None, "Add new silences, also for those that are there.", short="f")
-    workers: int = flag("worker", "int", "8", "How many are sent at a time.", short="w")
-    paths: tuple[str, ...] = words(
-        "file", "JSON as silence query prints it; what comes in by default.", most=1
+    force: bool = switch("--force", "-f", help="Add new silences, also for those that are there.")
+    workers: int = option("--worker", "-w", type=INTEGER, default="8", help="How many are sent at a time.")
+    path: str | None = argument(
+        "[FILE]", nargs=1, help="JSON as silence query prints it; what comes in by default."
     )
 
 
 def add_all(options: ImportOptions, call: Call) -> None:
     """Add the silences of a file. Raises AmfastError."""
-    silence_import.run(call, next(iter(options.paths), ""), options.workers, is_forced=options.force)
+    silence_import.run(call, options.path or "", options.workers, is_forced=options.force)
 
 
 COMMAND: Final = group(

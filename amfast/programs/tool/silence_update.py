@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any, Final
 from urllib.parse import quote
 
-from amfast.cli.declare import flag, words
+from amfast.cli.declare import argument, option, switch
 from amfast.model.errors import AmfastError
 from amfast.model.silence import ACKNOWLEDGED, NAMED
 from amfast.model.timestamp import NS, Time, parse_rfc3339
@@ -26,16 +26,18 @@ _OVERRUN_NS: Final = 3 * 3600 * NS
 class UpdateOptions:
     """The flags of ``silence update``."""
 
-    quiet: bool = flag("quiet", "switch", None, "Print IDs only.", short="q")
-    duration: str = flag("duration", "string", None, "How long it lasts from its start on.", short="d")
-    start: str = flag("start", "string", None, times.START_HELP)
-    end: str = flag("end", "string", None, times.END_HELP)
-    comment: str = flag("comment", "string", None, "Why.", short="c")
-    repeat: str = flag(
-        "repeat", "string", None, "Other days, times and zone for a recurring silence, as in silence add."
+    quiet: bool = switch("--quiet", "-q", help="Print IDs only.")
+    duration: str = option("--duration", "-d", help="How long it lasts from its start on.")
+    start: str = option("--start", help=times.START_HELP)
+    end: str = option("--end", help=times.END_HELP)
+    comment: str = option("--comment", "-c", help="Why.")
+    repeat: str = option(
+        "--repeat", help="Other days, times and zone for a recurring silence, as in silence add."
     )
-    until: str = flag("until", "string", None, "Another last day for a recurring silence, as 2027-06-30.")
-    ids: tuple[str, ...] = words("id", "Silences to change, by their IDs or the beginnings of those.")
+    until: str = option("--until", help="Another last day for a recurring silence, as 2027-06-30.")
+    ids: tuple[str, ...] = argument(
+        "[ID]...", help="Silences to change, by their IDs or the beginnings of those."
+    )
 
 
 def update_named(name: str, options: UpdateOptions, call: Call) -> list[Any]:

@@ -5,7 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Final
 
-from amfast.cli.declare import flag
+import click
+
+from amfast.cli.declare import FILE, option
 from amfast.programs.tool.call import Call
 from amfast.programs.tool.commands import command, group
 
@@ -14,25 +16,22 @@ from amfast.programs.tool.commands import command, group
 class RenderOptions:
     """The flags of ``template render``."""
 
-    globs: tuple[str, ...] = flag(
-        "template.glob",
-        "strings",
-        None,
-        "Files with templates; *, ? and [] stand for more. May be given several times.",
+    globs: tuple[str, ...] = option(
+        "--template.glob",
+        multiple=True,
+        help="Files with templates; *, ? and [] stand for more. May be given several times.",
         required=True,
     )
-    text: str = flag("template.text", "string", None, "The text to render.", required=True)
-    markup: str = flag(
-        "template.type",
-        "markup",
-        None,
-        "What the text is: text, or html, in which what comes from the data is escaped. Text by default.",
+    text: str = option("--template.text", help="The text to render.", required=True)
+    markup: str = option(
+        "--template.type",
+        type=click.Choice(["html", "text"]),
+        help="What the text is: text, or html, in which what comes from the data is escaped. Text by default.",
     )
-    data_file: str = flag(
-        "template.data",
-        "file",
-        None,
-        "File with the data to render, as JSON, in the form that a webhook gets. A made-up group of two alerts by "
+    data_file: str = option(
+        "--template.data",
+        type=FILE,
+        help="File with the data to render, as JSON, in the form that a webhook gets. A made-up group of two alerts by "
         "default.",
     )
 

@@ -11,7 +11,7 @@ from pathlib import Path
 from textwrap import indent
 from typing import TYPE_CHECKING, Final
 
-from amfast.cli.declare import flag, words
+from amfast.cli.declare import argument, option, switch
 from amfast.model.errors import AmfastError
 from amfast.programs.tool.call import Call
 from amfast.programs.tool.commands import command
@@ -39,10 +39,10 @@ The tests run on virtual time. Nothing is sent, and no secret has to exist. The 
 class ConfigTestOptions:
     """The flags of ``test``."""
 
-    paths: tuple[str, ...] = words("file", "Files of tests.")
-    only: str = flag("run", "string", None, "Only the tests in whose name this regular expression is found.")
-    junit: str = flag("junit", "string", None, "Write the results to this file too, as JUnit XML.")
-    schema: bool = flag("schema", "switch", None, "Print a JSON Schema of the files, for editors.")
+    paths: tuple[str, ...] = argument("[FILE]...", help="Files of tests.")
+    only: str = option("--run", help="Only the tests in whose name this regular expression is found.")
+    junit: str = option("--junit", help="Write the results to this file too, as JUnit XML.")
+    schema: bool = switch("--schema", help="Print a JSON Schema of the files, for editors.")
 
 
 def run(options: ConfigTestOptions, call: Call) -> int:

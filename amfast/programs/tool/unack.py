@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Final
 from urllib.parse import urlencode
 
-from amfast.cli.declare import flag, words
+from amfast.cli.declare import argument, option
 from amfast.model.silence import UNDO_NS
 from amfast.model.timestamp import NS
 from amfast.programs.tool import formats
@@ -16,7 +16,7 @@ from amfast.programs.tool.commands import command
 from amfast.programs.tool.post_silence import author
 
 _ABOUT: Final = """\
-Take back the acknowledgement of alerts, which then page again.
+Take back the acknowledgement of alerts, which page again.
 
 If the acknowledgement also covers alerts that you do not name, those stay acknowledged.
 
@@ -27,9 +27,9 @@ If the acknowledgement also covers alerts that you do not name, those stay ackno
 class UnackOptions:
     """The arguments of ``unack``."""
 
-    author: str = flag("author", "string", None, "Who takes it back; the user's name by default.", short="a")
-    receiver: str = flag("receiver", "string", None, RECEIVER_HELP, short="r")
-    matchers: tuple[str, ...] = words("matcher", "What the labels of the alerts must fulfil.")
+    author: str = option("--author", "-a", help="Who takes it back; the user's name by default.")
+    receiver: str = option("--receiver", "-r", help=RECEIVER_HELP)
+    matchers: tuple[str, ...] = argument("[MATCHER]...", help="What the labels of the alerts must fulfil.")
 
 
 def run(options: UnackOptions, call: Call) -> None:

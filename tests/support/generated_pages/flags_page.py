@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from amfast.cli.declare import Flag
-from amfast.cli.flags import FEATURES, FLAGS
+import click
+
+from amfast.cli.features import FEATURES
+from amfast.cli.flags import FLAGS
 
 _HEAD: Final = """# Flags
 
@@ -44,20 +46,23 @@ def _tables() -> Iterator[str]:
     remaining = list(FLAGS.values())
     for title, beginnings in _SECTIONS:
         yield f"## {title}\n\n| flag | default | |\n|---|---|---|"
-        for flag in [flag for flag in remaining if flag.name.startswith(beginnings)]:
+        for flag in [flag for flag in remaining if flag.opts[0][2:].startswith(beginnings)]:
             remaining.remove(flag)
-            yield f"| `--{flag.name}` | {_default(flag)} | {_about(flag)} |".replace("|  |", "| |")
+            yield f"| `{flag.opts[0]}` | {_default(flag)} | {_about(flag)} |".replace("|  |", "| |")
         yield ""
 
 
-def _default(flag: Flag) -> str:
-    if flag.kind == "switch":
-        return {"true": "on", "auto": "automatic"}.get(flag.default or "", "off")
-    return f"`{flag.default}`" if flag.default else ""
+def _default(flag: click.Parameter) -> str:
+    default = flag.to_info_dict()["default"]
+    if flag.secondary_opts:
+        return {True: "on", False: "off", None: "automatic"}[default]
+    return f"`{default[0] if flag.multiple else default}`" if default else ""
 
 
-def _about(flag: Flag) -> str:
-    return f"{flag.help} Without effect." if flag.effect == "none" else flag.help
+def _about(flag: click.Parameter) -> str:
+    if isinstance(flag.type, click.Choice):
+        return f"{flag.help} One of: [{', '.join(flag.type.choices)}]"
+    return str(flag.help)
 
 
 def _features() -> Iterator[str]:

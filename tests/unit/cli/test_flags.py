@@ -2,9 +2,9 @@
 
 import pytest
 
-from amfast.cli import texts
 from amfast.cli.checks import check_options
-from amfast.cli.flags import DAEMON, FLAGS, Options, parse
+from amfast.cli.flags import FLAGS, Options, parse
+from amfast.cli.texts import TextAsked
 from amfast.model.errors import AmfastError
 
 DEFAULTS = """
@@ -47,18 +47,19 @@ def test_every_flag_has_the_references_default():
 
 def test_every_field_is_named_after_its_flag():
     for field, flag in FLAGS.items():
-        suffix = "_s" if flag.kind == "duration" else ""
-        assert field == flag.name.replace(".", "_").replace("-", "_") + suffix
+        suffix = "_s" if flag.type.name == "duration" else ""
+        assert field == flag.opts[0][2:].replace(".", "_").replace("-", "_") + suffix
 
 
-@pytest.mark.parametrize("width", [40, 80, 200])
-def test_the_help_names_every_flag_within_the_width(width):
-    text = texts.help_text([DAEMON], width)
+@pytest.mark.parametrize("width", [60, 80, 200])
+def test_the_help_names_every_flag_within_the_width(width, monkeypatch):
+    monkeypatch.setenv("COLUMNS", str(width))
+    with pytest.raises(TextAsked) as caught:
+        parse(["--help"])
+    text = caught.value.text
     for flag in FLAGS.values():
-        assert f"{flag.name}" in text
-    assert max(len(line) for line in text.splitlines() if not line.lstrip().startswith("--")) <= max(
-        width, 53
-    )
+        assert flag.opts[0] in text
+    assert max(len(line) for line in text.splitlines() if not line.lstrip().startswith("--")) <= width
 
 
 def test_the_default_options_pass_the_checks():

@@ -360,11 +360,12 @@ def test_files_say_what_the_command_line_does_not(run: Run, tmp_path: Path) -> N
         ("a: {b: c}\n", "could not load config file: {file}: write one line for each flag, as name: value"),
         (
             "output: yaml\n",
-            "output of the configuration file: enum value must be one of simple,extended,json, got 'yaml'",
+            "Invalid value for output of the configuration file: 'yaml' is not one of 'simple', 'extended', 'json'.",
         ),
         (
             "verbose: maybe\n",
-            'verbose of the configuration file: strconv.ParseBool: parsing "maybe": invalid syntax',
+            "Invalid value for verbose of the configuration file: 'maybe' is not a valid boolean. "
+            "Recognized values: , 0, 1, f, false, n, no, off, on, t, true, y, yes",
         ),
     ],
 )
@@ -373,6 +374,11 @@ def test_a_wrong_file_of_flags_is_named(run: Run, tmp_path: Path, text: str, err
     file.write_text(text)
     assert run("alert")[2] == f"amfast-tool: error: {error.format(file=file)}\n\n"
     assert run("alert", "--help")[0] == 0
+
+
+def test_the_help_shows_nothing_from_the_files(run: Run, tmp_path: Path) -> None:
+    (tmp_path / "etc.yml").write_text("alertmanager.url: http://ada:SECRET@am\ndate.format: SECRET\n")
+    assert "SECRET" not in run("silence", "add", "--help")[1]
 
 
 def test_a_misspelt_expression_is_no_alertname(run: Run) -> None:

@@ -5,7 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from amfast.cli.declare import Command
+import click
+
+from amfast.cli.grammar import Group
 from amfast.programs.tool.commands import program
 from tests.support.manual import PAGES
 from tests.support.tool_page import PAGE, filled
@@ -25,11 +27,13 @@ def test_every_command_has_an_example() -> None:
     assert missing == []
 
 
-def commands(command: Command, name: str = "amfast-tool") -> Iterator[str]:
+def commands(command: Group, name: str = "amfast-tool") -> Iterator[str]:
     """How each command that does something is typed, without what is meant anyway."""
-    for one in command.commands.values():
-        typed = name if one.name == command.default else f"{name} {one.name}"
-        if one.commands:
+    ctx = click.Context(command)
+    for word in command.list_commands(ctx):
+        one = command.get_command(ctx, word)
+        typed = name if word == command.default else f"{name} {word}"
+        if isinstance(one, Group):
             yield from commands(one, typed)
         else:
             yield typed

@@ -64,8 +64,8 @@ def test_what_failed_is_reported_without_secrets_and_ends_with_an_error(
 
 def test_the_help_names_what_is_taken_without_a_flag(capsysbinary: Capture) -> None:
     _, out, _ = run(capsysbinary, "--help")
-    assert out.startswith("usage: amfast-tool receivers test [<flags>] [<receiver>...]\n")
-    assert out.endswith("Args:\n  [<receiver>...]  Receivers to try; all by default.\n\n")
+    assert out.startswith("Usage: amfast-tool receivers test [OPTIONS] [RECEIVER]...\n")
+    assert "\n  [RECEIVER]...  Receivers to try; all by default.\n" in out
 
 
 def test_all_receivers_are_tried_without_a_name(

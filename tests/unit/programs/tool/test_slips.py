@@ -262,20 +262,20 @@ def test_list_is_query(run: Run, node: Node, what: str) -> None:
 @pytest.mark.parametrize(
     ("words", "meant"),
     [
-        (["silense"], '"silence"'),
-        (["alerts"], '"alert"'),
-        (["acknowledge"], '"ack"'),
+        (["silense"], "'silence'"),
+        (["alerts"], "'alert'"),
+        (["acknowledge"], "'ack'"),
         (["history", "--sinse=1h"], "'--since'"),
         (["alert", "--silence"], "'--silenced'"),
         (["alert", "--url=x"], "'--alertmanager.url'"),
-        (["silence", "expier", NEW_ID], '"expire"'),
-        (["silence", "delete", NEW_ID], '"expire"'),
-        (["config", "route"], '"routes"'),
-        (["cluster", "shwo"], '"show"'),
+        (["silence", "expier", NEW_ID], "'expire'"),
+        (["silence", "delete", NEW_ID], "'expire'"),
+        (["config", "route"], "'routes'"),
+        (["cluster", "shwo"], "'show'"),
     ],
 )
 def test_a_misspelt_command_or_flag_gets_a_suggestion(run: Run, words: list[str], meant: str) -> None:
-    assert f"did you mean {meant}?" in run(*words)[2]
+    assert f"Did you mean {meant}?" in run(*words)[2]
 
 
 def test_the_beginning_of_an_id_is_enough_if_only_one_has_it(
@@ -295,7 +295,7 @@ def test_the_beginning_of_an_id_is_enough_if_only_one_has_it(
 @pytest.mark.usefixtures("terminal")
 def test_amtool_does_what_it_did_and_warns(run: Run, node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sys, "argv", ["amtool"])
-    assert 'did you mean "query"?' in run("silence", "list")[2]
+    assert "Did you mean 'query'?" in run("silence", "list")[2]
     assert node.asked.pop()[2] == [["filter", 'alertname="list"']]
     status, output, error = run("silence", "add", "-cwhy", "{a=b,c=d}")
     assert (status, output, len(node.asked)) == (0, f"{NEW_ID}\n", 1)

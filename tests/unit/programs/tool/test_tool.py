@@ -203,20 +203,24 @@ def test_route_labels_of_the_data_are_templates(capsysbinary, tmp_path: Path):
 
 
 WRONG = [
-    (["template"], "must select a subcommand of 'template'"),
-    (["templates"], 'expected command but got "templates", did you mean "template"?'),
-    (["template", "help"], 'expected command but got "help"'),
-    (["help", "templates"], 'expected command but got "templates", did you mean "template"?'),
-    (["template", "--", "list"], 'expected command but got "list"'),
-    ([*RENDER], "required flag(s) '--template.glob', '--template.text' not provided"),
-    ([*RENDER, NO_FILES], "required flag(s) '--template.text' not provided"),
-    ([*RENDER, NO_FILES, "--template.text"], "expected argument for flag '--template.text'"),
-    ([*RENDER, NO_FILES, "--template.text=", "x"], "unexpected x"),
-    ([*RENDER, NO_FILES, "--template.text=", "--template.text="], "flag 'template.text' cannot be repeated"),
-    ([*RENDER, "--template.type=x"], "enum value must be one of html,text, got 'x'"),
-    ([*RENDER, "--template.data=/missing/x"], "open /missing/x: no such file or directory"),
-    ([*RENDER, "-x"], "unknown short flag '-x'"),
-    (["--template.text=x", *RENDER], "unknown long flag '--template.text'"),
+    (["template"], "Missing command."),
+    (["templates"], "No such command 'templates'. Did you mean 'template'?"),
+    (["validate"], "No such command 'validate'. Did you mean 'check-config'?"),
+    (["template", "help"], "No such command 'help'."),
+    (["help", "templates"], "No such command 'templates'. Did you mean 'template'?"),
+    (["template", "--", "list"], "No such command 'list'."),
+    ([*RENDER], "Missing option '--template.glob'."),
+    ([*RENDER, NO_FILES], "Missing option '--template.text'."),
+    ([*RENDER, NO_FILES, "--template.text"], "Option '--template.text' requires an argument."),
+    ([*RENDER, "--template.text", NO_FILES], "Option '--template.text' requires an argument."),
+    ([*RENDER, NO_FILES, "--template.text=", "x"], "Got unexpected extra argument (x)"),
+    ([*RENDER, NO_FILES, "--template.text=", "--template.text="], "Option '--template.text' cannot be repeated."),
+    (["-ojson", *RENDER, "--output=json"], "Option '--output' cannot be repeated."),
+    ([*RENDER, "--template.type=x"], "Invalid value for '--template.type': 'x' is not one of 'html', 'text'."),
+    ([*RENDER, "--template.data=/missing/x"], "Invalid value for '--template.data': File '/missing/x' does not exist."),
+    ([*RENDER, "-x"], "No such option '-x'."),
+    ([*RENDER, "--url=x"], "No such option '--url'. Did you mean '--alertmanager.url'?"),
+    (["--template.text=x", *RENDER], "No such option '--template.text'."),
     ([*RENDER, NO_FILES, "--template.text={{ .X }}"],
      "template: :1:3: executing \"\" at <.X>: can't evaluate field X in type template.Data"),
     ([*RENDER, NO_FILES, "--template.text={{"], "template: :1: unclosed action"),
@@ -243,23 +247,23 @@ def test_the_help_shows_what_is_there_and_nothing_else(capsysbinary):
     status, out, _ = run(capsysbinary)
     assert status == 0
     assert out == run(capsysbinary, "--help")[1] == run(capsysbinary, "help")[1]
-    assert out.startswith("usage: amfast-tool [<flags>] <command> [<args> ...]\n\n")
+    assert out.startswith("Usage: amfast-tool [OPTIONS] COMMAND [ARGS]...\n\n")
     listed = out.partition("Commands:\n")[2]
-    assert [line.split()[0] for line in listed.splitlines() if line[2:3] not in ("", " ")] == [
-        "help",
-        *MODULES,
-    ]
+    assert [line.split()[0] for line in listed.splitlines() if line[2:3] not in ("", " ")] == [*MODULES]
     listed = run(capsysbinary, "--help-long")[1]
-    assert "\n    render --template.glob=TEMPLATE.GLOB --template.text=TEMPLATE.TEXT [<flags>]\n" in listed
-    assert "\n  check-config [<flags>] [<file>...]\n" in listed
+    assert "\namfast-tool template render:\n" in listed
+    assert "\namfast-tool check-config:\n" in listed
 
 
 @pytest.mark.parametrize("name", ["amfast-tool", "amtool"])
 def test_the_help_describes_each_command_in_one_line_of_a_small_terminal(name, capsysbinary, monkeypatch):
     monkeypatch.setattr(sys, "argv", [name])
     monkeypatch.setenv("COLUMNS", "80")
-    lines = run(capsysbinary, "--help")[1].partition("Commands:\n")[2].rstrip().splitlines()
-    assert "    render      Render a text with the templates of files, and print it." in lines
+    helps = (
+        run(capsysbinary, "help", *path)[1] for path in [[], *map(str.split, MODULES), ["config", "routes"]]
+    )
+    lines = [line for text in helps for line in text.partition("Commands:\n")[2].splitlines()]
+    assert "  render  Render a text with the templates of files, and print it." in lines
     assert [
         line for line in lines if not re.fullmatch(r" +[a-z-]+  +[A-Z].+\.", line) or len(line) > 80
     ] == []
@@ -269,19 +273,17 @@ def test_each_command_has_a_help_of_its_own(capsysbinary):
     status, out, _ = run(capsysbinary, *RENDER, "--help")
     assert status == 0
     assert out == run(capsysbinary, "help", *RENDER)[1]
-    assert out.startswith(
-        "usage: amfast-tool template render --template.glob=TEMPLATE.GLOB --template.text=TEMPLATE.TEXT [<flags>]\n"
-    )
-    assert "--template.data=TEMPLATE.DATA" in out
+    assert out.startswith("Usage: amfast-tool template render [OPTIONS]\n")
+    assert "--template.data FILE" in out
     assert run(capsysbinary, "template", "-h")[1].startswith(
-        "usage: amfast-tool template <command> [<args> ...]\n"
+        "Usage: amfast-tool template [OPTIONS] COMMAND [ARGS]...\n"
     )
 
 
 def test_everything_is_in_the_long_help_and_the_manual_page(capsysbinary):
     for flag in ("--help-long", "--help-man"):
         out = run(capsysbinary, flag)[1].replace("\\-", "-")
-        assert "template render" in out or "    render" in out
+        assert "template render" in out
         assert "--template.data" in out
 
 
@@ -289,12 +291,12 @@ def test_everything_is_in_the_long_help_and_the_manual_page(capsysbinary):
     ("typed", "offered"),
     [
         ([""], [*MODULES]),
-        (["te"], [*MODULES]),
+        (["te"], ["test", "template"]),
         (["template", ""], ["render"]),
         (["template", "render", "--template.type", ""], ["html", "text"]),
-        (["template", "render", "--template.type", "=", "h"], ["html", "text"]),
+        (["template", "render", "--template.type", "=", "h"], ["html"]),
         (["template", "render", "--template.type", "="], ["html", "text"]),
-        (["template", "render", "--template.type=h"], ["--template.type=html", "--template.type=text"]),
+        (["template", "render", "--template.type=h"], ["--template.type=html"]),
         (["alert", "-o", ""], ["simple", "extended", "json"]),
         (["check-config", ""], []),
         (["config", "routes", ""], ["show", "test"]),
@@ -402,6 +404,12 @@ class Bytes(io.TextIOWrapper):
 
     def __init__(self) -> None:
         super().__init__(io.BytesIO())
+
+
+def test_only_the_command_that_is_called_is_loaded():
+    program = "import sys; from amfast.programs.tool.__main__ import main; main(['cluster', '-h']); print(*sys.modules)"
+    loaded = subprocess.check_output([sys.executable, "-c", program], text=True, timeout=60).split()
+    assert [name for name in MODULES.values() if f"amfast.programs.tool.{name}" in loaded] == ["cluster"]
 
 
 def test_the_program_runs_without_the_node_being_loaded():
