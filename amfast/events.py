@@ -178,7 +178,7 @@ class NodeChanged(Struct, frozen=True):
     """Something has happened to this node or its view of the cluster. Only the history records this."""
 
     kind: str
-    """One of ``OF_NODES`` in ``model/entry_kinds.py``."""
+    """A kind with ``Subject.NODE`` in ``model/entry_kinds.py``."""
     fields: Mapping[str, object]
     """The JSON fields that the API shows."""
 

@@ -1,13 +1,14 @@
 """Parses the times and durations that people type (docs/reference/commands.md, Times and durations).
 
-The web UI does the same in ``amfast/web/ui/silence_form/typed_times.js``.
-Both pass the cases of ``tests/vectors/typed_times.json``. Only the tool also reads what programs write.
+The tool calls it, and the web UI asks a node, which does (``web/api/typed_time.py``).
 """
 
 from __future__ import annotations
 
 import re
 import unicodedata
+import zoneinfo
+from contextlib import suppress
 from datetime import UTC, date, datetime, timedelta, timezone, tzinfo
 from enum import Enum
 from typing import Final
@@ -41,13 +42,14 @@ _DURATION: Final = "".join(rf"(?:(\d+)(?:[.,](\d\d?))? ?(?:{unit}) ?)?" for unit
 _RELATIVE: Final = (
     r"(?:(?P<ahead>in |(?:now ?)?\+ ?)|(?P<back>(?:now ?)?- ?))?(?P<length>\d.*?)(?P<ago> ago)?"
 )
+_ZONE_NAME: Final = r"[a-z][\w+/-]*"
 _TIME: Final = (
     r"(?:until )?"
     rf"(?:(?P<day>\d{{4}}-\d\d-\d\d|{'|'.join([*_NEAR_DAYS, *_WEEKDAYS, *(day[:3] for day in _WEEKDAYS)])})"
     r"(?:T| at |,? |$))?"
     r"(?:(?P<hour>\d\d?)(?=:| ?[ap]m\b)(?::(?P<minute>[0-5]\d)(?::(?P<second>[0-5]\d)(?:[.,](?P<fraction>\d+))?)?)?"
     r"(?: ?(?P<half>[ap])m\b)?)?"
-    r" ?(?P<zone>(?:UTC|GMT)?(?P<sign>[+-])(?P<hours>[01]?\d|2[0-4])(?::?(?P<minutes>[0-5]\d))?|[a-z][\w+/-]*)?"
+    rf" ?(?P<zone>(?:UTC|GMT)?(?P<sign>[+-])(?P<hours>[01]?\d|2[0-4])(?::?(?P<minutes>[0-5]\d))?|{_ZONE_NAME})?"
 )
 _MONTHS: Final = ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec")
 _MONTH: Final = f"(?P<month>{'|'.join(_MONTHS)})"
@@ -89,12 +91,12 @@ def parse_length(text: str) -> int:
 
 
 def parse_time(
-    text: str, tense: Tense, now_ns: int, *, from_ns: int | None = None, zone: tzinfo | None = None
+    text: str, tense: Tense, now_ns: int, *, from_ns: int | None = None, zone: tzinfo | str | None = None
 ) -> Time:
     """The time that a text names. Raises AmfastError if it names none, or several.
 
     ``tense`` counts from ``from_ns``, which is now by default. A time without a zone is in ``zone``, which is that of
-    this machine by default.
+    this machine by default. The name of a zone is looked up only if the text needs it.
     """
     normal = _normal(text)
     from_ns = now_ns if from_ns is None else from_ns
@@ -206,10 +208,10 @@ def _parts(text: str, tense: Tense) -> re.Match[str]:
     return parts
 
 
-def _on_the_clock(text: str, tense: Tense, now_ns: int, from_ns: int, zone: tzinfo | None) -> Time:
+def _on_the_clock(text: str, tense: Tense, now_ns: int, from_ns: int, own_zone: tzinfo | str | None) -> Time:
     """The time of a day, a time of day and a zone, each of which may be missing."""
     parts = _parts(text, tense)
-    zone, abbreviation = _zone(parts, zone)
+    zone, abbreviation = _zone(parts, own_zone)
     clock_ns = _clock_ns(parts)
     day = (parts["day"] or "").lower()
     if day in _NEAR_DAYS:
@@ -231,11 +233,14 @@ def _on_the_clock(text: str, tense: Tense, now_ns: int, from_ns: int, zone: tzin
         )
     if len(times) > 1 and parts["hour"]:
         first, second = (_in_zone(time.ns, zone).strftime("%z") for time in times)
-        raise _refusal(text, f"is ambiguous, as the clocks are put back then: add {first} or {second}")
+        raise _refusal(
+            text,
+            f"is ambiguous, as the clocks are put back then: add {first} or {second}, or choose a time before or after",
+        )
     return times[0]
 
 
-def _zone(parts: re.Match[str], default: tzinfo | None) -> tuple[tzinfo | None, str]:
+def _zone(parts: re.Match[str], own_zone: tzinfo | str | None) -> tuple[tzinfo | None, str]:
     """The zone of a time, and the abbreviation that the zone must have at that time, if one was typed."""
     name = parts["zone"] or ""
     if parts["sign"]:
@@ -243,14 +248,23 @@ def _zone(parts: re.Match[str], default: tzinfo | None) -> tuple[tzinfo | None, 
         return timezone(offset if parts["sign"] == "+" else -offset), ""
     if name.upper() in ("Z", "UTC", "GMT"):
         return UTC, ""
-    if "/" not in name:
-        return default, name.upper()
-    import zoneinfo  # noqa: PLC0415 - slow to load
+    if "/" in name:
+        if (zone := _named_zone(name)) is None:
+            raise _unknown_zone(parts)
+        return zone, ""
+    if not isinstance(own_zone, str):
+        return own_zone, name.upper()
+    if (zone := _named_zone(own_zone)) is None:
+        raise _refusal(own_zone, "is an unknown time zone: give the time in UTC, or a duration")
+    return zone, name.upper()
 
-    try:
-        return zoneinfo.ZoneInfo(name), ""
-    except zoneinfo.ZoneInfoNotFoundError, ValueError, OSError:
-        raise _unknown_zone(parts) from None
+
+def _named_zone(name: str) -> tzinfo | None:
+    if len(name) <= _LENGTH_MAX and re.fullmatch(_ZONE_NAME, name, _FLAGS):
+        for spelling in name, name.title():
+            with suppress(zoneinfo.ZoneInfoNotFoundError, ValueError, OSError):
+                return zoneinfo.ZoneInfo(spelling)
+    return None
 
 
 def _unknown_zone(parts: re.Match[str]) -> AmfastError:

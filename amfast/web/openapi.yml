@@ -523,6 +523,36 @@ paths:
                     description: The user may silence only alerts with all labels of one item. Empty if nothing narrows that.
                     items: {type: object, additionalProperties: {type: string}}
         <<: *reading
+  /api/v2/time:
+    get:
+      operationId: getTime
+      summary: Read a time or a duration as people type it.
+      tags: [amfast]
+      parameters:
+      - {name: text, in: query, description: 'Such as `2h`, `tomorrow 9am` or `2026-12-26 13:44`.', schema: {type: string}}
+      - name: zone
+        in: query
+        description: The time zone of a text that names none, such as `Europe/Berlin`.
+        schema: {type: string, default: UTC}
+      - name: tense
+        in: query
+        description: >-
+          Where `2h` or `03:00` lies. `since` is the past, where a whole day means its beginning. `length` is the future
+          in a field for a duration, where `1:30` is ambiguous.
+        schema: {type: string, enum: [future, length, past, since], default: future}
+      - {name: now, in: query, description: The present in RFC 3339. The default is the node's time., schema: {type: string}}
+      - {name: from, in: query, description: The time in RFC 3339 from which `tense` counts. The default is `now`., schema: {type: string}}
+      responses:
+        '200':
+          description: Either `time` or `problem`.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  time: {type: string, format: date-time}
+                  problem: {type: string, description: 'Why the text names no time, or several.'}
+        <<: *reading
   /api/v2/status/digests:
     get:
       operationId: getDigests

@@ -23,7 +23,7 @@ class Slots(Enum):
     SHARED = auto()
     """Concurrent requests mostly share one response, and need no slot while they wait for it."""
     PROBE = auto()
-    """It takes none. If it waited behind slow requests, a node that works would be restarted."""
+    """It is answered at once and takes none. Behind slow requests, a node that works would seem dead."""
     STREAM = auto()
     """It goes on until one side leaves, so it is neither limited nor timed."""
 

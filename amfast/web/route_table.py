@@ -29,6 +29,7 @@ from amfast.web.api.own_changes import OwnChanges
 from amfast.web.api.series import SeriesApi
 from amfast.web.api.silences import SilencesApi
 from amfast.web.api.status import StatusApi, retest_receiver, version_1_gone
+from amfast.web.api.typed_time import get_time
 from amfast.web.api.user import get_user
 from amfast.web.metrics import MetricsPage
 from amfast.web.openapi import get_document
@@ -112,6 +113,8 @@ class RouteTable(Struct, frozen=True):
         yield WebRoute("GET", "/api/v2/status", status.get, READ, is_lenient=True)
         yield WebRoute("GET", "/api/v2/status/digests", status.get_digests, READ)
         yield WebRoute("GET", "/api/v2/user", partial(get_user, self.clock), READ)
+        # The form for a silence needs it, and people silence most when the node is busiest.
+        yield WebRoute("GET", "/api/v2/time", partial(get_time, self.clock), READ, slots=Slots.PROBE)
         yield WebRoute("GET", "/api/v2/routes", status.get_routes, READ, filters_alerts=False)
         yield WebRoute("GET", "/api/v2/receivers", status.get_receivers, READ, is_lenient=True)
         yield WebRoute("GET", "/api/v2/events", events.get, READ, slots=Slots.STREAM)

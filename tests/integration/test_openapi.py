@@ -146,6 +146,8 @@ def test_answers_about_alerts_in_every_state_fit_the_document(client: Client) ->
     assert len(client.ask("GET", "cluster")["members"]) == 2
     assert len(client.ask("GET", "status")["cluster"]["peers"]) == 2
     assert client.ask("GET", "status/digests")["salt"]
+    assert client.ask("GET", "time", query={"text": "2h"})["time"]
+    assert client.ask("GET", "time", query={"text": "soon"})["problem"]
     for receiver in client.ask("GET", "receivers"):
         assert "integrations" in client.ask("POST", "receivers/retest", query={"receiver": receiver["name"]})
     assert client.ask("DELETE", "acknowledgements", query=chosen)

@@ -1,4 +1,4 @@
-"""The table of typed times and durations that both the tool and the page must pass."""
+"""The table of typed times and durations that the parser must pass, and the page by way of a node."""
 
 from __future__ import annotations
 

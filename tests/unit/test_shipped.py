@@ -26,6 +26,7 @@ CALLED_BY_LIBRARIES = {
 }
 """These are the methods that asyncio, httptools, io, requests and botocore call."""
 KEPT = {
+    "amfast.receivers.sender.Messenger",  # The manual offers it to those who write a kind of receiver.
     "amfast.programs.load.shape.TWELFTH",  # The benchmarks use it, and it has to change with the labels beside it.
 }
 

@@ -117,6 +117,26 @@ def test_a_comment_and_a_deadline_added_afterwards_acknowledge_no_further_alert(
     expect(page.get_by_role("button", name="Acknowledge 1 alert")).to_be_visible()
 
 
+def test_a_deadline_that_is_changed_while_the_node_reads_it_is_neither_shown_nor_saved(
+    installation: Installation, page: Page
+) -> None:
+    notified(installation, "retyped", "db1")
+    follow_link(page, installation, "retyped")
+    page.get_by_role("button", name="Acknowledge").click()
+    page.locator("#notices").get_by_role("button", name="Comment or deadline").click()
+    before = silences_of(installation, "retyped")
+    held = []
+    page.route("**/api/v2/time?text=8h&*", lambda route: held.append(route))  # noqa: PLW0108 - which looks at its arguments
+    page.get_by_role("button", name="8h").click()
+    page.get_by_role("button", name="Save").click()
+    page.get_by_label("Another deadline").fill("soon")
+    expect(page.locator("dialog .facts")).to_have_text("Write a duration or a time.")
+    page.unroute_all()
+    expect(page.locator("dialog .problem")).to_contain_text("changed meanwhile")
+    expect(page.locator("dialog .facts")).to_have_text("Write a duration or a time.")
+    assert silences_of(installation, "retyped") == before
+
+
 def test_a_comment_does_not_bring_back_what_a_colleague_has_taken_back(
     installation: Installation, page: Page
 ) -> None:

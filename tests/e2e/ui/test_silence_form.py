@@ -10,7 +10,7 @@ from typing import Any
 from urllib.parse import quote
 
 import pytest
-from playwright.sync_api import Browser, Page, expect
+from playwright.sync_api import Browser, Page, Route, expect
 
 from amfast.matching.matcher import MatcherMode, parse_matchers
 from tests.e2e.api import call
@@ -193,7 +193,8 @@ def test_a_duration_that_cannot_be_read_holds_the_silence_back_until_it_is_corre
         "1 month": "30d",
         "2 Stunden": "2h",
         "90": "unit",
-        "9" * 400 + "w": "too far",
+        "9" * 90 + "w": "too far",
+        "9" * 400 + "w": "too long",
     }.items():
         field.fill(text)
         page.locator("#zone").click()  # which writes the times anew
@@ -215,6 +216,70 @@ def test_the_field_for_the_duration_takes_a_time_too(node: OurAlertmanager, page
     field.fill("tomorrow 09:00 UTC")
     field.press("Enter")
     assert times_of(made(node, page)) == (NOW, NOW + timedelta(hours=21))
+
+
+def hold_readings(page: Page, text: str) -> list[Route]:
+    """The requests to read this text wait in the list."""
+    held: list[Route] = []
+    page.route(re.compile(rf"/api/v2/time\?text={text}&"), lambda route: held.append(route))  # noqa: PLW0108 - which looks at its arguments
+    return held
+
+
+def test_a_late_reading_of_an_older_text_is_not_shown(node: OurAlertmanager, page: Page) -> None:
+    go_by_browser_time(page)
+    page.clock.set_fixed_time(NOW)
+    held = hold_readings(page, "2h")
+    page.goto(node.url + FORM)
+    in_utc = page.locator(".end .facts:visible")
+    expect(in_utc).to_have_text("2040-01-01 16:00 UTC")
+    page.get_by_label("Duration").fill("2h")
+    expect(page.get_by_label("End", exact=True)).to_have_value("")
+    expect(in_utc).to_have_count(0)
+    page.get_by_label("Duration").fill("3h")
+    expect(in_utc).to_have_text("2040-01-01 15:00 UTC")
+    with page.expect_event("requestfinished", lambda request: "text=2h" in request.url):
+        held[0].continue_()
+    page.evaluate("fetch('api/v2/user').then((answer) => answer.text())")  # It is answered later.
+    expect(in_utc).to_have_text("2040-01-01 15:00 UTC")
+
+
+def test_a_duration_that_is_changed_while_the_node_reads_it_is_not_saved(
+    node: OurAlertmanager, page: Page
+) -> None:
+    held = hold_readings(page, "2h")
+    page.goto(node.url + FORM)
+    page.get_by_label("Duration").fill("2h")
+    send(page)
+    expect(page.locator("form.silence [type=submit]")).to_be_disabled()
+    page.get_by_label("Duration").fill("3h")
+    for route in held:
+        route.continue_()
+    expect(page.get_by_text("changed meanwhile")).to_be_visible()
+    assert silences(node) == []
+    send(page)
+    starts, ends = times_of(made(node, page))
+    assert round((ends - starts) / timedelta(hours=1)) == 3
+
+
+@pytest.mark.parametrize(("label", "text"), [("Duration", "2h"), ("End", "2040-01-01T12:00")])
+def test_without_a_node_the_form_shows_no_time_and_saves_once_one_is_back(
+    node: OurAlertmanager, visitor: Visitor, label: str, text: str
+) -> None:
+    page = visitor.open(node.url + FORM)
+    in_utc = page.locator(".end .facts:visible")
+    expect(in_utc).to_contain_text("UTC")
+    page.route("**/api/v2/time?*", lambda route: route.abort())
+    page.get_by_label(label, exact=True).fill(text)
+    failure = page.get_by_text("The time cannot be read. The server cannot be reached.")
+    expect(failure).to_be_visible()
+    expect(in_utc).to_have_count(0)
+    send(page)
+    expect(failure).to_have_count(2)
+    assert silences(node) == []
+    page.unroute_all()
+    expect(in_utc).to_contain_text("UTC")
+    send(page)
+    made(node, page)
 
 
 def test_a_duration_counts_from_when_the_silence_is_sent(node: OurAlertmanager, page: Page) -> None:

@@ -1,4 +1,4 @@
-"""The page reads typed times by the same table as the tool in ``tests/unit/programs/tool/test_typed_times.py``."""
+"""The page has a node read typed times in the zone of the browser, however late that answers."""
 
 from __future__ import annotations
 
@@ -10,13 +10,15 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser
 
+from tests.e2e.ui.browser_time import go_by_browser_time
 from tests.support.reference import OurAlertmanager
 from tests.support.typed_times import TABLE
 
 READ = """async ([now, cases]) => {
-  const { readTime } = await import("/page/silence_form/typed_times.js");
+  const { readTime } = await import("/page/common/api.js");
   Date.now = () => Date.parse(now);
-  return cases.map(([text, side]) => readTime(text, side)).map((one) => (one instanceof Date ? one.getTime() : one));
+  const found = await Promise.all(cases.map(([text, side]) => readTime(text, side)));
+  return found.map((one) => (one instanceof Date ? one.getTime() : one));
 }"""
 
 
@@ -30,6 +32,7 @@ def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[OurAlertmanager]:
 def read(browser: Browser, node: OurAlertmanager, zone: str, now: str, cases: list[Any]) -> list[Any]:
     with closing(browser.new_context(timezone_id=zone)) as context:
         page = context.new_page()
+        go_by_browser_time(page)
         page.goto(node.url)
         return list(page.evaluate(READ, [now, cases]))
 

@@ -1,4 +1,4 @@
-"""Typed times and durations. The page passes the same table in ``tests/e2e/ui/test_typed_times.py``."""
+"""Typed times and durations. The page and its node pass the same table in ``tests/e2e/ui/test_typed_times.py``."""
 
 from __future__ import annotations
 

@@ -215,7 +215,15 @@ async function askName(action) {
  *
  * @param {import("./api.js").Acknowledged} answer
  */
-function remarks({ stillRinging = [], recovered = 0, leftOut, notAllowed = 0, heartbeats = [], notNotified, replaces }) {
+function remarks({
+  stillRinging = [],
+  recovered = 0,
+  leftOut,
+  notAllowed = 0,
+  heartbeats = [],
+  notNotified,
+  replaces,
+}) {
   const muted = Object.values(leftOut).reduce((sum, number) => sum + number, 0);
   return [
     ...stillRinging.map((service) => ` ${service} goes on ringing until you acknowledge there too.`),

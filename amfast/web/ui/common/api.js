@@ -3,7 +3,9 @@
  */
 
 import { ask, Failed, Unreached } from "./request.js";
+import { nowMs } from "./clock.js";
 import { matchersFor, writeMatcher } from "./matchers.js";
+import { shownZone } from "./times.js";
 
 /** @typedef {import("./matchers.js").Matcher} Matcher */
 /** @typedef {{ active: number, silenced: number, inhibited: number, muted: number, acknowledged?: number }} Counts */
@@ -425,6 +427,23 @@ function queryOfRow(id, { matchers, words, receiver, isFold, without = [] }, ext
     return query({ matchers, words }, { id, without, ...extraParameters });
   }
   return query({ matchers, words, receiver }, extraParameters);
+}
+
+/**
+ * The time that a typed text names, or a sentence on why it names none or several.
+ *
+ * @param {string} text
+ * @param {"future" | "length"} tense `length` is for a field that takes durations, where `1:30` is ambiguous
+ * @param {Date} [from] from when a duration counts
+ * @returns {Promise<Date | string>}
+ */
+export async function readTime(text, tense, from = new Date(nowMs())) {
+  const times = { now: new Date(nowMs()).toISOString(), from: from.toISOString() };
+  const parameters = query({}, { text: text.trim().slice(0, LONG), tense, zone: shownZone(), ...times });
+  const { time, problem } = await ask(`time?${parameters}`).catch((error) => {
+    throw new Failed(`The time cannot be read. ${error.message}`);
+  });
+  return time ? new Date(time) : `${problem}.`;
 }
 
 /** @typedef {{ name?: string, signOutURL?: string, hasRules: boolean, may: string[], only: Texts[] }} User */

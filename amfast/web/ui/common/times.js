@@ -94,6 +94,11 @@ export function isUtc() {
   return recall("zone") === "UTC";
 }
 
+/** The name of the zone in which times are shown and typed. */
+export function shownZone() {
+  return isUtc() ? "UTC" : Intl.DateTimeFormat().resolvedOptions().timeZone;
+}
+
 /** @param {Date} time */
 export function utc(time) {
   return `${time.toISOString().slice(0, 16).replace("T", " ")} UTC`;

@@ -10,7 +10,6 @@ import { alertCount } from "../common/labels.js";
 import { notice, showDialog } from "../common/notices.js";
 import { formatTime } from "../common/times.js";
 import * as user from "../common/user.js";
-import { readTime } from "../silence_form/typed_times.js";
 import { byTap } from "../silences/acknowledgements.js";
 import { commentOf, isAcknowledgement, namedBy, withComment } from "./acknowledgement.js";
 
@@ -82,20 +81,27 @@ function form(silences, author, close) {
   );
 
   /** The new deadline, or why it cannot be one; nothing if the old one stays. */
-  function typedEnd() {
-    const end = deadline.value.trim() ? readTime(deadline.value, "length") : undefined;
+  async function typedEnd() {
+    const end = deadline.value.trim() ? await api.readTime(deadline.value, "length") : undefined;
     const hasPassed = end instanceof Date && end.getTime() <= nowMs();
     return hasPassed ? "That time has passed." : end;
   }
 
-  function showEnd() {
-    const end = typedEnd() ?? firstEnd;
-    if (end instanceof Date) {
-      outcome.textContent = `Ends at ${formatTime(end)}. What still fires is notified within one group_interval after that.`;
-    } else {
-      outcome.textContent = "Write a duration or a time.";
-    }
+  async function showEnd() {
+    const typed = deadline.value;
     problem.hidden = true;
+    outcome.style.visibility = "hidden"; // It is about another text until the node has answered.
+    const words = await typedEnd().then(
+      (end = firstEnd) =>
+        end instanceof Date
+          ? `Ends at ${formatTime(end)}. What still fires is notified within one group_interval after that.`
+          : "Write a duration or a time.",
+      (error) => error.message,
+    );
+    if (deadline.value === typed) {
+      outcome.textContent = words;
+      outcome.style.visibility = "";
+    }
   }
 
   /** @param {string} text */
@@ -113,13 +119,19 @@ function form(silences, author, close) {
   /** @param {Event} event */
   async function submit(event) {
     event.preventDefault();
-    const end = typedEnd();
-    if (typeof end === "string") {
-      refuse(end);
-      return;
-    }
+    const typed = deadline.value;
     save.disabled = true;
     try {
+      const end = await typedEnd();
+      if (!deadline.isConnected) {
+        return; // The person has cancelled meanwhile.
+      }
+      if (deadline.value !== typed) {
+        throw new Error("The deadline was changed meanwhile, so nothing is saved. Check it, and save again.");
+      }
+      if (typeof end === "string") {
+        throw new Error(end);
+      }
       await store(silences, author, comment.value === firstComment ? undefined : comment.value.trim(), end);
       close("saved");
       notice(`Saved. Acknowledged until ${formatTime(end ?? firstEnd)}.`);

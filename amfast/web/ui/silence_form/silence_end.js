@@ -3,22 +3,24 @@
  * one follows it.
  */
 
+import { readTime } from "../common/api.js";
 import { nowMs } from "../common/clock.js";
 import { h } from "../common/dom.js";
 import { messageFor } from "./messages.js";
 import { forInput, next, formatTime, utc, writeDuration } from "../common/times.js";
-import { readTime } from "./typed_times.js";
+import { timeField } from "./time_field.js";
 
 const MORNING = 9;
 const MINUTE = 60_000;
 
 /**
  * @param {import("../common/api.js").Silence | undefined} old the silence that is changed
- * @param {() => Date} start from when a duration counts
+ * @param {() => Promise<Date>} start from when a duration counts
  */
 export function silenceEnd(old, start) {
   const duration = h("input", { type: "text", "aria-label": "Duration", class: "short", autocapitalize: "none" });
-  const end = h("input", { type: "datetime-local", "aria-label": "End" });
+  const endField = timeField("End", "The end is incomplete. Give its date and time, or a duration.");
+  const end = endField.input;
   const inUtc = h("span", { class: "facts" });
   const message = messageFor(duration, end);
   let morning = next(MORNING);
@@ -30,12 +32,9 @@ export function silenceEnd(old, start) {
   ];
   /** The field that counts. */
   let leadingField = end;
-  /**
-   * The end if it was set as a time, or why that is none. Its field has neither seconds nor a zone.
-   *
-   * @type {Date | string}
-   */
-  let time = "";
+  /** Counts the previews, of which only the latest may be shown. */
+  let turn = 0;
+  let hasPreviewFailed = false;
 
   duration.addEventListener("input", () => {
     leadingField = duration;
@@ -43,7 +42,6 @@ export function silenceEnd(old, start) {
   });
   end.addEventListener("input", () => {
     leadingField = end;
-    time = readField(end.value);
     changed();
   });
   if (old?.status?.state === "pending" && lengthOf(old) % MINUTE === 0) {
@@ -61,28 +59,20 @@ export function silenceEnd(old, start) {
       h("p", { class: "end" }, h("label", {}, "For ", duration), h("label", {}, "until ", end), inUtc),
       message.element,
     ],
-    take,
+    typed: () => leadingField.value,
+    read,
+    refuse: (/** @type {string} */ text) => message.refuse(text, leadingField),
     follow,
-    showTimes,
+    followAnew,
+    showInZone,
   };
-
-  /** The times of a silence that is sent now. If there are none, the field says why. */
-  function take() {
-    const starts = start();
-    const ends = endFrom(starts);
-    if (typeof ends === "string") {
-      message.refuse(ends, leadingField);
-      return undefined;
-    }
-    return { startsAt: starts.toISOString(), endsAt: ends.toISOString() };
-  }
 
   /**
    * @param {Date} starts
-   * @returns {Date | string} the end, or why there is none
+   * @returns {Promise<Date | string>} the end, or why there is none
    */
-  function endFrom(starts) {
-    const endOrProblem = leadingField === duration ? readLength(duration.value, starts) : time;
+  async function read(starts) {
+    const endOrProblem = await (leadingField === duration ? readLength(duration.value, starts) : endField.read());
     if (typeof endOrProblem === "string" || endOrProblem > starts) {
       return endOrProblem;
     }
@@ -91,30 +81,63 @@ export function silenceEnd(old, start) {
   }
 
   /** Bring all but the field that counts up to date, which is also needed as time passes. */
-  function follow() {
-    const starts = start();
-    const endOrProblem = endFrom(starts);
-    const ends = typeof endOrProblem === "string" ? undefined : endOrProblem;
-    if (leadingField === duration) {
-      end.value = ends ? forInput(ends) : "";
-    } else {
-      duration.value = ends ? writeDuration(ends.getTime() - starts.getTime()) : "";
-    }
-    inUtc.textContent = ends ? utc(ends) : "";
+  async function follow() {
+    const ownTurn = ++turn;
     morning = next(MORNING);
     choices[3].textContent = `until ${formatTime(morning)}`;
-    choices[3].hidden = morning <= starts;
+    try {
+      const starts = await start();
+      if (ownTurn !== turn) {
+        return;
+      }
+      choices[3].hidden = morning <= starts;
+      const ends = await read(starts);
+      if (ownTurn === turn) {
+        showPreview(ends instanceof Date ? { starts, ends } : undefined);
+        noteFailure("");
+      }
+    } catch (error) {
+      if (ownTurn === turn) {
+        showPreview(undefined);
+        noteFailure(/** @type {Error} */ (error).message);
+      }
+    }
   }
 
-  /** Show the times in another time zone. */
-  function showTimes() {
-    if (leadingField === end && time instanceof Date) {
-      end.value = forInput(time);
-    } else if (leadingField === end) {
-      time = readField(end.value); // a time that one zone skips is there in the other
+  /** After a change, what was shown is wrong for as long as the node takes to answer. */
+  function followAnew() {
+    showPreview(undefined);
+    follow();
+  }
+
+  /** @param {{ starts: Date, ends: Date } | undefined} times */
+  function showPreview(times) {
+    if (leadingField === duration) {
+      end.value = times ? forInput(times.ends) : "";
+    } else {
+      duration.value = times ? writeDuration(times.ends.getTime() - times.starts.getTime()) : "";
+    }
+    // It keeps its room, or the buttons below would jump with every key.
+    inUtc.style.visibility = times ? "" : "hidden";
+    inUtc.textContent = times ? utc(times.ends) : inUtc.textContent;
+  }
+
+  /** @param {string} failure empty if a node has answered */
+  function noteFailure(failure) {
+    if (failure) {
+      message.show(failure, leadingField);
+    } else if (hasPreviewFailed) {
       message.clear();
     }
-    follow();
+    hasPreviewFailed = Boolean(failure);
+  }
+
+  /** Show a time that counts in another time zone. */
+  async function showInZone() {
+    if (leadingField === end) {
+      await endField.showInZone();
+      message.clear();
+    }
   }
 
   /** @param {Element} [chosen] the choice that was taken */
@@ -123,7 +146,8 @@ export function silenceEnd(old, start) {
       button.ariaPressed = String(button === chosen);
     }
     message.clear();
-    follow();
+    hasPreviewFailed = false;
+    followAnew();
   }
 
   /**
@@ -148,8 +172,7 @@ export function silenceEnd(old, start) {
   /** @param {Date} endTime */
   function setTime(endTime) {
     leadingField = end;
-    time = endTime;
-    end.value = forInput(endTime);
+    endField.set(endTime);
   }
 }
 
@@ -159,28 +182,13 @@ function lengthOf({ startsAt, endsAt }) {
 }
 
 /**
- * @param {string} value of a field for a date and a time
- * @param {string} [incomplete] what to say if it is
- * @returns {Date | string} the time, or why it is none
- */
-export function readField(value, incomplete = "The end is incomplete. Give its date and time, or a duration.") {
-  if (value === "") {
-    return incomplete;
-  }
-  if (/^\d{5}/.test(value)) {
-    return "That is too far ahead. A silence ends before the year 10000.";
-  }
-  return readTime(value.replace("T", " "), "future");
-}
-
-/**
  * @param {string} text of the field for the duration, which also takes a time such as `tomorrow 09:00`
  * @param {Date} starts
- * @returns {Date | string} the end, or why there is none
+ * @returns {Promise<Date | string>} the end, or why there is none
  */
-function readLength(text, starts) {
+async function readLength(text, starts) {
   if (text.trim() === "") {
     return "The duration is missing. Give each number a unit (w, d, h, m or s), as in 2h or 1d 12h.";
   }
-  return readTime(text, "length", starts.getTime());
+  return readTime(text, "length", starts);
 }

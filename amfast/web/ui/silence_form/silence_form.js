@@ -149,7 +149,8 @@ export async function open(container, address) {
     if (topic === "alerts" || topic === "all") {
       covers.count(matchers, readMatchers(field.value));
       consent.check([...matchers, ...readMatchers(field.value).matchers]);
-    } else if (topic === "minute") {
+    }
+    if (topic === "minute" || topic === "all") {
       timeFields.follow();
     }
   }
@@ -209,6 +210,19 @@ export async function open(container, address) {
     return h("button", removing, writeMatcher(matcher), " ×");
   }
 
+  async function takeTimes() {
+    send.disabled = true;
+    try {
+      return await timeFields.take();
+    } catch (error) {
+      problem.hidden = false;
+      problem.textContent = /** @type {Error} */ (error).message;
+      return undefined;
+    } finally {
+      send.disabled = false;
+    }
+  }
+
   /** @param {Event} event */
   async function submit(event) {
     event.preventDefault();
@@ -218,8 +232,12 @@ export async function open(container, address) {
       message.refuse(`This silence needs ${user.writeScopes()}.`);
       return;
     }
-    const times = formMatchers && timeFields.take();
-    if (!formMatchers || !times) {
+    if (!formMatchers) {
+      return;
+    }
+    const formHash = location.hash;
+    const times = await takeTimes();
+    if (!times) {
       return;
     }
     let question = "";
@@ -231,7 +249,6 @@ export async function open(container, address) {
     if (question && !confirm(question)) {
       return;
     }
-    const formHash = location.hash;
     send.disabled = true;
     try {
       // More alerts may have begun since the last check, or the matchers were changed a moment ago.

@@ -6,8 +6,9 @@ import { nowMs } from "../common/clock.js";
 import { h } from "../common/dom.js";
 import { messageFor } from "./messages.js";
 import { repetition } from "../silences/repetition.js";
-import { readField, silenceEnd } from "./silence_end.js";
-import { forInput, formatTime, utc } from "../common/times.js";
+import { silenceEnd } from "./silence_end.js";
+import { timeField } from "./time_field.js";
+import { formatTime, utc } from "../common/times.js";
 
 /** @typedef {"now" | "later" | "repeating"} Kind */
 
@@ -33,9 +34,9 @@ export function silenceTimes(old, isPlanned) {
   } else if (isPending || isPlanned) {
     kind = "later";
   }
-  /** The later start, or why there is none. Its field has neither seconds nor a zone. @type {Date | string} */
-  let time = new Date(isPending ? old.startsAt : Math.ceil(nowMs() / HOUR + 0.25) * HOUR);
-  const start = h("input", { type: "datetime-local", "aria-label": "Start", value: forInput(time) });
+  const startField = timeField("Start", "The start is incomplete. Give its date and time.");
+  startField.set(new Date(isPending ? old.startsAt : Math.ceil(nowMs() / HOUR + 0.25) * HOUR));
+  const start = startField.input;
   const inUtc = h("span", { class: "facts" });
   const message = messageFor(start);
   const end = silenceEnd(old, startsAt);
@@ -57,12 +58,9 @@ export function silenceTimes(old, isPlanned) {
     singleFields,
     repeatingFields,
   );
-  start.addEventListener("input", () => {
-    time = readField(start.value, "The start is incomplete. Give its date and time.");
-    follow();
-  });
+  start.addEventListener("input", changed);
   choose(kind);
-  return { element, take, follow, showTimes, refuse };
+  return { element, take, follow: end.follow, showTimes, refuse };
 
   /**
    * @param {string} reason for which the node has refused the repetition
@@ -73,11 +71,9 @@ export function silenceTimes(old, isPlanned) {
   }
 
   /** From when a duration counts. */
-  function startsAt() {
-    if (kind === "later" && time instanceof Date) {
-      return new Date(Math.max(nowMs(), time.getTime()));
-    }
-    return new Date(nowMs());
+  async function startsAt() {
+    const time = kind === "later" && (await startField.read());
+    return new Date(Math.max(nowMs(), time instanceof Date ? time.getTime() : 0));
   }
 
   /** @param {Kind} chosen */
@@ -94,41 +90,58 @@ export function silenceTimes(old, isPlanned) {
     for (const field of element.querySelectorAll("input")) {
       field.disabled = field.closest("[hidden]") !== null;
     }
-    follow();
+    changed();
   }
 
   /**
    * The times of a silence that is sent now, or the annotations of its repetition. If there are none, a field says why.
+   * It fails if no node answers, or if the fields are changed before one has.
    *
-   * @returns {{ times?: { startsAt: string, endsAt: string }, repeats?: import("../common/api.js").Texts } | undefined}
+   * @returns {Promise<{ times?: { startsAt: string, endsAt: string }, repeats?: import("../common/api.js").Texts } | undefined>}
    */
-  function take() {
+  async function take() {
     if (kind === "repeating") {
       const repeats = repeating?.take();
       return repeats && { repeats };
     }
+    const typedBefore = typed();
+    const time = kind === "later" ? await startField.read() : "";
+    const starts = await startsAt();
+    const ends = await end.read(starts);
+    if (typed() !== typedBefore) {
+      throw new Error("The time was changed meanwhile, so nothing is saved. Check it, and send the form again.");
+    }
     // A silence may have begun while its form was open.
-    const keepsStart = old && (hasBegun || (kind === "later" && Number(time) === Date.parse(old.startsAt)));
+    const keepsStart = old && (hasBegun || (time instanceof Date && time.getTime() === Date.parse(old.startsAt)));
     if (kind === "later" && !keepsStart && !(time instanceof Date && time.getTime() > nowMs())) {
       message.refuse(time instanceof Date ? 'This start is in the past. Choose a later one, or "Now".' : time);
       return undefined;
     }
-    const times = end.take();
-    return times && { times: keepsStart ? { ...times, startsAt: old.startsAt } : times };
+    if (typeof ends === "string") {
+      end.refuse(ends);
+      return undefined;
+    }
+    return { times: { startsAt: keepsStart ? old.startsAt : starts.toISOString(), endsAt: ends.toISOString() } };
   }
 
-  function follow() {
-    inUtc.textContent = time instanceof Date ? utc(time) : "";
-    end.follow();
+  function typed() {
+    return JSON.stringify([kind, start.value, end.typed()]);
+  }
+
+  async function changed() {
+    end.followAnew();
+    inUtc.textContent = "";
+    const asked = start.value;
+    const time = await startField.read().catch(() => undefined); // The fields for the end show the failure.
+    if (start.value === asked) {
+      inUtc.textContent = time instanceof Date ? utc(time) : "";
+    }
   }
 
   /** Show the times in another time zone. */
-  function showTimes() {
-    if (time instanceof Date) {
-      start.value = forInput(time);
-    } else {
-      start.dispatchEvent(new Event("input")); // a time that one zone skips is there in the other
-    }
-    end.showTimes();
+  async function showTimes() {
+    await Promise.all([startField.showInZone(), end.showInZone()]);
+    message.clear();
+    changed();
   }
 }

@@ -5,7 +5,7 @@
 import { nowMs } from "../common/clock.js";
 import { h } from "../common/dom.js";
 import { messageFor } from "../silence_form/messages.js";
-import { forInput, isUtc } from "../common/times.js";
+import { forInput, shownZone } from "../common/times.js";
 
 /** @typedef {import("../common/api.js").Texts} Texts */
 
@@ -44,8 +44,7 @@ export function seriesId({ id = "", annotations }) {
  * @param {Texts} annotations of the silence that is changed
  */
 export function repetition({ amfast_repeat: repeat = "", amfast_until: lastDay = "" }) {
-  const ownZone = isUtc() ? "UTC" : Intl.DateTimeFormat().resolvedOptions().timeZone;
-  const [, onDays = "", begins = "02:00", onLastDay = "", ends = "04:00", inZone = ownZone] =
+  const [, onDays = "", begins = "02:00", onLastDay = "", ends = "04:00", inZone = shownZone()] =
     FORM.exec(repeat.trim().replace(/\s+/g, " ")) ?? [];
   const text = { type: "text", autocapitalize: "none", autocomplete: "off", spellcheck: "false" };
   const days = h("input", { ...text, value: onDays, placeholder: "mon-fri, 2nd tue, day 15" });
