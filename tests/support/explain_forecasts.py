@@ -20,10 +20,9 @@ from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.group_name import GroupName
 from amfast.programs.virtual.defects import listening
 from tests.sim.contract.config import LEAD
-from tests.sim.contract.draw import add_operators, add_senders, draw_promises
+from tests.sim.contract.draw import add_operators, add_senders, draw_promises, with_min_age
 from tests.sim.contract.faults import NAMES, ON_CALL, plan
 from tests.sim.contract.node import ContractNode
-from tests.sim.contract.on_call import with_min_age
 from tests.sim.contract.on_call_people import People
 from tests.sim.contract.run import without_collector
 from tests.sim.contract.world import ContractWorld

@@ -7,8 +7,6 @@ from tests.sim.contract.promises import Promises
 RECEIVERS = ("page", "log")
 FALLBACK = "spare"
 """This receiver is the fallback of ``page``, in the runs that have one."""
-GROUPED_BY = "service"
-"""The routes group by this label."""
 LEAD = "lead"
 """This receiver gets the alerts of ``page`` too, in the runs that have a ``min_age``."""
 

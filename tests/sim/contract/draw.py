@@ -36,6 +36,11 @@ def draw_promises(random: Random, nodes: int | None = None) -> Promises:
     return replace(drawn, start_delay_s=random.choice((0.0, drawn.learned_s)))
 
 
+def with_min_age(promises: Promises, random: Random) -> Promises:
+    """Draw a ``min_age``, unless the settings have one. It may be below or above the group interval."""
+    return replace(promises, min_age_s=promises.min_age_s or random.choice((45.0, 100.0, 250.0)))
+
+
 def add_senders(world: ContractWorld, random: Random, end_s: float) -> None:
     """Add two Prometheus servers that evaluate out of step, and whose alerts share groups."""
     for server in range(2):

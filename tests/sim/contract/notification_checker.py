@@ -90,7 +90,7 @@ class MissedNotifications:
 
     def _check_rule(self, sender: Prometheus, rule: Rule) -> None:
         now_us = self._world.now_us
-        receiver = self._receiver_of(rule)
+        receiver = "log" if rule.labels["severity"] == "info" else "page"
         clear_us = self._clear_since_us(rule)
         if clear_us is None or not self._is_wrong(receiver, rule):
             self._wrong_since_us.pop(rule.fingerprint, None)
@@ -113,9 +113,6 @@ class MissedNotifications:
             since = f"since {rule.changed_s:.3f}s; right was expected {self._bound_us / MILLION:.0f} s after"
             self._violations.add(now_us, f"{text} {since} {(now_us - waited_us) / MILLION:.3f}s")
             self._wrong_since_us[rule.fingerprint] = now_us
-
-    def _receiver_of(self, rule: Rule) -> str:
-        return "log" if rule.labels["severity"] == "info" else "page"
 
     def _known_until_us(self, receiver: str, rule: Rule) -> int:
         """Return the time by which some node must know the alert for its resolution to be notified.

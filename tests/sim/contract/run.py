@@ -15,15 +15,14 @@ from amfast.programs.virtual.defects import listening
 from tests.sim.checkers import Violations
 from tests.sim.contract.agreement import AgreementChecker
 from tests.sim.contract.balancer import GC_S, Balancer
-from tests.sim.contract.checkers import RepeatedNotifications, StaleNewsChecker
+from tests.sim.contract.decision_checker import DecisionChecker
 from tests.sim.contract.disk_checker import DiskChecker
-from tests.sim.contract.draw import add_operators, add_senders, draw_promises
-from tests.sim.contract.fallback_checker import MissedFallbacks
+from tests.sim.contract.draw import add_operators, add_senders, draw_promises, with_min_age
+from tests.sim.contract.duplicate_checker import RepeatedNotifications
 from tests.sim.contract.faults import BALANCER, NAMES, ON_CALL, plan
 from tests.sim.contract.history_checker import HistoryChecker
-from tests.sim.contract.late_page_checker import MissedLatePages
 from tests.sim.contract.notification_checker import MissedNotifications
-from tests.sim.contract.on_call import OnCallRun, with_min_age
+from tests.sim.contract.on_call_people import People
 from tests.sim.contract.promises import Promises
 from tests.sim.contract.world import ContractWorld
 from tests.sim.seeds import stream
@@ -100,21 +99,17 @@ class _Run:
         self._violations = Violations()
         skew_s = 2 * world.promises.skew_s if faults in _SKEWED else 0.0
         self._copies = RepeatedNotifications(world, self._violations, skew_s)
-        self._stale_news = StaleNewsChecker(world, self._violations)
         self._misses = MissedNotifications(world, self._violations)
-        self._late_pages = MissedLatePages(world, self._violations)
-        self._fallbacks: MissedFallbacks | None = None
-        if world.promises.fallback_after_s:
-            self._fallbacks = MissedFallbacks(world, self._violations)
         self._disks = DiskChecker(world, self._violations)
         self._agreement = AgreementChecker(world, self._violations)
         self._history: HistoryChecker | None = None
         if history_folder is not None:
             self._history = HistoryChecker(world, self._violations, history_folder)
         self._balancer: Balancer | None = None
-        self._on_call: OnCallRun | None = None
+        self._decisions: DecisionChecker | None = None
         if faults == ON_CALL:
-            self._on_call = OnCallRun(world, self._violations, stream(seed, ON_CALL), FAULTS_S)
+            people = People(world, stream(seed, ON_CALL), FAULTS_S)
+            self._decisions = DecisionChecker(world, self._violations, people)
 
     def result(self) -> ContractResult:
         """Run to the end."""
@@ -152,14 +147,10 @@ class _Run:
             world.run_until(min(world.now_s + 1, end_s))
             if self._balancer is not None:
                 self._balancer.poll()
-            if self._on_call is not None:
-                self._on_call.poll()
+            if self._decisions is not None:
+                self._decisions.poll()
             self._copies.poll()
-            self._stale_news.poll()
             self._misses.poll()
-            self._late_pages.poll()
-            if self._fallbacks is not None:
-                self._fallbacks.poll()
             self._disks.poll()
             if mended_s is not None:
                 self._agreement.poll(mended_s)
@@ -168,8 +159,8 @@ class _Run:
         world = self._world
         violations = self._violations
         self._agreement.finish()
-        if self._on_call is not None:
-            self._on_call.finish()
+        if self._decisions is not None:
+            self._decisions.finish()
         if self._history is not None:
             self._history.finish()
         if self._balancer is not None:

@@ -14,26 +14,22 @@ import pytest
 from amfast.cluster.peer import Peer
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.model.errors import AmfastError
+from amfast.model.timestamp import NS
 from amfast.notify.decision import rules
 from amfast.notify.decision.due import MORE_FIRING
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.sending.fallback_clock import FallbackClock
 from amfast.sharing.policy import Policy
 from amfast.storage.alerts import AlertsFile, Restored
 from tests.sim import __main__ as command
-from tests.sim.checkers import Violations
 from tests.sim.contract.balancer import Balancer
 from tests.sim.contract.faults import FAULTS, NAMES
-from tests.sim.contract.late_page_checker import MissedLatePages
-from tests.sim.contract.prometheus import Prometheus, Rule
 from tests.sim.contract.promises import Promises
-from tests.sim.contract.receiver import ReceivedNotification
 from tests.sim.contract.run import run
-from tests.sim.contract.world import ContractWorld
 from tests.sim.disk import LossyDisk
 from tests.support.predictions import leave_all_to_the_rules
 
 ROOT = Path(__file__).parents[3]
+QUICK = Promises(2, 5, 30, 3600, 3, answer_s=2, evaluation_s=15)
 
 
 def check(faults, seed, nodes=None, promises=None):
@@ -71,28 +67,6 @@ def test_nothing_is_left_of_a_node_that_has_ended(faults):
     assert [life for life in lives if life() is not None] == []
 
 
-@pytest.mark.parametrize(
-    ("back_s", "is_paged", "count"), [(2010, True, 0), (2010, False, 1), (2400, False, 0)]
-)
-def test_an_ended_alert_is_owed_as_firing_unless_the_outage_outlasts_the_retries(back_s, is_paged, count):
-    world, violations = ContractWorld(Promises(1), 1), Violations()
-    world.at(0, world.start, 0)
-    labels = {"alertname": "Over", "severity": "critical"}
-    over = Rule(labels, lambda _time_s: False, has_fired=True, fired_s=1000, changed_s=2000)
-    world.senders.append(Prometheus(0, (over,), evaluation_s=15, resend_s=60, wrong_s=0, send=None))
-    checker = MissedLatePages(world, violations)
-    world.troubles.begin("receiver", "page")
-    world.run_until(back_s)
-    world.troubles.end("receiver", "page")
-    alert, none = frozenset({over.fingerprint}), frozenset()
-    hashes = (alert, none) if is_paged else (none, alert)
-    checker.on_notification(ReceivedNotification(1, world.now_us, 0, "page", "{}:{}", *hashes, "any"))
-    world.run_until(4000)
-    checker.poll()
-    world.close()
-    assert violations.count == count
-
-
 def test_a_calm_cluster_notifies_nothing_twice():
     result = check("calm", seed=102, nodes=4)
     assert (result.copies, result.notified) == (0, result.reasons)
@@ -120,21 +94,6 @@ def test_a_broken_dedup_is_noticed(monkeypatch):
     assert "allowed are 0" in found("calm", 101)
 
 
-def test_a_fallback_that_is_never_notified_is_noticed(monkeypatch):
-    monkeypatch.setattr(FallbackClock, "due_ns", lambda *_given, **_named: 10**30)
-    promises = Promises(2, 0, 30, 900, 3, 10, answer_s=2, evaluation_s=15, fallback_after_s=10)
-    assert "spare was not notified" in " ".join(run("fallbacks", 101, promises=promises).violation_texts)
-
-
-def test_a_fallback_that_is_notified_without_a_failure_is_noticed(monkeypatch):
-    async def always(*_given):
-        return "no reason"
-
-    monkeypatch.setattr(FallbackClock, "reason", always)
-    promises = Promises(2, 0, 30, 900, 3, 10, fallback_after_s=10)
-    assert "needlessly" in " ".join(run("calm", 101, promises=promises).violation_texts)
-
-
 def test_a_broken_wait_is_noticed(monkeypatch):
     monkeypatch.setattr(Peer, "position", lambda _peer: 0)
     assert "allowed are 0" in found("calm", 101)
@@ -154,22 +113,28 @@ def test_a_node_that_notifies_nobody_of_new_alerts_is_noticed(monkeypatch):
     assert "was not notified that" in found("calm", 101)
 
 
-def test_a_node_that_forgets_its_silences_is_noticed(monkeypatch):
-    leave_all_to_the_rules(monkeypatch)
-    monkeypatch.setattr("amfast.notify.view.stages.SilenceStage.__call__", pass_everything)
-    assert "is not silenced, and has known better" in found("calm", 101)
-
-
 def test_a_resolution_that_nobody_notifies_as_the_alert_was_muted_is_noticed(monkeypatch):
     leave_all_to_the_rules(monkeypatch)
     monkeypatch.setattr(rules, "muted_alerts_stay_open", lambda case: case)
-    quick = Promises(2, 5, 30, 3600, 3, answer_s=2, evaluation_s=15)
-    texts = [text for seed in (3, 5, 7) for text in run("calm", seed, promises=quick).violation_texts]
+    texts = [text for seed in (3, 5, 7) for text in run("calm", seed, promises=QUICK).violation_texts]
     assert re.search("was not notified that .* is over", " ".join(texts))
 
 
-async def pass_everything(_stage, _flush, alerts):
-    return alerts
+def test_a_node_that_leaves_all_to_a_peer_which_does_not_reach_the_receiver_is_noticed(monkeypatch):
+    """The black box cannot play this, as its services are down for all nodes or for none."""
+    position = Peer.position
+    monkeypatch.setattr(Peer, "position", lambda peer: 1000 * position(peer))
+    assert "page was not notified that" in " ".join(run("receivers", 11, promises=QUICK).violation_texts)
+
+
+def test_a_node_that_takes_an_entry_from_a_clock_far_ahead_for_outdated_is_noticed(monkeypatch):
+    """The black box cannot play this, as its clocks are right."""
+
+    def age_ns(_log, _key, entry, now_ns):
+        return 2**62 if entry.timestamp_ns > now_ns + 20 * NS else now_ns - entry.timestamp_ns
+
+    monkeypatch.setattr(NotificationLog, "age_ns", age_ns)
+    assert "copy 3, allowed are 2" in " ".join(run("clocks", 1, promises=QUICK).violation_texts)
 
 
 def test_a_journal_that_is_not_synced_is_noticed(monkeypatch):

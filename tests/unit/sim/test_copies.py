@@ -6,7 +6,7 @@ import pytest
 
 from tests.sim.checkers import Violations
 from tests.sim.clock import MILLION
-from tests.sim.contract.checkers import RepeatedNotifications
+from tests.sim.contract.duplicate_checker import RepeatedNotifications
 from tests.sim.contract.history_checker import HistoryChecker
 from tests.sim.contract.prometheus import Prometheus, Rule
 from tests.sim.contract.promises import Promises

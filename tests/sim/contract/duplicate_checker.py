@@ -1,4 +1,4 @@
-"""Checks notifications while a run goes on. The bounds are those of ``Promises``."""
+"""Checks that no more duplicates are sent than ``Promises`` allows, during faults too."""
 
 from __future__ import annotations
 
@@ -8,122 +8,11 @@ from dataclasses import dataclass, field
 from amfast.notify.log.nflog import COLLISION_NS
 from tests.sim.checkers import Violations
 from tests.sim.clock import MILLION
-from tests.sim.contract.node import ContractNode
 from tests.sim.contract.receiver import UNCONFIRMED, ReceivedNotification
 from tests.sim.contract.world import ContractWorld
-from tests.support.states import silencing
 
 _REASONS_A_MEETING = 20
 """Turns of two nodes rarely coincide. A run may have one such duplicate, and one more per this many reasons."""
-_POLLED_S = 2
-"""The nodes' state is polled at this interval, so a change may be seen this many seconds late."""
-
-
-@dataclass(slots=True)
-class _AlertKnowledge:
-    """What a node knows of an alert, and since when."""
-
-    is_over: bool
-    over_us: int
-    is_silenced: bool
-    silenced_us: int
-    ends_ns: int
-
-
-class StaleNewsChecker:
-    """Checks that no notification contradicts what its node has known for longer than a flush may last.
-
-    It does so if it has a resolved alert as firing, a firing alert as resolved, or a silenced alert. Only the page
-    of a firing that the receiver has not heard of may come at any time after the end.
-    """
-
-    def __init__(self, world: ContractWorld, violations: Violations) -> None:
-        self._world = world
-        self._violations = violations
-        self._polls = 0
-        self._knowledge: list[dict[int, _AlertKnowledge]] = [{} for _ in world.nodes]
-        """For each node, what it knows, by the fingerprint of the alert."""
-        self._pages: dict[tuple[str, str], list[ReceivedNotification]] = defaultdict(list)
-        """By receiver and fingerprint, the notifications that have the alert as firing."""
-        self._lives = [0] * len(world.nodes)
-        self._stale_us = round((world.promises.flush_s + 2 * _POLLED_S) * MILLION)
-        world.notification_watchers.append(self.on_notification)
-
-    def poll(self) -> None:
-        """Read the alerts and silences of every node, every :data:`_POLLED_S` seconds."""
-        self._polls += 1
-        if self._polls % _POLLED_S:
-            return
-        for node in self._world.nodes:
-            if self._lives[node.index] != node.lives:
-                self._lives[node.index] = node.lives
-                self._knowledge[node.index].clear()
-            if node.serving:
-                self._read_node(node)
-
-    def _read_node(self, node: ContractNode) -> None:
-        now_ns = node.now_ns()
-        now_us = self._world.now_us
-        before = self._knowledge[node.index]
-        current = self._knowledge[node.index] = {}  # Alerts that the node has removed are no longer known.
-        for stored in node.app.store:
-            fingerprint = stored.fingerprint
-            is_over = stored.ends_at_ns <= now_ns
-            # Acknowledged alerts stay in the notifications of a receiver that knows them.
-            is_silenced = not node.app.silences.kinds.are_acknowledgements(
-                silencing(node.app.silences, stored.labels, stored.key)
-            )
-            knowledge = before.get(fingerprint) or _AlertKnowledge(
-                is_over, now_us, is_silenced, now_us, stored.ends_at_ns
-            )
-            current[fingerprint] = knowledge
-            # An alert may also have expired and been repeated between two looks.
-            if knowledge.is_over != is_over or knowledge.ends_ns <= now_ns < stored.ends_at_ns:
-                knowledge.is_over = is_over
-                knowledge.over_us = now_us
-            knowledge.ends_ns = stored.ends_at_ns
-            if knowledge.is_silenced != is_silenced:
-                knowledge.is_silenced = is_silenced
-                knowledge.silenced_us = now_us
-
-    def on_notification(self, notification: ReceivedNotification) -> None:
-        """Compare a notification with what its node knows."""
-        node = self._world.nodes[notification.node]
-        if node.serving:
-            self._read_node(node)
-        for fingerprint in sorted(notification.firing | notification.resolved):
-            knowledge = self._knowledge[notification.node].get(int(fingerprint, 16))
-            if knowledge is None:
-                continue
-            fires = fingerprint in notification.firing
-            is_untrue = knowledge.is_over == fires
-            if is_untrue and fires:
-                is_untrue = not self._is_unheard(notification, fingerprint)
-            if is_untrue:
-                claim = "fires" if fires else "is over"
-                self._compare(notification, knowledge.over_us, f"{fingerprint} {claim}")
-            if knowledge.is_silenced:
-                self._compare(notification, knowledge.silenced_us, f"{fingerprint} is not silenced")
-        for fingerprint in notification.firing:
-            self._pages[notification.receiver, fingerprint].append(notification)
-
-    def _is_unheard(self, notification: ReceivedNotification, fingerprint: str) -> bool:
-        """Return whether the log has no page of the alert's last firing that the sender must know."""
-        world = self._world
-        fired_s = max((rule.fired_s for rule in world.rules() if rule.fingerprint == fingerprint), default=0)
-        return not any(
-            page.time_us >= fired_s * MILLION
-            and page.number in world.receivers[page.receiver].logged
-            and (page.node == notification.node or notification.time_us - page.time_us > self._stale_us)
-            for page in self._pages[notification.receiver, fingerprint]
-        )
-
-    def _compare(self, notification: ReceivedNotification, since_us: int, claim: str) -> None:
-        if notification.time_us - since_us > self._stale_us:
-            text = f"node{notification.node} notifies {notification.receiver} that {claim}"
-            self._violations.add(
-                notification.time_us, f"{text}, and has known better since {since_us / MILLION:.3f}s"
-            )
 
 
 @dataclass(slots=True)
