@@ -155,7 +155,7 @@ TEXT_SUFFIXES = {
     ".tsx",
     "",
 }
-EXTRAS = re.compile(r"\w+ (aiokafka|botocore|cryptography|grpc|opentelemetry|requests|urllib3)\b")
+EXTRAS = re.compile(r"\w+ (aiokafka|botocore|cryptography|google|grpc|jwt|opentelemetry|requests|urllib3)\b")
 LEFTOVERS = re.compile(
     r"\b(TO[D]O|FIX[M]E|X[X]X)\b"  # the brackets keep this line from finding itself
     r"|(?<![\w.~)}])/(work|root|farm|home)/[\w.]"

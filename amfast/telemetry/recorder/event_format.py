@@ -1,9 +1,9 @@
-"""Defines the messages of recorded events, and fills them (docs/development/alertmanager/storage.md, Events)."""
+"""Fills the messages of recorded events (docs/development/alertmanager/storage.md, Events)."""
 
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable
 from functools import lru_cache
 from typing import Any, Final
 
@@ -24,141 +24,9 @@ from amfast.events import (
 )
 from amfast.matching.matcher import Matcher, MatcherError, MatchType
 from amfast.model.alert import Alert
-from amfast.model.labels import Labels
 from amfast.model.silence import MatcherSpec, Silence
-from amfast.telemetry.recorder.protobuf_json import (
-    BOOL,
-    DURATION,
-    INT64,
-    LABELS,
-    MAP,
-    TEXT,
-    TIME,
-    UINT32,
-    Enumeration,
-    ProtoField,
-    ProtoKind,
-    ProtoMessage,
-    Tree,
-)
-
-_MATCHER_TYPES: Final = {
-    MatchType.EQUAL: "TYPE_EQUAL",
-    MatchType.REGEXP: "TYPE_REGEXP",
-    MatchType.NOT_EQUAL: "TYPE_NOT_EQUAL",
-    MatchType.NOT_REGEXP: "TYPE_NOT_REGEXP",
-}
-_NO_TYPE: Final = "TYPE_UNSPECIFIED"
-_REASONS: Final = {
-    "first notification": "NOTIFY_REASON_FIRST_NOTIFICATION",
-    "new alerts added": "NOTIFY_REASON_NEW_ALERTS_IN_GROUP",
-    "some alerts resolved": "NOTIFY_REASON_NEW_RESOLVED_ALERTS",
-    "all alerts resolved": "NOTIFY_REASON_ALL_ALERTS_RESOLVED",
-    "repeat interval elapsed": "NOTIFY_REASON_REPEAT_INTERVAL_ELAPSED",
-}
-"""The entries are in the order of their protobuf numbers, because the enumeration is built from them."""
-_NO_REASON: Final = "NOTIFY_REASON_UNSPECIFIED"
-
-_MATCHER: Final = ProtoMessage(
-    ProtoField(1, "type", Enumeration(_NO_TYPE, *_MATCHER_TYPES.values())),
-    ProtoField(2, "name", TEXT),
-    ProtoField(3, "pattern", TEXT),
-    ProtoField(4, "rendered", TEXT),
-)
-_MATCHER_SET: Final = ProtoMessage(ProtoField(1, "matchers", _MATCHER, is_list=True))
-_RULE: Final = ProtoMessage(
-    ProtoField(1, "sourceMatchers", _MATCHER, is_list=True),
-    ProtoField(2, "targetMatchers", _MATCHER, is_list=True),
-    ProtoField(3, "equalLabels", TEXT, is_list=True),
-    ProtoField(4, "name", TEXT),
-)
-
-
-def _silence_message(*annotations: ProtoField) -> ProtoMessage:
-    return ProtoMessage(
-        ProtoField(1, "id", TEXT),
-        ProtoField(2, "matchers", _MATCHER, is_list=True),
-        *annotations,
-        ProtoField(4, "startsAt", TIME),
-        ProtoField(5, "endsAt", TIME),
-        ProtoField(6, "updatedAt", TIME),
-        ProtoField(7, "createdBy", TEXT),
-        ProtoField(8, "comment", TEXT),
-        ProtoField(9, "matcherSets", _MATCHER_SET, is_list=True),
-    )
-
-
-def _envelope(labels: ProtoKind, alert_id: str, silence: ProtoMessage, position: ProtoKind) -> ProtoMessage:
-    """Return the message that holds an event with its time, its host and the node's position in the cluster."""
-    alert = ProtoMessage(
-        ProtoField(1, "fingerprint", INT64),
-        ProtoField(2, "name", TEXT),
-        ProtoField(3, "labels", labels),
-        ProtoField(4, "annotations", labels),
-        ProtoField(5, "startsAt", TIME),
-        ProtoField(6, "endsAt", TIME),
-        ProtoField(7, "resolved", BOOL),
-    )
-    grouped = ProtoMessage(ProtoField(1, alert_id, INT64), ProtoField(2, "details", alert))
-    group = ProtoMessage(
-        ProtoField(1, "groupKey", TEXT),
-        ProtoField(2, "groupLabels", labels),
-        ProtoField(3, "groupId", TEXT),
-        ProtoField(4, "receiverName", TEXT),
-        ProtoField(5, "matchers", _MATCHER, is_list=True),
-        ProtoField(6, "groupUuid", TEXT),
-    )
-    of_group = ProtoMessage(ProtoField(1, "alert", grouped), ProtoField(2, "groupInfo", group))
-    notification = ProtoMessage(
-        ProtoField(1, "alerts", grouped, is_list=True),
-        ProtoField(2, "firingAlerts", grouped, is_list=True),
-        ProtoField(3, "resolvedAlerts", grouped, is_list=True),
-        ProtoField(4, "mutedAlerts", grouped, is_list=True),
-        ProtoField(5, "groupInfo", group),
-        ProtoField(6, "repeatInterval", DURATION),
-        ProtoField(7, "reason", Enumeration(_NO_REASON, *_REASONS.values())),
-        ProtoField(8, "flushId", INT64),
-        ProtoField(
-            9, "integration", ProtoMessage(ProtoField(1, "name", TEXT), ProtoField(2, "index", INT64))
-        ),
-    )
-    of_silence = ProtoField(1, "silence", silence)
-    muted = ProtoField(
-        2, "mutedAlert", ProtoMessage(ProtoField(1, "labels", labels), ProtoField(2, "fingerprint", INT64))
-    )
-    inhibited = ProtoMessage(
-        ProtoField(1, "inhibitRules", _RULE, is_list=True),
-        muted,
-        ProtoField(3, "inhibitingFingerprints", INT64, is_list=True),
-    )
-    data = ProtoMessage(
-        ProtoField(
-            1,
-            "alertmanagerStartupEvent",
-            ProtoMessage(ProtoField(1, "version", TEXT), ProtoField(2, "buildContext", TEXT)),
-        ),
-        ProtoField(2, "alertmanagerShutdownEvent", ProtoMessage()),
-        ProtoField(3, "alertCreated", ProtoMessage(ProtoField(1, "alert", alert))),
-        ProtoField(4, "alertResolved", of_group),
-        ProtoField(5, "alertGrouped", of_group),
-        ProtoField(6, "notification", notification),
-        ProtoField(7, "silenceCreated", ProtoMessage(of_silence)),
-        ProtoField(8, "silenceUpdated", ProtoMessage(of_silence)),
-        ProtoField(9, "silenceMutedAlert", ProtoMessage(of_silence, muted)),
-        ProtoField(10, "inhibitionMutedAlert", inhibited),
-    )
-    return ProtoMessage(
-        ProtoField(1, "@timestamp", TIME),
-        ProtoField(2, "instance", TEXT),
-        ProtoField(3, "data", data),
-        ProtoField(4, "clusterPosition", position),
-    )
-
-
-V1: Final = _envelope(LABELS, "hash", _silence_message(), UINT32)
-"""Outputs without a name write this schema, which is that of Alertmanager 0.34."""
-V2: Final = _envelope(MAP, "fingerprint", _silence_message(ProtoField(3, "annotations", MAP)), INT64)
-"""Outputs with a name write ``events/v2`` of Alertmanager 0.35."""
+from amfast.telemetry.recorder.event_forms import Form, Tree, present
+from amfast.telemetry.recorder.event_schema import MATCH_TYPES, REASONS
 
 
 def kind_of(event: Event) -> str:
@@ -166,79 +34,74 @@ def kind_of(event: Event) -> str:
     return _KINDS[type(event)][0]
 
 
-def data_of(event: Event, at_ns: int, schema: ProtoMessage) -> Tree:
-    """Return the field ``data`` for an event that was recorded at ``at_ns``."""
+def written(event: Event, at_ns: int, instance: str, position: int, form: Form) -> bytes:
+    """Return an event with its time, its host and the node's position in the cluster. Raises ValueError."""
     _, name, build = _KINDS[type(event)]
-    if schema is V2 and isinstance(event, Notified):
-        build = _notified_v2
-    return {name: build(event, at_ns)}
+    envelope = {
+        form.time_field: form.time(at_ns),
+        "instance": instance,
+        "data": {name: present(build(event, at_ns, form))},
+        "clusterPosition": form.int64(position) if position and form.is_v2 else position,
+    }
+    return form.write(present(envelope))
 
 
-def _started(event: Started, _at_ns: int) -> Tree:
+def _started(event: Started, _at_ns: int, _form: Form) -> Tree:
     return {"version": event.version, "buildContext": event.build_context}
 
 
-def _stopped(_event: Stopped, _at_ns: int) -> Tree:
+def _stopped(_event: Stopped, _at_ns: int, _form: Form) -> Tree:
     return {}
 
 
-def _created(event: AlertCreated, at_ns: int) -> Tree:
-    return {"alert": _alert(event.alert, at_ns)}
+def _created(event: AlertCreated, at_ns: int, form: Form) -> Tree:
+    return {"alert": _alert(event.alert, at_ns, form)}
 
 
-def _of_group(event: AlertGrouped | AlertResolved, at_ns: int) -> Tree:
-    return {"alert": _grouped(event.alert, at_ns), "groupInfo": _group(event.group)}
+def _of_group(event: AlertGrouped | AlertResolved, at_ns: int, form: Form) -> Tree:
+    return {"alert": _grouped(event.alert, at_ns, form), "groupInfo": _group(event.group, form)}
 
 
-def _notified(event: Notified, at_ns: int) -> Tree:
+def _notified(event: Notified, at_ns: int, form: Form) -> Tree:
+    alerts, (firing, resolved, muted) = _as_in_v2(event) if form.is_v2 else _as_in_v1(event)
     return {
-        "alerts": [_grouped(alert, at_ns) for alert in event.alerts],
-        "firingAlerts": _hashes(event.firing),
-        "resolvedAlerts": _hashes(event.resolved),
-        "mutedAlerts": _hashes(event.muted),
-        "groupInfo": _group(event.group),
-        "repeatInterval": event.repeat_interval_ns,
-        "reason": _REASONS.get(event.reason, _NO_REASON),
-        "flushId": event.flush_id,
-        "integration": {"name": event.integration, "index": event.index},
+        "alerts": [_grouped(alert, at_ns, form) for alert in alerts],
+        "firingAlerts": [_alert_id(number, form) for number in firing],
+        "resolvedAlerts": [_alert_id(number, form) for number in resolved],
+        "mutedAlerts": [_alert_id(number, form) for number in muted],
+        "groupInfo": _group(event.group, form),
+        "repeatInterval": form.duration(event.repeat_interval_ns),
+        "reason": REASONS.get(event.reason),
+        "flushId": event.flush_id and form.int64(event.flush_id),
+        "integration": present({"name": event.integration, "index": event.index and form.int64(event.index)}),
     }
 
 
-def _notified_v2(event: Notified, at_ns: int) -> Tree:
-    """List the notified and the muted alerts with their details, and say by fingerprint which are which."""
-    tree = _notified(event, at_ns)
-    notified = {entry["hash"]: entry for entry in tree["alerts"]}
-    hashes = frozenset(event.muted)
-    muted = {
-        label_hash: _grouped(alert, at_ns)
-        for alert in event.muted_among
-        if (label_hash := alert_hash(alert.labels)) in hashes
-    }
-    muted = dict(sorted(muted.items()))
-    return {
-        **tree,
-        "alerts": list((notified | muted).values()),
-        "firingAlerts": _fingerprints(event.firing, notified),
-        "resolvedAlerts": _fingerprints(event.resolved, notified),
-        "mutedAlerts": _fingerprints(muted, muted),
-    }
+def _as_in_v1(event: Notified) -> tuple[Iterable[Alert], list[Iterable[int]]]:
+    """Return the notified alerts, and the hashes of the firing, the resolved and the muted ones."""
+    return event.alerts, [event.firing, event.resolved, event.muted]
 
 
-def _fingerprints(hashes: Iterable[int], alerts: Mapping[int, Tree]) -> list[Tree]:
-    return [
-        {"fingerprint": alerts[label_hash]["fingerprint"]} for label_hash in hashes if label_hash in alerts
+def _as_in_v2(event: Notified) -> tuple[Iterable[Alert], list[Iterable[int]]]:
+    """Return the notified and the muted alerts, and the fingerprints of the firing, the resolved and the muted ones."""
+    notified = {alert_hash(alert.labels): alert for alert in event.alerts}
+    among = {alert_hash(alert.labels): alert for alert in event.muted_among}
+    muted = {label_hash: among[label_hash] for label_hash in sorted(among.keys() & event.muted)}
+    return (notified | muted).values(), [
+        [alerts[label_hash].fingerprint for label_hash in hashes if label_hash in alerts]
+        for hashes, alerts in ((event.firing, notified), (event.resolved, notified), (muted, muted))
     ]
 
 
-def _of_silence(event: SilenceCreated | SilenceUpdated, _at_ns: int) -> Tree:
-    return {"silence": _silence(event.silence)}
+def _of_silence(event: SilenceCreated | SilenceUpdated, _at_ns: int, form: Form) -> Tree:
+    return {"silence": _silence(event.silence, form)}
 
 
-def _silence_muted(event: SilenceMuted, _at_ns: int) -> Tree:
-    return {"silence": _silence(event.silence), "mutedAlert": _muted(event.labels, event.fingerprint)}
+def _silence_muted(event: SilenceMuted, _at_ns: int, form: Form) -> Tree:
+    return {"silence": _silence(event.silence, form), "mutedAlert": _muted(event, form)}
 
 
-def _inhibition_muted(event: InhibitionMuted, _at_ns: int) -> Tree:
+def _inhibition_muted(event: InhibitionMuted, _at_ns: int, form: Form) -> Tree:
     rule = {
         "sourceMatchers": _matchers(event.source_matchers),
         "targetMatchers": _matchers(event.target_matchers),
@@ -246,13 +109,13 @@ def _inhibition_muted(event: InhibitionMuted, _at_ns: int) -> Tree:
         "name": event.rule,
     }
     return {
-        "inhibitRules": [rule],
-        "mutedAlert": _muted(event.labels, event.fingerprint),
-        "inhibitingFingerprints": [event.source],
+        "inhibitRules": [present(rule)],
+        "mutedAlert": _muted(event, form),
+        "inhibitingFingerprints": [form.int64(event.source)],
     }
 
 
-_KINDS: Final[dict[type[Event], tuple[str, str, Callable[[Any, int], Tree]]]] = {
+_KINDS: Final[dict[type[Event], tuple[str, str, Callable[[Any, int, Form], Tree]]]] = {
     Started: ("alertmanager_startup_event", "alertmanagerStartupEvent", _started),
     Stopped: ("alertmanager_shutdown_event", "alertmanagerShutdownEvent", _stopped),
     AlertCreated: ("alert_created", "alertCreated", _created),
@@ -266,58 +129,63 @@ _KINDS: Final[dict[type[Event], tuple[str, str, Callable[[Any, int], Tree]]]] = 
 }
 
 
-def _alert(alert: Alert, at_ns: int) -> Tree:
-    return {
-        "fingerprint": alert.fingerprint,
+def _alert(alert: Alert, at_ns: int, form: Form) -> Tree:
+    fields = {
+        "fingerprint": alert.fingerprint and form.int64(alert.fingerprint),
         "name": alert.name,
-        "labels": alert.labels,
-        "annotations": alert.annotations,
-        "startsAt": alert.starts_at.ns,
-        "endsAt": alert.ends_at.ns,
+        "labels": form.labels(alert.labels),
+        "annotations": form.labels(alert.annotations),
+        "startsAt": form.time(alert.starts_at.ns),
+        "endsAt": form.time(alert.ends_at.ns),
         "resolved": alert.resolved_at(at_ns),
     }
+    return present(fields)
 
 
-def _grouped(alert: Alert, at_ns: int) -> Tree:
-    return {
-        "hash": alert_hash(alert.labels),
-        "fingerprint": alert.fingerprint,
-        "details": _alert(alert, at_ns),
-    }
+def _grouped(alert: Alert, at_ns: int, form: Form) -> Tree:
+    number = alert.fingerprint if form.is_v2 else alert_hash(alert.labels)
+    return _alert_id(number, form) | {"details": _alert(alert, at_ns, form)}
 
 
-def _hashes(hashes: Iterable[int]) -> list[Tree]:
-    return [{"hash": label_hash} for label_hash in hashes]
+def _alert_id(number: int, form: Form) -> Tree:
+    return {"fingerprint" if form.is_v2 else "hash": form.int64(number)} if number else {}
 
 
-def _group(group: GroupInfo) -> Tree:
-    return {
+def _group(group: GroupInfo, form: Form) -> Tree:
+    fields = {
         "groupKey": group.key,
-        "groupLabels": dict(sorted(group.labels.items())),
+        "groupLabels": form.labels(dict(sorted(group.labels.items()))),
         "groupId": hashlib.sha256(group.key.encode()).hexdigest(),
         "receiverName": group.receiver,
         "matchers": _matchers(group.matchers),
         "groupUuid": group.uuid,
     }
+    return present(fields)
 
 
-def _muted(labels: Labels, fingerprint: int) -> Tree:
-    return {"labels": labels, "fingerprint": fingerprint}
+def _muted(event: SilenceMuted | InhibitionMuted, form: Form) -> Tree:
+    return present(
+        {
+            "labels": form.labels(event.labels),
+            "fingerprint": event.fingerprint and form.int64(event.fingerprint),
+        }
+    )
 
 
-def _silence(silence: Silence) -> Tree:
+def _silence(silence: Silence, form: Form) -> Tree:
     sets = [[_spec(spec) for spec in specs] for specs in silence.matcher_sets]
-    return {
+    fields = {
         "id": silence.id,
         "matchers": sets[0] if sets else [],
-        "annotations": silence.annotations,
-        "startsAt": silence.starts_at_ns,
-        "endsAt": silence.ends_at_ns,
-        "updatedAt": silence.updated_at_ns,
+        "annotations": form.labels(silence.annotations) if form.is_v2 else None,
+        "startsAt": form.time(silence.starts_at_ns),
+        "endsAt": form.time(silence.ends_at_ns),
+        "updatedAt": form.time(silence.updated_at_ns),
         "createdBy": silence.created_by,
         "comment": silence.comment,
-        "matcherSets": [{"matchers": matchers} for matchers in sets],
+        "matcherSets": [present({"matchers": matchers}) for matchers in sets],
     }
+    return present(fields)
 
 
 def _matchers(matchers: Iterable[Matcher]) -> list[Tree]:
@@ -325,12 +193,8 @@ def _matchers(matchers: Iterable[Matcher]) -> list[Tree]:
 
 
 def _matcher(matcher: Matcher) -> Tree:
-    return {
-        "type": _MATCHER_TYPES[matcher.type],
-        "name": matcher.name,
-        "pattern": matcher.value,
-        "rendered": str(matcher),
-    }
+    kind = MATCH_TYPES[matcher.type]
+    return present({"type": kind, "name": matcher.name, "pattern": matcher.value, "rendered": str(matcher)})
 
 
 @lru_cache(1024)
@@ -339,5 +203,4 @@ def _spec(spec: MatcherSpec) -> Tree:
     try:
         return _matcher(Matcher(MatchType(spec.type), spec.name, spec.pattern))
     except MatcherError, ValueError:
-        type_name = _MATCHER_TYPES.get(spec.type, _NO_TYPE)  # type: ignore[call-overload]
-        return {"type": type_name, "name": spec.name, "pattern": spec.pattern}
+        return present({"type": MATCH_TYPES.get(spec.type), "name": spec.name, "pattern": spec.pattern})

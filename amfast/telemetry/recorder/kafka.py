@@ -18,7 +18,7 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.tasks import Tasks
 from amfast.runtime.tls import client_context
 from amfast.telemetry.recorder.metrics import RecorderCounts
-from amfast.telemetry.recorder.outputs import CLOSE_S, RecordedEvent, schema_of
+from amfast.telemetry.recorder.outputs import CLOSE_S, RecordedEvent, form_of
 from amfast.telemetry.recorder.queued import QUEUE_MAX, Queued
 
 MakeContext = Callable[[TlsConfig], "ssl.SSLContext"]
@@ -98,10 +98,9 @@ class KafkaSink(Queued):
         name = config.name or f"{','.join(sorted(config.brokers))}/{config.topic}"
         queue_max = config.buffer_size if config.buffer_size > 0 else QUEUE_MAX
         super().__init__(f"kafka:{name}", counts, log, queue_max)
-        self._schema = schema_of(config.name)
+        self._form = form_of(config.name, is_binary=config.format == "protobuf")
         self._topic = config.topic
         self._key = instance.encode()
-        self._is_binary = config.format == "protobuf"
         self._make_producer = make_producer
         self._clock = clock
         self._in_flight: dict[asyncio.Future[Any], bytes] = {}
@@ -112,9 +111,7 @@ class KafkaSink(Queued):
         self._task = self._tasks.keep(self._run)
 
     def encode(self, entry: RecordedEvent) -> bytes:
-        if self._is_binary:
-            return entry.binary(self._schema)
-        return entry.json(self._schema)
+        return entry.in_form(self._form)
 
     async def close(self, within_s: float = CLOSE_S) -> None:
         """Send the remaining events within the time limit, and drop what is left after it."""

@@ -17,8 +17,7 @@ from typing import Protocol
 from amfast.model.errors import AmfastError
 from amfast.runtime.disk_threads import IN_THREAD
 from amfast.runtime.private_files import closed_bits, give_to_folder_owner, new_mode, take_away
-from amfast.telemetry.recorder.event_format import V1, V2
-from amfast.telemetry.recorder.protobuf_json import ProtoMessage, Tree, as_json
+from amfast.telemetry.recorder.event_forms import Form, json_form, protobuf_form
 
 log = logging.getLogger("amfast.eventrecorder")
 
@@ -32,29 +31,25 @@ PATIENCE_S = 5.0
 
 
 class RecordedEvent:
-    """A recorded event for the outputs. ``build`` makes its message in a schema, or raises ValueError."""
+    """A recorded event for the outputs. ``write`` gives its bytes in a form, or raises ValueError."""
 
-    __slots__ = ("_build", "_json", "kind")
+    __slots__ = ("_write", "_written", "kind")
 
-    def __init__(self, kind: str, build: Callable[[ProtoMessage], Tree]) -> None:
+    def __init__(self, kind: str, write: Callable[[Form], bytes]) -> None:
         self.kind = kind
-        self._build = build
-        self._json: dict[ProtoMessage, bytes] = {}
+        self._write = write
+        self._written: dict[Form, bytes] = {}
 
-    def json(self, schema: ProtoMessage) -> bytes:
-        """Return the event as JSON, made once for all outputs of a schema. Raises ValueError."""
-        if schema not in self._json:
-            self._json[schema] = as_json(schema, self._build(schema))
-        return self._json[schema]
-
-    def binary(self, schema: ProtoMessage) -> bytes:
-        """Return the event as protobuf. Raises ValueError."""
-        return schema.binary(self._build(schema))
+    def in_form(self, form: Form) -> bytes:
+        """Return the bytes of the event, made once for all outputs of a form. Raises ValueError."""
+        if form not in self._written:
+            self._written[form] = self._write(form)
+        return self._written[form]
 
 
-def schema_of(name: str) -> ProtoMessage:
-    """Return the schema for an output with this configured name. Names and schema v2 came with the same release."""
-    return V2 if name else V1
+def form_of(name: str, *, is_binary: bool = False) -> Form:
+    """Return the form for an output with this configured name. Names and schema v2 came with the same release."""
+    return (protobuf_form if is_binary else json_form)(bool(name))
 
 
 class EventOutput(Protocol):
@@ -82,10 +77,10 @@ class LineOutput:
     """Writes lines of JSON in a thread of its own, so that a slow disk or a full pipe delays nothing else."""
 
     def __init__(
-        self, name: str, schema: ProtoMessage, write: Callable[[bytes], None], end: Callable[[], None]
+        self, name: str, form: Form, write: Callable[[bytes], None], end: Callable[[], None]
     ) -> None:
         self.name = name
-        self._schema = schema
+        self._form = form
         self._write = write
         self._end = end
         self._jobs: queue.SimpleQueue[tuple[asyncio.Future[str], bytes] | None] = queue.SimpleQueue()
@@ -96,7 +91,7 @@ class LineOutput:
         threading.Thread(target=self._work, name=name, daemon=True).start()
 
     def encode(self, entry: RecordedEvent) -> bytes:
-        return entry.json(self._schema) + b"\n"
+        return entry.in_form(self._form) + b"\n"
 
     async def write(self, payloads: Sequence[bytes]) -> str:
         """Write the payloads in the thread. Return the reason if that failed or took too long, or an empty text."""
@@ -143,13 +138,13 @@ async def file_output(path: str, name: str = "") -> LineOutput:
         file = await IN_THREAD(partial(_Appended, Path(path)))
     except OSError as error:
         raise AmfastError(f"cannot write to {path}: {error.strerror}") from None
-    return LineOutput(f"file:{name or path}", schema_of(name), file.write, file.close)
+    return LineOutput(f"file:{name or path}", form_of(name), file.write, file.close)
 
 
 async def stdout_output(descriptor: int = 1, name: str = "") -> LineOutput:
     """Write to standard output."""
     shown = f"stdout:{name}" if name else "stdout"
-    return LineOutput(shown, schema_of(name), lambda data: _write_all(descriptor, data), lambda: None)
+    return LineOutput(shown, form_of(name), lambda data: _write_all(descriptor, data), lambda: None)
 
 
 class _Appended:

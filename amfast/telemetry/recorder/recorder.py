@@ -23,7 +23,8 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.disk_threads import IN_THREAD
 from amfast.runtime.slices import STEP_ITEMS
 from amfast.runtime.tasks import Tasks
-from amfast.telemetry.recorder.event_format import data_of, kind_of
+from amfast.telemetry.recorder.event_format import kind_of, written
+from amfast.telemetry.recorder.event_schema import check_protobuf
 from amfast.telemetry.recorder.kafka import KafkaSink, MakeContext, check_kafka, producer_options
 from amfast.telemetry.recorder.metrics import RecorderCounts
 from amfast.telemetry.recorder.outputs import (
@@ -35,7 +36,6 @@ from amfast.telemetry.recorder.outputs import (
     file_output,
     stdout_output,
 )
-from amfast.telemetry.recorder.protobuf_json import ProtoMessage, Tree
 from amfast.telemetry.recorder.webhook import Post, WebhookSink
 
 QUEUE_MAX: Final = 8192
@@ -48,6 +48,8 @@ def check_can_record(config: RecorderConfig) -> None:
     """Raise AmfastError if a library is missing that the configuration needs."""
     if config.kafka_outputs:
         check_kafka()
+    if any(kafka.format == "protobuf" for kafka in config.kafka_outputs):
+        check_protobuf()
 
 
 class RecorderEnvironment(Struct, frozen=True):
@@ -202,15 +204,7 @@ class Recorder:
             await asyncio.gather(*(self._deliver(output, entries) for output in self._outputs))
 
     def _entry(self, event: Event, at_ns: int, position: int) -> RecordedEvent:
-        def build(schema: ProtoMessage) -> Tree:
-            return {
-                "@timestamp": at_ns,
-                "instance": self._instance,
-                "data": data_of(event, at_ns, schema),
-                "clusterPosition": position,
-            }
-
-        return RecordedEvent(kind_of(event), build)
+        return RecordedEvent(kind_of(event), partial(written, event, at_ns, self._instance, position))
 
     async def _deliver(self, output: EventOutput, entries: Sequence[RecordedEvent]) -> None:
         ready: list[tuple[str, bytes]] = []

@@ -15,7 +15,7 @@ from amfast.config.observability import WebhookOutput as WebhookConfig
 from amfast.runtime.clock import Clock
 from amfast.runtime.tasks import Tasks
 from amfast.telemetry.recorder.metrics import RecorderCounts
-from amfast.telemetry.recorder.outputs import CLOSE_S, RecordedEvent, schema_of
+from amfast.telemetry.recorder.outputs import CLOSE_S, RecordedEvent, form_of
 from amfast.telemetry.recorder.queued import Queued
 
 Post = Callable[[str, bytes, float, HttpConfig], Awaitable[str]]
@@ -40,7 +40,7 @@ class WebhookSink(Queued):
     ) -> None:
         self._url = "" if config.url is None else config.url.reveal()
         super().__init__(f"webhook:{config.name or shown_url(self._url)}", counts, log)
-        self._schema = schema_of(config.name)
+        self._form = form_of(config.name)
         self._http = config.http_config or HttpConfig()
         self._timeout_s = (config.timeout_ns or _TIMEOUT_NS) / _NS
         self._attempts = config.max_retries if config.max_retries > 0 else _ATTEMPTS
@@ -55,7 +55,7 @@ class WebhookSink(Queued):
         self._workers = [self._tasks.keep(self._work) for _ in range(workers)]
 
     def encode(self, entry: RecordedEvent) -> bytes:
-        return entry.json(self._schema)
+        return entry.in_form(self._form)
 
     async def close(self, within_s: float = CLOSE_S) -> None:
         """Post the remaining events within the time limit. Attempts that are still running after it are cancelled."""

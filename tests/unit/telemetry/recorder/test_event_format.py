@@ -32,8 +32,8 @@ from amfast.model.alert import Alert
 from amfast.model.labels import make_labels
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS, ZERO, Time
-from amfast.telemetry.recorder.event_format import V1, V2, data_of, kind_of
-from amfast.telemetry.recorder.protobuf_json import ProtoMessage, as_json, varint
+from amfast.telemetry.recorder.event_format import kind_of, written
+from amfast.telemetry.recorder.event_forms import json_form, protobuf_form
 from tests.support.official_events import (
     OFFICIAL,
     OFFICIAL_V2,
@@ -66,21 +66,19 @@ EVENTS: list[Event] = [
 ]  # fmt: skip
 
 
-def envelope(event: Event, position: int = 0, schema: ProtoMessage = V1) -> dict[str, Any]:
-    return {
-        "@timestamp": NOW_NS,
-        "instance": "host",
-        "data": data_of(event, NOW_NS, schema),
-        "clusterPosition": position,
-    }
+def as_json(event: Event, position: int = 0, *, is_v2: bool = False, at_ns: int = NOW_NS) -> dict[str, Any]:
+    return json.loads(written(event, at_ns, "host", position, json_form(is_v2)))
+
+
+def as_protobuf(event: Event, position: int = 0, *, is_v2: bool = False) -> bytes:
+    return written(event, NOW_NS, "host", position, protobuf_form(is_v2))
 
 
 def both_forms(event: Event, position: int = 0) -> tuple[dict[str, Any], dict[str, Any]]:
     """The JSON text, read, and what the official library makes JSON of when it is given our binary form."""
-    tree = envelope(event, position)
-    read = OFFICIAL.FromString(V1.binary(tree))
-    assert read.SerializeToString(deterministic=True) == V1.binary(tree)
-    return json.loads(as_json(V1, tree)), json_format.MessageToDict(read)
+    read = OFFICIAL.FromString(as_protobuf(event, position))
+    assert read.SerializeToString(deterministic=True) == as_protobuf(event, position)
+    return as_json(event, position), json_format.MessageToDict(read)
 
 
 @pytest.mark.parametrize("event", EVENTS, ids=kind_of)
@@ -92,17 +90,14 @@ def test_both_forms_of_an_event_say_the_same_to_the_official_library(event):
 
 @pytest.mark.parametrize("event", EVENTS, ids=kind_of)
 def test_both_forms_of_the_schema_v2_say_the_same_to_the_official_library(event):
-    tree = envelope(event, 3, V2)
-    ours = json.loads(as_json(V2, tree))
-    assert ours == json_format.MessageToDict(OFFICIAL_V2.FromString(V2.binary(tree)))
+    ours = as_json(event, 3, is_v2=True)
+    assert ours == json_format.MessageToDict(OFFICIAL_V2.FromString(as_protobuf(event, 3, is_v2=True)))
     assert ours["clusterPosition"] == "3"
 
 
 def test_only_the_schema_v2_has_maps_and_the_annotations_of_a_silence():
     event = SilenceMuted(SILENCE, {"a": "b"}, 1)
-    old, new = (
-        json.loads(as_json(one, envelope(event, 0, one)))["data"]["silenceMutedAlert"] for one in (V1, V2)
-    )
+    old, new = (as_json(event, is_v2=is_v2)["data"]["silenceMutedAlert"] for is_v2 in (False, True))
     assert old["mutedAlert"]["labels"] == {"labels": [{"key": "a", "value": "b"}]}
     assert "annotations" not in old["silence"]
     assert new["mutedAlert"]["labels"] == {"a": "b"}
@@ -118,9 +113,10 @@ def test_only_the_schema_v2_has_maps_and_the_annotations_of_a_silence():
 def test_whatever_an_alert_says_both_forms_agree(labels, at_ns, interval_ns, number):
     alert = Alert(make_labels(labels), labels, Time(at_ns, 3600), Time(at_ns), Time(0))
     event = Notified((alert,), (number,), (), (), GROUP, interval_ns, "", number, "w", 0)
-    tree = envelope(event)
-    ours = as_json(V1, tree)
-    assert json.loads(ours) == json_format.MessageToDict(OFFICIAL.FromString(V1.binary(tree)))
+    ours, theirs = both_forms(event)
+    assert ours == theirs
+    in_v2 = OFFICIAL_V2.FromString(as_protobuf(event, is_v2=True))
+    assert as_json(event, is_v2=True) == json_format.MessageToDict(in_v2)
 
 
 @pytest.mark.parametrize(
@@ -135,28 +131,26 @@ def test_whatever_an_alert_says_both_forms_agree(labels, at_ns, interval_ns, num
     ],
 )
 def test_a_time_has_digits_in_threes(ns, text):
-    created = data_of(AlertCreated(replace(ALERT, starts_at=Time(ns))), 0, V1)
-    assert json.loads(as_json(V1, {"data": created}))["data"]["alertCreated"]["alert"]["startsAt"] == text
+    created = as_json(AlertCreated(replace(ALERT, starts_at=Time(ns))))
+    assert created["data"]["alertCreated"]["alert"]["startsAt"] == text
 
 
 @pytest.mark.parametrize("ns", [ZERO.ns - 1, 253_402_300_800 * NS])
 def test_a_time_that_the_mapping_cannot_say_is_refused(ns):
     with pytest.raises(ValueError, match="years 1 to 9999"):
-        as_json(V1, {"data": data_of(AlertCreated(replace(ALERT, starts_at=Time(ns))), 0, V1)})
+        as_json(AlertCreated(replace(ALERT, starts_at=Time(ns))))
 
 
 def test_a_text_without_utf8_is_refused_in_both_forms():
-    tree = envelope(SilenceCreated(replace(SILENCE, comment="\ud800")))
-    for write in (lambda: as_json(V1, tree), lambda: V1.binary(tree)):
+    event = SilenceCreated(replace(SILENCE, comment="\ud800"))
+    for write in (as_json, as_protobuf):
         with pytest.raises(ValueError):
-            write()
+            write(event)
 
 
 def test_an_alert_is_resolved_as_of_the_time_it_was_recorded():
     event = AlertCreated(replace(ALERT, ends_at=Time(NOW_NS)))
-    before, then = (data_of(event, at_ns, V1)["alertCreated"]["alert"] for at_ns in (NOW_NS - 1, NOW_NS))
-    assert (before["resolved"], then["resolved"]) == (False, True)
-
-
-def test_negative_numbers_are_written_in_ten_bytes():
-    assert varint(-1) == b"\xff" * 9 + b"\x01"
+    before, then = (
+        as_json(event, at_ns=at_ns)["data"]["alertCreated"]["alert"] for at_ns in (NOW_NS - 1, NOW_NS)
+    )
+    assert ("resolved" in before, then["resolved"]) == (False, True)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import logging
 import random
 from collections.abc import Sequence
@@ -34,7 +35,8 @@ from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.view.stages import build_stages
-from amfast.telemetry.recorder.event_format import V2, data_of
+from amfast.telemetry.recorder.event_format import written
+from amfast.telemetry.recorder.event_forms import json_form
 from tests.support.alert_side import make_store, post, route_to
 from tests.support.alerts import alert, at
 from tests.support.flushes import muters
@@ -242,10 +244,12 @@ def test_a_notification_after_a_peer_wait_is_recorded_with_what_is_muted_by_then
         assert (event.firing, event.muted) == ((alert_hash(loud.labels),), (alert_hash(quiet.labels),))
         assert (event.flush_id, event.group.uuid) == (1, "uuid")
         await node.dispatcher.stop()
-        in_v2 = data_of(event, clock.now_ns(), V2)["notification"]
+        in_v2 = json.loads(written(event, clock.now_ns(), "", 0, json_form(is_v2=True)))["data"][
+            "notification"
+        ]
         assert [one["details"]["labels"] for one in in_v2["alerts"]] == [loud.labels, quiet.labels]
-        assert in_v2["firingAlerts"] == [{"fingerprint": loud.fingerprint}]
-        assert in_v2["mutedAlerts"] == [{"fingerprint": quiet.fingerprint}]
+        assert in_v2["firingAlerts"] == [{"fingerprint": str(loud.fingerprint)}]
+        assert in_v2["mutedAlerts"] == [{"fingerprint": str(quiet.fingerprint)}]
 
     run_virtual(main)
 

@@ -517,7 +517,7 @@ def test_events_reach_the_topic_with_the_host_as_their_key():
 def test_the_format_of_the_records_is_json_or_protobuf(form, start):
     async def main(clock):
         output, _ = producing(kafka(format=form), Producer([]), clock)
-        assert output.encode(RecordedEvent("k", lambda _schema: {"instance": "h"})) == start
+        assert output.encode(RecordedEvent("k", lambda form: form.write({"instance": "h"}))) == start
         await output.close()
 
     run_virtual(main)
@@ -629,6 +629,13 @@ def test_without_the_library_kafka_is_refused_with_the_name_of_the_extra(monkeyp
         check_can_record(Config(kafka_outputs=(kafka(),)))
     with pytest.raises(AmfastError):
         check_kafka()
+
+
+def test_only_the_format_protobuf_needs_that_library(monkeypatch):
+    monkeypatch.setitem(sys.modules, "google.protobuf.descriptor_pb2", None)
+    check_can_record(Config(kafka_outputs=(kafka(),), stdout_outputs=(StdoutOutput(),)))
+    with pytest.raises(AmfastError, match=r"needs the package protobuf: .* 'amfast\[kafka\]'"):
+        check_can_record(Config(kafka_outputs=(kafka(format="protobuf"),)))
 
 
 def test_a_named_output_is_counted_by_its_name_and_writes_the_schema_v2_beside_an_unnamed_one(tmp_path):
