@@ -168,8 +168,8 @@ def test_the_environment_names_no_proxy(monkeypatch: pytest.MonkeyPatch) -> None
 
 
 def test_extras_are_not_imported_before_a_configuration_needs_them() -> None:
-    extras = {"botocore", "cryptography"}
-    code = f"import sys, amfast.receivers.factory as t; t.build; print({extras} & set(sys.modules))"
+    extras = {"botocore", "cryptography", "jwt", "google.protobuf"}
+    code = f"import sys, amfast.daemon.app; print({extras} & set(sys.modules))"
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
     assert done.stdout.strip() == "set()"
 

@@ -504,7 +504,7 @@ def test_what_can_never_be_sent_is_refused_before_the_first_request(monkeypatch:
         return str(raised.value)
 
     signing = config(f"oauth2: {{client_id: c, token_url: 'http://t', grant_type: '{JWT_GRANT}'}}")
-    monkeypatch.setitem(sys.modules, "cryptography.hazmat.primitives.serialization", None)
+    monkeypatch.setitem(sys.modules, "jwt", None)
     assert "pip install 'amfast[jwt]'" in refusal(signing)
     assert "tls_config: cannot read none: No such" in refusal(config("tls_config: {ca_file: none}"))
     by_reference = HttpConfig(tls_config=TlsConfig(cert_file="a", key_ref="b"))

@@ -9,6 +9,14 @@ from copy import replace
 from pathlib import Path
 
 import pytest
+from cryptography.hazmat.primitives.asymmetric import ec, rsa
+from cryptography.hazmat.primitives.serialization import (
+    BestAvailableEncryption,
+    Encoding,
+    NoEncryption,
+    PrivateFormat,
+    PublicFormat,
+)
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -199,9 +207,20 @@ def test_no_answer_breaks_the_reader(body: bytes, kind: str, status: int) -> Non
     assert header.isprintable()
 
 
-@pytest.mark.parametrize(
-    "key", ["", "nonsense", "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----"]
-)
+RSA_KEY = rsa.generate_private_key(65537, 2048)
+WRONG_KEYS = {
+    "empty": b"",
+    "no PEM": b"nonsense",
+    "damaged": b"-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----",
+    "public": RSA_KEY.public_key().public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo),
+    "locked": RSA_KEY.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, BestAvailableEncryption(b"word")),
+    "no RSA": ec.generate_private_key(ec.SECP256R1()).private_bytes(
+        Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()
+    ),
+}
+
+
+@pytest.mark.parametrize("key", [key.decode() for key in WRONG_KEYS.values()], ids=list(WRONG_KEYS))
 def test_a_key_that_is_none_is_one_error_that_does_not_show_it(key: str) -> None:
     with pytest.raises(HttpError, match="is not an RSA key in PEM") as raised:
         signed_assertion(replace(CONFIG, grant_type=JWT_GRANT), key, now_s=0, number="")
