@@ -1,6 +1,7 @@
 """Finds what a template asks of the data although it can never be there, such as ``.Labels`` outside a ``range``.
 
 It follows the type of the dot through all branches and calls. Where a type is not certain, nothing is reported.
+On its way it finds the regular expressions that are written out, and wrong or too large.
 """
 
 from __future__ import annotations
@@ -10,9 +11,11 @@ import re
 from collections.abc import Callable, Sequence
 from typing import Final
 
+from amfast.matching.regex import PatternError
 from amfast.template import nodes
 from amfast.template.alert_lists import ALERT
 from amfast.template.data import DATA, POINTER
+from amfast.template.re2_patterns import checked
 from amfast.template.values import GoKind, Type
 
 _CALLS_MAX: Final = 20
@@ -90,9 +93,22 @@ class _Check:
     def _pipe(self, pipe: nodes.PipeNode, dot: Type | None, variables: Variables) -> Type | None:
         value = None
         for command in pipe.commands:
+            self._expression(command)
             value, *_ = [self._operand(argument, dot, variables) for argument in command.arguments]
         variables |= {variable.names[0]: value for variable in pipe.variables}
         return value
+
+    def _expression(self, command: nodes.CommandNode) -> None:
+        match command.arguments:
+            case [
+                nodes.IdentifierNode(name="match" | "reReplaceAll") as function,
+                nodes.StringNode(text=text),
+                *_,
+            ]:
+                try:
+                    checked(text)
+                except PatternError as error:
+                    raise _MistakeError(f"{self._where(function)}fails: {error}") from None
 
     def _operand(self, node: nodes.Node, dot: Type | None, variables: Variables) -> Type | None:
         if isinstance(node, nodes.DotNode):

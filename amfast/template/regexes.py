@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterator
 from functools import lru_cache
 from typing import Final
@@ -15,24 +14,15 @@ from amfast.template.quoting import bytes_of, can_backquote, quote, text_of, val
 from amfast.template.re2_patterns import compiled
 from amfast.template.values import FunctionError, LimitError, TooLongError
 
-PATTERN_MAX: Final = 4096
-"""A pattern may have this many characters. RE2 compiles in quadratic time, minutes for a mebibyte."""
 PATTERNS_REMEMBERED: Final = 32
 """The cache of compiled patterns is bounded, because a template may build patterns from its data."""
 WORK_MAX: Final = 2_000_000_000
 """This limits searches times bytes of text times instructions of the pattern, their cost at worst."""
 _WORK_PER_STEP: Final = 200
 _MATCHES_PER_STEP: Final = 256
-_COMPILING_STEPS: Final = 1_000
-_MEMORY_MAX: Final = 4 << 20
 _RESULTS_REMEMBERED: Final = 64
 _REMEMBERED_CHARS_MAX: Final = 200
 
-_OPTIONS = re2.Options()
-_OPTIONS.max_mem = _MEMORY_MAX
-_OPTIONS.log_errors = False
-
-_GROUP_NAME: Final = re.compile(r"[A-Za-z0-9_]+")
 _INDEX_DIGITS_MAX: Final = 9
 
 
@@ -111,34 +101,16 @@ def _compile(pattern: str) -> re2._Regexp:
 @lru_cache(PATTERNS_REMEMBERED)
 def _compiled(pattern: str) -> re2._Regexp | str:
     """Return the compiled pattern or its error. Errors are cached too, as finding one may take as long."""
-    if len(pattern) > PATTERN_MAX:
-        return f"expression too large: {len(pattern)} characters (at most {PATTERN_MAX})"
     try:
-        regexp = compiled(pattern, _OPTIONS)
-        _effort.add(_COMPILING_STEPS + 4 * regexp.programsize)
+        regexp, steps = compiled(pattern)
     except PatternError as error:
-        return _lookbehind(pattern, str(error))
-    for name in _names(regexp):
-        if _GROUP_NAME.fullmatch(name) is None:
-            mark = "(?P<" if f"(?P<{name}>" in pattern else "(?<"
-            return f"invalid named capture: `{mark}{name}>`"
+        return str(error)
+    _effort.add(steps)
     return regexp
 
 
 def _names(regexp: re2._Regexp) -> dict[str, int]:
     return {name.decode(): index for name, index in regexp.groupindex.items()}
-
-
-def _lookbehind(pattern: str, error: str) -> str:
-    """Rewrite the error for ``(?<=`` and ``(?<!``, which Go reads as the start of a named group."""
-    reason, _, fragment = error.partition(": ")
-    fragment = fragment.strip("`")
-    if not fragment.startswith("(?<") or reason != "invalid or unsupported Perl syntax":
-        return error
-    rest = pattern[pattern.index(fragment) :]
-    end = rest.find(">")
-    capture = rest if end < 0 else rest[: end + 1]
-    return f"invalid named capture: `{capture}`"
 
 
 class _Replacing:

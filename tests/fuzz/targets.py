@@ -28,7 +28,6 @@ from amfast.matching.regex import Pattern, PatternError, literals_of
 from amfast.model.alert import make_alert
 from amfast.sharing.conflicts import judge
 from amfast.storage.recovery import salvage
-from amfast.template.re2_patterns import compiled
 from amfast.web.message import Response, WebRequest
 from amfast.web.server.connection import ServerConnection
 from amfast.web.server.context import ServerContext
@@ -208,8 +207,8 @@ def _re2_says(text: str, value: str) -> bool | None:
     if not (text.isascii() and value.isascii()) or "\\p" in text.lower():
         return None
     try:
-        return compiled(f"^(?:{text})$", re2.Options()).search(value.encode()) is not None
-    except PatternError:
+        return re2.search(f"^(?:{text})$".encode(), value.encode()) is not None
+    except re2.error:
         return None
 
 

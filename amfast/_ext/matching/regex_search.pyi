@@ -5,9 +5,9 @@ class Regex:
     """A regular expression as Go reads it, of any size, to be searched for in values of any size."""
 
     def __new__(cls, text: bytes) -> Regex:
-        """``text`` is UTF-8 and begins with ``^``. Raises ValueError, in Go's words, for an invalid expression.
+        """``text`` is UTF-8. Raises ValueError, in Go's words, for an invalid expression.
 
-        Other threads go on while a large one is compiled.
+        Searches need a text that begins with ``^``. Other threads go on while a large one is compiled.
         """
     @property
     def size(self) -> int:

@@ -98,6 +98,15 @@ def test_a_template_that_fails_keeps_nobody_from_being_woken(is_html: bool) -> N
     assert "can't evaluate field Nothing" in notification.trouble
 
 
+def test_an_alert_that_brings_too_large_an_expression_is_still_sent() -> None:
+    http, message = GivenHttp([TAKEN]), '{{ reReplaceAll .CommonLabels.cut "" .Status }}'
+    config = PushoverConfig(token=Secret("T-KEY"), user_key=Secret("U-KEY"), message=message)
+    brings_it = alert(alertname="X", cut="a{0,1000}" * 40)
+    notification = notify(Pushover(config, 0, http, renderer(), at_once), brings_it)
+    assert "alertname = X" in sent(http)[0]["message"]
+    assert "expression too large: 80002 parts" in notification.trouble
+
+
 def test_a_message_that_fails_entirely_falls_back_to_the_default_text() -> None:
     http = GivenHttp([TAKEN])
     send(http, message="{{ .Nothing }}")
