@@ -12,7 +12,7 @@ from typing import Final
 from urllib.parse import urlsplit
 
 from amfast.client.errors import HttpError
-from amfast.config.files import read_secret
+from amfast.config.files import NOT_UTF8, read_secret
 from amfast.config.headers import canonical
 from amfast.config.http import HttpConfig
 from amfast.config.kinds import Secret
@@ -95,7 +95,7 @@ def _content(path: str) -> str:
             f"cannot read {path}: {error.strerror or type(error).__name__}", suspect="file"
         ) from None
     except UnicodeDecodeError:
-        raise HttpError(f"{path} is not UTF-8", suspect="file") from None
+        raise HttpError(f"{path} {NOT_UTF8}", suspect="file") from None
 
 
 def host_of(url: str) -> str:

@@ -9,7 +9,7 @@ from typing import Final
 
 from amfast.config.containers import TEXT_MAP, TEXTS, BlockOf, ListOf, MapOf, Pairs, ValueBlockOf
 from amfast.config.emit import Tree
-from amfast.config.files import read_secret
+from amfast.config.files import NOT_UTF8, read_secret
 from amfast.config.kinds import BOOL, FILE, TEXT, Text
 from amfast.config.matching import warn_of_names, warn_of_values
 from amfast.config.nodes import Sequence
@@ -70,11 +70,13 @@ class AccessToken(Block):
     file: str = key(FILE, "", "File with the token.", required=True)
 
     def read(self) -> str:
-        """Raises ConfigError, which does not name the file, as somebody may have written the token in its place."""
+        """Raises ConfigError, which names only a file that exists: the token may stand in place of its name."""
         try:
             token = read_secret(self.file)
         except OSError as error:
             raise ConfigError(f"cannot read its file: {error.strerror}") from None
+        except UnicodeDecodeError:
+            raise ConfigError(f"its file {self.file} {NOT_UTF8}") from None
         except ValueError:
             token = ""
         if not _TOKEN.fullmatch(token):

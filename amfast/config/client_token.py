@@ -9,7 +9,7 @@ import os
 import re
 from typing import Final
 
-from amfast.config.files import read_secret
+from amfast.config.files import NOT_UTF8, read_secret
 from amfast.model.errors import AmfastError
 
 _VARIABLE: Final = "AMFAST_TOKEN"
@@ -29,6 +29,8 @@ def client_token(token_file: str) -> str:
         token = read_secret(os.path.expanduser(token_file), may_wait=True)  # noqa: PTH111 - Path raises for unknown users
     except OSError as error:
         raise AmfastError(f"cannot read the file of --token-file: {error.strerror}") from None
+    except UnicodeDecodeError:
+        raise AmfastError(f"--token-file {token_file} {NOT_UTF8}") from None
     except ValueError:
         token = ""
     return _checked(token, "the file of --token-file")

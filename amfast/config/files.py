@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import codecs
 import stat
 from pathlib import Path
 from typing import Final
@@ -11,6 +10,8 @@ from amfast.model.errors import ConfigError
 from amfast.runtime.named_files import NAMED_FILES
 
 BYTES_MAX: Final = 64 << 20
+NOT_UTF8: Final = "is not UTF-8, save it as UTF-8"
+"""This follows the name of a file that :func:`read_secret` cannot decode."""
 _SECRET_BYTES_MAX: Final = 64 << 10
 _SIGNS_OF_CONTENT: Final = ("\n", "-----BEGIN", "LS0tLS1CRUdJT")
 """The last is the beginning of PEM in base64, as a Secret of Kubernetes has it."""
@@ -42,9 +43,7 @@ def read_bytes(path: str | Path, description: str) -> bytes:
 def read_secret(path: str | Path, *, may_wait: bool = False) -> str:
     """The text in a secret's file, without the byte order mark, blanks and line ends that editors put around it.
 
-    The file may be UTF-16, as Windows PowerShell writes it. Raises OSError and UnicodeDecodeError.
+    Raises OSError and UnicodeDecodeError.
     """
     data = NAMED_FILES.read(str(path), may_wait=may_wait)[:_SECRET_BYTES_MAX]
-    is_wide = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    encoding = "utf-16" if is_wide else "utf-8"
-    return data.decode(encoding).removeprefix("\ufeff").strip()
+    return data.decode().removeprefix("\ufeff").strip()

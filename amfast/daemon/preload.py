@@ -13,7 +13,6 @@ from typing import Final
 _CODECS: Final = (
     "ascii",
     "cp1252",
-    "gb18030",
     "idna",
     "latin-1",
     "punycode",

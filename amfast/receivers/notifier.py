@@ -10,7 +10,7 @@ from functools import cache, partial
 from typing import Any, ClassVar
 
 from amfast.client.redaction import parts_of, without
-from amfast.config.files import read_secret
+from amfast.config.files import NOT_UTF8, read_secret
 from amfast.config.headers import Header
 from amfast.config.kinds import Secret
 from amfast.config.receivers.common import IntegrationBlock
@@ -110,7 +110,7 @@ def text_in_file(path: str, key: str) -> str:
         text = f"cannot read {key} {path}: {error.strerror or type(error).__name__}"
         raise NotifyError(text, retry=False) from None
     except UnicodeDecodeError:
-        raise NotifyError(f"{key} {path} is not UTF-8", retry=False) from None
+        raise NotifyError(f"{key} {path} {NOT_UTF8}", retry=False) from None
 
 
 def hidden(text: str, secrets: Iterable[str]) -> str:

@@ -163,7 +163,7 @@ def test_a_broken_file_keeps_the_old_rules(node: GuardedNode, text: str, error: 
         assert await node.status("GET /api/v2/alerts", SAM) == 200
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 def test_a_token_is_replaced_without_a_reload_and_outlasts_an_empty_file(
     node: GuardedNode, encoding: str
 ) -> None:

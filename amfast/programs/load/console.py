@@ -10,6 +10,8 @@ from collections.abc import Callable, Coroutine
 from pathlib import Path
 from typing import Any
 
+import uvloop
+
 from amfast.model.errors import AmfastError
 
 
@@ -41,13 +43,7 @@ def on_signals(stop: Callable[[], None], *, second_kills: bool = True) -> None:
 
 
 def in_loop[T](work: Coroutine[Any, Any, T]) -> T:
-    factory: Callable[[], asyncio.AbstractEventLoop] | None = None
-    with contextlib.suppress(ImportError):
-        import uvloop  # noqa: PLC0415 - not every platform has it
-
-        factory = uvloop.new_event_loop
-    with asyncio.Runner(loop_factory=factory) as runner:
-        return runner.run(work)
+    return asyncio.run(work, loop_factory=uvloop.new_event_loop)
 
 
 def show(text: str) -> None:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from contextlib import suppress
 from typing import Final
 
 from aiosmtplib import SMTPResponseException, SMTPStatus
@@ -21,8 +20,6 @@ SIZE_HINT: Final = "shorten html and text"
 _REPLY_CHARS_MAX: Final = 256
 _MALFORMED: Final = "Malformed SMTP response line: "
 """The library puts this before a line that has no code."""
-_CHINESE: Final = re.compile(rb"[\x80-\xff]{3}")
-"""Chinese in GBK has runs of such bytes, whereas words in Western languages have them singly."""
 
 _FULL: Final = r"\b[45]\.2\.2\b|mailbox (is )?full|quota|out of storage"
 _MICROSOFT_HINT: Final = (
@@ -97,23 +94,14 @@ def is_permanent(reply: SMTPResponseException) -> bool:
 
 def quoted(reply: SMTPResponseException) -> str:
     """Return a reply as one printable line of bounded length."""
-    text = _decoded(reply.message.removeprefix(_MALFORMED))[:_REPLY_CHARS_MAX]
+    raw = reply.message.removeprefix(_MALFORMED).encode(errors="surrogateescape")
+    text = raw.decode(errors="backslashreplace")[:_REPLY_CHARS_MAX]
     words = "".join(char if char.isprintable() else " " for char in text).split()
     if reply.code >= 0:
         return " ".join([str(reply.code), *words])
     if words and reply.message.startswith(_MALFORMED):
         return f"what it answers is not SMTP: {' '.join(words)}"
     return "what it answers is not SMTP"
-
-
-def _decoded(message: str) -> str:
-    """Decode a reply that is not UTF-8. SMTP names no encoding, and Chinese providers answer in GBK."""
-    raw = message.encode("utf-8", "surrogateescape")
-    legacy_encoding = "gb18030" if _CHINESE.search(raw) else "latin-1"
-    for encoding in ("utf-8", legacy_encoding):
-        with suppress(UnicodeDecodeError):
-            return raw.decode(encoding)
-    return raw.decode("ascii", "backslashreplace")
 
 
 def _explained(server: HostPort, step_name: str, reply_text: str, hint: str) -> str:

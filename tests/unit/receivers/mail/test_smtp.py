@@ -259,8 +259,8 @@ def refusing(*replies: bytes, offers: tuple[str, ...] = ()) -> Callable[[Wire], 
 @pytest.mark.parametrize(
     ("said", "expected"),
     [
-        ("550 发件人地址不存在".encode("gbk"), "550 发件人地址不存在 (see from)"),
-        ("550 Empfänger ungültig".encode("latin-1"), "550 Empfänger ungültig"),
+        ("550 发件".encode("gbk"), r"550 \xb7\xa2\xbc\xfe (see from)"),
+        ("550 Empfänger ungültig".encode("latin-1"), r"550 Empf\xe4nger ung\xfcltig"),
         ("550 нет".encode(), "550 нет"),
         (b"550 \xff\xff\xff", r"550 \xff\xff\xff"),
         (b"552 5.2.2 mailbox is full", "(make room in the mailbox"),
