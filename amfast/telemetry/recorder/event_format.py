@@ -25,7 +25,7 @@ from amfast.events import (
 from amfast.matching.matcher import Matcher, MatcherError, MatchType
 from amfast.model.alert import Alert
 from amfast.model.silence import MatcherSpec, Silence
-from amfast.telemetry.recorder.event_forms import Form, Tree, present
+from amfast.telemetry.recorder.event_forms import EventForm, Tree, present
 from amfast.telemetry.recorder.event_schema import MATCH_TYPES, REASONS
 
 
@@ -34,7 +34,7 @@ def kind_of(event: Event) -> str:
     return _KINDS[type(event)][0]
 
 
-def written(event: Event, at_ns: int, instance: str, position: int, form: Form) -> bytes:
+def written(event: Event, at_ns: int, instance: str, position: int, form: EventForm) -> bytes:
     """Return an event with its time, its host and the node's position in the cluster. Raises ValueError."""
     _, name, build = _KINDS[type(event)]
     envelope = {
@@ -46,23 +46,23 @@ def written(event: Event, at_ns: int, instance: str, position: int, form: Form) 
     return form.write(present(envelope))
 
 
-def _started(event: Started, _at_ns: int, _form: Form) -> Tree:
+def _started(event: Started, _at_ns: int, _form: EventForm) -> Tree:
     return {"version": event.version, "buildContext": event.build_context}
 
 
-def _stopped(_event: Stopped, _at_ns: int, _form: Form) -> Tree:
+def _stopped(_event: Stopped, _at_ns: int, _form: EventForm) -> Tree:
     return {}
 
 
-def _created(event: AlertCreated, at_ns: int, form: Form) -> Tree:
+def _created(event: AlertCreated, at_ns: int, form: EventForm) -> Tree:
     return {"alert": _alert(event.alert, at_ns, form)}
 
 
-def _of_group(event: AlertGrouped | AlertResolved, at_ns: int, form: Form) -> Tree:
+def _of_group(event: AlertGrouped | AlertResolved, at_ns: int, form: EventForm) -> Tree:
     return {"alert": _grouped(event.alert, at_ns, form), "groupInfo": _group(event.group, form)}
 
 
-def _notified(event: Notified, at_ns: int, form: Form) -> Tree:
+def _notified(event: Notified, at_ns: int, form: EventForm) -> Tree:
     alerts, (firing, resolved, muted) = _as_in_v2(event) if form.is_v2 else _as_in_v1(event)
     return {
         "alerts": [_grouped(alert, at_ns, form) for alert in alerts],
@@ -93,15 +93,15 @@ def _as_in_v2(event: Notified) -> tuple[Iterable[Alert], list[Iterable[int]]]:
     ]
 
 
-def _of_silence(event: SilenceCreated | SilenceUpdated, _at_ns: int, form: Form) -> Tree:
+def _of_silence(event: SilenceCreated | SilenceUpdated, _at_ns: int, form: EventForm) -> Tree:
     return {"silence": _silence(event.silence, form)}
 
 
-def _silence_muted(event: SilenceMuted, _at_ns: int, form: Form) -> Tree:
+def _silence_muted(event: SilenceMuted, _at_ns: int, form: EventForm) -> Tree:
     return {"silence": _silence(event.silence, form), "mutedAlert": _muted(event, form)}
 
 
-def _inhibition_muted(event: InhibitionMuted, _at_ns: int, form: Form) -> Tree:
+def _inhibition_muted(event: InhibitionMuted, _at_ns: int, form: EventForm) -> Tree:
     rule = {
         "sourceMatchers": _matchers(event.source_matchers),
         "targetMatchers": _matchers(event.target_matchers),
@@ -115,7 +115,7 @@ def _inhibition_muted(event: InhibitionMuted, _at_ns: int, form: Form) -> Tree:
     }
 
 
-_KINDS: Final[dict[type[Event], tuple[str, str, Callable[[Any, int, Form], Tree]]]] = {
+_KINDS: Final[dict[type[Event], tuple[str, str, Callable[[Any, int, EventForm], Tree]]]] = {
     Started: ("alertmanager_startup_event", "alertmanagerStartupEvent", _started),
     Stopped: ("alertmanager_shutdown_event", "alertmanagerShutdownEvent", _stopped),
     AlertCreated: ("alert_created", "alertCreated", _created),
@@ -129,7 +129,7 @@ _KINDS: Final[dict[type[Event], tuple[str, str, Callable[[Any, int, Form], Tree]
 }
 
 
-def _alert(alert: Alert, at_ns: int, form: Form) -> Tree:
+def _alert(alert: Alert, at_ns: int, form: EventForm) -> Tree:
     fields = {
         "fingerprint": alert.fingerprint and form.int64(alert.fingerprint),
         "name": alert.name,
@@ -142,16 +142,16 @@ def _alert(alert: Alert, at_ns: int, form: Form) -> Tree:
     return present(fields)
 
 
-def _grouped(alert: Alert, at_ns: int, form: Form) -> Tree:
+def _grouped(alert: Alert, at_ns: int, form: EventForm) -> Tree:
     number = alert.fingerprint if form.is_v2 else alert_hash(alert.labels)
     return _alert_id(number, form) | {"details": _alert(alert, at_ns, form)}
 
 
-def _alert_id(number: int, form: Form) -> Tree:
+def _alert_id(number: int, form: EventForm) -> Tree:
     return {"fingerprint" if form.is_v2 else "hash": form.int64(number)} if number else {}
 
 
-def _group(group: GroupInfo, form: Form) -> Tree:
+def _group(group: GroupInfo, form: EventForm) -> Tree:
     fields = {
         "groupKey": group.key,
         "groupLabels": form.labels(dict(sorted(group.labels.items()))),
@@ -163,7 +163,7 @@ def _group(group: GroupInfo, form: Form) -> Tree:
     return present(fields)
 
 
-def _muted(event: SilenceMuted | InhibitionMuted, form: Form) -> Tree:
+def _muted(event: SilenceMuted | InhibitionMuted, form: EventForm) -> Tree:
     return present(
         {
             "labels": form.labels(event.labels),
@@ -172,7 +172,7 @@ def _muted(event: SilenceMuted | InhibitionMuted, form: Form) -> Tree:
     )
 
 
-def _silence(silence: Silence, form: Form) -> Tree:
+def _silence(silence: Silence, form: EventForm) -> Tree:
     sets = [[_spec(spec) for spec in specs] for specs in silence.matcher_sets]
     fields = {
         "id": silence.id,

@@ -23,7 +23,7 @@ _END_NS: Final = 253_402_300_800 * NS
 """This is the start of the year 10000. The JSON mapping has only earlier times."""
 
 
-class Form(msgspec.Struct, frozen=True, eq=False):
+class EventForm(msgspec.Struct, frozen=True, eq=False):
     """How a form spells times, large numbers and labels, and how it writes the whole. Each may raise ValueError."""
 
     is_v2: bool
@@ -41,18 +41,18 @@ def present(fields: Tree) -> Tree:
 
 
 @cache
-def json_form(is_v2: bool) -> Form:
+def json_form(is_v2: bool) -> EventForm:
     """Return the form that writes one line of JSON."""
     labels = _map if is_v2 else _label_set
-    return Form(is_v2, "@timestamp", _time_text, _duration_text, str, labels, msgspec.json.encode)
+    return EventForm(is_v2, "@timestamp", _time_text, _duration_text, str, labels, msgspec.json.encode)
 
 
 @cache
-def protobuf_form(is_v2: bool) -> Form:
+def protobuf_form(is_v2: bool) -> EventForm:
     """Return the binary form, which needs the package protobuf."""
     event = event_class(is_v2)
     labels = _map_entries if is_v2 else _label_set
-    return Form(
+    return EventForm(
         is_v2, "timestamp", _seconds, _seconds, int, labels, lambda tree: event(**tree).SerializeToString()
     )
 

@@ -17,7 +17,7 @@ from typing import Protocol
 from amfast.model.errors import AmfastError
 from amfast.runtime.disk_threads import IN_THREAD
 from amfast.runtime.private_files import closed_bits, give_to_folder_owner, new_mode, take_away
-from amfast.telemetry.recorder.event_forms import Form, json_form, protobuf_form
+from amfast.telemetry.recorder.event_forms import EventForm, json_form, protobuf_form
 
 log = logging.getLogger("amfast.eventrecorder")
 
@@ -35,19 +35,19 @@ class RecordedEvent:
 
     __slots__ = ("_write", "_written", "kind")
 
-    def __init__(self, kind: str, write: Callable[[Form], bytes]) -> None:
+    def __init__(self, kind: str, write: Callable[[EventForm], bytes]) -> None:
         self.kind = kind
         self._write = write
-        self._written: dict[Form, bytes] = {}
+        self._written: dict[EventForm, bytes] = {}
 
-    def in_form(self, form: Form) -> bytes:
+    def in_form(self, form: EventForm) -> bytes:
         """Return the bytes of the event, made once for all outputs of a form. Raises ValueError."""
         if form not in self._written:
             self._written[form] = self._write(form)
         return self._written[form]
 
 
-def form_of(name: str, *, is_binary: bool = False) -> Form:
+def form_of(name: str, *, is_binary: bool = False) -> EventForm:
     """Return the form for an output with this configured name. Names and schema v2 came with the same release."""
     return (protobuf_form if is_binary else json_form)(bool(name))
 
@@ -77,7 +77,7 @@ class LineOutput:
     """Writes lines of JSON in a thread of its own, so that a slow disk or a full pipe delays nothing else."""
 
     def __init__(
-        self, name: str, form: Form, write: Callable[[bytes], None], end: Callable[[], None]
+        self, name: str, form: EventForm, write: Callable[[bytes], None], end: Callable[[], None]
     ) -> None:
         self.name = name
         self._form = form
