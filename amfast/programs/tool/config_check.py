@@ -168,12 +168,19 @@ def _missing_packages(config: Config) -> Iterator[str]:
         for integration in integrations
         if isinstance(integration, HttpIntegration | EmailConfig)
     ]
+    signs = any(http and http.oauth2 and http.oauth2.signs for http in clients)
+    modules = {"PyJWT": "jwt", "protobuf": "google"}
     needed = {
         "botocore": ("aws", any(integration.kind == "sns" for integration in integrations)),
-        "cryptography": ("jwt", any(http and http.oauth2 and http.oauth2.signs for http in clients)),
+        "cryptography": ("jwt", signs),
+        "PyJWT": ("jwt", signs),
         "aiokafka": ("kafka", config.event_recorder.kafka_outputs),
+        "protobuf": (
+            "kafka",
+            any(kafka.format == "protobuf" for kafka in config.event_recorder.kafka_outputs),
+        ),
         "opentelemetry": ("tracing", config.tracing),
     }
     for package, (extra, is_needed) in needed.items():
-        if is_needed and find_spec(package) is None:
+        if is_needed and find_spec(modules.get(package, package)) is None:
             yield f"a node with this configuration needs {package}, which is not installed here: {way_to(extra)}"

@@ -142,7 +142,7 @@ receivers:
         {client_id: a, token_url: "http://127.0.0.1/", client_certificate_key: k,
          grant_type: "urn:ietf:params:oauth:grant-type:jwt-bearer"}
 tracing: {endpoint: "127.0.0.1:4317"}
-event_recorder: {kafka_outputs: [{brokers: ["127.0.0.1:9092"], topic: a}]}
+event_recorder: {kafka_outputs: [{brokers: ["127.0.0.1:9092"], topic: a, format: protobuf}]}
 """)
     assert run(capsysbinary, "check-config", str(file))[2] == ""
     monkeypatch.setattr(config_check, "find_spec", lambda _: None)
@@ -152,7 +152,9 @@ event_recorder: {kafka_outputs: [{brokers: ["127.0.0.1:9092"], topic: a}]}
     assert [line.partition(", which")[0] for line in error.splitlines()] == [
         "Warning: a node with this configuration needs botocore",
         "Warning: a node with this configuration needs cryptography",
+        "Warning: a node with this configuration needs PyJWT",
         "Warning: a node with this configuration needs aiokafka",
+        "Warning: a node with this configuration needs protobuf",
         "Warning: a node with this configuration needs opentelemetry",
     ]
 
