@@ -31,7 +31,7 @@ from amfast.runtime.slices import STEP_BYTES
 from amfast.runtime.tasks import Tasks
 
 BATCHES: Final = "batches"
-"""A member that takes batches announces the version of their format in this field."""
+"""A member that takes batches announces this field."""
 GOSSIPED_MAX: Final = 8
 """Gossip takes a lone record while fewer messages than this are in its queue. That is about what a packet holds."""
 BATCH_BYTES_MAX: Final = STEP_BYTES
@@ -45,7 +45,6 @@ AFTER_GONE_S: Final = 30.0
 AFTER_JOIN_S: Final = 3.0
 """All batches are passed on to a member for this long after it has joined, because the writer may not know it yet."""
 
-_VERSION: Final = "1"
 _US: Final = 1_000_000
 _BURST_GAP_US: Final = _US
 """A burst begins with a record that gossip has no room for, and ends this long after the last such record."""
@@ -107,7 +106,7 @@ class Batches:
         """A request of this kind has only records that other members have written."""
         requests.handle(self._writers_kind, partial(self._take, is_of_writer=True))
         requests.handle(self._passed_kind, partial(self._take, is_of_writer=False))
-        node.roster.announce(**{BATCHES: _VERSION})
+        node.roster.announce(**{BATCHES: "1"})
         node.roster.watch(self._on_member)
         self._read_roster()
 
@@ -191,8 +190,8 @@ class Batches:
         self._read_roster()
 
     def _read_roster(self) -> None:
-        versions = {member.fields.get(BATCHES) for member in self._node.roster.others()}
-        self._all_take_batches = versions == {_VERSION}
+        others = self._node.roster.others()
+        self._all_take_batches = bool(others) and all(BATCHES in member.fields for member in others)
 
     # Sending
 

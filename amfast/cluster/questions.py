@@ -2,29 +2,33 @@
 
 For example::
 
-    UPTIME = Question("uptime", 3.0, NOTHING, as_json(float), Topic.HEALTH)
+    class Uptime(Struct):
+        seconds: Natural
+
+    UPTIME = Question("ask.uptime", 3.0, Nothing, Uptime, Topic.HEALTH)
     questions.serve(UPTIME, tell_uptime)
-    for name, answer in (await questions.ask_all(UPTIME, None)).items():
+    for name, answer in (await questions.ask_all(UPTIME, Nothing())).items():
         if isinstance(answer, Unanswered): ...
+
+Both values travel as ``model/wire.py`` writes them. A member that cannot read a request, or whose answer is not of the
+declared type, counts as not asked.
 """
 
 from __future__ import annotations
 
 import asyncio
-import json
-import struct
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from enum import Enum, StrEnum, auto
 from functools import partial
-from typing import Any, Final, NamedTuple
+from typing import Final, NamedTuple
 
-from amfast.cluster.requests import RefusedError, RequestError, Requests, understands_requests
+from amfast.cluster.requests import BODY_BYTES_MAX, RefusedError, RequestError, Requests, understands_requests
 from amfast.cluster.roster import LiveMember, Roster
 from amfast.model.members import NONSENSE, NOT_UNDERSTOOD
+from amfast.model.wire import pack, unpack
 
-OTHER_PROGRAM: Final = "it is Alertmanager or an older amfast"
-_UNREADABLE: Final = (*NONSENSE, struct.error)
+OTHER_PROGRAM: Final = "it is Alertmanager"
 
 
 class Topic(Enum):
@@ -49,35 +53,20 @@ class Refusal(StrEnum):
     )
     SWITCHED_OFF = "it runs with --no-cluster.answer-peers"
     STRANGER = "its configuration differs, so it takes this node for one of another installation"
-    UNKNOWN = "it cannot tell whether this node is of its installation until this node is upgraded"
-
-
-@dataclass(frozen=True)
-class Form[T]:
-    """How a value travels. ``read`` gets foreign bytes, and may raise whatever reading another shape raises."""
-
-    write: Callable[[T], bytes]
-    read: Callable[[bytes], T]
-
-
-NOTHING: Final[Form[None]] = Form(lambda _: b"", lambda _: None)
-BYTES: Final[Form[bytes]] = Form(bytes, bytes)
-
-
-def as_json[T](read: Callable[[Any], T], plain: Callable[[T], object] = lambda value: value) -> Form[T]:
-    """The form of a value that travels as JSON."""
-    return Form(lambda value: json.dumps(plain(value)).encode(), lambda data: read(json.loads(data)))
 
 
 @dataclass(frozen=True)
 class Question[Asked, Answered]:
-    """A kind of request. Its name and its forms are part of the protocol (docs/development/gossip.md)."""
+    """A kind of request. Its name and the names of its fields are part of the protocol (docs/development/gossip.md)."""
 
     kind: str
     timeout_s: float
-    request: Form[Asked]
-    answer: Form[Answered]
+    request: type[Asked]
+    answer: type[Answered]
     topic: Topic
+    answer_bytes_max: int = BODY_BYTES_MAX
+    check: Callable[[Answered], None] | None = None
+    """Raises one of ``NONSENSE`` for what is wrong with an answer beyond its type."""
 
 
 class Unanswered(NamedTuple):
@@ -116,15 +105,18 @@ class Questions:
         if member is not None and not understands_requests(member):
             return Unanswered(OTHER_PROGRAM)
         try:
-            data = await self._requests.ask(
-                name, question.kind, question.request.write(request), question.timeout_s
-            )
+            data = await self._requests.ask(name, question.kind, pack(request), question.timeout_s)
         except RequestError as error:
             return Unanswered(str(error), is_silent=not isinstance(error, RefusedError))
-        try:
-            return question.answer.read(data)
-        except _UNREADABLE:
+        if len(data) > question.answer_bytes_max:
             return Unanswered(NOT_UNDERSTOOD)
+        try:
+            answer = unpack(data, question.answer)
+            if question.check is not None:
+                question.check(answer)
+        except NONSENSE:
+            return Unanswered(NOT_UNDERSTOOD)
+        return answer
 
     async def ask_all[Asked, Answered](
         self, question: Question[Asked, Answered], request: Asked
@@ -147,7 +139,7 @@ class Questions:
         if refusal := self.refusal(question.topic, asker):
             raise RequestError(refusal)
         try:
-            request = question.request.read(data)
-        except _UNREADABLE:
+            request = unpack(data, question.request)
+        except NONSENSE:
             raise RequestError("it cannot read the request") from None
-        return question.answer.write(await answer(request))
+        return pack(await answer(request))

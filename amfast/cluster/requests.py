@@ -30,9 +30,8 @@ HANDLED_MAX: Final = 64
 """At most this many requests are handled at a time, and a quarter of them for one member."""
 
 REQUESTS: Final = "requests"
-"""A member that understands requests announces the version of their format in this field."""
+"""A member that understands requests announces this field."""
 
-_VERSION: Final = "1"
 _KEY: Final = "amfast"
 _PREFIX: Final = encode_part(_KEY, b"")[: 2 + len(_KEY)]
 """Every Part with this key begins with these bytes: a tag, a length and the key."""
@@ -65,8 +64,8 @@ class _Queue(Struct):
 
 
 def understands_requests(member: LiveMember) -> bool:
-    """Return whether a member may be asked. Alertmanager and older versions of amfast may not."""
-    return member.fields.get(REQUESTS) == _VERSION
+    """Return whether a member may be asked. Alertmanager may not."""
+    return REQUESTS in member.fields
 
 
 def is_request(part: bytes) -> bool:
@@ -85,7 +84,7 @@ class Requests:
         self._handlers: dict[str, Handler] = {}
         self._queues: dict[str, _Queue] = {}
         self._handled: Counter[str] = Counter()
-        roster.announce(**{REQUESTS: _VERSION})
+        roster.announce(**{REQUESTS: "1"})
 
     def handle(self, kind: str, handler: Handler) -> None:
         """Answer the requests of a kind with ``handler``. Requests of other kinds are refused."""
@@ -122,7 +121,7 @@ class Requests:
         if member is None:
             raise RequestError("it is not a live member")
         if not understands_requests(member):
-            raise RequestError("it is Alertmanager or an older amfast, and takes no requests")
+            raise RequestError("it is Alertmanager, and takes no requests")
         return member
 
     async def answer(self, request: bytes) -> bytes:

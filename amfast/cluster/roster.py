@@ -19,7 +19,7 @@ META_BYTES_MAX: Final = 512
 STARTED: Final = "started"
 """Every member sets this field to the time of its start, so that a restart under the same name is a change."""
 INSTALLATION: Final = "installation"
-"""This field has the member's configurations (``sharing/policy.py``). Earlier releases do not announce it."""
+"""This field has the member's configurations (``sharing/policy.py``)."""
 ACCESS: Final = "access"
 """A member with access rules announces their digest in this field."""
 
@@ -33,7 +33,7 @@ class LiveMember(Struct, frozen=True):
     ip: bytes
     port: int
     fields: Mapping[str, str]
-    """Alertmanager and older versions of amfast announce no fields."""
+    """Alertmanager announces no fields."""
 
 
 class Roster:

@@ -6,7 +6,6 @@ from collections.abc import Callable, Iterator
 
 from amfast import __version__
 from amfast.cluster.peer import Peer
-from amfast.cluster.questions import BYTES
 from amfast.daemon.coordinator import Coordinator
 from amfast.daemon.parts import logger
 from amfast.events import NodeChanged, Recording
@@ -46,7 +45,7 @@ class AnsweringParts:
         if peer is not None:
             self.members = ClusterMembers(peer, clock, recording)
             serve_history = _switched_off if history is None else history.serve
-            self.members.serve(private(KIND, BYTES, BYTES), serve_history)
+            self.members.serve(private(KIND, bytes, bytes), serve_history)
         self.history = None if history is None else ClusterHistory(history, self.members, budget)
         self.logged: PeerNotifications | None = None
         """This knows what other nodes have notified. It is None if clustering is off."""

@@ -117,9 +117,7 @@ class Installation:
 
     def _update(self, config: Config) -> None:
         peer_fields = (member.fields for member in self._peer.roster.others())
-        self._policy.update(
-            f"{config.hash:012x}", peer_fields, self._clock.monotonic_us(), config.content_digest
-        )
+        self._policy.update(config.content_digest, peer_fields, self._clock.monotonic_us())
         self._peer.roster.announce(
             **{
                 INSTALLATION: self._policy.field,

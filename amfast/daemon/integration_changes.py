@@ -8,12 +8,15 @@ from collections.abc import Generator, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
-from amfast.cluster.questions import BYTES, Question, Topic
+from msgspec import Struct
+
+from amfast.cluster.questions import Question, Topic
 from amfast.config.integration_digests import name_digest, settings_digest
 from amfast.config.types import IntegrationConfig
 from amfast.daemon.coordinator import Coordinator
 from amfast.daemon.environment import Environment
 from amfast.daemon.parts import logger
+from amfast.model.wire import Nothing
 from amfast.notify.health.attempts import Attempts
 from amfast.notify.health.failing import named_integrations
 from amfast.read_side.answers.members import TIMEOUT_S, ClusterMembers
@@ -26,7 +29,14 @@ FILE: Final = "integrations"
 _LINE: Final = rb"[0-9a-f]{8} \d{1,9} [0-9a-f]{4} \d{1,19}"
 """A line has a digest of the receiver and the kind, the index, a digest of the settings, and their time or 0."""
 
-_QUESTION: Final = Question("integrations", TIMEOUT_S, BYTES, BYTES, Topic.HEALTH)
+
+class _File(Struct, frozen=True):
+    """A member's file."""
+
+    content: bytes
+
+
+_QUESTION: Final = Question("ask.integrations", TIMEOUT_S, Nothing, _File, Topic.HEALTH)
 """A node without the file asks its members for their lines, which matter most when its configuration is new to them."""
 
 
@@ -65,9 +75,9 @@ class IntegrationChanges:
         """Write the file now and after each reload, until cancelled."""
         if not self._lines and self._members is not None:
             answers, _ = await self._members.ask_each(
-                _QUESTION, dict.fromkeys(self._members.others()[0], b"")
+                _QUESTION, dict.fromkeys(self._members.others()[0], Nothing())
             )
-            lines = [line for answer in answers.values() for line in self._file.lines_in(answer)]
+            lines = [line for answer in answers.values() for line in self._file.lines_in(answer.content)]
             await in_steps(self._compare(lines, is_own=False), self._clock.pause)
         while True:
             self._is_changed.clear()
@@ -75,8 +85,8 @@ class IntegrationChanges:
             await self._file.save(self._lines)
             await self._is_changed.wait()
 
-    async def _answer(self, _request: bytes) -> bytes:
-        return "\n".join(self._lines).encode()
+    async def _answer(self, _request: Nothing) -> _File:
+        return _File("\n".join(self._lines).encode())
 
     def _compare(self, lines: Sequence[str], *, is_own: bool) -> Generator[None]:
         """Note for each integration when it got its settings, and whether it had them at another index before.

@@ -7,9 +7,9 @@ from collections.abc import Callable
 from amfast.cli.flags import Options
 from amfast.cluster.peer import Peer
 from amfast.cluster.questions import Refusal, Topic
-from amfast.cluster.roster import INSTALLATION, LiveMember
+from amfast.cluster.roster import LiveMember
 from amfast.model.cluster_health import SHARING_IS_OFF
-from amfast.sharing.policy import FIELD, Policy, configurations_in
+from amfast.sharing.policy import FIELD, Policy
 
 
 class MemberRights:
@@ -38,9 +38,7 @@ class MemberRights:
             case Topic.RECORDS:
                 return self._exposure() or self._distrust(member)
             case Topic.HEARTBEATS:
-                # Every member has their times in the notification log. An earlier release does not read them there,
-                # and would raise a false alarm if it got no answer.
-                return self._distrust(member) if INSTALLATION in member.fields else ""
+                return self._distrust(member)
             case Topic.ALERTS:
                 is_offered = FIELD in self._peer.roster.fields
                 if not is_offered:
@@ -62,8 +60,4 @@ class MemberRights:
         """Refuse unless the answers are switched on and the member is of this installation."""
         if not self._options.cluster_answer_peers:
             return Refusal.SWITCHED_OFF
-        if self._policy.is_same_installation(member.fields):
-            return ""
-        if configurations_in(member.fields):
-            return Refusal.STRANGER
-        return Refusal.UNKNOWN
+        return "" if self._policy.is_same_installation(member.fields) else Refusal.STRANGER

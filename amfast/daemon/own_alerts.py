@@ -2,19 +2,21 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Final
 
+from msgspec import Struct
+
 from amfast.alerts.store import AlertStore
 from amfast.cluster.peer import Peer
-from amfast.cluster.questions import NOTHING, Form, Question, Refusal, Topic, Unanswered
+from amfast.cluster.questions import Question, Refusal, Topic, Unanswered
 from amfast.cluster.roster import LiveMember
 from amfast.daemon.coordinator import Coordinator
 from amfast.daemon.maintenance import WATCH_INTERVAL_S
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.own_alerts import SILENCE_ENDS_SOON
+from amfast.model.wire import Nothing
 from amfast.notify.log.heartbeat_log import HeartbeatEntry
 from amfast.notify.view.cold_start import REPEATED_S
 from amfast.oncall.heartbeats import HeartbeatAnswers, Heartbeats, HeartbeatSighting
@@ -26,9 +28,18 @@ from amfast.runtime.rounds import Rounds
 from amfast.runtime.tasks import Tasks
 from amfast.web.ports import AlertFilter
 
-KIND: Final = "heartbeats"
+KIND: Final = "ask.heartbeats"
 _NO_REMINDERS: Final = AlertFilter((Matcher(MatchType.NOT_EQUAL, "alertname", SILENCE_ENDS_SOON),))
 """Reminders do not count as covered alerts, or two broad silences would keep each other's reminders firing."""
+
+
+class Sightings(Struct, frozen=True):
+    """What a member knows of its heartbeats."""
+
+    by_name: Mapping[str, HeartbeatSighting]
+
+
+_SIGHTINGS: Final = Question(KIND, 3.0, Nothing, Sightings, Topic.HEARTBEATS)
 
 
 class Watchers:
@@ -127,15 +138,15 @@ class Watchers:
         await self._queries.mutes.silences.wait_indexed()
         return await self._queries.counts_by_silence(_NO_REMINDERS)
 
-    async def _answer(self, _request: None) -> Mapping[str, HeartbeatSighting]:
-        return self._heartbeats.sightings()
+    async def _answer(self, _request: Nothing) -> Sightings:
+        return Sightings(self._heartbeats.sightings())
 
     async def _ask_all(self) -> HeartbeatAnswers:
         answers = {}
         stranger = Unanswered(Refusal.STRANGER)
         if self._peer is not None:
-            answers = await self._peer.questions.ask_all(_SIGHTINGS, None)
-            # amfast 0.3.0 answers every member, and says only the names of its heartbeats.
+            answers = await self._peer.questions.ask_all(_SIGHTINGS, Nothing())
+            # A member with --no-cluster.answer-peers gives that as its reason, also to another installation.
             for member in self._peer.roster.others():
                 if self._is_stranger is not None and self._is_stranger(member):
                     answers[member.name] = stranger
@@ -145,7 +156,7 @@ class Watchers:
             if isinstance(answer, Unanswered) and answer != stranger
         }
         return HeartbeatAnswers(
-            [answer for answer in answers.values() if not isinstance(answer, Unanswered)],
+            [answer.by_name for answer in answers.values() if not isinstance(answer, Unanswered)],
             [
                 f"{name} ({answer.reason})" if answer.is_withheld else name
                 for name, answer in unanswered.items()
@@ -154,29 +165,3 @@ class Watchers:
             is_any_withheld=any(answer.is_withheld for answer in unanswered.values()),
             strangers=[name for name, answer in answers.items() if answer == stranger],
         )
-
-
-def decode_sightings(data: bytes) -> dict[str, HeartbeatSighting]:
-    """Read an answer: by name a JSON array, to which later versions may append. Raises ValueError."""
-    try:
-        sightings = {name: HeartbeatSighting(*row[:5]) for name, row in json.loads(data).items()}
-    except AttributeError, KeyError, TypeError, RecursionError:
-        raise ValueError("the answer has another form") from None
-    for age_us, is_missing, listened_us, digest, fires_for_us in sightings.values():
-        are_ages = (age_us is None or _is_age(age_us)) and _is_age(listened_us) and _is_age(fires_for_us)
-        if not (are_ages and isinstance(is_missing, bool) and isinstance(digest, str)):
-            raise ValueError("the answer has other types")
-    return sightings
-
-
-def _is_age(value: object) -> bool:
-    return type(value) is int and value >= 0
-
-
-_SIGHTINGS: Final[Question[None, Mapping[str, HeartbeatSighting]]] = Question(
-    KIND,
-    3.0,
-    NOTHING,
-    Form(lambda sightings: json.dumps(sightings).encode(), decode_sightings),
-    Topic.HEARTBEATS,
-)

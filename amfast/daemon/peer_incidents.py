@@ -11,14 +11,16 @@ before the next incident, so a node tells a member of its resolutions before it 
 from __future__ import annotations
 
 import asyncio
-import struct
 from collections.abc import Awaitable, Callable, Sequence
-from typing import Final, NamedTuple
+from typing import Annotated, Final
+
+from msgspec import Meta, Struct
 
 from amfast.alerts.incidents import Incidents
 from amfast.cluster.peer import Peer
-from amfast.cluster.questions import NOTHING, Form, Question, Topic, Unanswered
+from amfast.cluster.questions import Question, Topic, Unanswered
 from amfast.cluster.requests import RequestError, understands_requests
+from amfast.model.wire import Natural, Nothing
 from amfast.oncall.incident_ends import PeersView
 from amfast.runtime.clock import Clock
 from amfast.runtime.settling import SettlingCluster
@@ -29,52 +31,49 @@ FETCHED_EVERY_S: Final = 240.0
 TIMEOUT_S: Final = 3.0
 _RETRY_S: Final = 5.0
 _ATTEMPTS: Final = 6
-_START: Final = struct.Struct("<I")
-_HEAD: Final = struct.Struct("<Iq")
-"""An answer begins with the next start, and the wall time of its writer."""
-_NUMBER: Final = struct.Struct("<q")
-_FINGERPRINT: Final = struct.Struct("<Q")
-_TIMES_END_NS: Final = 1 << 62
-_UNKNOWN: Final = -1
 _ASKED_MAX: Final = 10_000
+_Start = Annotated[int, Meta(ge=0, lt=1 << 32)]
+_Fingerprint = Annotated[int, Meta(ge=0)]
 
 
-class _IncidentSlice(NamedTuple):
+class _From(Struct, frozen=True):
+    """Asks for a part of a member's incidents."""
+
+    start: _Start
+
+
+class _IncidentSlice(Struct, frozen=True):
     """A part of a member's incidents."""
 
-    next_start: int
-    written_ns: int
+    next_start: _Start
+    written_ns: Annotated[int, Meta(gt=0, lt=1 << 62)]
+    """The wall time of its writer."""
     records: bytes
 
 
-def _slice_in(data: bytes) -> _IncidentSlice:
-    next_start, written_ns = _HEAD.unpack_from(data)
-    if not 0 < written_ns < _TIMES_END_NS:
-        raise ValueError("the member's clock is out of range")
-    return _IncidentSlice(next_start, written_ns, data[_HEAD.size :])
+class _Alerts(Struct, frozen=True):
+    """Asks for the incidents of some alerts."""
+
+    fingerprints: Annotated[Sequence[_Fingerprint], Meta(max_length=_ASKED_MAX)]
 
 
-def _numbers(layout: struct.Struct) -> Form[Sequence[int]]:
-    return Form(
-        lambda numbers: b"".join(map(layout.pack, numbers)),
-        lambda data: [number for (number,) in layout.iter_unpack(data)],
-    )
+class _Age(Struct, frozen=True):
+    """How long ago the incident of an alert began, and for how long the alert has not fired."""
+
+    fingerprint: _Fingerprint
+    began_ns: Natural
+    quiet_ns: Natural
 
 
-_SLICE: Final[Form[_IncidentSlice]] = Form(
-    lambda part: _HEAD.pack(part.next_start, part.written_ns) + part.records, _slice_in
-)
-_RESOLVED: Final = Question("incidents.resolved", TIMEOUT_S, _SLICE, NOTHING, Topic.INCIDENTS)
-_ALL: Final[Question[int, _IncidentSlice]] = Question(
-    "incidents",
-    TIMEOUT_S,
-    Form(_START.pack, lambda data: _START.unpack(data)[0]),
-    _SLICE,
-    Topic.INCIDENTS,
-)
-_QUIET: Final = Question(
-    "incidents.quiet", TIMEOUT_S, _numbers(_FINGERPRINT), _numbers(_NUMBER), Topic.INCIDENTS
-)
+class _Ages(Struct, frozen=True):
+    """The asked incidents that a member knows."""
+
+    incidents: Annotated[list[_Age], Meta(max_length=_ASKED_MAX)]
+
+
+_RESOLVED: Final = Question("ask.incidents.resolved", TIMEOUT_S, _IncidentSlice, Nothing, Topic.INCIDENTS)
+_ALL: Final = Question("ask.incidents", TIMEOUT_S, _From, _IncidentSlice, Topic.INCIDENTS)
+_QUIET: Final = Question("ask.incidents.quiet", TIMEOUT_S, _Alerts, _Ages, Topic.INCIDENTS)
 
 
 class PeerIncidents:
@@ -154,23 +153,22 @@ class PeerIncidents:
                 part = _IncidentSlice(start, self._clock.now_ns(), records)
                 answer = await self._peer.questions.ask(_RESOLVED, name, part)
                 if isinstance(answer, Unanswered):
-                    if answer.is_silent:
-                        raise RequestError(answer.reason)
-                    return  # A member of 0.4.0 refuses this, and its incidents are still needed.
+                    raise RequestError(answer.reason)
             if start:
                 await self._clock.pause()
 
-    async def _take_resolved(self, part: _IncidentSlice) -> None:
+    async def _take_resolved(self, part: _IncidentSlice) -> Nothing:
         try:
             self._incidents.merge_resolved(part.records, _skew_ns(self._clock.now_ns() - part.written_ns))
         except ValueError as error:
             raise RequestError(str(error)) from None
+        return Nothing()
 
     async def _fetch(self, name: str) -> int:
         earlier = 0
         start = 0
         while True:
-            part = await self._peer.questions.ask(_ALL, name, start)
+            part = await self._peer.questions.ask(_ALL, name, _From(start))
             if isinstance(part, Unanswered):
                 raise RequestError(part.reason)
             earlier += self._incidents.merge(part.records, _skew_ns(self._clock.now_ns() - part.written_ns))
@@ -178,43 +176,34 @@ class PeerIncidents:
                 return earlier
             start = part.next_start
 
-    async def _answer_all(self, start: int) -> _IncidentSlice:
-        next_start, records = self._incidents.dump(start)
+    async def _answer_all(self, request: _From) -> _IncidentSlice:
+        next_start, records = self._incidents.dump(request.start)
         return _IncidentSlice(next_start, self._clock.now_ns(), records)
 
     async def view(self, fingerprints: Sequence[int]) -> PeersView:
         """See :data:`amfast.oncall.incident_ends.AskPeers`."""
         fingerprints = fingerprints[:_ASKED_MAX]
-        replies = await self._peer.questions.ask_all(_QUIET, fingerprints)
-        answers = [
-            reply
-            for reply in replies.values()
-            if not isinstance(reply, Unanswered) and len(reply) == 2 * len(fingerprints)
-        ]
+        replies = await self._peer.questions.ask_all(_QUIET, _Alerts(fingerprints))
+        answers = [reply for reply in replies.values() if not isinstance(reply, Unanswered)]
         now_ns = self._clock.now_ns()
         times_by_alert: dict[int, list[tuple[int, int]]] = {fingerprint: [] for fingerprint in fingerprints}
-        for ages_ns in answers:
-            for fingerprint, began_ns, quiet_ns in zip(
-                fingerprints, ages_ns[::2], ages_ns[1::2], strict=True
-            ):
-                if began_ns != _UNKNOWN:
-                    times_by_alert[fingerprint].append((now_ns - began_ns, now_ns - quiet_ns))
+        for answer in answers:
+            for age in answer.incidents:
+                if age.fingerprint in times_by_alert:
+                    times_by_alert[age.fingerprint].append((now_ns - age.began_ns, now_ns - age.quiet_ns))
         is_complete = len(answers) == len(replies) and not any(
             peer.is_missing for peer in self._peer.absent()
         )
         return PeersView(times_by_alert, is_complete)
 
-    async def _answer_quiet(self, fingerprints: Sequence[int]) -> Sequence[int]:
-        """For each fingerprint: how long ago its incident began, and for how long its alert has not fired."""
-        if len(fingerprints) > _ASKED_MAX:
-            raise RequestError("it cannot read the request")
+    async def _answer_quiet(self, request: _Alerts) -> _Ages:
         now_ns = self._clock.now_ns()
-        ages_ns = []
-        for fingerprint in fingerprints:
-            incident = self._incidents.of(fingerprint)
-            times_ns = (None, None) if incident is None else incident[:2]
-            ages_ns += [_UNKNOWN if time_ns is None else max(now_ns - time_ns, 0) for time_ns in times_ns]
-        return ages_ns
+        ages = [
+            _Age(fingerprint, max(now_ns - incident.began_ns, 0), max(now_ns - incident.fired_until_ns, 0))
+            for fingerprint in request.fingerprints
+            if (incident := self._incidents.of(fingerprint)) is not None
+        ]
+        return _Ages(ages)
 
 
 def _skew_ns(difference_ns: int) -> int:

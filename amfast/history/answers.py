@@ -15,7 +15,7 @@ from typing import Any, Final, NamedTuple
 from amfast.history import lookups
 from amfast.history.counting import times_of_catching_up
 from amfast.history.descriptions import Describe
-from amfast.history.extent import Extent, coverage_of, extent_in
+from amfast.history.extent import Extent, coverage_of
 from amfast.history.own_views import Trace, own_views
 from amfast.history.query import CLUSTER_ID_MIN, IDS_A_TIME, HistoryQuery, Position
 from amfast.history.reload_errors import IS_SAFE
@@ -144,7 +144,9 @@ class _Page:
     def extents(self) -> Asking[dict[str, Extent]]:
         """Return of which times each node has a record."""
         if self._extents is None:
-            self._extents = yield from self._ask(dict.fromkeys(self._nodes, lookups.Measure()), extent_in)
+            self._extents = yield from self._ask(
+                dict.fromkeys(self._nodes, lookups.Measure()), lookups.extent_in
+            )
         return self._extents
 
     def _ask[T](
@@ -263,7 +265,7 @@ class _Page:
                 alerts = [alert for alert, _ in keys]
                 times = [at_ns for _, at_ns in keys]
                 lookup = Describe(alerts, list(sources - self._labels.keys()), times, self._size_max - size)
-                read = partial(lookups.details_in, lookup, is_own=node == self._own_node)
+                read = partial(lookups.details_in, is_own=node == self._own_node)
                 details, labels, has_more = (yield from self._ask({node: lookup}, read))[node]
                 self._details |= details
                 self._labels |= labels

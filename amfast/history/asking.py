@@ -9,17 +9,17 @@ from typing import Final
 
 from amfast.history.answers import PAGE_BYTES_MAX, Asking, Replies, answering
 from amfast.history.counting import counts_in, merged, times_of_catching_up, turns_within
-from amfast.history.extent import coverage_of, extent_in
+from amfast.history.extent import coverage_of
 from amfast.history.history import History
-from amfast.history.lookups import Measure, request_for
+from amfast.history.lookups import Measure, extent_in, request_for
 from amfast.history.query import Counting, HistoryQuery, NoHistory
 from amfast.memory.budget import MemoryBudget, answer_bytes
 from amfast.memory.estimates import ANSWER_COPIES
 from amfast.model.members import NONSENSE, NOT_UNDERSTOOD, Members, Unasked, coverage
 from amfast.model.span import Span
 
-KIND: Final = "history"
-"""Members send the look-ups as requests of this kind."""
+KIND: Final = "ask.history"
+"""Members send the look-ups as requests of this kind. They stay bytes until they are in the history's thread."""
 
 
 class ClusterHistory:
@@ -60,7 +60,8 @@ class ClusterHistory:
         replies = await self._ask({node: request_for(lookup) for node, lookup in by_node.items()})
         counts = _read(replies, partial(counts_in, question), unasked)
         counted = {}
-        for node, (since_ns, *_) in counts.items():
+        for node, node_counts in counts.items():
+            since_ns = node_counts.since_ns
             uncounted_until_ns = since_ns if since_ns > question.since_ns else 0
             counted[node] = extents[node].without_before(uncounted_until_ns)
         if question.matchers:

@@ -11,7 +11,10 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cache, lru_cache
 from heapq import nsmallest
 from itertools import compress
-from typing import Final, NamedTuple
+from typing import Annotated, Final
+
+from msgspec import Meta, Struct
+from msgspec.structs import asdict, astuple
 
 from amfast._ext.containers.hash_table import HashTable
 from amfast.history.chosen_alerts import ChosenAlerts, among
@@ -23,6 +26,7 @@ from amfast.history.rows import HistoryEntry, fields_of
 from amfast.model.entry_kinds import FLUSH_NS, NOTIFICATIONS, OF_FLUSHES, OVER, TRAITS
 from amfast.model.span import Span
 from amfast.model.timestamp import NS, Time, format_ms
+from amfast.model.wire import Natural, unpack
 
 WORK_MAX: Final = 200_000
 """A node stops after this many entries, the newest first, and says how far back it has counted."""
@@ -47,7 +51,7 @@ _SENT: Final = "sent"
 _FROM_LOG: Final = '"fromLog":true'
 
 
-class Noise(NamedTuple):
+class Noise(Struct, frozen=True):
     """Says how often alerts of a name fired, how many different ones did, and how often one was notified."""
 
     alertname: str
@@ -56,12 +60,12 @@ class Noise(NamedTuple):
     notifications: int
 
 
-class HistoryCounts(NamedTuple):
+class HistoryCounts(Struct, frozen=True):
     """What one node has counted. It knows nothing of the time before ``since_ns``."""
 
-    since_ns: int
+    since_ns: Natural
     series: dict[str, list[int]]
-    noisiest: list[Noise]
+    noisiest: Annotated[list[Noise], Meta(max_length=NOISIEST)]
     groups: list[list[int]]
     """Each group of the question has here how many of its alerts began to fire in each step."""
 
@@ -256,8 +260,7 @@ class _Tally:
         self.names = names
         self._in_groups = in_groups
         self.groups = [[0] * question.steps for _ in question.groups]
-        self.series = {name: [0] * question.steps for name in (*SERIES, _SENT)}
-        self.series |= {name: [0] * (question.steps + len(question.turns_ns)) for name in _IN_PARTS.values()}
+        self.series = {name: [0] * length for name, length in _lengths(question).items()}
 
     def add(self, entry: HistoryEntry, chosen: HashTable | None) -> None:
         question = self._question
@@ -286,19 +289,19 @@ def _worst(noises: Iterable[Noise]) -> list[Noise]:
     )
 
 
+def _lengths(question: Counting) -> dict[str, int]:
+    """Return how many numbers each series has."""
+    parts = question.steps + len(question.turns_ns)
+    return dict.fromkeys((*SERIES, _SENT), question.steps) | dict.fromkeys(_IN_PARTS.values(), parts)
+
+
 def counts_in(question: Counting, reply: bytes) -> HistoryCounts:
     """Read what a node has counted. Raises one of ``NONSENSE`` if it has another shape."""
-    since_ns, series, noisiest, groups = json.loads(reply)
-    steps, parts = range(question.steps), range(question.steps + len(question.turns_ns))
-    return HistoryCounts(
-        min(max(int(since_ns), 0), LAST_NS),
-        {name: [int(series[name][step]) for step in steps] for name in (*SERIES, *series.keys() & {_SENT})}
-        | {
-            name: [int(series[name][part]) for part in parts] for name in _IN_PARTS.values() if name in series
-        },
-        [Noise(str(name), *map(int, numbers)) for name, *numbers in noisiest[:NOISIEST]],
-        [[int(groups[index][step]) for step in steps] for index in range(len(question.groups))],
-    )
+    counts = unpack(reply, HistoryCounts)
+    has_series = all(len(counts.series[name]) == length for name, length in _lengths(question).items())
+    if not has_series or list(map(len, counts.groups)) != [question.steps] * len(question.groups):
+        raise ValueError("the counts are not of the asked steps")
+    return counts
 
 
 def merged(question: Counting, counts: Sequence[HistoryCounts], covered_ns: int = 0) -> dict[str, object]:
@@ -311,13 +314,15 @@ def merged(question: Counting, counts: Sequence[HistoryCounts], covered_ns: int 
     for node_counts in counts:
         for noise in node_counts.noisiest:
             highest = noises.get(noise.alertname, noise)
-            noises[noise.alertname] = Noise(noise.alertname, *map(max, noise[1:], highest[1:], strict=False))
+            noises[noise.alertname] = Noise(
+                noise.alertname, *map(max, astuple(noise)[1:], astuple(highest)[1:], strict=False)
+            )
     return {
         "since": format_ms(Time(question.since_ns)),
         "until": format_ms(Time(question.until_ns)),
         "knownSince": format_ms(Time(min(question.until_ns, known_ns))),
         **{name: _series(name, question, counts) for name in SERIES},
-        "noisiest": [noise._asdict() for noise in _worst(noises.values())],
+        "noisiest": [asdict(noise) for noise in _worst(noises.values())],
         "groups": {
             group_id: list(map(max, zip(*(node_counts.groups[index] for node_counts in counts), strict=True)))
             for index, group_id in enumerate(question.groups)
@@ -326,20 +331,18 @@ def merged(question: Counting, counts: Sequence[HistoryCounts], covered_ns: int 
 
 
 def _series(name: str, question: Counting, counts: Sequence[HistoryCounts]) -> list[int]:
-    """Merge one series. Nodes that were down in turn each lack another part of a step. Older ones count no parts."""
+    """Merge one series. Nodes that were down in turn each lack another part of a step."""
     by_step = zip(*(node_counts.series[name] for node_counts in counts), strict=True)
     if name == "failed":
         return list(map(sum, by_step))
-    in_parts = [
-        node_counts.series[_IN_PARTS[name]]
-        for node_counts in counts
-        if _IN_PARTS.get(name) in node_counts.series
-    ]
+    if name not in _IN_PARTS:
+        return list(map(max, by_step))
+    in_parts = [node_counts.series[_IN_PARTS[name]] for node_counts in counts]
     steps = sorted([*range(question.steps), *map(question.step_at, question.turns_ns)])
     sums = [0] * question.steps
     for step, part in zip(steps, zip(*in_parts, strict=True), strict=False):
         sums[step] += max(part)
     if name == "notified":
-        sent = [node_counts.series[_SENT] for node_counts in counts if _SENT in node_counts.series]
+        sent = [node_counts.series[_SENT] for node_counts in counts]
         sums = [max(total, sum(node_sent[step] for node_sent in sent)) for step, total in enumerate(sums)]
     return [max(total, *whole) for total, whole in zip(sums, by_step, strict=True)]

@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import sqlite3
 from collections.abc import Iterable, Iterator
+from copy import replace
 from pathlib import Path
 from typing import Final
 
@@ -239,7 +240,7 @@ class Database:
         """Move the extent on. A write notes its beginning and its end apart, as it may be committed in parts."""
         extent = read_extent(self._reader).after(progress)
         if extent.unlabelled_until_ns == LAST_NS and not self._pruner.unlabelled:
-            extent = extent._replace(unlabelled_until_ns=progress.until_ns + AFTERMATH_NS)
+            extent = replace(extent, unlabelled_until_ns=progress.until_ns + AFTERMATH_NS)
         store_extent(self.connection, extent)
 
     def extent(self) -> Extent:

@@ -9,52 +9,74 @@ from __future__ import annotations
 
 import json
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Sequence
-from typing import Final, NamedTuple
+from collections.abc import Iterable, Iterator
+from typing import Final
+
+from msgspec import Struct
 
 from amfast.history.chosen_alerts import labels_in
 from amfast.history.packing import numbers, unpack
 from amfast.history.query import LAST_NS
 from amfast.history.reading import Reader
 from amfast.history.rows import lines
+from amfast.model.wire import Int64
 
 DETAIL_BYTES_MAX: Final = 2 << 20
 """One reply has about this many bytes of labels and annotations. A larger alert comes without its annotations."""
 
 
-class Describe(NamedTuple):
+class Describe(Struct, frozen=True, tag="describe"):
     """Asks for the JSON of alerts by their hashes, and for the labels of alerts by their fingerprints."""
 
-    alerts: list[int]
+    alerts: list[Int64]
     fingerprints: list[str]
-    times: Sequence[int] = ()
-    """Each alert is wanted as it was at this time. An older node sends none, and gets the last version."""
+    times: list[Int64]
+    """Each alert is wanted as it was at this time."""
     size_max: int = DETAIL_BYTES_MAX
     """The reply ends with the alert that brings it to so many bytes."""
 
+    def __post_init__(self) -> None:
+        if len(self.alerts) != len(self.times):
+            raise ValueError("each alert has one time")
 
-_Version = tuple[int, str, list[int]]
-"""The hash of an alert, its JSON, and the asked times at which that held."""
+
+class Version(Struct, frozen=True):
+    """The hash of an alert, its JSON, and the asked times at which that held."""
+
+    alert: int
+    text: str
+    times: list[int]
+
+
+class Descriptions(Struct, frozen=True):
+    """The reply to :class:`Describe`."""
+
+    versions: list[Version]
+    labels: dict[str, dict[str, str]]
+    """These are filed by fingerprint."""
+    is_full: bool
+
+
 _Pending = dict[int, list[int]]
 """The asked times of each alert whose version has not been found yet."""
 
 
-def describe(reader: Reader, lookup: Describe) -> tuple[list[object], dict[str, object], bool]:
-    """Return the versions of alerts, the labels by fingerprint, and whether the reply had no room left."""
+def describe(reader: Reader, lookup: Describe) -> Descriptions:
+    """Describe as many of the alerts as the reply has room for."""
     labels, size = _labels(reader, lookup.fingerprints)
     size_max = min(lookup.size_max, DETAIL_BYTES_MAX)
-    details: list[object] = []
-    for alert, text, times in _versions(reader, lookup):
+    versions = []
+    for version in _versions(reader, lookup):
         if size >= size_max:
             break
-        if text:
-            details.append((alert, text, times) if lookup.times else (alert, text))
-            size += len(text)
-    return details, labels, size >= size_max
+        if version.text:
+            versions.append(version)
+            size += len(version.text)
+    return Descriptions(versions, labels, size >= size_max)
 
 
-def _versions(reader: Reader, lookup: Describe) -> Iterator[_Version]:
-    times = lookup.times or [LAST_NS] * len(lookup.alerts)
+def _versions(reader: Reader, lookup: Describe) -> Iterator[Version]:
+    times = lookup.times
     pending: _Pending = {}
     for alert, at_ns in zip(lookup.alerts, times, strict=True):
         pending.setdefault(alert, []).append(at_ns)
@@ -76,7 +98,7 @@ def _versions(reader: Reader, lookup: Describe) -> Iterator[_Version]:
                 fitting = [at_ns for at_ns in fitting if at_ns >= began_ns]
             if fitting:
                 row_lines = row_lines or [line for _, line in row.alerts()]
-                yield alert, _detail(row_lines[index]), fitting
+                yield Version(alert, _detail(row_lines[index]), fitting)
         if not pending:
             return
     yield from _before_the_oldest(reader, pending)
@@ -97,7 +119,7 @@ def _begins(reader: Reader, alerts: set[int], since_ns: int, last: int) -> dict[
     return begins
 
 
-def _before_the_oldest(reader: Reader, pending: _Pending) -> Iterator[_Version]:
+def _before_the_oldest(reader: Reader, pending: _Pending) -> Iterator[Version]:
     """Describe alerts at times before this node had them. A version that began later lends only its labels."""
     for row in reader.alerts_rows(oldest_first=True):
         if pending.keys().isdisjoint(row.hashes()):
@@ -106,15 +128,15 @@ def _before_the_oldest(reader: Reader, pending: _Pending) -> Iterator[_Version]:
             times = pending.pop(alert, ())
             for has_begun in (True, False):
                 if fitting := [at_ns for at_ns in times if (starts_ns <= at_ns) == has_begun]:
-                    yield alert, _detail(line, with_annotations=has_begun), fitting
+                    yield Version(alert, _detail(line, with_annotations=has_begun), fitting)
         if not pending:
             return
 
 
-def _labels(reader: Reader, fingerprints: Iterable[str]) -> tuple[dict[str, object], int]:
+def _labels(reader: Reader, fingerprints: Iterable[str]) -> tuple[dict[str, dict[str, str]], int]:
     """Return the labels of alerts by their fingerprints, and their size."""
     marks = {f'"fingerprint":"{fingerprint}"'.encode(): fingerprint for fingerprint in fingerprints}
-    labels: dict[str, object] = {}
+    labels: dict[str, dict[str, str]] = {}
     size = 0
     for row in reader.alerts_rows():
         if not marks or size >= DETAIL_BYTES_MAX:

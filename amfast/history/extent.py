@@ -7,23 +7,24 @@ last one ended: a node that wrote at 10:00:00, was killed, and records again fro
 
 from __future__ import annotations
 
-import json
 from collections.abc import Collection, Iterable, Iterator, Mapping
-from typing import Final, NamedTuple
+from copy import replace
+from typing import Annotated, Final, NamedTuple
+
+from msgspec import Meta, Struct
 
 from amfast.history.query import LAST_NS
 from amfast.model.coverage import NOT_RUNNING, Coverage, Gap
 from amfast.model.members import Unasked
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
+from amfast.model.wire import Natural
 
 NOT_WRITTEN: Final = "the node was killed, or could not write before it stopped"
 GAPS_MAX: Final = 100
 """Beyond this many gaps the oldest two become one."""
 _UNLABELLED: Final = "there was no room for the labels of some alerts, which a filter does not find"
-_REASON_MAX: Final = 100
 _STARTED_TOGETHER_NS: Final = 60 * NS
-_FIRST_FIELDS: Final = 4
 _DEPARTURES_MAX: Final = 20
 _NOTICED_NS: Final = 60 * NS
 """A member is found to be gone within this time."""
@@ -40,17 +41,17 @@ class Progress(NamedTuple):
     """Whether the process stops in order."""
 
 
-class Extent(NamedTuple):
+class Extent(Struct, frozen=True):
     """A history has all from ``since_ns`` to ``until_ns``, except for the gaps. By default it has nothing."""
 
-    since_ns: int = LAST_NS
-    until_ns: int = 0
-    gaps: tuple[Gap, ...] = ()
+    since_ns: Natural = LAST_NS
+    until_ns: Natural = 0
+    gaps: Annotated[tuple[Gap, ...], Meta(max_length=GAPS_MAX)] = ()
     end_reason: str = NOT_WRITTEN
     """The gap after ``until_ns`` gets this reason if another process writes next."""
-    unlabelled_until_ns: int = 0
+    unlabelled_until_ns: Natural = 0
     """Before this time entries may be of alerts whose labels were removed while they fired. No filter finds those."""
-    departures: tuple[tuple[str, int], ...] = ()
+    departures: Annotated[dict[str, Natural], Meta(max_length=_DEPARTURES_MAX)] = {}
     """The latest members that have gone and not come back, each with that time. Their records have gone with them."""
 
     def after(self, progress: Progress) -> Extent:
@@ -73,10 +74,10 @@ class Extent(NamedTuple):
 
     def with_member(self, member: str, gone_ns: int | None) -> Extent:
         """Return the extent once a member has gone at ``gone_ns``, or has joined if that is None."""
-        departures = [departure for departure in self.departures if departure[0] != member]
+        departures = [departure for departure in self.departures.items() if departure[0] != member]
         if gone_ns is not None:
             departures.append((member, gone_ns))
-        return self._replace(departures=tuple(departures[-_DEPARTURES_MAX:]))
+        return replace(self, departures=dict(departures[-_DEPARTURES_MAX:]))
 
     def for_filter(self) -> Extent:
         """Return the extent for a query that selects alerts by their labels or groups."""
@@ -84,12 +85,12 @@ class Extent(NamedTuple):
             return self
         # The record keeps its first instant, or an answer would name a later beginning instead of the reason.
         gap = Gap(self.since_ns + 1, self.unlabelled_until_ns, _UNLABELLED)
-        return self._replace(gaps=tuple(sorted((gap, *self.gaps))))
+        return replace(self, gaps=tuple(sorted((gap, *self.gaps))))
 
     def without_before(self, since_ns: int) -> Extent:
         """Return the extent once all before a time is forgotten."""
         gaps = tuple([gap for gap in self.gaps if gap.until_ns > since_ns])
-        return self._replace(since_ns=max(self.since_ns, since_ns), gaps=gaps)
+        return replace(self, since_ns=max(self.since_ns, since_ns), gaps=gaps)
 
     def spans(self) -> Iterator[Span]:
         """Yield the times without a gap, the earliest first."""
@@ -116,30 +117,10 @@ class Extent(NamedTuple):
 
 def _with_gap(gaps: tuple[Gap, ...], gap: Gap) -> tuple[Gap, ...]:
     if gaps and gaps[-1].until_ns >= gap.since_ns and gaps[-1].reason == gap.reason:
-        return *gaps[:-1], gaps[-1]._replace(until_ns=gap.until_ns)
+        return *gaps[:-1], replace(gaps[-1], until_ns=gap.until_ns)
     if len(gaps) >= GAPS_MAX:
         return Gap(gaps[0].since_ns, gaps[1].until_ns, "it was interrupted again and again"), *gaps[2:], gap
     return *gaps, gap
-
-
-def extent_in(text: bytes) -> Extent:
-    """Read the JSON of an extent. An older node answers null. Raises one of ``NONSENSE``."""
-    fields = json.loads(text)
-    if fields is None:
-        return Extent()
-    # An earlier version has not written the last fields.
-    fields += Extent()[max(len(fields), _FIRST_FIELDS) :]
-    since_ns, until_ns, listed, end_reason, unlabelled_until_ns, departures = fields
-    gaps = [Gap(_time(since), _time(until), str(why)[:_REASON_MAX]) for since, until, why in listed]
-    extent = Extent(_time(since_ns), _time(until_ns), tuple(sorted(gaps)), str(end_reason)[:_REASON_MAX])
-    return extent._replace(
-        unlabelled_until_ns=_time(unlabelled_until_ns),
-        departures=tuple((str(member), _time(gone_ns)) for member, gone_ns in departures[:_DEPARTURES_MAX]),
-    )
-
-
-def _time(number: int) -> int:
-    return min(max(int(number), 0), LAST_NS)
 
 
 def coverage_of(
@@ -173,7 +154,7 @@ def _departed(
     by_node: Mapping[str, Extent], unasked: Collection[str], since_ns: int
 ) -> tuple[tuple[str, int], ...]:
     """Return the members that have taken a record of the time since ``since_ns`` with them, and when."""
-    latest = dict(sorted(departure for extent in by_node.values() for departure in extent.departures))
+    latest = dict(sorted(departure for extent in by_node.values() for departure in extent.departures.items()))
     return tuple(
         (member, gone_ns)
         for member, gone_ns in latest.items()
@@ -189,7 +170,7 @@ def _may_be_record_of(member: str, gone_ns: int, extent: Extent) -> bool:
     A pod that restarts on its volume comes back under another address. Its record then has a gap at that time.
     A node that saw the member go before its own gap began is a different node.
     """
-    witnessed_ns = dict(extent.departures).get(member, LAST_NS)
+    witnessed_ns = extent.departures.get(member, LAST_NS)
     return any(
         gap.since_ns - _NOTICED_NS < gone_ns < gap.until_ns + _NOTICED_NS and gap.since_ns < witnessed_ns
         for gap in extent.gaps

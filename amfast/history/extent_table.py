@@ -4,13 +4,17 @@ from __future__ import annotations
 
 import json
 import sqlite3
+from copy import replace
 from typing import Final
 
-from amfast.history.extent import Extent, Progress, extent_in
+from msgspec.structs import astuple
+
+from amfast.history.extent import Extent, Progress
 from amfast.history.query import LAST_NS
 from amfast.history.reading import Reader
 from amfast.history.rows import fields_of
 from amfast.history.schema import EXTENT_TABLE, checksum
+from amfast.model.coverage import Gap
 from amfast.model.timestamp import parse_rfc3339
 
 _TURNS: Final = (b"\tstarted\t", b"\tstopped\t", b"\tdamaged\t")
@@ -25,12 +29,15 @@ def read_extent(reader: Reader) -> Extent:
     text, total = reader.connection.execute("SELECT said, checksum FROM extent").fetchone() or (None, 0)
     if not isinstance(text, bytes) or total != checksum([text]):
         raise ValueError("the row of the extent is damaged")
-    return extent_in(text)
+    since_ns, until_ns, gaps, *rest = json.loads(text)
+    extent = Extent(since_ns, until_ns, tuple(sorted(Gap(*gap) for gap in gaps)), *rest)
+    return replace(extent, departures=dict(extent.departures))
 
 
 def store_extent(connection: sqlite3.Connection, extent: Extent) -> None:
     """Store the extent within the open transaction."""
-    text = json.dumps(extent).encode()
+    *fields, departures = astuple(extent)
+    text = json.dumps([*fields, list(departures.items())], default=astuple).encode()
     connection.execute(EXTENT_TABLE)
     connection.execute("INSERT OR REPLACE INTO extent VALUES (1, ?, ?)", (text, checksum([text])))
 
@@ -44,7 +51,7 @@ def forget_before(reader: Reader, since_ns: int) -> None:
 def note_unlabelled(reader: Reader) -> None:
     """Note that the labels of firing alerts are removed. A later write notes when the last of them has ended."""
     if _has_table(reader.connection):
-        store_extent(reader.connection, read_extent(reader)._replace(unlabelled_until_ns=LAST_NS))
+        store_extent(reader.connection, replace(read_extent(reader), unlabelled_until_ns=LAST_NS))
 
 
 def _has_table(connection: sqlite3.Connection) -> bool:
@@ -81,4 +88,4 @@ def _with_run(extent: Extent, since_ns: int | None, until_ns: int) -> Extent:
     """Add the time of a process that has recorded no stop, if there is one."""
     if since_ns is None:
         return extent
-    return extent.after(Progress(since_ns, until_ns))._replace(end_reason=_END_UNKNOWN)
+    return replace(extent.after(Progress(since_ns, until_ns)), end_reason=_END_UNKNOWN)

@@ -1,35 +1,33 @@
-"""The look-ups of which an answer is made. They are JSON, so that a node's own database and a peer serve them alike.
+"""The look-ups of which an answer is made. They are packed, so that a node's own database and a peer serve them alike.
 
-Each look-up has a function that writes its request, a part of :func:`serve`, and a function that reads its reply.
-What reads another node's JSON raises one of ``NONSENSE`` if it has another shape.
-
-A request begins with the name of its look-up's class, so renaming one of these classes breaks mixed clusters.
+Each look-up has a type, a part of :func:`serve`, and a function that reads its reply. What reads another node's bytes
+raises one of ``NONSENSE`` if they have another shape.
 """
 
 from __future__ import annotations
 
 import json
-from array import array
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping, Sequence
 from copy import replace
-from typing import Any, Final, NamedTuple
+from typing import Annotated, Final, NamedTuple
+
+from msgspec import Meta, Struct
 
 from amfast.history.counting import TURNS_MAX, count
-from amfast.history.descriptions import Describe, describe
-from amfast.history.extent import GAPS_MAX, Progress
+from amfast.history.descriptions import Describe, Descriptions, describe
+from amfast.history.extent import GAPS_MAX, Extent, Progress
 from amfast.history.extent_table import read_extent
 from amfast.history.own_views import Courses, RecordedChange, Trace, courses_of, trace
-from amfast.history.query import GROUPS_MAX, LAST_NS, STEPS_MAX, Counting, HistoryQuery, Position
+from amfast.history.query import GROUPS_MAX, STEPS_MAX, Counting, Cursor, HistoryQuery, Position
 from amfast.history.reading import Reader
-from amfast.history.reload_errors import without_unsafe_error
 from amfast.history.rows import fields_of
 from amfast.history.selection import HistorySelection, Selected, position_of
 from amfast.history.sent_annotations import SENT
 from amfast.history.sightings import Sighting, Wanted, find, is_seen_by_many, sighting_of
 from amfast.matching.regex import Pattern
-from amfast.matching.transfer import matchers_from, specs_of
-from amfast.model.json_text import encode
+from amfast.matching.transfer import MatcherSpec, matchers_from, specs_of
 from amfast.model.span import Span
+from amfast.model.wire import Int64, check_json, pack, unpack
 
 _COUNT_MAX: Final = 10_000
 
@@ -42,108 +40,133 @@ class Select(NamedTuple):
     is_compared: bool
 
 
-class Locate(NamedTuple):
+class Locate(Struct, frozen=True, tag="locate"):
     """Asks for the position of the entry with a number."""
 
-    number: int
+    number: Int64
     node: str
 
 
-class Measure(NamedTuple):
+class Measure(Struct, frozen=True, tag="measure", omit_defaults=True):
     """Asks for the extent of a history. The asked node itself adds the progress that is not in its file yet."""
 
     progress: Progress | None = None
 
 
 Lookup = Select | Locate | Wanted | Trace | Describe | Counting | Measure
-_MEASURE: Final = [0, "", "Measure"]
-"""An older node takes these fields for the search of an entry that it lacks, and answers null instead of failing."""
-_TRACE: Final = [0, "", "Trace"]
-"""The same holds for a request that begins with these fields."""
+
+
+class _SelectSpec(Struct, frozen=True, tag="select"):
+    """A :class:`Select` whose matchers are not compiled yet."""
+
+    node: str
+    is_compared: bool
+    matchers: list[MatcherSpec]
+    words: Sequence[str]
+    receiver: str
+    group_id: str
+    kinds: Sequence[str]
+    since_ns: Int64
+    until_ns: Int64
+    before: Cursor | None
+    limit: Int64
+    alerts: Int64
+
+
+class _Period(Struct, frozen=True):
+    since_ns: Int64
+    until_ns: Int64
+
+
+class _CountingSpec(Struct, frozen=True, tag="count"):
+    """A :class:`Counting` whose matchers are not compiled yet."""
+
+    matchers: list[MatcherSpec]
+    since_ns: Int64
+    until_ns: Int64
+    steps: Annotated[int, Meta(gt=0, le=STEPS_MAX)]
+    groups: Annotated[Sequence[str], Meta(max_length=GROUPS_MAX)]
+    catching_up: Annotated[list[_Period], Meta(max_length=GAPS_MAX + 1)]
+    turns_ns: Annotated[Sequence[Int64], Meta(max_length=TURNS_MAX)]
+
+
+class _Request(Struct, frozen=True):
+    lookup: _SelectSpec | Locate | Wanted | Trace | Describe | _CountingSpec | Measure
+
+
+class _Selection(Struct, frozen=True):
+    entries: list[Selected]
+    is_full: bool
+
+
+class _Located(Struct, frozen=True):
+    cursor: Cursor | None
+
+
+class _Found[T](Struct, frozen=True):
+    records: list[T]
 
 
 def request_for(lookup: Lookup) -> bytes:
     """Write the request of a look-up."""
     if isinstance(lookup, Counting):
-        return _json(["Counting", specs_of(lookup.matchers), *lookup[1:]])
-    if isinstance(lookup, Measure):
-        return _json(["Locate", *_MEASURE])
-    if isinstance(lookup, Trace):
-        return _json(["Locate", *_TRACE, *lookup])
+        matchers, since_ns, until_ns, steps, groups, spans, turns_ns = lookup
+        periods = [_Period(*span) for span in spans]
+        return pack(
+            _Request(_CountingSpec(specs_of(matchers), since_ns, until_ns, steps, groups, periods, turns_ns))
+        )
     if not isinstance(lookup, Select):
-        return _json([type(lookup).__name__, *lookup])
+        return pack(_Request(lookup))
     question = lookup.question
-    matchers = specs_of(question.matchers)
-    texts = question.receiver, question.group_id, list(question.kinds)
-    numbers = question.since_ns, question.until_ns, question.limit, question.alerts
-    fields = [lookup.node, lookup.is_compared, matchers, texts, numbers, question.before]
-    # An older node refuses a request with words, and so counts as not asked instead of answering with other alerts.
-    return _json(["Select", *fields, *question.words])
+    spec = _SelectSpec(
+        node=lookup.node,
+        is_compared=lookup.is_compared,
+        matchers=specs_of(question.matchers),
+        words=question.words,
+        receiver=question.receiver,
+        group_id=question.group_id,
+        kinds=question.kinds,
+        since_ns=question.since_ns,
+        until_ns=question.until_ns,
+        before=None if question.before is None else str(question.before),
+        limit=question.limit,
+        alerts=question.alerts,
+    )
+    return pack(_Request(spec))
 
 
 def lookup_in(request: bytes) -> Lookup:
     """Read a request."""
-    name, *fields = json.loads(request)
-    if name == "Locate":
-        return _named_locate(fields)
-    if name == "Describe":
-        times = _numbers(fields[2]) if fields[2:] else []
-        if times and len(times) != len(fields[0]):
-            raise ValueError("each alert has one time")
-        return Describe(_numbers(fields[0]), _texts(fields[1]), times, *_numbers(fields[3:4]))
-    if name == "Wanted":
-        lookup = Wanted(_texts(fields[0]), _numbers(fields[1]), list(map(int, fields[2])), int(fields[3]))
-        if not 0 < len(lookup.alerts) == len(lookup.since_ns):
-            raise ValueError("each alert has one time")
-        return lookup
-    if name == "Counting":
-        since_ns, until_ns, steps = _numbers(fields[1:4])
-        if not 0 < steps <= STEPS_MAX or len(fields[4]) > GROUPS_MAX:
-            raise ValueError("the number of steps or groups is out of range")
-        # An older node sends neither of the next two fields.
-        catching_up = []
-        if fields[5:]:
-            catching_up = [Span(*_numbers(span)) for span in fields[5][: GAPS_MAX + 1]]
-        turns_ns = sorted(_numbers(fields[6][:TURNS_MAX])) if fields[6:] else []
-        groups = _texts(fields[4])
-        return Counting(matchers_from(fields[0]), since_ns, until_ns, steps, groups, catching_up, turns_ns)
-    if name != "Select":
-        raise ValueError("there is no such look-up")
-    node, is_compared, specs, (receiver, group_id, kinds), numbers, before, *words = fields
-    Pattern(receiver)
-    since_ns, until_ns, limit, alerts = _numbers(numbers)
-    position = None if before is None else Position(*map(int, before))
+    spec = unpack(request, _Request).lookup
+    if isinstance(spec, _CountingSpec):
+        spans = [Span(period.since_ns, period.until_ns) for period in spec.catching_up]
+        matchers, turns_ns = matchers_from(spec.matchers), sorted(spec.turns_ns)
+        return Counting(matchers, spec.since_ns, spec.until_ns, spec.steps, spec.groups, spans, turns_ns)
+    if not isinstance(spec, _SelectSpec):
+        return spec
+    Pattern(spec.receiver)
     question = HistoryQuery(
-        matchers_from(specs),
-        receiver,
-        str(group_id),
-        _texts(kinds),
-        since_ns,
-        until_ns,
-        position,
-        min(limit, _COUNT_MAX),
-        min(alerts, _COUNT_MAX),
-        _texts(words),
+        matchers=matchers_from(spec.matchers),
+        words=spec.words,
+        receiver=spec.receiver,
+        group_id=spec.group_id,
+        kinds=spec.kinds,
+        since_ns=spec.since_ns,
+        until_ns=spec.until_ns,
+        before=None if spec.before is None else Position.of(spec.before),
+        limit=min(spec.limit, _COUNT_MAX),
+        alerts=min(spec.alerts, _COUNT_MAX),
     )
-    return Select(question, _texts([node])[0], bool(is_compared))
-
-
-def _named_locate(fields: list[Any]) -> Lookup:
-    if fields[:3] == _TRACE:
-        if len(fields[3]) != len(fields[4]):
-            raise ValueError("each alert has one time")
-        return Trace(_numbers(fields[3]), list(map(int, fields[4])))
-    if fields == _MEASURE:
-        return Measure()
-    return Locate(_numbers(fields[:1])[0], _texts(fields[1:])[0])
+    return Select(question, spec.node, spec.is_compared)
 
 
 def serve(reader: Reader, lookup: Lookup, keep_from_ns: int) -> bytes:
     """Answer a look-up with nothing from before ``keep_from_ns``. Raises TooMuch, and what the reader raises."""
-    reply: object
+    reply: Struct
     if isinstance(lookup, Select):
         question = replace(lookup.question, since_ns=max(lookup.question.since_ns, keep_from_ns))
-        reply = HistorySelection(reader, question, lookup.node, is_compared=lookup.is_compared).latest()
+        selection = HistorySelection(reader, question, lookup.node, is_compared=lookup.is_compared)
+        reply = _Selection(*selection.latest())
     elif isinstance(lookup, Counting):
         reply = count(reader, lookup, keep_from_ns)
     elif isinstance(lookup, Measure):
@@ -153,51 +176,46 @@ def serve(reader: Reader, lookup: Lookup, keep_from_ns: int) -> bytes:
         reply = extent.without_before(keep_from_ns)
     elif isinstance(lookup, Locate):
         entry = reader.entry(lookup.number)
-        reply = None if entry is None else position_of(entry, fields_of(entry), lookup.node)
+        reply = _Located(None if entry is None else str(position_of(entry, fields_of(entry), lookup.node)))
     elif isinstance(lookup, Describe):
         reply = describe(reader, lookup)
     elif isinstance(lookup, Trace):
-        reply = trace(reader, lookup, keep_from_ns)
+        reply = _Found(trace(reader, lookup, keep_from_ns))
     else:
-        reply = list(find(reader, lookup, keep_from_ns))
-    return _json(reply)
+        reply = _Found(list(find(reader, lookup, keep_from_ns)))
+    return pack(reply)
 
 
-# Reading replies
+# Reading replies. They raise now what would otherwise fail after the nodes are mixed.
 
 
 def selection_in(reply: bytes) -> tuple[list[Selected], bool]:
     """Read the reply to :class:`Select`: the entries, and whether there may be earlier ones."""
-    listed, is_full = json.loads(reply)
-    entries = []
-    for (at_ns, tie), number, kind, fields, alerts, states, weight in listed:
-        position = Position(min(max(int(at_ns), 0), LAST_NS), int(tie))
-        safe_fields = without_unsafe_error(kind, dict(fields))
-        entry = Selected(
-            position, int(number), str(kind), safe_fields, _numbers(alerts), _numbers(states), int(weight)
-        )
-        if len(entry.alerts) != len(entry.states):
-            raise ValueError("each alert has one state")
+    selection = unpack(reply, _Selection)
+    check_json([entry.fields for entry in selection.entries])
+    for entry in selection.entries:
         if not isinstance(entry.fields.get(SENT, {}), dict):
-            raise ValueError("annotations are listed by alert")  # noqa: TRY004 - it is foreign JSON
+            raise TypeError("annotations are listed by alert")
         if is_seen_by_many(entry.kind, entry.fields):
-            sighting_of(entry)  # This raises now what would otherwise fail after the nodes are mixed.
-        entries.append(entry)
-    return entries, bool(is_full and entries)
+            sighting_of(entry)
+    return selection.entries, selection.is_full and bool(selection.entries)
 
 
 def position_in(reply: bytes) -> Position | None:
     """Read the reply to :class:`Locate`."""
-    fields = json.loads(reply)
-    return None if fields is None else Position(*fields)
+    cursor = unpack(reply, _Located).cursor
+    return None if cursor is None else Position.of(cursor)
+
+
+def extent_in(reply: bytes) -> Extent:
+    """Read the reply to :class:`Measure`."""
+    extent = unpack(reply, Extent)
+    return replace(extent, gaps=tuple(sorted(extent.gaps)))
 
 
 def sightings_in(reply: bytes) -> list[Sighting]:
     """Read the reply to :class:`Wanted`."""
-    sightings = [
-        Sighting(str(topic), int(at_ns), _numbers(alerts), _numbers(onsets))
-        for topic, at_ns, alerts, onsets in json.loads(reply)
-    ]
+    sightings = unpack(reply, _Found[Sighting]).records
     if any(len(sighting.alerts) != len(sighting.onsets) for sighting in sightings):
         raise ValueError("each alert has one onset")
     return sightings
@@ -205,45 +223,20 @@ def sightings_in(reply: bytes) -> list[Sighting]:
 
 def courses_in(reply: bytes) -> Courses:
     """Read the reply to :class:`Trace`."""
-    return courses_of(
-        [
-            (int(alert), RecordedChange(int(at_ns), int(onset_ns), bool(is_start), bool(is_by_sender)))
-            for alert, (at_ns, onset_ns, is_start, is_by_sender) in json.loads(reply) or ()
-        ]
-    )
+    return courses_of(unpack(reply, _Found[RecordedChange]).records)
 
 
 def details_in(
-    lookup: Describe, reply: bytes, *, is_own: bool = False
-) -> tuple[dict[tuple[int, int], str], Mapping[str, Any], bool]:
+    reply: bytes, *, is_own: bool = False
+) -> tuple[dict[tuple[int, int], str], Mapping[str, Mapping[str, str]], bool]:
     """Read the reply to :class:`Describe`: JSON by hash and time, labels by fingerprint, and whether there is more.
 
     The JSON goes into an answer as it is, so it is checked here, unless this node has just done that in its own reply.
     """
-    versions, labels, has_more = json.loads(reply)
+    described = unpack(reply, Descriptions)
     details: dict[tuple[int, int], str] = {}
-    latest = {}
-    for alert, text, *times in versions:
-        if not is_own and (json.loads(text)["labels"] is None or not text.endswith("}")):
+    for version in described.versions:
+        if not is_own and (json.loads(version.text)["labels"] is None or not version.text.endswith("}")):
             raise ValueError("an alert has labels")
-        if times:
-            for at_ns in times[0]:
-                details[alert, at_ns] = text
-        else:  # An older node knows only the last version.
-            latest[alert] = text
-    details |= {
-        key: latest[key[0]] for key in zip(lookup.alerts, lookup.times, strict=True) if key[0] in latest
-    }
-    return details, dict(labels), bool(has_more)
-
-
-def _json(value: object) -> bytes:
-    return encode(value).encode("utf-8", "replace")
-
-
-def _numbers(values: Iterable[Any]) -> list[int]:
-    return array("q", values).tolist()
-
-
-def _texts(values: Iterable[Any]) -> list[str]:
-    return [str(text).encode("utf-8", "replace").decode() for text in values]
+        details |= {(version.alert, at_ns): version.text for at_ns in version.times}
+    return details, described.labels, described.is_full

@@ -12,12 +12,15 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
+from msgspec import Struct
+
 from amfast.history.extent import Extent
 from amfast.history.query import LAST_NS
 from amfast.history.reading import Reader
 from amfast.history.rows import changes, fields_of
 from amfast.model.entry_kinds import CHANGES
 from amfast.model.timestamp import NS
+from amfast.model.wire import Int64
 
 SAME_MOMENT_NS: Final = 2 * NS
 """Nodes that have the same reports of an alert record its start and its end less than this apart."""
@@ -25,11 +28,12 @@ CHANGES_MAX: Final = 100_000
 """A node reports at most this many changes for one page, the latest ones."""
 
 
-class RecordedChange(NamedTuple):
+class RecordedChange(Struct, frozen=True):
     """One node's record of an alert's start or end."""
 
-    at_ns: int
-    onset_ns: int
+    alert: Int64
+    at_ns: Int64
+    onset_ns: Int64
     """The alert's ``startsAt`` or ``endsAt``."""
     is_start: bool
     is_by_sender: bool
@@ -39,17 +43,21 @@ Courses = Mapping[int, Sequence[RecordedChange]]
 """The changes of each alert at one node, the earliest first."""
 
 
-class Trace(NamedTuple):
+class Trace(Struct, frozen=True, tag="trace"):
     """Asks for the changes of some alerts, each from its last start before a time."""
 
-    alerts: list[int]
-    since_ns: list[int]
+    alerts: list[Int64]
+    since_ns: list[Int64]
+
+    def __post_init__(self) -> None:
+        if len(self.alerts) != len(self.since_ns):
+            raise ValueError("each alert has one time")
 
 
-def trace(reader: Reader, lookup: Trace, keep_from_ns: int) -> list[tuple[int, RecordedChange]]:
-    """Return this node's changes with the hashes of their alerts."""
+def trace(reader: Reader, lookup: Trace, keep_from_ns: int) -> list[RecordedChange]:
+    """Return this node's changes, the latest first."""
     since = dict(zip(lookup.alerts, lookup.since_ns, strict=True))
-    recorded: list[tuple[int, RecordedChange]] = []
+    recorded: list[RecordedChange] = []
     for row in reader.between(keep_from_ns, LAST_NS):
         if not since or len(recorded) >= CHANGES_MAX:
             break
@@ -62,17 +70,17 @@ def trace(reader: Reader, lookup: Trace, keep_from_ns: int) -> list[tuple[int, R
             is_by_sender = fields_of(entry).get("endedBy") == "sender"
             for alert, onset_ns in zip(entry.alerts, entry.others, strict=True):
                 if alert in since:
-                    recorded.append((alert, RecordedChange(entry.at_ns, onset_ns, is_start, is_by_sender)))
+                    recorded.append(RecordedChange(alert, entry.at_ns, onset_ns, is_start, is_by_sender))
                     if is_start and entry.at_ns < since[alert]:
                         del since[alert]
     return recorded[:CHANGES_MAX]
 
 
-def courses_of(recorded: Sequence[tuple[int, RecordedChange]]) -> Courses:
+def courses_of(recorded: Sequence[RecordedChange]) -> Courses:
     """Sort what :func:`trace` has returned."""
     courses: dict[int, list[RecordedChange]] = defaultdict(list)
-    for alert, change in reversed(recorded):
-        courses[alert].append(change)
+    for change in reversed(recorded):
+        courses[change.alert].append(change)
     return {alert: sorted(course, key=_time) for alert, course in courses.items()}
 
 

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Final, NamedTuple
+from typing import Annotated, Final, NamedTuple
 
-from msgspec import Struct
+from msgspec import Meta, Struct
 
 from amfast.matching.matcher import Matcher
 from amfast.model.span import Span
@@ -22,6 +22,9 @@ IDS_A_TIME: Final = 1000
 CLUSTER_ID_MIN: Final = 10**18
 """Smaller ids are the numbers of a single node's entries."""
 
+Cursor = Annotated[str, Meta(pattern=r"\A-?[0-9]{1,19}\.[0-9]{1,31}\Z")]
+"""A :class:`Position` travels as its text, because its tie does not fit 64 bits."""
+
 
 class Position(NamedTuple):
     """Where an entry stands in the order of an answer, which is the same at every node of a cluster."""
@@ -29,6 +32,12 @@ class Position(NamedTuple):
     at_ns: int
     tie: int
     """This number orders entries of the same time. Records of one event that several nodes have get the same."""
+
+    @classmethod
+    def of(cls, cursor: Cursor) -> Position:
+        """Read a cursor."""
+        at_ns, tie = map(int, cursor.split("."))
+        return cls(min(max(at_ns, 0), LAST_NS), tie)
 
     def __str__(self) -> str:
         """Return the opaque cursor that clients send back."""

@@ -4,16 +4,19 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator, Mapping, Sequence
+from functools import cached_property
 from hashlib import blake2b
 from heapq import nsmallest
 from itertools import chain
 from operator import attrgetter
-from typing import Any, Final, NamedTuple
+from typing import Any, Final
 from zlib import crc32
+
+from msgspec import Struct
 
 from amfast._ext.containers.hash_table import HashTable
 from amfast.history.chosen_alerts import ChosenAlerts, among
-from amfast.history.query import LAST_NS, HistoryQuery, Position
+from amfast.history.query import LAST_NS, Cursor, HistoryQuery, Position
 from amfast.history.reading import EntriesRow, Reader
 from amfast.history.reload_errors import without_unsafe_error
 from amfast.history.rows import HistoryEntry, fields_of
@@ -29,6 +32,7 @@ from amfast.model.entry_kinds import (
     TEST_REASON,
 )
 from amfast.model.labels import make_labels
+from amfast.model.wire import Int64, Natural
 
 WEIGHT_MAX: Final = 20_000
 """A selection ends with the entry that brings it to this many alerts, of which each counts like 128 bytes of text."""
@@ -40,19 +44,27 @@ _AROUND: Final = (*(f"\t{kind}\t".encode() for kind in AROUND_ALERTS), _TEST.enc
 """A row with one of these may have an entry for a filter although it has none of the chosen alerts."""
 
 
-class Selected(NamedTuple):
+class Selected(Struct, frozen=True, dict=True):
     """An entry on its way into an answer."""
 
-    position: Position
-    number: int
+    cursor: Cursor
+    number: Int64
     kind: str
     fields: dict[str, Any]
     """These are the JSON fields of the entry, except for its id, time, kind and alerts."""
-    alerts: list[int]
+    alerts: list[Int64]
     """These are the hashes of the alerts that the answer may show, in ascending order."""
-    states: list[int]
+    states: list[Int64]
     """Each alert of a change has its start or end here. Each alert of a notification has 1 if it fires."""
-    weight: int
+    weight: Natural
+
+    def __post_init__(self) -> None:
+        if len(self.alerts) != len(self.states):
+            raise ValueError("each alert has one state")
+
+    @cached_property
+    def position(self) -> Position:
+        return Position.of(self.cursor)
 
 
 class HistorySelection:
@@ -186,7 +198,7 @@ class HistorySelection:
             fields[SENT] = only_of(fields[SENT], shown)
             size = len(json.dumps(fields))
         weight = len(shown) + size // BYTES_PER_WEIGHT
-        return Selected(position, entry.number, entry.kind, fields, shown, _states(entry, shown), weight)
+        return Selected(str(position), entry.number, entry.kind, fields, shown, _states(entry, shown), weight)
 
 
 def _states(entry: HistoryEntry, shown: list[int]) -> list[int]:

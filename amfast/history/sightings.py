@@ -9,7 +9,11 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Any, Final, NamedTuple
+from copy import replace
+from typing import Annotated, Any, Final
+
+from msgspec import Meta, Struct
+from msgspec.structs import astuple
 
 from amfast.history.extent import Extent
 from amfast.history.own_views import SAME_MOMENT_NS, RecordedChange
@@ -20,6 +24,7 @@ from amfast.history.selection import Selected
 from amfast.model.entry_kinds import BY_ALERT, CHANGES, OF_FLUSHES, TRAITS
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
+from amfast.model.wire import Int64
 
 SIGHTINGS_MAX: Final = 100_000
 """A node reports at most this many records for one page. Events beyond these may be shown twice."""
@@ -33,23 +38,27 @@ Record = tuple[int, int]
 """A record has the onset of its event, which is the start or end of an alert where there is one, and its own time."""
 
 
-class Sighting(NamedTuple):
+class Sighting(Struct, frozen=True):
     """An entry of one node, reduced to what recognises its events."""
 
     topic: str
-    at_ns: int
-    alerts: Sequence[int]
-    onsets: Sequence[int]
+    at_ns: Int64
+    alerts: Sequence[Int64]
+    onsets: Sequence[Int64]
 
 
-class Wanted(NamedTuple):
+class Wanted(Struct, frozen=True, tag="sightings"):
     """Says which records are needed to judge some entries."""
 
     topics: list[str]
-    alerts: list[int]
-    since_ns: list[int]
+    alerts: Annotated[list[Int64], Meta(min_length=1)]
+    since_ns: list[Int64]
     """No record of each alert is needed that is earlier than this."""
-    until_ns: int
+    until_ns: Int64
+
+    def __post_init__(self) -> None:
+        if len(self.alerts) != len(self.since_ns):
+            raise ValueError("each alert has one time")
 
 
 def is_seen_by_many(kind: str, fields: Mapping[str, Any]) -> bool:
@@ -104,7 +113,7 @@ def wanted_for(selected: Iterable[tuple[Selected, int]]) -> Wanted:
     until_ns = 0
     since: dict[int, int] = {}
     for entry, back_ns in selected:
-        topic, at_ns, alerts, onsets = sighting_of(entry)
+        topic, at_ns, alerts, onsets = astuple(sighting_of(entry))
         topics.add(topic)
         if topic in CHANGES:
             topics.update(CHANGES)
@@ -113,7 +122,9 @@ def wanted_for(selected: Iterable[tuple[Selected, int]]) -> Wanted:
         until_ns = max(until_ns, at_ns + 2 * apart_ns)
         for alert, onset_ns in zip(alerts, onsets, strict=True):
             since[alert] = min(since.get(alert, LAST_NS), min(onset_ns, at_ns) - back_ns - apart_ns)
-    return Wanted(sorted(topics), list(since), list(since.values()), until_ns)
+    return Wanted(
+        sorted(topics), list(since), [max(ns, -LAST_NS) for ns in since.values()], min(until_ns, LAST_NS)
+    )
 
 
 def find(reader: Reader, lookup: Wanted, keep_from_ns: int) -> Iterator[Sighting]:
@@ -140,7 +151,8 @@ def find(reader: Reader, lookup: Wanted, keep_from_ns: int) -> Iterator[Sighting
                 ]
                 if indexes := indexes[: max(room, 0)]:
                     room -= len(indexes) + 2
-                    yield seen._replace(
+                    yield replace(
+                        seen,
                         alerts=[seen.alerts[index] for index in indexes],
                         onsets=[seen.onsets[index] for index in indexes],
                     )
@@ -158,7 +170,7 @@ class Sightings:
     def add(self, node: str, sightings: Iterable[Sighting]) -> None:
         """Take all records of a node."""
         topics = self._records[node] = {}
-        for topic, at_ns, alerts, onsets in sightings:
+        for topic, at_ns, alerts, onsets in map(astuple, sightings):
             by_alert = topics.setdefault(topic, defaultdict(list))
             for alert, onset_ns in zip(alerts, onsets, strict=True):
                 by_alert[alert].append((onset_ns, at_ns))
@@ -168,7 +180,7 @@ class Sightings:
 
     def disputed(self, node: str, entry: Selected, extents: Mapping[str, Extent]) -> Iterator[int]:
         """Yield the alerts of a start or an end that another node, which had a record then, has not seen alike."""
-        topic, at_ns, alerts, onsets = sighting_of(entry)
+        topic, at_ns, alerts, onsets = astuple(sighting_of(entry))
         for name, topics in self._records.items():
             if name == node or not extents[name].covers(at_ns, at_ns):
                 continue
@@ -191,7 +203,7 @@ class Sightings:
 
     def first_seen(self, node: str, entry: Selected, back_ns: int) -> Selected | None:
         """Return an entry of a node without what another node has recorded before, or None if nothing remains."""
-        topic, at_ns, alerts, onsets = sighting_of(entry)
+        topic, at_ns, alerts, onsets = astuple(sighting_of(entry))
         own_records = self._records[node].get(topic, {})
         peer_records = [
             (name, topics[topic])
@@ -225,7 +237,8 @@ class Sightings:
             return entry
         if not new_indexes:
             return None
-        return entry._replace(
+        return replace(
+            entry,
             fields=entry.fields | {"total": len(new_indexes)},
             alerts=[entry.alerts[index] for index in new_indexes],
             states=[entry.states[index] for index in new_indexes],

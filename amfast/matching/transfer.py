@@ -3,22 +3,31 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any
+
+from msgspec import Struct
 
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.regex import CompileBudget
 
 
-def specs_of(matchers: Iterable[Matcher]) -> list[tuple[int, str, str]]:
-    """Return values that JSON can hold. They do not depend on the grammar that either node has chosen."""
-    return [(matcher.type.value, matcher.name, matcher.value) for matcher in matchers]
+class MatcherSpec(Struct, frozen=True):
+    """A matcher that is not compiled yet. It does not depend on the grammar that either node has chosen."""
+
+    type: MatchType
+    name: str
+    value: str
 
 
-def matchers_from(specs: Iterable[Any]) -> list[Matcher]:
-    """Undo :func:`specs_of`, within the effort that one request may take. Raises ValueError and TypeError."""
+def specs_of(matchers: Iterable[Matcher]) -> list[MatcherSpec]:
+    """Return matchers as they travel."""
+    return [MatcherSpec(matcher.type, matcher.name, matcher.value) for matcher in matchers]
+
+
+def matchers_from(specs: Iterable[MatcherSpec]) -> list[Matcher]:
+    """Undo :func:`specs_of`, within the effort that one request may take. Raises ValueError."""
     effort = CompileBudget()
     matchers = []
-    for kind, *texts in specs:
-        matchers.append(Matcher(MatchType(kind), *[str(text).encode().decode() for text in texts]))
+    for spec in specs:
+        matchers.append(Matcher(spec.type, spec.name, spec.value))
         effort.take(matchers[-1].pattern)
     return matchers

@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Final, Literal, NamedTuple
+from typing import Annotated, Final, Literal, NamedTuple
+
+from msgspec import Meta, Struct
 
 from amfast.model.duplication import Duplication
 from amfast.model.labels import Labels
 from amfast.model.stranded import Stranded
 from amfast.model.timestamp import Time, format_ms
+from amfast.model.wire import Natural
 
 SHARING_IS_OFF: Final = "sharing is off on this node"
-"""Members of all versions give this reason in :attr:`Report.not_sharing_with`."""
+"""A member that shares no alerts gives this reason in :attr:`Report.not_sharing_with`."""
 NO_SHARING_FLAG: Final = "--no-cluster.share-alerts"
 CLOCKS_APART_MAX_S: Final = 119
 """The guarantees hold while the clocks of senders and nodes are within this time of each other."""
@@ -19,9 +22,15 @@ FLOOD_LASTS_MS: Final = 300_000
 """A sender repeats an alert within this time. So a flood is over when nothing of it was refused for this long."""
 FLOOD_CHARS_MAX: Final = 120
 """The name or the label names of a flood are cut to this length."""
+LISTED_MAX: Final = 50
+"""A report lists at most this many failing integrations, and as many absent peers and warnings."""
+LINE_CHARS_MAX: Final = 400
+
+type _Listed[T] = Annotated[tuple[T, ...], Meta(max_length=LISTED_MAX)]
+type _Lines = _Listed[Annotated[str, Meta(max_length=LINE_CHARS_MAX)]]
 
 
-class Flood(NamedTuple):
+class Flood(Struct, frozen=True):
     """Alerts of which a node has refused some, because they would have filled its memory."""
 
     alertname: str
@@ -29,7 +38,7 @@ class Flood(NamedTuple):
     description: str
     """What the alerts have in common, such as ``alertname="SlowRequests"``."""
     remedy: str
-    ago_ms: int
+    ago_ms: Natural
     """The last of them was refused so long ago."""
 
     @property
@@ -49,25 +58,25 @@ class Flood(NamedTuple):
         )
 
 
-class FailingIntegration(NamedTuple):
+class FailingIntegration(Struct, frozen=True):
     """An integration that is failing (``notify/health/failing.py``)."""
 
     receiver: str
     integration: str
     """This is the kind and the index, such as ``webhook[0]``."""
     error: str
-    for_ms: int = 0
-    """It has been failing for this long. An older version does not say."""
-    service: str = ""
-    """This is the same for integrations that reach the same service. An older version does not say."""
+    for_ms: Natural
+    """It has been failing for this long."""
+    service: str
+    """This is the same for integrations that reach the same service."""
 
 
-class AbsentPeer(NamedTuple):
+class AbsentPeer(Struct, frozen=True, order=True):
     """A peer that is not a member now. Its name is empty if it has never joined."""
 
     name: str
     address: str
-    for_ms: int
+    for_ms: Natural
     """The peer has been absent for this long. A duration stays true when the clocks of two nodes differ."""
     has_left: bool
     is_missing: bool
@@ -78,49 +87,47 @@ class AbsentPeer(NamedTuple):
         return format_ms(Time(max(now_ns - self.for_ms * 1_000_000, 0)))
 
 
-@dataclass(frozen=True, slots=True)
-class Report:
+class Report(Struct, frozen=True):
     """The state of one node, as the node itself knows it."""
 
     version: str
-    config_hash: int
+    config_hash: Natural
     reload_failed: bool
     is_settled: bool
-    peer_wait_ms: int
+    peer_wait_ms: Natural
     members: tuple[str, ...]
-    absent: tuple[AbsentPeer, ...]
-    failing_integrations: tuple[FailingIntegration, ...]
+    absent: _Listed[AbsentPeer]
+    failing_integrations: _Listed[FailingIntegration]
     failing_files: tuple[str, ...]
-    not_sharing_with: tuple[tuple[str, str], ...]
+    not_sharing_with: dict[str, str]
     """These are the members from which the node gets no alerts, each with the reason."""
-    holes: tuple[str, ...] = ()
+    holes: _Lines
     """These are the safety nets of its configuration that are certain to catch nothing."""
-    warnings: tuple[str, ...] = ()
-    backlogs: tuple[str, ...] = ()
+    warnings: _Lines
+    backlogs: _Lines
     """At these integrations, such as ``chat/slack[0]``, firing alerts have waited long for their turn."""
-    differs_from: tuple[str, ...] = ()
+    differs_from: _Lines
     """The firing alerts of these members stay different from the node's, although it gets alerts from them."""
-    flaws: tuple[str, ...] = ()
+    flaws: _Lines
     """A sentence for each integration whose last notification from this node has worked only in part."""
-    templates: tuple[str, ...] = ()
-    """The digest of its template files, as the only item. An older member does not report it."""
-    missing_files: tuple[str, ...] = ()
+    templates_digest: str
+    missing_files: _Lines
     """A sentence for each file that an integration needs and that gives it nothing."""
-    locked_out: tuple[str, ...] = ()
+    locked_out: _Lines
     """A sentence for each program whose alerts or reloads the access rules refuse."""
-    token_checksums: tuple[str, ...] = ()
+    token_checksums: _Lines
     """For each token its user, a blank, and a checksum that is too short to find the token by."""
-    flags: tuple[str, ...] = ()
-    """Those of its flags that show a finding to be intended."""
-    contents: tuple[str, ...] = ()
-    """The digests of its two files of configuration, without comments. An older member does not report them."""
-    floods: tuple[Flood, ...] = ()
+    has_no_sharing_flag: bool
+    """Whether it keeps its alerts to itself on purpose."""
+    contents: tuple[str, ...]
+    """The digests of its two files of configuration, without comments."""
+    floods: _Listed[Flood]
     """The floods of the last day."""
-    stranded: tuple[Stranded, ...] = ()
-    duplications: tuple[Duplication, ...] = ()
-    wrong_addresses: tuple[str, ...] = ()
+    stranded: _Listed[Stranded]
+    duplications: _Listed[Duplication]
+    wrong_addresses: _Lines
     """A sentence for each member that runs, but not at the address that it advertises."""
-    reached: tuple[str, ...] = ()
+    reached: _Lines
     """The names and addresses of its ``--cluster.peer`` that lead to a member."""
 
 

@@ -2,21 +2,23 @@
 
 from __future__ import annotations
 
-from typing import Any, Final, NamedTuple
+from copy import replace
+from typing import Any, Final
 
 from msgspec import Struct
 
 from amfast.model.timestamp import NS, Time, format_ms, format_nano, parse_rfc3339
+from amfast.model.wire import Natural
 
 NOT_RUNNING: Final = "the node was not running"
 """This is the reason of a gap between an orderly stop and the next start."""
 
 
-class Gap(NamedTuple):
+class Gap(Struct, frozen=True, order=True):
     """There is no record of this time. It holds its beginning and not its end."""
 
-    since_ns: int
-    until_ns: int
+    since_ns: Natural
+    until_ns: Natural
     reason: str
 
 
@@ -37,7 +39,7 @@ class Coverage(Struct, frozen=True):
 
     @classmethod
     def from_json(cls, fields: Any) -> Coverage | None:  # noqa: ANN401 - JSON
-        """Read ``answer.get("coverage")``. None, as from an older node, means "not known". Raises ``NONSENSE``."""
+        """Read ``answer.get("coverage")``. None means "not known". Raises ``NONSENSE``."""
         if fields is None:
             return None
         gaps = [Gap(_ns(gap["from"]), _ns(gap["to"]), str(gap["reason"])) for gap in fields["gaps"]]
@@ -79,7 +81,7 @@ class Coverage(Struct, frozen=True):
         gaps: list[Gap] = []
         for gap in sorted((*self.gaps, *other.gaps)):
             if gaps and gap.since_ns < gaps[-1].until_ns:
-                gaps[-1] = gaps[-1]._replace(until_ns=max(gap.until_ns, gaps[-1].until_ns))
+                gaps[-1] = replace(gaps[-1], until_ns=max(gap.until_ns, gaps[-1].until_ns))
             elif gap not in gaps[-1:]:
                 gaps.append(gap)
         unasked = tuple(sorted({*self.unasked, *other.unasked}))

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from enum import StrEnum
-from typing import Final, NamedTuple
+from typing import Final
+
+from msgspec import Struct
 
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import NS
+from amfast.model.wire import Natural
 
 COPY_NS: Final = 120 * NS
 """A duplicate follows within this time and the peer wait. Later, the same alerts may have a reason of their own."""
@@ -26,7 +29,7 @@ class DuplicateCause(StrEnum):
     """An attempt has left the node and got no answer. Only the service knows whether its repeat is a duplicate."""
 
 
-_ADVICE: Final[dict[str, str]] = {
+_ADVICE: Final = {
     DuplicateCause.SLOW_RECEIVER: (
         "the service takes up to {took} to answer, and the next member waits only for --cluster.peer-timeout; "
         "raise that flag at all members"
@@ -55,18 +58,17 @@ _ADVICE: Final[dict[str, str]] = {
 }
 
 
-class Duplication(NamedTuple):
+class Duplication(Struct, frozen=True):
     """That what a node has sent keeps being sent again."""
 
-    cause: str
-    """A member of a later version may know more than those of :class:`DuplicateCause`."""
+    cause: DuplicateCause
     integration: str
     """This has got the last duplicate, such as ``pager/webhook[0]``."""
-    took_ms: int
+    took_ms: Natural
     """The longest time for which the node has waited for the answer to such a notification."""
 
     @property
     def advice(self) -> str:
         """The cause in words, and what to do."""
         took = format_duration(max(round(self.took_ms / 1000), 1) * NS)
-        return _ADVICE.get(self.cause, "unknown to this version").format(took=took)
+        return _ADVICE[self.cause].format(took=took)

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping
 from typing import Final, NamedTuple, Protocol
 
 NONSENSE: Final = (KeyError, IndexError, TypeError, ValueError, AttributeError, OverflowError, RecursionError)
-"""Reading JSON of another shape than expected raises one of these."""
+"""Reading a value of another shape than expected raises one of these."""
 NOT_UNDERSTOOD: Final = "its answer cannot be read"
 _RANDOM_NAME: Final = re.compile("[0-9A-Z]{26}")
 """A node that was given no name makes one like this at each start."""

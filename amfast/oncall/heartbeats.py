@@ -22,6 +22,7 @@ from amfast.matching.matcher import format_matchers
 from amfast.model.duration import format_duration
 from amfast.model.labels import Labels, make_labels
 from amfast.model.own_alerts import EXPECT_LABEL, HEARTBEAT_MISSING
+from amfast.model.wire import Natural
 from amfast.oncall.heartbeat_listener import Beat, HeartbeatListener
 from amfast.oncall.last_report import NEVER_US, LastReport, OpenLoggedTime
 from amfast.oncall.own_alerts import AlertKeeper, OwnAlert, OwnAlerts
@@ -41,17 +42,17 @@ _IN_TRANSIT_US: Final = 10_000_000
 """A job that reports the present time as its end is heard within this time."""
 
 
-class HeartbeatSighting(NamedTuple):
+class HeartbeatSighting(Struct, frozen=True):
     """What one member knows of a heartbeat."""
 
-    age_us: int | None
+    age_us: Natural | None
     """How long ago it was last reported; None if the member knows of no report."""
     is_missing: bool
-    listened_us: int = 0
-    """For how long some node has listened for it without a gap. Older versions do not say."""
-    matchers_digest: str = ""
-    """Tells apart heartbeats of one name. Older versions do not say."""
-    fires_for_us: int = 0
+    listened_us: Natural
+    """For how long some node has listened for it without a gap."""
+    matchers_digest: str
+    """Tells apart heartbeats of one name."""
+    fires_for_us: Natural
     """How far ahead the end of the last report lies that was posted to the member."""
 
 
@@ -70,8 +71,8 @@ class HeartbeatAnswers(NamedTuple):
 
     def of(self, expectation: Expectation) -> list[HeartbeatSighting]:
         """Return what the members that watch a heartbeat know of it. Other matchers make another heartbeat."""
-        digests = ("", _matchers_digest(expectation))
-        return [sighting for sighting in self._named(expectation.name) if sighting.matchers_digest in digests]
+        digest = _matchers_digest(expectation)
+        return [sighting for sighting in self._named(expectation.name) if sighting.matchers_digest == digest]
 
     def is_missed(self, name: str) -> bool:
         """Return whether some member misses a heartbeat of this name."""

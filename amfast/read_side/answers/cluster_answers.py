@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 import asyncio
-import json
 from collections.abc import Mapping, Sequence
 from copy import replace
-from typing import Any, Final
+from typing import Final
 
-from amfast.cluster.questions import NOTHING, Form, as_json
+from msgspec import Struct
+
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.search_thread import SearchThread
-from amfast.matching.transfer import matchers_from, specs_of
+from amfast.matching.transfer import MatcherSpec, matchers_from, specs_of
 from amfast.model.members import Unasked, coverage
 from amfast.model.timestamp import NS
+from amfast.model.wire import Nothing
 from amfast.read_side.answers.members import ClusterMembers, private
 from amfast.read_side.explain import cluster as explained
 from amfast.runtime.clock import Clock
@@ -23,8 +24,23 @@ from amfast.web.ports import Explain, IntegrationStatus, StatusReader
 PATIENCE_S: Final = 0.5
 """The list of receivers waits this long for a member. Clients of Alertmanager's API expect it at once."""
 _LOOKED_UP_MAX: Final = 10
-_Name = tuple[str, str, int]
-_Statuses = Mapping[_Name, IntegrationStatus]
+
+
+class _Filter(Struct, frozen=True):
+    """Asks for the explanations of the alerts that fulfil some matchers."""
+
+    matchers: list[MatcherSpec]
+    limit: int
+
+
+class _Deliveries(Struct, frozen=True):
+    """The integrations at which a member knows of an attempt."""
+
+    by_receiver: dict[str, list[IntegrationStatus]]
+
+
+_EXPLAIN: Final = private("ask.explain", _Filter, explained.View, explained.check)
+_DELIVERIES: Final = private("ask.deliveries", Nothing, _Deliveries)
 
 
 class ClusterAnswers:
@@ -43,7 +59,7 @@ class ClusterAnswers:
         self._status = status
         self._thread = thread
         self._clock = clock
-        self._asking: dict[str, tuple[int, asyncio.Task[tuple[dict[str, _Statuses], list[Unasked]]]]] = {}
+        self._asking: dict[str, tuple[int, asyncio.Task[tuple[dict[str, _Deliveries], list[Unasked]]]]] = {}
         """By member, the last request for its deliveries and when it began. All clients share one that is under way."""
         members.serve(_EXPLAIN, self._serve_explain)
         members.serve(_DELIVERIES, self._serve_deliveries)
@@ -53,7 +69,7 @@ class ClusterAnswers:
     async def explain(self, matchers: Sequence[Matcher], limit: int) -> dict[str, object]:
         """Return the fields ``alerts``, ``total`` and ``cluster`` of the API's answer."""
         peers, unasked = self._members.others()
-        requests = dict.fromkeys(peers, (specs_of(matchers), limit))
+        requests = dict.fromkeys(peers, _Filter(specs_of(matchers), limit))
         (total, alerts), (views, unanswered) = await asyncio.gather(
             self._explain(matchers, limit), self._members.ask_each(_EXPLAIN, requests)
         )
@@ -69,12 +85,12 @@ class ClusterAnswers:
         total, merged = explained.merged(name, own_view, views, matchers, limit)
         return {"alerts": merged, "cluster": coverage(name, [name, *views], unasked), "total": total}
 
-    async def _serve_explain(self, request: tuple[Any, int]) -> explained.View:
-        specs, limit = request
-        matchers = await self._thread.run(lambda: matchers_from(specs))
+    async def _serve_explain(self, request: _Filter) -> explained.View:
+        matchers = await self._thread.run(lambda: matchers_from(request.matchers))
+        limit = min(max(request.limit, 1), ALERTS_MAX)
         # The member that asks reads the history of the whole cluster itself.
-        total, alerts = await self._explain(matchers, min(max(limit, 1), ALERTS_MAX), with_history=False)
-        return explained.View(total, list(alerts))
+        total, alerts = await self._explain(matchers, limit, with_history=False)
+        return explained.for_members(explained.View(total, list(alerts)))
 
     # Receivers
 
@@ -90,15 +106,18 @@ class ClusterAnswers:
         }
         return by_receiver, sorted(unasked)
 
-    async def _statuses_of_others(self) -> tuple[dict[str, _Statuses], list[Unasked]]:
+    async def _statuses_of_others(self) -> tuple[dict[str, _Deliveries], list[Unasked]]:
         peers, unasked = self._members.others()
         now_us = self._clock.monotonic_us()
         asking = {node: self._asking[node] for node in peers if node in self._asking}
         for node in peers:
             if node not in asking or asking[node][1].done():
-                asking[node] = now_us, asyncio.create_task(self._members.ask_each(_DELIVERIES, {node: None}))
+                asking[node] = (
+                    now_us,
+                    asyncio.create_task(self._members.ask_each(_DELIVERIES, {node: Nothing()})),
+                )
         self._asking = asking
-        peer_statuses: dict[str, _Statuses] = {}
+        peer_statuses: dict[str, _Deliveries] = {}
         for node, (began_us, task) in asking.items():
             if (left_s := PATIENCE_S - (self._clock.monotonic_us() - began_us) / 1e6) > 0:
                 await asyncio.wait([task], timeout=left_s)
@@ -111,63 +130,26 @@ class ClusterAnswers:
         return peer_statuses, unasked
 
     def _foremost(
-        self,
-        receiver: str,
-        own_status: IntegrationStatus,
-        peer_statuses: Mapping[str, Mapping[_Name, IntegrationStatus]],
+        self, receiver: str, own_status: IntegrationStatus, peer_statuses: Mapping[str, _Deliveries]
     ) -> IntegrationStatus:
-        name = receiver, own_status.name, own_status.index
-        by_node = {node: statuses[name] for node, statuses in peer_statuses.items() if name in statuses} | {
-            self._members.name: own_status
-        }
+        by_node = {
+            node: status
+            for node, deliveries in peer_statuses.items()
+            for status in deliveries.by_receiver.get(receiver, ())
+            if (status.name, status.index) == (own_status.name, own_status.index)
+        } | {self._members.name: own_status}
         node, status = max(by_node.items(), key=lambda pair: (_rank(pair[1]), pair[0]))
         if status.attempted_at_ns is not None and not status.is_from_log:
             status = replace(status, node=node)
-        # An older member does not say since when an integration is failing.
-        since_ns = status.failing_since_ns or own_status.failing_since_ns
-        return replace(status, send_resolved=own_status.send_resolved, failing_since_ns=since_ns)
+        return replace(status, send_resolved=own_status.send_resolved)
 
-    async def _serve_deliveries(self, _request: None) -> _Statuses:
-        return {
-            (receiver, status.name, status.index): status
-            for receiver, _ in self._status.receivers()
-            for status in self._status.integrations(receiver)
-            if status.attempted_at_ns is not None
-        }
-
-
-_FIELDS: Final[Mapping[str, type]] = {
-    "name": str,
-    "index": int,
-    "attempted_at_ns": int,
-    "took_ns": int,
-    "error": str,
-    "next_at_ns": int,
-    "node": str,
-    "is_failing": bool,
-    "is_from_log": bool,
-    "failing_since_ns": int,
-    "warning": str,
-}
-"""Members exchange these fields of :class:`IntegrationStatus`, in this order."""
-
-
-def _rows_of(statuses: _Statuses) -> list[list[object]]:
-    return [[name[0], *(getattr(status, field) for field in _FIELDS)] for name, status in statuses.items()]
-
-
-def _statuses_in(rows: Any) -> _Statuses:  # noqa: ANN401 - it is foreign JSON
-    statuses = {}
-    for receiver, *values in rows:
-        # A value that is null stays None.
-        fields = {
-            name: value and kind(value) for (name, kind), value in zip(_FIELDS.items(), values, strict=False)
-        }
-        status = IntegrationStatus(send_resolved=False, **fields)
-        # Ranking raises now what would otherwise fail after the statuses of all nodes are mixed.
-        _rank(status)
-        statuses[receiver, status.name, status.index] = status
-    return statuses
+    async def _serve_deliveries(self, _request: Nothing) -> _Deliveries:
+        by_receiver: dict[str, list[IntegrationStatus]] = {}
+        for receiver, _ in self._status.receivers():
+            for status in self._status.integrations(receiver):
+                if status.attempted_at_ns is not None:
+                    by_receiver.setdefault(receiver, []).append(status)
+        return _Deliveries(by_receiver)
 
 
 def _rank(status: IntegrationStatus) -> tuple[bool, int]:
@@ -179,11 +161,3 @@ def _rank(status: IntegrationStatus) -> tuple[bool, int]:
     if status.is_from_log:
         ended_ns -= NS
     return status.is_failing, ended_ns
-
-
-_EXPLAIN: Final = private(
-    "explain",
-    as_json(lambda request: (request[0], int(request[1]))),
-    Form(lambda view: json.dumps(view).encode(), explained.view_in),
-)
-_DELIVERIES: Final = private("deliveries", NOTHING, as_json(_statuses_in, _rows_of))

@@ -3,21 +3,20 @@
 from __future__ import annotations
 
 import asyncio
-import json
 import logging
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from copy import replace
-from dataclasses import astuple
 from itertools import count
-from typing import Any, Final, Protocol
+from typing import Final, Protocol
 
 from amfast import __version__
 from amfast.cluster.peer import Peer
-from amfast.cluster.questions import NOTHING, Form, Question, Topic, Unanswered
+from amfast.cluster.questions import Question, Topic, Unanswered
 from amfast.config.integration_digests import service_digest
 from amfast.model.cluster_health import (
-    NO_SHARING_FLAG,
+    LINE_CHARS_MAX,
+    LISTED_MAX,
     SHARING_IS_OFF,
     AbsentPeer,
     ClusterHealth,
@@ -31,6 +30,7 @@ from amfast.model.duplication import Duplication
 from amfast.model.metric import Measured
 from amfast.model.stranded import Stranded
 from amfast.model.timestamp import NS
+from amfast.model.wire import Nothing
 from amfast.notify.reading.health import IntegrationHealth
 from amfast.read_side.answers.health_findings import conclude
 from amfast.read_side.answers.in_force import InForce
@@ -43,22 +43,14 @@ from amfast.runtime.slices import RunInThread
 from amfast.runtime.tasks import Tasks
 from amfast.sharing.sharing import Sharing
 
-KIND: Final = "health"
+KIND: Final = "ask.health"
 ASKED_MAX: Final = 64
 """At most this many members are asked at a time."""
-LISTED_MAX: Final = 50
-"""A report lists at most this many failing integrations, and as many absent peers and warnings."""
 _ERROR_CHARS_MAX: Final = 300
-_WARNING_CHARS_MAX: Final = 400
 _NAMED_GROUPS_MAX: Final = 3
-_REPORT_BYTES_MAX: Final = 512 << 10
-_UNREADABLE: Final = "its report cannot be read"
+_REPORT: Final = Question(KIND, 3.0, Nothing, Report, Topic.HEALTH, answer_bytes_max=512 << 10)
 _REPEATED_NS: Final = 300 * NS
 """A sender repeats an alert within this time, so that one which does not fit is dropped again."""
-_FIRST_FIELDS: Final = 10
-"""The report of every version has this many fields."""
-_APPENDED_FIELDS: Final = 11
-"""These are the lists of texts from the holes on, which older versions do not report. Lists of rows follow them."""
 _FILES: Final = {
     "amfast_silences_disk_failing": "silences",
     "amfast_nflog_disk_failing": "nflog",
@@ -169,7 +161,7 @@ class Health:
         if name == peer.name:
             return MemberHealth(name, address, position, "answered", await self._report())
         async with self._slots:
-            answer = await peer.questions.ask(_REPORT, name, None)
+            answer = await peer.questions.ask(_REPORT, name, Nothing())
         if isinstance(answer, Unanswered):
             how: Final = "noAnswer" if answer.is_silent else "cannotSay"
             return MemberHealth(name, address, position, how, reason=answer.reason)
@@ -213,7 +205,7 @@ class Health:
                 for family in part.metrics()
                 if family.name in _FILES and any(value for _, value in family.samples)
             ),
-            not_sharing_with=tuple(self._not_sharing_with()),
+            not_sharing_with=dict(self._not_sharing_with()),
             holes=_shortened(self._in_force.holes),
             warnings=_shortened(
                 [
@@ -229,14 +221,14 @@ class Health:
             backlogs=_shortened([f"{name}/{kind}[{index}]" for name, kind, index in backlogs]),
             differs_from=() if self._sharing is None else _shortened(self._sharing.differing()),
             flaws=_shortened(flaws),
-            templates=(self._in_force.templates_digest or "none",),
+            templates_digest=self._in_force.templates_digest or "none",
             missing_files=_shortened([*missing_files, *self._access.wrong_files(), *wrong_peer_files]),
             locked_out=_shortened(self._access.locked_out()),
             token_checksums=_shortened(self._access.token_checksums()),
-            flags=(NO_SHARING_FLAG,) if peer is not None and self._sharing is None else (),
+            has_no_sharing_flag=peer is not None and self._sharing is None,
             contents=(self._in_force.config.content_digest, self._in_force.config.extra_content_digest),
             floods=self._memory.floods(),
-            stranded=tuple(_stranded(*each) for each in self._in_force.stranded()[:LISTED_MAX]),
+            stranded=tuple(map(_with_few_groups, self._in_force.stranded()[:LISTED_MAX])),
             duplications=self._duplications(),
             wrong_addresses=() if peer is None else _shortened(peer.wrong_addresses()),
             reached=() if peer is None else _shortened(peer.reached()),
@@ -286,107 +278,8 @@ def _of_each_service(failing: Sequence[FailingIntegration]) -> tuple[FailingInte
 
 def _shortened(lines: Sequence[str]) -> tuple[str, ...]:
     """Keep a report small, and replace what is no UTF-8, such as the bytes of a file's name."""
-    return tuple(line[:_WARNING_CHARS_MAX].encode(errors="replace").decode() for line in lines[:LISTED_MAX])
+    return tuple(line[:LINE_CHARS_MAX].encode(errors="replace").decode() for line in lines[:LISTED_MAX])
 
 
-def decode_report(data: bytes) -> Report:
-    """Read the report of another member: its fields as a JSON array, to which later versions may append.
-
-    Raises ValueError.
-    """
-    if len(data) > _REPORT_BYTES_MAX:
-        raise ValueError(_UNREADABLE)
-    try:
-        values = json.loads(data)
-        *simple, members, absent, integrations, files, unshared = _row(
-            values, str, int, bool, bool, int, list, list, list, list, list
-        )
-        version, config_hash, reload_failed, is_settled, peer_wait_ms = simple
-        appended: list[Any] = [
-            *map(_appended_texts, values[_FIRST_FIELDS : _FIRST_FIELDS + _APPENDED_FIELDS])
-        ]
-        appended += map(
-            _appended_rows, values[_FIRST_FIELDS + _APPENDED_FIELDS :], _ROW_READERS, strict=False
-        )
-        return Report(
-            version,
-            config_hash,
-            reload_failed,
-            is_settled,
-            peer_wait_ms,
-            tuple(_row(members, *[str] * len(members))),
-            tuple(AbsentPeer(*_row(row, str, str, int, bool, bool)) for row in absent[:LISTED_MAX]),
-            tuple(map(_failing_integration, integrations[:LISTED_MAX])),
-            tuple(_row(files, *[str] * len(files))),
-            tuple((name, why) for name, why in (_row(row, str, str) for row in unshared)),
-            *appended,
-        )
-    except ValueError, RecursionError:
-        raise ValueError(_UNREADABLE) from None
-
-
-_REPORT: Final = Question(
-    KIND,
-    3.0,
-    NOTHING,
-    Form(lambda report: json.dumps(astuple(report)).encode(), decode_report),
-    Topic.HEALTH,
-)
-
-
-def _failing_integration(values: object) -> FailingIntegration:
-    try:
-        return FailingIntegration(*_row(values, str, str, str, int, str))
-    except ValueError:
-        return FailingIntegration(*_row(values, str, str, str))
-
-
-def _stranded(receiver: str, kind: str, group_keys: Sequence[str], incidents: int) -> Stranded:
-    return Stranded(receiver, kind, _appended_texts(list(group_keys[:_NAMED_GROUPS_MAX])), incidents)
-
-
-def _text(value: object) -> str:
-    return _shortened(_row([value], str))[0]
-
-
-_ROW_READERS: Final[Sequence[Callable[[object], object]]] = (
-    lambda row: Flood(*_row(row, str, str, str, int)),
-    lambda row: _stranded(*_row(row, str, str, list, int)),
-    lambda row: Duplication(*_row(row, str, str, int)),
-    _text,
-    _text,
-)
-"""These read a row of each list at the end of a report."""
-
-
-def _appended_rows(rows: object, read: Callable[[object], object]) -> tuple[object, ...]:
-    """Read one of the lists of rows. As with the other appended fields, nonsense does not spoil the report."""
-    if not isinstance(rows, list):
-        return ()
-    try:
-        return tuple(map(read, rows[:LISTED_MAX]))
-    except ValueError:
-        return ()
-
-
-def _appended_texts(texts: object) -> tuple[str, ...]:
-    """Read one of the appended fields. One that cannot be read does not spoil the report."""
-    if not isinstance(texts, list):
-        return ()
-    try:
-        return _shortened(_row(texts, *[str] * len(texts)))
-    except ValueError:
-        return ()
-
-
-def _row(values: object, *kinds: type) -> list[Any]:
-    """Return the first values of a JSON array if they have these types. Raises ValueError."""
-    if not isinstance(values, list) or list(map(type, values[: len(kinds)])) != list(kinds):
-        raise ValueError("unexpected types")
-    row = values[: len(kinds)]
-    for value in row:
-        if isinstance(value, str):
-            value.encode()  # JSON can spell half a surrogate pair, which no response could contain.
-        elif isinstance(value, int) and not 0 <= value < 1 << 53:
-            raise ValueError("a number is out of range")
-    return row
+def _with_few_groups(stranded: Stranded) -> Stranded:
+    return replace(stranded, group_keys=_shortened(stranded.group_keys[:_NAMED_GROUPS_MAX]))

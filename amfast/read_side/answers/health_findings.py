@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
+from copy import replace
 from operator import attrgetter
 from typing import Final
 
@@ -78,10 +79,7 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
         *_stranded(reports),
         *_duplicates(reports),
         *_shared("partly", {member: report.flaws for member, report in reports.items()}),
-        *_differing(
-            "template",
-            {member: report.templates[0] for member, report in reports.items() if report.templates},
-        ),
+        *_differing("template", {member: report.templates_digest for member, report in reports.items()}),
         *_differing_tokens(reports),
         *_apart_on_purpose(reports),
         *_shared("setting", {member: report.warnings for member, report in reports.items()}),
@@ -119,7 +117,7 @@ def _absent(members: Sequence[MemberHealth], reports: Mapping[str, Report]) -> l
         ):
             earlier = by_address.get(peer.address, peer)
             best = max(peer, earlier, key=lambda record: (bool(record.name), record.for_ms))
-            by_address[peer.address] = best._replace(is_missing=peer.is_missing or earlier.is_missing)
+            by_address[peer.address] = replace(best, is_missing=peer.is_missing or earlier.is_missing)
     return sorted(by_address.values())
 
 
@@ -157,14 +155,8 @@ def _differing(kind: str, values: Mapping[str, str]) -> Iterator[Finding]:
         yield Finding(kind, tuple(values), f"the {kind}s differ: {listed}")
 
 
-def _have_one_configuration(*reports: Report) -> bool:
-    """Compare by content, or byte for byte if an older member is among them."""
-    by_content = all(report.contents for report in reports)
-    return len({report.contents if by_content else report.config_hash for report in reports}) <= 1
-
-
 def _differing_configurations(reports: Mapping[str, Report]) -> Iterator[Finding]:
-    if not _have_one_configuration(*reports.values()):
+    if len({report.contents for report in reports.values()}) > 1:
         yield from _differing(
             "configuration", {member: f"{report.config_hash}" for member, report in reports.items()}
         )
@@ -199,7 +191,8 @@ def _stranded(reports: Mapping[str, Report]) -> Iterator[Finding]:
         for stranded in report.stranded:
             by_service[stranded.receiver, stranded.kind][member] = stranded
     for by_member in by_service.values():
-        receiver, kind, group_keys, count = max(by_member.values(), key=attrgetter("count"))
+        most = max(by_member.values(), key=attrgetter("count"))
+        group_keys, count = most.group_keys, most.count
         incidents, their, them = f"{count} incidents", "their", "them"
         if count == 1:
             incidents, their, them = "1 incident", "its", "it"
@@ -207,7 +200,7 @@ def _stranded(reports: Mapping[str, Report]) -> Iterator[Finding]:
         if count > len(group_keys):
             groups += f" and {count - len(group_keys)} more"
         text = (
-            f"{incidents} at {receiver}/{kind} may stay open, since the configuration no longer has {their} "
+            f"{incidents} at {most.receiver}/{most.kind} may stay open, since the configuration no longer has {their} "
             f"destination: {groups}; check at the service, and close {them} there "
             "or put the integration back until the alerts have ended"
         )
@@ -232,14 +225,10 @@ def _duplicates(reports: Mapping[str, Report]) -> Iterator[Finding]:
 
 def _outages(reports: Mapping[str, Report], now_ns: int) -> Iterator[Finding]:
     """Yield one finding for each service, however many of its integrations fail at however many members."""
-    reported = [
-        (member, failing) for member, report in reports.items() for failing in report.failing_integrations
-    ]
-    # An older member does not name the service, but another one may.
-    services = {failing[:2]: failing.service for _, failing in reported if failing.service}
-    by_service: dict[object, list[tuple[str, FailingIntegration]]] = defaultdict(list)
-    for member, failing in reported:
-        by_service[services.get(failing[:2], failing[:2])].append((member, failing))
+    by_service: dict[str, list[tuple[str, FailingIntegration]]] = defaultdict(list)
+    for member, report in reports.items():
+        for failing in report.failing_integrations:
+            by_service[failing.service].append((member, failing))
     for outage in by_service.values():
         clauses = _clauses([failing for _, failing in outage], now_ns)
         text = f"notifications have been failing{_listed(clauses, ';')}"
@@ -275,11 +264,11 @@ def _sharing(reports: Mapping[str, Report]) -> Iterator[Finding]:
     reasons = {
         (name, peer): reason
         for name, report in settled.items()
-        for peer, reason in report.not_sharing_with
-        if peer in settled and _have_one_configuration(settled[peer], report)
+        for peer, reason in report.not_sharing_with.items()
+        if peer in settled and settled[peer].contents == report.contents
     }
     apart = sorted({name for (name, _), reason in reasons.items() if reason == SHARING_IS_OFF})
-    unintended = [name for name in apart if NO_SHARING_FLAG not in settled[name].flags]
+    unintended = [name for name in apart if not settled[name].has_no_sharing_flag]
     if unintended and len(apart) < len(settled):
         text = f"sharing alerts is off at {_listed(unintended)}, and on at the other members"
         yield Finding("sharing", tuple(unintended), text)
@@ -295,7 +284,7 @@ def _sharing(reports: Mapping[str, Report]) -> Iterator[Finding]:
 
 
 def _apart_on_purpose(reports: Mapping[str, Report]) -> Iterator[Finding]:
-    apart = sorted(name for name, report in reports.items() if NO_SHARING_FLAG in report.flags)
+    apart = sorted(name for name, report in reports.items() if report.has_no_sharing_flag)
     if apart and len(apart) < len(reports):
         text = f"sharing alerts is off at {_listed(apart)} by {NO_SHARING_FLAG}, so every sender has to send there too"
         yield Finding("sharing", tuple(apart), text)

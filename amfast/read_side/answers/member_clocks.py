@@ -4,24 +4,29 @@ from __future__ import annotations
 
 import asyncio
 import logging
-import struct
 from typing import Final, NamedTuple
 
+from msgspec import Struct
+
 from amfast.cluster.peer import Peer
-from amfast.cluster.questions import NOTHING, Form, Question, Topic, Unanswered
+from amfast.cluster.questions import Question, Topic, Unanswered
 from amfast.cluster.roster import STARTED
 from amfast.model.cluster_health import CLOCKS_APART_MAX_S, Finding
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import NS
+from amfast.model.wire import Int64, Nothing
 from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import Signal
 
-_WALL_NS: Final = struct.Struct(">q")
-_TIME: Final[Question[None, int]] = Question(
-    "clock", 3.0, NOTHING, Form(_WALL_NS.pack, lambda data: _WALL_NS.unpack(data)[0]), Topic.CLOCK
-)
 _STARTING_S: Final = 30.0
 """A member that has just joined answers nothing until it has started."""
+
+
+class _WallTime(Struct, frozen=True):
+    now_ns: Int64
+
+
+_TIME: Final = Question("ask.clock", 3.0, Nothing, _WallTime, Topic.CLOCK)
 
 
 class _Lead(NamedTuple):
@@ -89,13 +94,13 @@ class MemberClocks:
         if started_ms.isdecimal() and abs(int(started_ms) // 1000 - now_s) > CLOCKS_APART_MAX_S:
             self._is_in_doubt.set()
 
-    async def _tell_time(self, _request: None) -> int:
-        return self._clock.now_ns()
+    async def _tell_time(self, _request: Nothing) -> _WallTime:
+        return _WallTime(self._clock.now_ns())
 
     async def _lead_of(self, name: str) -> _Lead | None:
         asked_us = self._clock.monotonic_us()
-        answer = await self._peer.questions.ask(_TIME, name, None)
+        answer = await self._peer.questions.ask(_TIME, name, Nothing())
         if isinstance(answer, Unanswered):
             return None
-        lead_ns = answer - self._clock.now_ns()
+        lead_ns = answer.now_ns - self._clock.now_ns()
         return _Lead(lead_ns, lead_ns + (self._clock.monotonic_us() - asked_us) * 1000)

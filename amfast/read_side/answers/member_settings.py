@@ -8,7 +8,7 @@ from copy import replace
 
 from amfast.cluster.roster import ACCESS, INSTALLATION, Roster
 from amfast.model.cluster_health import ClusterHealth, Finding
-from amfast.sharing.policy import configurations_in
+from amfast.sharing.policy import in_force_at
 
 _FieldsByMember = Mapping[str, Mapping[str, str]]
 
@@ -24,9 +24,9 @@ def with_settings(health: ClusterHealth, roster: Roster) -> ClusterHealth:
 
 
 def _other_configurations(health: ClusterHealth, announced: _FieldsByMember) -> Iterator[Finding]:
-    own_configuration = configurations_in(announced[health.name])[:1]
+    own_configuration = in_force_at(announced[health.name])
     for member in health.members:
-        in_force = configurations_in(announced.get(member.name, {}))[:1]
+        in_force = in_force_at(announced.get(member.name, {}))
         if member.report is None and in_force and in_force != own_configuration:
             text = f"the configuration of {member.name} differs from that of {health.name}"
             yield Finding("configuration", (health.name, member.name), text)
@@ -47,7 +47,7 @@ def _ways_around_rules(announced: _FieldsByMember) -> Iterator[Finding]:
             )
         else:
             text = (
-                f"{name} is Alertmanager or an older amfast, so its clients get around the access rules; "
+                f"{name} is Alertmanager, so its clients get around the access rules; "
                 "replace it, or let only Prometheus reach its web port"
             )
         yield Finding("setting", (name,), text)

@@ -9,15 +9,7 @@ from typing import Final
 
 from amfast.cluster.address import format_address
 from amfast.cluster.peer import Peer
-from amfast.cluster.questions import (
-    BYTES,
-    OTHER_PROGRAM,
-    Form,
-    Question,
-    Refusal,
-    Topic,
-    Unanswered,
-)
+from amfast.cluster.questions import OTHER_PROGRAM, Question, Refusal, Topic, Unanswered
 from amfast.cluster.requests import RequestError, understands_requests
 from amfast.cluster.roster import LiveMember
 from amfast.events import NodeChanged, Recording
@@ -26,7 +18,7 @@ from amfast.model.duplication import DuplicateCause
 from amfast.model.members import NONSENSE, Unasked, shown_name
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.runtime.clock import Clock
-from amfast.sharing.policy import configurations_in
+from amfast.sharing.policy import in_force_at
 
 TIMEOUT_S: Final = 5.0
 """An answer waits this long for a member. One that has died counts as a member for some seconds more."""
@@ -42,10 +34,10 @@ _OTHER_PROGRAM: Final = f"{OTHER_PROGRAM}, of which only notifications are known
 
 
 def private[Asked, Answered](
-    kind: str, request: Form[Asked], answer: Form[Answered]
+    kind: str, request: type[Asked], answer: type[Answered], check: Callable[[Answered], None] | None = None
 ) -> Question[Asked, Answered]:
     """Declare a question whose answer goes into a response of the API, and so needs the same protection."""
-    return Question(kind, TIMEOUT_S, request, answer, Topic.RECORDS)
+    return Question(kind, TIMEOUT_S, request, answer, Topic.RECORDS, check=check)
 
 
 class ClusterMembers:
@@ -97,7 +89,7 @@ class ClusterMembers:
         return askable, unasked
 
     async def ask(self, kind: str, requests: Mapping[str, bytes]) -> dict[str, bytes | Unasked]:
-        answers, unasked = await self.ask_each(private(kind, BYTES, BYTES), requests)
+        answers, unasked = await self.ask_each(private(kind, bytes, bytes), requests)
         return {**answers, **{member.node: member for member in unasked}}
 
     async def ask_each[Asked, Answered](
@@ -154,7 +146,7 @@ class ClusterMembers:
             return DuplicateCause.MEMBERS
         roster = self._peer.roster
         announced = (roster.fields, *(member.fields for member in roster.others()))
-        in_force = {digest for fields in announced for digest in configurations_in(fields)[:1]}
+        in_force = set(filter(None, map(in_force_at, announced)))
         return DuplicateCause.CONFIGURATIONS if len(in_force) > 1 else None
 
     def _by_shown_name(self) -> dict[str, LiveMember]:

@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Any, Final, NamedTuple
+from typing import Any, Final, Literal
+
+from msgspec import Struct, convert
 
 from amfast.matching.matcher import Matcher
 from amfast.model.timestamp import NS, parse_rfc3339
+from amfast.model.wire import Natural
 from amfast.notify.reading.health import SeenAttempt
 from amfast.read_side.explain.sentences import attempt_elsewhere
 from amfast.read_side.explain.wording import UNANSWERED, denial_of, doubt_of, doubts_last, listed, moment
@@ -18,24 +21,33 @@ _ESCALATION_EARLIER_NS: Final = 15 * NS
 """People take the time of an escalation for their deadline, so a smaller difference matters there."""
 
 
-class View(NamedTuple):
+class View(Struct, frozen=True):
     """What one node answers by itself: how many alerts match, and the explanations of some."""
 
-    total: int
+    total: Natural
     alerts: list[Any]
+    """These are passed on to the client as they are."""
 
 
-def view_in(reply: bytes) -> View:
-    """Read a member's reply. It raises the errors of :data:`amfast.model.members.NONSENSE` that joining would."""
-    total, alerts = json.loads(reply)
-    view = View(int(total), [alert for alert in alerts if alert["state"] in ("firing", "resolved")])
-    for alert in view.alerts:
-        alert["fingerprint"] = str(alert["fingerprint"])
-        alert["sentences"] = list(map(str, alert["sentences"]))
-        alert["labels"] = {str(name): str(value) for name, value in dict(alert["labels"]).items()}
-        # Comparing the alert with a copy of itself raises now what would otherwise fail while views are joined.
-        list(_differences(json.loads(json.dumps(alert)), "", alert))
-    return view
+def for_members(view: View) -> View:
+    """Leave out the explanations of labels that no alert has, which a member makes itself."""
+    return View(view.total, [alert for alert in view.alerts if alert["state"] != "absent"])
+
+
+class _Joinable(Struct, frozen=True):
+    """The fields by which a member's explanation is joined with others."""
+
+    fingerprint: str
+    state: Literal["firing", "resolved"]
+    labels: dict[str, str]
+    sentences: list[str]
+
+
+def check(view: View) -> None:
+    """Raise for a member's view the errors of :data:`amfast.model.members.NONSENSE` that joining it would."""
+    convert(view.alerts, list[_Joinable])
+    for alert, copy in zip(view.alerts, json.loads(json.dumps(view.alerts, allow_nan=False)), strict=True):
+        list(_differences(copy, "", alert))
 
 
 def ended_elsewhere(own_view: View, peer_views: Mapping[str, View]) -> list[dict[str, str]]:

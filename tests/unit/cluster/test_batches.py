@@ -47,7 +47,7 @@ class TimedLog(Records):
 
 
 class Member:
-    """A peer on the simulated network. Without ``takes_batches`` it is what Alertmanager and older versions are."""
+    """A peer on the simulated network. Without ``takes_batches`` it is what Alertmanager is."""
 
     def __init__(self, cluster, index, takes_batches, label=""):
         process = VirtualProcess(cluster.loop)

@@ -2,12 +2,9 @@
 
 from __future__ import annotations
 
-import json
-
 import pytest
 
 from amfast.programs.tool.__main__ import main
-from amfast.read_side.answers.health import decode_report
 from tests.support.nodes import Nodes
 
 RECEIVERS = """receivers: [{name: nobody}, {name: page, webhook_configs: [{url: 'http://page/'}]},
@@ -206,8 +203,3 @@ def test_members_with_the_same_warning_share_one_finding_which_a_reload_ends():
         nodes.reload()
         health = nodes.get("cluster")
         assert (health["health"], health["warnings"]) == ("ok", [])
-
-
-def test_the_report_of_an_older_version_has_no_warnings():
-    report = decode_report(json.dumps(["1", 0, False, True, 0, [], [], [], [], []]).encode())
-    assert (report.holes, report.warnings) == ((), ())

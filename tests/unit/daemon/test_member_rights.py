@@ -7,6 +7,7 @@ import pytest
 
 from amfast.cluster.questions import Refusal
 from amfast.cluster.requests import RefusedError
+from amfast.model.wire import Nothing, pack
 from tests.sim.contract.node import ContractNode
 from tests.support import heartbeats
 from tests.support.health import health, problems, reload
@@ -38,7 +39,7 @@ def estrange(nodes):
 
 
 def hide_fields(nodes, *names):
-    """Have the second node announce no more than an earlier release does."""
+    """Have the second node announce none of these fields."""
     roster = nodes.nodes[1].app.peer.roster
     announce = roster.announce
     roster.announce = lambda **fields: announce(**fields | dict.fromkeys(names, ""))
@@ -60,7 +61,9 @@ def seen_by_second(nodes):
 
 
 def ask_for_heartbeats(nodes):
-    return nodes._within(1, nodes.nodes[1].app.peer.requests.ask("node0", "heartbeats", b"", 3), 0.01)
+    return nodes._within(
+        1, nodes.nodes[1].app.peer.requests.ask("node0", "ask.heartbeats", pack(Nothing()), 3), 0.01
+    )
 
 
 def warnings(nodes, node=0):
@@ -124,14 +127,6 @@ def test_the_flag_switches_the_answers_off_and_leaves_the_health(flags, tmp_path
         assert (health(nodes).verdict, len(nodes.notified)) == ("ok", 1)
 
 
-@pytest.mark.parametrize(("shares", "seen"), [(None, (True, [])), (False, (False, [Refusal.UNKNOWN] * 3))])
-def test_an_earlier_release_is_known_by_its_sharing_and_always_gets_heartbeats(flags, tmp_path, shares, seen):
-    flags["cluster_share_alerts"] = shares
-    with Nodes(CONFIG, 2).with_histories(tmp_path) as nodes:
-        hide_fields(nodes, "installation")
-        assert (seen_by_second(nodes), ask_for_heartbeats(nodes)) == (seen, b"{}")
-
-
 def test_a_refusal_neither_raises_a_heartbeat_alarm_nor_prevents_one(flags):
     flags["cluster_answer_peers"] = False
     with Nodes(heartbeats.CONFIG, 2, extra=heartbeats.EXTRA) as nodes:
@@ -172,7 +167,7 @@ def test_health_reports_another_configuration_of_a_member_that_may_not_report(fl
     (tmp_path / "web.yml").write_text(f"basic_auth_users: {{ops: {hashed('secret')}}}")
     flags.update(web_config_file=str(tmp_path / "web.yml"), cluster_share_alerts=None)
     with Nodes(CONFIG, 2) as nodes:
-        assert (health(nodes).verdict, ask_for_heartbeats(nodes)) == ("unknown", b"{}")
+        assert (health(nodes).verdict, ask_for_heartbeats(nodes)) == ("unknown", pack({"by_name": {}}))
         estrange(nodes)
         assert problems(nodes) == ["configuration"]
 
@@ -199,7 +194,7 @@ def test_health_says_that_alertmanager_gets_around_the_rules(flags):
     flags["cluster_trust_network"] = True
     with Nodes(CONFIG, 2, extra=RULES) as nodes:
         hide_fields(nodes, *nodes.nodes[1].app.peer.roster.fields)
-        assert "node1 is Alertmanager or an older amfast, so its clients get around" in warnings(nodes)
+        assert "node1 is Alertmanager, so its clients get around" in warnings(nodes)
 
 
 def test_health_names_a_token_that_was_replaced_at_only_one_member(flags, tmp_path):

@@ -15,9 +15,10 @@ import pytest
 
 from amfast.history import answers, reading
 from amfast.history.database import Database
-from amfast.history.descriptions import Describe
+from amfast.history.descriptions import Describe, Descriptions
 from amfast.history.query import HistoryQuery
 from amfast.history.store import DamageError, HistoryStore
+from amfast.model.wire import unpack
 from tests.support.alert_side import post
 from tests.support.alerts import alert
 from tests.support.histories import Node, answer_of, run_node
@@ -161,8 +162,8 @@ def test_an_old_notification_is_described_without_reading_the_firings_after_it(
     monkeypatch.setattr(reading, "verified", verified)
     for at in (20, 200, 400):
         verified.reset_mock()
-        versions, _, _ = json.loads(store.serve(Describe([1, 2], [], [at + 1] * 2), 0))
-        assert [int(json.loads(text)["annotations"]["text"]) for _, text, _ in versions] == [at, at]
+        versions = unpack(store.serve(Describe([1, 2], [], [at + 1] * 2), 0), Descriptions).versions
+        assert [int(json.loads(each.text)["annotations"]["text"]) for each in versions] == [at, at]
         assert verified.call_count <= 6
     store.close()
 

@@ -12,6 +12,7 @@ import pytest
 from amfast.cluster.roster import LiveMember
 from amfast.history.sightings import Sightings
 from amfast.model.silence import REPEAT, UNTIL
+from amfast.model.wire import pack
 from tests.sim.contract.run import run
 from tests.support.nodes import Nodes
 from tests.unit.history.configs import CONFIG, DOWN
@@ -204,7 +205,7 @@ def test_an_alert_that_only_another_node_has_is_explained_by_that_node(tmp_path:
             node.app.peer.requests._handlers = {
                 kind: handler
                 for kind, handler in node.app.peer.requests._handlers.items()
-                if kind in ("explain", "history")
+                if kind in ("ask.explain", "ask.history")
             }
         nodes.post(DOWN, only=1)
         nodes.pass_s(2)
@@ -222,12 +223,22 @@ def test_an_alert_that_only_another_node_has_is_explained_by_that_node(tmp_path:
         assert fired["alerts"][0]["labels"] == DOWN
 
 
-@pytest.mark.parametrize("reply", [b"", b"null", b"[[[1]],0]", b'[1,[{"state":"firing"}]]', b"[" * 100_000])
+@pytest.mark.parametrize(
+    "reply",
+    [
+        b"",
+        pack(None),
+        pack(pack({"entries": [{"cursor": "1"}], "is_full": False})),
+        pack({"total": 1, "alerts": [{"state": "firing"}]}),
+        b"\x91" * 100_000,
+    ],
+    ids=range(5),
+)
 def test_a_member_whose_answers_make_no_sense_is_named_and_spoils_nothing(nodes: Nodes, reply: bytes) -> None:
     async def answer(_asker: LiveMember, _body: bytes) -> bytes:
         return reply
 
-    for kind in ("history", "explain", "deliveries"):
+    for kind in ("ask.history", "ask.explain", "ask.deliveries"):
         nodes.nodes[2].app.peer.requests.handle(kind, answer)
     nodes.post(DOWN)
     nodes.pass_s(15)

@@ -10,6 +10,7 @@ import pytest
 from amfast.history import counting, rows
 from amfast.history.query import Counting
 from amfast.model.members import NONSENSE
+from amfast.model.wire import pack
 from tests.support.nodes import Nodes
 from tests.unit.history.one_pager import CONFIG
 
@@ -81,18 +82,15 @@ def test_a_node_that_stops_counting_says_how_far_back_it_has_come(
 
 
 @pytest.mark.parametrize(
-    "reply",
-    [
-        b"",
-        b"[0,{},[],[]]",
-        b'[0,{"fired":[]},[],[]]',
-        b"[1e999,0,0,0]",
-        b'[0,{"fired":[0],"notified":[0],"failed":[0],"muted":[0]},[],[]]',
-    ],
+    "wrong", [{"since_ns": 1e99}, {"series": {}}, {"series": {"fired": []}}, {"groups": []}, {"groups": [[]]}]
 )
-def test_a_malformed_reply_is_nonsense(reply: bytes) -> None:
+def test_a_malformed_reply_is_nonsense(wrong: dict[str, object]) -> None:
+    question = Counting((), 0, 1, 1, ["a"])
+    series = {name: [0] for name in counting._lengths(question)}
+    fields = {"since_ns": 0, "series": series, "noisiest": [], "groups": [[0]]}
+    assert counting.counts_in(question, pack(fields)).groups == [[0]]
     with pytest.raises(NONSENSE):
-        counting.counts_in(Counting((), 0, 1, 1, ["a"]), reply)
+        counting.counts_in(question, pack(fields | wrong))
 
 
 def test_a_notification_that_a_new_node_inherits_does_not_make_its_time_known(tmp_path: Path) -> None:

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from amfast.history import extent, history, lookups
-from amfast.history.extent import NOT_WRITTEN, Extent, Progress, coverage_of, extent_in
+from amfast.history import extent, history
+from amfast.history.extent import NOT_WRITTEN, Extent, Progress, coverage_of
 from amfast.model.coverage import NOT_RUNNING, Coverage, Gap
 from amfast.model.members import Unasked
 from amfast.model.span import Span
@@ -159,11 +159,6 @@ def test_what_is_pruned_is_not_covered(flag: str, tmp_path: Path) -> None:
         assert 5 < sum(at_ns >= stated.since_ns for at_ns in times) <= len(answer["entries"]) < 100
 
     run_node(main, tmp_path, flag)
-
-
-def test_an_older_peer_takes_the_question_for_one_that_it_knows_and_covers_nothing() -> None:
-    assert lookups.request_for(lookups.Measure()).startswith(b'["Locate",0,""')
-    assert coverage_of({"a": extent_in(b"null")}, [], Span(0, 9), 9) == Coverage(9)
 
 
 def test_the_oldest_of_too_many_gaps_become_one() -> None:

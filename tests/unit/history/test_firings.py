@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator
 from itertools import pairwise
 from pathlib import Path
@@ -10,8 +9,6 @@ from typing import Any
 
 import pytest
 
-from amfast.history import lookups
-from amfast.history.descriptions import Describe
 from amfast.programs.tool.history import describe
 from tests.support.alert_side import post
 from tests.support.alerts import alert
@@ -206,19 +203,6 @@ def test_a_receiver_without_integrations_has_each_firing_recorded_as_silenced_on
             nodes.post(DOWN, ends_in_s=500)
             nodes.pass_s(700)
         assert len(nodes.get("history?event=silenced")["entries"]) == 2
-
-
-def test_nodes_of_the_last_release_describe_alerts_and_have_them_described(nodes: Nodes) -> None:
-    text = '{"labels":{}}'
-    reply = json.dumps([[[7, text]], {}, False]).encode()
-    assert lookups.details_in(Describe([7, 7], [], [1, 2]), reply)[0] == {(7, 1): text, (7, 2): text}
-    nodes.post(DOWN)
-    nodes.pass_s(2)
-    nodes.get("history")
-    store = nodes.nodes[0].app.history_store
-    (alert_hash,) = next(store._opened()._reader.alerts_rows()).hashes()
-    asked = lookups.lookup_in(b'["Describe",[%d],[]]' % alert_hash)
-    assert json.loads(dict(json.loads(store.serve(asked, 0))[0])[alert_hash])["labels"] == DOWN
 
 
 @pytest.mark.parametrize("kind", ["silenced", "inhibited"])

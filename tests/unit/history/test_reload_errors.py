@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from pathlib import Path
 
 import pytest
@@ -34,12 +33,6 @@ def test_neither_the_api_nor_a_peer_gets_an_error_that_an_earlier_version_stored
         assert b"hunter2" not in reply
 
     run_node(main, tmp_path)
-
-
-def test_the_error_of_an_older_peer_is_not_passed_on() -> None:
-    reply = json.dumps([[[[1, 1], 1, "reloaded", OLD_MEMBERS, [], [], 0]], False]).encode()
-    (entry,), _ = lookups.selection_in(reply)
-    assert entry.fields["error"].startswith("the reason is not shown")
 
 
 def test_of_an_unexpected_failure_only_the_type_is_recorded(

@@ -9,11 +9,11 @@ from amfast.programs.virtual.loop import START_NS
 
 
 def ended(at_s: int, ends_s: int) -> Selected:
-    return Selected(Position(START_NS + at_s * NS, 0), 0, "ended", {}, [7], [START_NS + ends_s * NS], 1)
+    return Selected(str(Position(START_NS + at_s * NS, 0)), 0, "ended", {}, [7], [START_NS + ends_s * NS], 1)
 
 
 def joined(after_ns: int) -> Selected:
-    return Selected(Position(START_NS + after_ns, 0), 0, "joined", {"member": "c"}, [], [], 1)
+    return Selected(str(Position(START_NS + after_ns, 0)), 0, "joined", {"member": "c"}, [], [], 1)
 
 
 def is_shown(entry: Selected, node: str, **records: list[Selected]) -> bool:

@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
-import json
 from copy import replace
 
 import pytest
 
-from amfast.daemon.own_alerts import KIND
+from amfast.config.load import loads
+from amfast.daemon.own_alerts import KIND, Sightings
 from amfast.matching.matcher_index import MatcherIndex
 from amfast.model.timestamp import NS
+from amfast.model.wire import pack
+from amfast.oncall.heartbeats import HeartbeatSighting, _matchers_digest
 from tests.sim.contract.node import ContractNode
 from tests.support.heartbeats import CONFIG, EXTRA, WATCHDOG, beat, got, missing, states
 from tests.support.nodes import Nodes
@@ -149,13 +151,15 @@ def test_a_report_that_was_logged_with_a_clock_years_ahead_is_corrected_at_the_n
         assert len(missing(nodes)) == 1
 
 
-def test_what_only_a_member_of_an_older_version_has_heard_is_kept():
-    async def answer_as_before(_member, _body):
-        return json.dumps({"prod": [nodes.loop.now_us - 100_000_000, False]}).encode()
+def test_what_only_a_member_has_said_is_kept():
+    async def answer(_member, _body):
+        sighting = HeartbeatSighting(nodes.loop.now_us - 100_000_000, False, 0, digest, 0)
+        return pack(Sightings({"prod": sighting}))
 
     with Nodes(CONFIG, 2, extra=JOB) as nodes:
         nodes.until(100)
-        nodes.nodes[1].app.peer.requests.handle(KIND, answer_as_before)
+        digest = _matchers_digest(loads(CONFIG, "test", extra=JOB).extra.expect[0])
+        nodes.nodes[1].app.peer.requests.handle(KIND, answer)
         nodes.until(150)
         restart_all(nodes)
         nodes.until(750)

@@ -1,6 +1,7 @@
 """When one node misses a heartbeat, given its reports, its log and the answers of the members."""
 
 import asyncio
+from copy import replace
 from functools import partial
 
 import pytest
@@ -40,6 +41,11 @@ class Watcher:
             assumes_repeats=is_replay,
         )
         self.expect(alertname, within)
+
+    def of_member(self, age_us, *, is_missing, listened_us=0):
+        """What a member with the same heartbeat answers."""
+        own = self.heartbeats.sightings()["prod"]
+        return HeartbeatSighting(age_us, is_missing, listened_us, own.matchers_digest, 0)
 
     def expect(self, alertname, within="5m"):
         extra = f"expect: [{{name: prod, matchers: [alertname={alertname}], within: {within}}}]"
@@ -153,7 +159,7 @@ def test_members_are_asked_at_the_start_and_then_only_when_the_heartbeat_is_over
         watcher = Watcher(clock)
         await watcher.report()
         assert (await watcher.alarm_s(300), watcher.questions) == (None, 1)
-        watcher.answers = HeartbeatAnswers([{"prod": HeartbeatSighting(0, is_missing=False)}])
+        watcher.answers = HeartbeatAnswers([{"prod": watcher.of_member(0, is_missing=False)}])
         assert (await watcher.alarm_s(100), watcher.questions) == (None, 2)
 
     run_virtual(main)
@@ -174,7 +180,7 @@ def test_a_node_says_that_it_misses_a_heartbeat_only_from_its_alert_until_the_ne
 def test_a_new_node_joins_the_alert_of_a_member_at_once_and_keeps_it_firing_alone():
     async def main(clock):
         watcher = Watcher(clock)
-        watcher.answers = HeartbeatAnswers([{"prod": HeartbeatSighting(None, is_missing=True)}])
+        watcher.answers = HeartbeatAnswers([{"prod": watcher.of_member(None, is_missing=True)}])
         assert await watcher.alarm_s() == 0
         watcher.answers = HeartbeatAnswers()
         for _ in range(90):
@@ -215,7 +221,7 @@ def test_a_restarted_node_waits_for_a_repeat_unless_a_member_has_listened_meanwh
         await first.report()
         await clock.sleep(290)
         second = Watcher(clock, first.nflog)
-        sighting = HeartbeatSighting(None, is_missing=False, listened_us=listened_s * US)
+        sighting = second.of_member(None, is_missing=False, listened_us=listened_s * US)
         second.answers = HeartbeatAnswers([{"prod": sighting}])
         await second.heartbeats.judge()
         second.answers = HeartbeatAnswers()
@@ -308,7 +314,7 @@ def test_a_heartbeat_of_the_same_name_with_other_matchers_neither_hides_nor_rais
     async def main(clock):
         watcher, other = Watcher(clock, alertname="Ours"), Watcher(clock)
         await other.report()
-        watcher.answers = HeartbeatAnswers([{"prod": other.sighting()._replace(is_missing=is_other_missing)}])
+        watcher.answers = HeartbeatAnswers([{"prod": replace(other.sighting(), is_missing=is_other_missing)}])
         assert await watcher.alarm_s() == 300
 
     run_virtual(main)

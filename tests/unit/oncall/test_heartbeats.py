@@ -7,9 +7,9 @@ from copy import replace
 import pytest
 
 from amfast.config.load import loads
-from amfast.daemon.own_alerts import KIND, decode_sightings
+from amfast.daemon.own_alerts import KIND, Sightings
 from amfast.model.errors import ConfigError
-from amfast.oncall.heartbeats import HeartbeatSighting
+from amfast.model.wire import pack, unpack
 from tests.sim.contract.node import ContractNode
 from tests.support.heartbeats import CONFIG, EXTRA, WATCHDOG, beat, got, missing, states
 from tests.support.nodes import Nodes
@@ -155,11 +155,13 @@ def test_an_entry_that_cannot_work_is_refused(entries, text):
 
 
 @pytest.mark.parametrize(
-    "data", [b"", b"[]", b'{"a":1}', b'{"a":[1]}', b'{"a":["1",true]}', b'{"a":[-1,true]}']
+    "wrong", [{"age_us": "1"}, {"age_us": -1}, {"is_missing": None}, {"listened_us": -1}]
 )
-def test_an_answer_of_another_form_is_not_taken(data):
+def test_an_answer_of_another_form_is_not_taken(wrong):
+    fields = {"age_us": 1, "is_missing": True, "listened_us": 0, "matchers_digest": "a", "fires_for_us": 0}
+    assert unpack(pack({"by_name": {"a": fields}}), Sightings).by_name["a"].is_missing
     with pytest.raises(ValueError):
-        decode_sightings(data)
+        unpack(pack({"by_name": {"a": fields | wrong}}), Sightings)
 
 
 @pytest.mark.parametrize("count", [1, 2])
@@ -176,25 +178,12 @@ def test_the_limit_per_alertname_drops_no_missing_heartbeat(count, monkeypatch):
         assert sorted(alert["labels"].get("expect", "") for alert in missing(nodes)) == ["", "a", "b"]
 
 
-def test_the_answers_of_earlier_releases_are_read():
-    assert decode_sightings(b'{"a":[1,true],"b":[1,true,2]}') == {
-        "a": HeartbeatSighting(1, is_missing=True),
-        "b": HeartbeatSighting(1, is_missing=True, listened_us=2),
-    }
-
-
-@pytest.mark.parametrize("answers_anybody", [False, True], ids=["refusing", "as 0.3.0"])
-def test_the_heartbeat_of_another_installation_does_not_put_our_alarm_off(answers_anybody):
-    async def alive(*_):
-        return b'{"prod":[0,false]}'
-
+def test_the_heartbeat_of_another_installation_does_not_put_our_alarm_off():
     with Nodes(CONFIG, 2, extra=EXTRA.replace("5m", "1m")) as nodes:
         nodes.config = CONFIG.replace("10s", "11s")
         nodes.extra = EXTRA.replace("cluster=prod", "cluster=test")
         nodes.replace(1)
         nodes.pass_s(20)
-        if answers_anybody:
-            nodes.nodes[1].app.peer.requests.handle(KIND, alive)
         nodes.post(WATCHDOG, ends_in_s=1, only=0)
         nodes.pass_s(50)
         nodes.post(WATCHDOG | {"cluster": "test"}, only=1)

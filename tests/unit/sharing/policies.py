@@ -1,6 +1,7 @@
 """Builds sharing policies and asks whether two of them share."""
 
-from amfast.sharing.policy import FIELD, Policy
+from amfast.cluster.roster import INSTALLATION
+from amfast.sharing.policy import CONTENT, FIELD, Policy
 
 OLD, NEW, FOREIGN = "0" * 12, "1" * 12, "f" * 12
 
@@ -13,7 +14,7 @@ def policy(*configurations, is_forced=False):
 
 
 def fields(one):
-    return {FIELD: one.field}
+    return {FIELD: one.field, INSTALLATION: one.field, CONTENT: one.configurations[0]}
 
 
 def share(one, other):

@@ -2,9 +2,9 @@
 
 import pytest
 
-from amfast.cluster.roster import META_BYTES_MAX
+from amfast.cluster.roster import INSTALLATION, META_BYTES_MAX
 from amfast.config.load import loads
-from amfast.sharing.policy import CONTENT, EARLIER_US, FIELD
+from amfast.sharing.policy import EARLIER_US, FIELD
 from tests.support.health import CONFIG
 from tests.unit.sharing.policies import FOREIGN, NEW, OLD, fields, policy, share
 
@@ -21,9 +21,9 @@ def test_the_flag_overrules_only_where_both_have_it():
     assert not share(policy(OLD, is_forced=True), policy(FOREIGN))
 
 
-@pytest.mark.parametrize("field", [None, "", " ", "1", "1 any", f"2 same {OLD}"])
+@pytest.mark.parametrize("field", [None, "", " ", "1", "1 any"])
 def test_a_member_of_another_kind_gets_no_alerts(field):
-    assert policy(OLD).objection({} if field is None else {FIELD: field})
+    assert policy(OLD).objection({} if field is None else {FIELD: field, INSTALLATION: field})
 
 
 def test_an_earlier_configuration_counts_for_an_hour_after_the_last_member_has_left_it():
@@ -62,24 +62,3 @@ def test_the_field_stays_short_and_keeps_the_configuration_of_a_member_whose_rel
 def test_the_content_of_a_file_has_its_secrets_but_neither_comments_nor_layout(old, new, is_same):
     one, other = (loads(text, "am.yml").content_digest for text in (CONFIG, CONFIG.replace(old, new)))
     assert (one == other) is is_same
-
-
-def test_a_release_that_knows_only_the_bytes_of_a_file_keeps_sharing_also_if_it_is_not_reloaded():
-    upgraded, earlier = policy(), policy(OLD)
-    upgraded.update(OLD, [fields(earlier)], 0, "a" * 12)
-    assert share(upgraded, earlier)
-    assert (upgraded.configurations[0], upgraded.has_earlier) == (OLD, False)
-    for hours in (1, 5):
-        upgraded.update(NEW, [fields(earlier)], hours * EARLIER_US, "b" * 12)
-    assert share(upgraded, earlier)
-
-
-def test_a_reloaded_node_keeps_sharing_with_many_members_that_each_have_their_own_comment():
-    reloaded, *stuck = members = [policy() for _ in range(20)]
-    for number, member in enumerate(members, 1):
-        member.update(f"{number:012x}", [], 0, OLD)
-    for hours in (1, 5):
-        reloaded.update(
-            "a" * 12, [fields(member) | {CONTENT: OLD} for member in stuck], hours * EARLIER_US, NEW
-        )
-    assert all(share(reloaded, member) for member in stuck)

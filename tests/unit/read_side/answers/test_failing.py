@@ -1,6 +1,5 @@
 """The health, the list of receivers and the metric agree on when an integration is failing."""
 
-import json
 import re
 
 import pytest
@@ -471,17 +470,6 @@ def test_health_and_explain_warn_while_the_limit_per_alertname_drops_alerts(tmp_
         assert (await get(node.app, "cluster"))["warnings"] == []
 
     run_node(main, tmp_path, "--alerts.per-alertname-limit=1")
-
-
-def test_the_later_attempt_of_an_older_member_does_not_hide_since_when_an_integration_fails():
-    async def without_the_time(_member, _body):
-        row = ["page", "webhook", 0, nodes.nodes[1].now_ns(), 1, "refused", None, None, True, False]
-        return json.dumps([row]).encode()
-
-    with Nodes(CONFIG, 2) as nodes:
-        lose_a_page(nodes)
-        nodes.nodes[1].app.peer.requests.handle("deliveries", without_the_time)
-        assert failing(nodes) == [0]
 
 
 @pytest.mark.parametrize(("to", "has_one"), [("ops", True), ("{{ .GroupLabels.team }}", False)])

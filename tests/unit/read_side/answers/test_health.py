@@ -2,15 +2,16 @@
 
 import asyncio
 import errno
-import json
 from copy import replace
 
 import pytest
+from msgspec import to_builtins
 
 from amfast.model.cluster_health import FailingIntegration
 from amfast.model.stranded import Stranded
 from amfast.model.timestamp import NS, parse_rfc3339
-from amfast.read_side.answers.health import KIND, decode_report
+from amfast.model.wire import pack
+from amfast.read_side.answers.health import KIND
 from amfast.read_side.answers.health_findings import conclude
 from tests.support.health import BY_ALERT, CONFIG, health, problems, reload
 from tests.support.nodes import Nodes, get
@@ -197,29 +198,40 @@ def test_a_member_of_a_later_version_with_another_view_is_understood():
         own = health(nodes).members[1]
 
         async def later(_member, _body):
-            row = ["9.0", own.report.config_hash, False, True, 0, [own.name], [], [], [], [], {"new": 1}]
-            return json.dumps(row).encode()
+            return pack(to_builtins(own.report) | {"version": "9.0", "members": [own.name], "new": 1})
 
         nodes.nodes[1].app.peer.requests.handle(KIND, later)
         assert found(nodes) == ("failing", [("members", 1), ("version", 0, 1)])
 
 
 @pytest.mark.parametrize(
-    "data",
+    "fields",
     [
-        b"",
-        b"{}",
-        b"[" * 100_000,
-        b'["1",0,false,true,0,[1],[],[],[],[]]',
-        b'["\\ud800",0,false,true,0,[],[],[],[],[]]',
-        b'["1",0,false,true,0,[],[["a","b",-1,true,true]],[],[],[]]',
-        b'["1",0,false,true,0,[],[],[["a"]],[],[]]',
+        {"holes": None},
+        {"members": [1]},
+        {"members": ["a" * 1000] * 1000},
+        {"warnings": ["a" * 401]},
+        {"warnings": ["a"] * 51},
+        {"absent": [{"name": "a", "address": "b", "for_ms": -1, "has_left": True, "is_missing": True}]},
+        {"failing_integrations": [{"receiver": "a"}]},
     ],
     ids=range(7),
 )
-def test_a_malformed_report_is_one_clear_error(data):
-    with pytest.raises(ValueError, match="its report cannot be read"):
-        decode_report(data)
+def test_a_malformed_report_is_no_good_news(fields):
+    async def malformed(_member, _body):
+        return pack({name: value for name, value in (report | fields).items() if value is not None})
+
+    with Nodes(CONFIG, 2) as nodes:
+        report = to_builtins(health(nodes).members[1].report)
+        nodes.nodes[1].app.peer.requests.handle(KIND, malformed)
+        assert found(nodes) == ("unknown", [("cannotSay", 1)])
+        assert health(nodes).members[1].reason == "its answer cannot be read"
+
+
+def test_a_member_that_does_not_know_the_question_counts_as_not_asked():
+    with Nodes(CONFIG, 2) as nodes:
+        del nodes.nodes[1].app.peer.requests._handlers[KIND]
+        assert found(nodes) == ("unknown", [("cannotSay", 1)])
 
 
 def test_each_member_reports_from_whom_it_gets_no_alerts(monkeypatch):
@@ -264,7 +276,7 @@ def test_the_list_of_receivers_waits_only_briefly_and_once_for_a_frozen_member()
         await asyncio.Event().wait()
 
     with Nodes(CONFIG, 2) as nodes:
-        nodes.nodes[1].app.peer.requests.handle("deliveries", hanging)
+        nodes.nodes[1].app.peer.requests.handle("ask.deliveries", hanging)
         began_s = nodes.now_s
         answers = [nodes.request("GET", "/receivers")[1] for _ in range(8)]
         assert nodes.now_s - began_s < 0.6

@@ -7,7 +7,7 @@ from tests.support.health import CONFIG, health, problems, reload
 from tests.support.nodes import Nodes
 
 
-def test_comments_are_no_difference_and_hide_no_fault_of_sharing_unless_a_member_is_older():
+def test_comments_are_no_difference_and_hide_no_fault_of_sharing():
     with Nodes(CONFIG, 2, extra="silences: {}") as nodes:
         nodes.extra += " # Ours"
         reload(nodes, 1, CONFIG + "# Ours")
@@ -18,8 +18,7 @@ def test_comments_are_no_difference_and_hide_no_fault_of_sharing_unless_a_member
             members = first, replace(second, report=replace(second.report, **fields))
             return [problem.kind for problem in conclude(first.name, 0, members).problems]
 
-        assert problems_with(not_sharing_with=((first.name, "no answer"),)) == ["sharing"]
-        assert problems_with(contents=()) == ["configuration"]
+        assert problems_with(not_sharing_with={first.name: "no answer"}) == ["sharing"]
         nodes.extra = "receivers: {}"
         reload(nodes, 1, CONFIG)
         assert problems(nodes) == ["configuration"]
