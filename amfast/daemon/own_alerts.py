@@ -33,13 +33,13 @@ _NO_REMINDERS: Final = AlertFilter((Matcher(MatchType.NOT_EQUAL, "alertname", SI
 """Reminders do not count as covered alerts, or two broad silences would keep each other's reminders firing."""
 
 
-class Sightings(Struct, frozen=True):
+class KnownHeartbeats(Struct, frozen=True):
     """What a member knows of its heartbeats."""
 
     by_name: Mapping[str, HeartbeatSighting]
 
 
-_SIGHTINGS: Final = Question(KIND, 3.0, Nothing, Sightings, Topic.HEARTBEATS)
+_SIGHTINGS: Final = Question(KIND, 3.0, Nothing, KnownHeartbeats, Topic.HEARTBEATS)
 
 
 class Watchers:
@@ -138,8 +138,8 @@ class Watchers:
         await self._queries.mutes.silences.wait_indexed()
         return await self._queries.counts_by_silence(_NO_REMINDERS)
 
-    async def _answer(self, _request: Nothing) -> Sightings:
-        return Sightings(self._heartbeats.sightings())
+    async def _answer(self, _request: Nothing) -> KnownHeartbeats:
+        return KnownHeartbeats(self._heartbeats.sightings())
 
     async def _ask_all(self) -> HeartbeatAnswers:
         answers = {}

@@ -25,7 +25,7 @@ from amfast.history.selection import HistorySelection, Selected, position_of
 from amfast.history.sent_annotations import SENT
 from amfast.history.sightings import Sighting, Wanted, find, is_seen_by_many, sighting_of
 from amfast.matching.regex import Pattern
-from amfast.matching.transfer import MatcherSpec, matchers_from, specs_of
+from amfast.matching.transfer import SentMatcher, matchers_from, specs_of
 from amfast.model.span import Span
 from amfast.model.wire import Int64, check_json, pack, unpack
 
@@ -61,7 +61,7 @@ class _SelectSpec(Struct, frozen=True, tag="select"):
 
     node: str
     is_compared: bool
-    matchers: list[MatcherSpec]
+    matchers: list[SentMatcher]
     words: Sequence[str]
     receiver: str
     group_id: str
@@ -81,7 +81,7 @@ class _Period(Struct, frozen=True):
 class _CountingSpec(Struct, frozen=True, tag="count"):
     """A :class:`Counting` whose matchers are not compiled yet."""
 
-    matchers: list[MatcherSpec]
+    matchers: list[SentMatcher]
     since_ns: Int64
     until_ns: Int64
     steps: Annotated[int, Meta(gt=0, le=STEPS_MAX)]

@@ -10,7 +10,7 @@ from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.regex import CompileBudget
 
 
-class MatcherSpec(Struct, frozen=True):
+class SentMatcher(Struct, frozen=True):
     """A matcher that is not compiled yet. It does not depend on the grammar that either node has chosen."""
 
     type: MatchType
@@ -18,12 +18,12 @@ class MatcherSpec(Struct, frozen=True):
     value: str
 
 
-def specs_of(matchers: Iterable[Matcher]) -> list[MatcherSpec]:
+def specs_of(matchers: Iterable[Matcher]) -> list[SentMatcher]:
     """Return matchers as they travel."""
-    return [MatcherSpec(matcher.type, matcher.name, matcher.value) for matcher in matchers]
+    return [SentMatcher(matcher.type, matcher.name, matcher.value) for matcher in matchers]
 
 
-def matchers_from(specs: Iterable[MatcherSpec]) -> list[Matcher]:
+def matchers_from(specs: Iterable[SentMatcher]) -> list[Matcher]:
     """Undo :func:`specs_of`, within the effort that one request may take. Raises ValueError."""
     effort = CompileBudget()
     matchers = []

@@ -80,7 +80,7 @@ NOTIFICATIONS: Final = _kinds_of(Subject.NOTIFICATION)
 MUTES: Final = _kinds_of(Subject.MUTED_ALERTS)
 MUTED_GROUPS: Final = _kinds_of(Subject.MUTED_GROUP)
 ON_REQUEST: Final = _kinds_of(Subject.DEPARTURE)
-"""Only a query that names these kinds gets them, so members and clients of earlier versions never do."""
+"""Only a query that names these kinds gets them."""
 OF_RECEIVERS: Final = _kinds_of(Subject.RECEIVER)
 BY_ALERT: Final = _kinds_of(Subject.CHANGE, Subject.MUTED_ALERTS, Subject.MUTED_GROUP, Subject.DEPARTURE)
 """Every node makes its own entries of these kinds, each with the alerts that it saw within the same moment."""

@@ -11,7 +11,7 @@ from msgspec import Struct
 
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.search_thread import SearchThread
-from amfast.matching.transfer import MatcherSpec, matchers_from, specs_of
+from amfast.matching.transfer import SentMatcher, matchers_from, specs_of
 from amfast.model.members import Unasked, coverage
 from amfast.model.timestamp import NS
 from amfast.model.wire import Nothing
@@ -29,7 +29,7 @@ _LOOKED_UP_MAX: Final = 10
 class _Filter(Struct, frozen=True):
     """Asks for the explanations of the alerts that fulfil some matchers."""
 
-    matchers: list[MatcherSpec]
+    matchers: list[SentMatcher]
     limit: int
 
 

@@ -7,7 +7,7 @@ from copy import replace
 import pytest
 
 from amfast.config.load import loads
-from amfast.daemon.own_alerts import KIND, Sightings
+from amfast.daemon.own_alerts import KIND, KnownHeartbeats
 from amfast.matching.matcher_index import MatcherIndex
 from amfast.model.timestamp import NS
 from amfast.model.wire import pack
@@ -154,7 +154,7 @@ def test_a_report_that_was_logged_with_a_clock_years_ahead_is_corrected_at_the_n
 def test_what_only_a_member_has_said_is_kept():
     async def answer(_member, _body):
         sighting = HeartbeatSighting(nodes.loop.now_us - 100_000_000, False, 0, digest, 0)
-        return pack(Sightings({"prod": sighting}))
+        return pack(KnownHeartbeats({"prod": sighting}))
 
     with Nodes(CONFIG, 2, extra=JOB) as nodes:
         nodes.until(100)

@@ -7,7 +7,7 @@ from copy import replace
 import pytest
 
 from amfast.config.load import loads
-from amfast.daemon.own_alerts import KIND, Sightings
+from amfast.daemon.own_alerts import KIND, KnownHeartbeats
 from amfast.model.errors import ConfigError
 from amfast.model.wire import pack, unpack
 from tests.sim.contract.node import ContractNode
@@ -159,9 +159,9 @@ def test_an_entry_that_cannot_work_is_refused(entries, text):
 )
 def test_an_answer_of_another_form_is_not_taken(wrong):
     fields = {"age_us": 1, "is_missing": True, "listened_us": 0, "matchers_digest": "a", "fires_for_us": 0}
-    assert unpack(pack({"by_name": {"a": fields}}), Sightings).by_name["a"].is_missing
+    assert unpack(pack({"by_name": {"a": fields}}), KnownHeartbeats).by_name["a"].is_missing
     with pytest.raises(ValueError):
-        unpack(pack({"by_name": {"a": fields | wrong}}), Sightings)
+        unpack(pack({"by_name": {"a": fields | wrong}}), KnownHeartbeats)
 
 
 @pytest.mark.parametrize("count", [1, 2])
