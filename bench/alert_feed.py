@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import Any
 from urllib.parse import quote
 
-from processes import Node, cpu_ns, memory_kib
+from processes import MeasuredNode, cpu_ns, memory_kib
 
 from amfast.programs.load.batch import Batch, stamp
 from amfast.programs.load.client import LoadAnswer, LoadConnection
@@ -62,11 +62,11 @@ class Feed:
 class Client:
     """A connection to one server."""
 
-    node: Node
+    node: MeasuredNode
     connection: LoadConnection
 
     @classmethod
-    def to(cls, node: Node) -> Client:
+    def to(cls, node: MeasuredNode) -> Client:
         return cls(node, LoadConnection(Target("127.0.0.1", node.http_port), TIMEOUT_S))
 
     async def send(self, feed: Feed, seconds_max: float = 3600.0) -> int:
@@ -102,14 +102,14 @@ def close(clients: Sequence[Client]) -> None:
         client.connection.close()
 
 
-def fetch(node: Node, path: str) -> Any:  # noqa: ANN401 - JSON
+def fetch(node: MeasuredNode, path: str) -> Any:  # noqa: ANN401 - JSON
     """An answer as Python values. Raises OSError."""
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     with opener.open(f"http://127.0.0.1:{node.http_port}{path}", timeout=TIMEOUT_S) as answer:
         return json.loads(answer.read())
 
 
-async def quiet(node: Node) -> None:
+async def quiet(node: MeasuredNode) -> None:
     """Return when the process has finished work that it had put off, such as collecting garbage."""
     until_s = time.monotonic() + _QUIET_WAIT_S
     while time.monotonic() < until_s:
@@ -120,7 +120,7 @@ async def quiet(node: Node) -> None:
 
 
 async def cost_us(
-    node: Node, work: Callable[[], Awaitable[int]], seconds: float = 0.0, times_max: int = 1000
+    node: MeasuredNode, work: Callable[[], Awaitable[int]], seconds: float = 0.0, times_max: int = 1000
 ) -> float:
     """Processor time of the process for each unit of work; repeated for so long.
 
@@ -138,5 +138,5 @@ async def cost_us(
     return (cpu_ns(node.pid) - before_ns) / units / 1000
 
 
-def rss_bytes(node: Node) -> int:
+def rss_bytes(node: MeasuredNode) -> int:
     return memory_kib(node.pid)[0] * 1024

@@ -18,7 +18,7 @@ import uvloop
 from alert_feed import FILTER, LISTS, Client, Feed, close, cost_us, fetch, quiet, rss_bytes
 from cells import ratio
 from pinned import SENDER_CORE, SERVER_CORE, start
-from processes import Machine, Node, cpu_ns, free_port, kinds, say, wait_for
+from processes import Machine, MeasuredNode, cpu_ns, free_port, kinds, say, wait_for
 
 from amfast.history.history import LOOK_S, WRITE_S
 
@@ -52,7 +52,7 @@ async def measure(repeats: int, alerts: int) -> Table:
     return table
 
 
-def start_bare(machine: Machine) -> list[Node]:
+def start_bare(machine: Machine) -> list[MeasuredNode]:
     """Start the server that only makes system calls on the same core, if there is a C compiler."""
     compiler = shutil.which("cc") or shutil.which("gcc")
     if compiler is None:
@@ -63,7 +63,7 @@ def start_bare(machine: Machine) -> list[Node]:
     subprocess.run([compiler, "-std=gnu23", "-O2", "-o", program, source], check=True, timeout=60)
     pid = machine.start([str(program), str(port)], SERVER_CORE)
     wait_for(lambda: not machine.runs(pid) or listens(port), 10.0)
-    return [Node(BARE, pid, port, 0)]
+    return [MeasuredNode(BARE, pid, port, 0)]
 
 
 def listens(port: int) -> bool:
@@ -138,7 +138,7 @@ def _reading(client: Client, path: str) -> Work:
     return read
 
 
-def _check_filter(node: Node, alerts: int) -> None:
+def _check_filter(node: MeasuredNode, alerts: int) -> None:
     """A filter that selects something else would be a measurement of something else."""
     listed_count = len(fetch(node, FILTER))
     if abs(listed_count - alerts / 12) > 24:

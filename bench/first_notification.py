@@ -19,7 +19,7 @@ from statistics import median
 from typing import Any, Final
 
 import processes
-from processes import Machine, Node, get, say, wait_for
+from processes import Machine, MeasuredNode, get, say, wait_for
 
 from amfast.config.receivers import BUILT
 from tests.blackbox.kinds import COSTLY
@@ -69,7 +69,7 @@ class _MailService(FriendlyMail):
         self.arrivals_s: list[float] = self.seen
 
 
-def _post(node: Node, groups: int) -> float:
+def _post(node: MeasuredNode, groups: int) -> float:
     """Post one warning for each group, and return when that began."""
     alerts = [
         {"labels": {"alertname": "Down", "instance": str(number), "severity": "warning"}}

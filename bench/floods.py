@@ -19,7 +19,7 @@ import uvloop
 from about import conditions
 from container import LIMIT_MIB, Container
 from pager import GRACE_S, Pager
-from processes import READY_TIMEOUT_S, Machine, Node, Program, free_port, get, programs, say, wait_for
+from processes import READY_TIMEOUT_S, Machine, MeasuredNode, Program, free_port, get, programs, say, wait_for
 from runaway_rule import Flood, firing_now, post
 from sink import receiver
 
@@ -106,7 +106,7 @@ async def data_after_flood(machine: Machine, program: Program, shape: Shape, url
     return machine.data_of(node)
 
 
-async def post_bystanders(node: Node, pager: Pager, seconds: int) -> None:
+async def post_bystanders(node: MeasuredNode, pager: Pager, seconds: int) -> None:
     """Post one alert a second, critical and warning in turns, and wait until the last one would be late."""
     async with asyncio.TaskGroup() as posts:
         for second in range(seconds):
@@ -128,13 +128,13 @@ async def post_outage(container: Container, pager: Pager, after_s: float) -> Non
     await outage.send(container.node)
 
 
-def outage_held(node: Node) -> str:
+def outage_held(node: MeasuredNode) -> str:
     with contextlib.suppress(OSError, ValueError, http.client.HTTPException):
         return f"{len(json.loads(get(node, '/api/v2/alerts?filter=job%3Dpods'))):,}"
     return "no answer"
 
 
-def look(node: Node, program: Program) -> None:
+def look(node: MeasuredNode, program: Program) -> None:
     """Make the requests of the first view of a program's web UI."""
     with contextlib.suppress(OSError, ValueError, http.client.HTTPException):
         if program.kind != "amfast":

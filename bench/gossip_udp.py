@@ -13,7 +13,7 @@ import statistics
 import subprocess
 from pathlib import Path
 
-from processes import NAMES, Machine, Node, cpu_ns, free_port, kinds, status, wait_for
+from processes import NAMES, Machine, MeasuredNode, cpu_ns, free_port, kinds, status, wait_for
 
 from tests.support.message_bodies import encode_body
 
@@ -75,7 +75,7 @@ class Bench:
         return spent_ns / answered
 
 
-def _name(node: Node) -> str:
+def _name(node: MeasuredNode) -> str:
     wait_for(lambda: bool(status(node)["peers"]), 30)
     return str(status(node)["name"])
 

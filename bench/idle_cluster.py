@@ -10,7 +10,7 @@ import statistics
 import time
 from collections.abc import Sequence
 
-from processes import NAMES, Machine, Node, cpu_ns, kinds, memory_kib, wait_for_members
+from processes import NAMES, Machine, MeasuredNode, cpu_ns, kinds, memory_kib, wait_for_members
 
 NODES = 10
 SETTLE_S = 15.0
@@ -39,10 +39,10 @@ def main() -> None:
         print(f"| {NAMES[kind]} | {median_us:,.0f} µs | {mib:.0f} MiB |")
 
 
-def start_cluster(machine: Machine) -> Sequence[Node]:
+def start_cluster(machine: Machine) -> Sequence[MeasuredNode]:
     """Ours and Go's alternate; every one joins the first."""
     available = list(kinds())
-    nodes: list[Node] = []
+    nodes: list[MeasuredNode] = []
     for number in range(NODES):
         peers = [nodes[0].gossip_address] if nodes else []
         nodes.append(machine.node(available[number % len(available)], peers))

@@ -18,7 +18,7 @@ from functools import partial
 
 import uvloop
 from container import Container
-from processes import Machine, Node, get, kinds, programs, say
+from processes import Machine, MeasuredNode, get, kinds, programs, say
 from runaway_rule import Flood
 from sink import receiver
 
@@ -65,7 +65,7 @@ def folder_of(shape: str, silences: int) -> dict[str, bytes]:
     return {"nflog": b"".join(log), "silences": b"".join(map(silence, range(silences)))}
 
 
-def metric(node: Node, name: str) -> float:
+def metric(node: MeasuredNode, name: str) -> float:
     try:
         text = get(node, "/metrics").decode()
     except OSError:

@@ -15,14 +15,14 @@ from pathlib import Path
 from typing import Any
 
 from alert_feed import RefusedError
-from processes import READY_TIMEOUT_S, Node, wait_for
+from processes import READY_TIMEOUT_S, MeasuredNode, wait_for
 
 _BEGIN_S = 1.0
 _STOP_S = 120.0
 
 
 @asynccontextmanager
-async def load(nodes: Sequence[Node], *flags: str) -> AsyncIterator[dict[str, Any]]:
+async def load(nodes: Sequence[MeasuredNode], *flags: str) -> AsyncIterator[dict[str, Any]]:
     """Put load on nodes while the block runs. It is given the report, which is filled at its end.
 
     Raises RefusedError if a request has failed.

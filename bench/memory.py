@@ -20,7 +20,7 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from about import conditions
-from processes import Machine, Node, cpu_ns, get, memory_kib, wait_for_members
+from processes import Machine, MeasuredNode, cpu_ns, get, memory_kib, wait_for_members
 from sink import Sink
 
 NODES = 3
@@ -74,7 +74,7 @@ def config_text(port: int) -> str:
     return json.dumps({"route": route, "inhibit_rules": [rule], "receivers": receivers})
 
 
-def post(node: Node, path: str, value: object = None) -> None:
+def post(node: MeasuredNode, path: str, value: object = None) -> None:
     """Raises OSError unless the node accepts the request."""
     body = json.dumps(value).encode()
     headers = {"Content-Type": "application/json"}
@@ -82,7 +82,7 @@ def post(node: Node, path: str, value: object = None) -> None:
     urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60).close()
 
 
-def silence(node: Node, number: int) -> None:
+def silence(node: MeasuredNode, number: int) -> None:
     """Mute the alerts of one name in some clusters, for a minute."""
     now = datetime.now(UTC)
     matchers = [
@@ -93,13 +93,13 @@ def silence(node: Node, number: int) -> None:
     post(node, "/api/v2/silences", {"matchers": matchers, "createdBy": "bench", "comment": "short", **times})
 
 
-def total(node: Node, series: str) -> int:
+def total(node: MeasuredNode, series: str) -> int:
     """The sum of all series that begin so."""
     lines = get(node, "/metrics").decode().splitlines()
     return int(sum(float(line.split()[-1]) for line in lines if line.startswith(series)))
 
 
-def row(minute: int, nodes: Sequence[Node]) -> str:
+def row(minute: int, nodes: Sequence[MeasuredNode]) -> str:
     """A row of the table. The counts show that the load arrives."""
     memory = " | ".join(f"{memory_kib(node.pid)[0] / 1024:.1f}" for node in nodes)
     received = total(nodes[0], "alertmanager_alerts_received_total{")
@@ -110,7 +110,7 @@ def row(minute: int, nodes: Sequence[Node]) -> str:
     return f"| {minute} | {memory} | {counts} | {cpu_ns(nodes[0].pid) / 1e9:.0f} |"
 
 
-def take_step(step: int, nodes: Sequence[Node]) -> None:
+def take_step(step: int, nodes: Sequence[MeasuredNode]) -> None:
     """Create a silence. Print a row and reload the nodes if that is due."""
     minute, rest = divmod(step, SILENCES_A_MINUTE)
     if rest == 0 and minute % ROW_MINUTES == 0:
@@ -121,9 +121,9 @@ def take_step(step: int, nodes: Sequence[Node]) -> None:
             post(node, "/-/reload")
 
 
-def start(machine: Machine, port: int, minutes: int) -> list[Node]:
+def start(machine: Machine, port: int, minutes: int) -> list[MeasuredNode]:
     """Start the nodes and their load. ``port`` is that of the receiver."""
-    nodes: list[Node] = []
+    nodes: list[MeasuredNode] = []
     for _ in range(NODES):
         peers = [node.gossip_address for node in nodes]
         nodes.append(machine.node("amfast", peers, config=config_text(port)))

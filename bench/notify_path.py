@@ -21,7 +21,7 @@ import uvloop
 from about import conditions
 from alert_feed import Client
 from pinned import SENDER_CORE, start
-from processes import NAMES, Machine, Node, cpu_ns, free_port, kinds
+from processes import NAMES, Machine, MeasuredNode, cpu_ns, free_port, kinds
 
 from amfast.programs.load.client import LoadConnection
 from amfast.programs.load.target import Target
@@ -155,7 +155,7 @@ async def run(kind: str, groups: int, interval_s: int) -> Result:
     )
 
 
-async def _post_all(node: Node, groups: int, interval_s: int) -> list[float]:
+async def _post_all(node: MeasuredNode, groups: int, interval_s: int) -> list[float]:
     """Post one alert after the other, evenly; returns when each was taken."""
     client = Client(node, LoadConnection(Target("127.0.0.1", node.http_port), 60.0))
     posted_s = []

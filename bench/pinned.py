@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from alert_feed import RefusedError, fetch
-from processes import Machine, Node, wait_for
+from processes import Machine, MeasuredNode, wait_for
 
 SERVER_CORE, SENDER_CORE = 0, 1
 GO_ENVIRONMENT = {"GOMAXPROCS": "1"}
@@ -29,7 +29,7 @@ receivers:
 """Ten routes below the root. Nothing is notified, because only taking and listing alerts is measured."""
 
 
-def start(machine: Machine, kind: str, config: str = CONFIG, *flags: str) -> Node:
+def start(machine: Machine, kind: str, config: str = CONFIG, *flags: str) -> MeasuredNode:
     """Start a server on its core, and wait until it answers. Raises RefusedError if it ends."""
     environment = GO_ENVIRONMENT if kind == "go" else {}
     node = machine.node(
@@ -39,7 +39,7 @@ def start(machine: Machine, kind: str, config: str = CONFIG, *flags: str) -> Nod
     return node
 
 
-def _answers(machine: Machine, node: Node) -> bool:
+def _answers(machine: Machine, node: MeasuredNode) -> bool:
     if not machine.runs(node.pid):
         raise RefusedError(f"{node.kind} does not start")
     alerts: list[object] = fetch(node, "/api/v2/alerts")

@@ -28,7 +28,7 @@ READY_TIMEOUT_S = 60.0
 
 
 @dataclass(frozen=True, slots=True)
-class Node:
+class MeasuredNode:
     """A running node; ``kind`` is ``amfast`` or ``go``."""
 
     kind: str
@@ -96,12 +96,12 @@ class Machine:
                 child.send_signal(number)
                 child.wait(READY_TIMEOUT_S)
 
-    def start_again(self, node: Node) -> Node:
+    def start_again(self, node: MeasuredNode) -> MeasuredNode:
         """Start a node that has ended, with its ports and its data folder."""
         command, environment = self._started_with[node.pid]
         return replace(node, pid=self.start(command, environment=environment))
 
-    def data_of(self, node: Node) -> dict[str, bytes]:
+    def data_of(self, node: MeasuredNode) -> dict[str, bytes]:
         """The files in a node's data folder."""
         return {
             path.name: path.read_bytes() for path in (self.folder / str(node.http_port) / "data").iterdir()
@@ -122,7 +122,7 @@ class Machine:
         alone: bool = False,
         data: Mapping[str, bytes] | None = None,
         python: str | None = None,
-    ) -> Node:
+    ) -> MeasuredNode:
         """Start a node; ``peers`` are gossip addresses. One that is ``alone`` does not gossip.
 
         ``data`` are files that are in its data folder already. For ``python`` see :data:`PYTHON`.
@@ -151,7 +151,7 @@ class Machine:
             *flags,
         ]
         pid = self.start(command, core, module_path | (environment or {}))
-        return Node(kind, pid, http_port, gossip_port)
+        return MeasuredNode(kind, pid, http_port, gossip_port)
 
     def has_flag(self, program: Program, flag: str) -> bool:
         command, module_path = _command_of(program.kind, program.python)
@@ -195,13 +195,13 @@ def free_port() -> int:
 _used_ports: set[int] = set()
 
 
-def status(node: Node) -> dict[str, Any]:
+def status(node: MeasuredNode) -> dict[str, Any]:
     """What the node says about its cluster. Raises OSError while it does not answer."""
     cluster: dict[str, Any] = json.loads(get(node, "/api/v2/status"))["cluster"]
     return cluster
 
 
-def get(node: Node, path: str) -> bytes:
+def get(node: MeasuredNode, path: str) -> bytes:
     """The body of an answer; empty unless its status is 200. Raises OSError."""
     connection = http.client.HTTPConnection("127.0.0.1", node.http_port, timeout=10)
     try:
@@ -213,7 +213,7 @@ def get(node: Node, path: str) -> bytes:
         connection.close()
 
 
-def wait_for_members(nodes: Sequence[Node], members: int, timeout_s: float = READY_TIMEOUT_S) -> None:
+def wait_for_members(nodes: Sequence[MeasuredNode], members: int, timeout_s: float = READY_TIMEOUT_S) -> None:
     """Return when every node sees so many members. Raises TimeoutError."""
     for node in nodes:
         wait_for(lambda node=node: len(status(node)["peers"]) == members, timeout_s)

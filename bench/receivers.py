@@ -27,7 +27,7 @@ from aiosmtpd.controller import Controller
 from alert_feed import RefusedError
 from cells import ratio
 from pinned import SENDER_CORE, start
-from processes import Machine, Node, cpu_ns, free_port, kinds, say
+from processes import Machine, MeasuredNode, cpu_ns, free_port, kinds, say
 
 from amfast.config.receivers import BUILT
 from tests.support.certificates import Authority
@@ -147,7 +147,7 @@ def _alerts(groups: int, alerts: int) -> bytes:
     ).encode()
 
 
-def _post(node: Node, alerts: bytes) -> None:
+def _post(node: MeasuredNode, alerts: bytes) -> None:
     connection = http.client.HTTPConnection("127.0.0.1", node.http_port, timeout=10)
     connection.request("POST", "/api/v2/alerts", alerts, {"Content-Type": "application/json"})
     assert connection.getresponse().status == 200
@@ -168,7 +168,7 @@ def _config(kind: str, entry: str, groups: int) -> str:
     )
 
 
-def _started(server: str, machine: Machine, config: str) -> Node | None:
+def _started(server: str, machine: Machine, config: str) -> MeasuredNode | None:
     """Start a server. Return None if it does not know the kind of receiver."""
     try:
         return start(machine, server, config)

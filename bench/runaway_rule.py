@@ -9,7 +9,7 @@ import time
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from processes import Node
+from processes import MeasuredNode
 
 from amfast.programs.load.batch import stamp
 from amfast.programs.load.client import LoadConnection
@@ -56,7 +56,7 @@ class Flood:
             f'"namespace":"store","region":"eu","severity":"{self.severity}","url":"/carts/{number}/items"}}}}'
         )
 
-    async def send(self, node: Node, within_s: float = 0.0) -> int:
+    async def send(self, node: MeasuredNode, within_s: float = 0.0) -> int:
         """Post the alerts evenly over a time, or as fast as the node answers. Returns how many requests failed."""
         began_s = time.monotonic()
         failed = 0
@@ -72,7 +72,7 @@ def firing_now() -> str:
     return f'"endsAt":"{stamp(now_ns + VALIDITY_NS)}","startsAt":"{stamp(now_ns)}"'
 
 
-async def post(node: Node, body: bytes) -> bool:
+async def post(node: MeasuredNode, body: bytes) -> bool:
     """Post alerts once, and say whether the node has confirmed them."""
     target = Target("127.0.0.1", node.http_port)
     with (

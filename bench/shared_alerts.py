@@ -18,7 +18,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 
 from alert_feed import Client, Feed, RefusedError, quiet
-from processes import GO_ALERTMANAGER, Machine, Node, cpu_ns, get, say, wait_for_members
+from processes import GO_ALERTMANAGER, Machine, MeasuredNode, cpu_ns, get, say, wait_for_members
 
 from amfast.programs.load.batch import stamp
 from amfast.programs.load.target import POST_TAIL
@@ -31,7 +31,7 @@ OFF = "--no-cluster.share-alerts"
 
 
 @contextmanager
-def cluster(kind: str = "amfast", *flags: str) -> Iterator[tuple[Machine, list[Node]]]:
+def cluster(kind: str = "amfast", *flags: str) -> Iterator[tuple[Machine, list[MeasuredNode]]]:
     with Machine() as machine:
         nodes = [machine.node(kind, (), *flags)]
         wait_for_members(nodes, 1)
@@ -40,20 +40,20 @@ def cluster(kind: str = "amfast", *flags: str) -> Iterator[tuple[Machine, list[N
         yield machine, nodes
 
 
-def metric(node: Node, name: str) -> float:
+def metric(node: MeasuredNode, name: str) -> float:
     match = re.search(rf"^{name} (\S+)$", get(node, f"/metrics?name[]={name}").decode(), re.MULTILINE)
     return float(match[1]) if match else 0.0
 
 
-def taken(node: Node) -> float:
+def taken(node: MeasuredNode) -> float:
     return metric(node, "amfast_shared_alerts_taken_total")
 
 
-def cpu_s(nodes: Sequence[Node]) -> float:
+def cpu_s(nodes: Sequence[MeasuredNode]) -> float:
     return sum(cpu_ns(node.pid) for node in nodes) / 1e9
 
 
-async def until_taken(nodes: Sequence[Node], alerts: int) -> None:
+async def until_taken(nodes: Sequence[MeasuredNode], alerts: int) -> None:
     async with asyncio.timeout(SHARED_WITHIN_S):
         while min(await asyncio.to_thread(list, map(taken, nodes))) < alerts:  # noqa: ASYNC110 - it watches processes
             await asyncio.sleep(LOOK_S)
@@ -153,7 +153,9 @@ async def repeat(feed: Feed, clients: Sequence[Client], period_s: float, rounds:
         )
 
 
-async def repeat_us(feed: Feed, nodes: Sequence[Node], targets: int, period_s: float, rounds: int) -> float:
+async def repeat_us(
+    feed: Feed, nodes: Sequence[MeasuredNode], targets: int, period_s: float, rounds: int
+) -> float:
     """The processor time of all nodes for one repeat of one alert, which is posted to the first ``targets`` nodes."""
     clients = [Client.to(node) for node in nodes[:targets]]
     await repeat(feed, clients, period_s, 2)  # The history and the first flush are over after this.

@@ -10,7 +10,7 @@ import statistics
 import time
 from datetime import UTC, datetime, timedelta
 
-from processes import NAMES, Machine, Node, kinds, status, wait_for, wait_for_members
+from processes import NAMES, Machine, MeasuredNode, kinds, status, wait_for, wait_for_members
 
 LOOK_EVERY_S = 0.002
 TIMEOUT_S = 10.0
@@ -19,7 +19,7 @@ TIMEOUT_S = 10.0
 class Api:
     """One connection to a node that stays open, so that asking costs little."""
 
-    def __init__(self, node: Node) -> None:
+    def __init__(self, node: MeasuredNode) -> None:
         self._connection = http.client.HTTPConnection("127.0.0.1", node.http_port, timeout=10)
 
     def set_silence(self, number: int) -> str:

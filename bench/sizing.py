@@ -10,7 +10,7 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
 from alert_feed import Client, Feed, close, quiet
-from processes import Machine, Node, memory_kib, say, wait_for_members
+from processes import Machine, MeasuredNode, memory_kib, say, wait_for_members
 from sink import receiver
 
 from amfast.programs.load.batch import stamp
@@ -34,7 +34,7 @@ async def cluster() -> AsyncIterator[list[Client]]:
     async with receiver() as url:
         config = CONFIG.format(url=url, flush_s=FLUSH_S)
         with Machine() as machine:
-            nodes: list[Node] = []
+            nodes: list[MeasuredNode] = []
             for _ in range(NODES):
                 peers = [node.gossip_address for node in nodes]
                 flags = ("--cluster.settle-timeout=1s", "--cluster.peer-timeout=2s")

@@ -20,7 +20,7 @@ from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any, NamedTuple
 
-from processes import Machine, Node, Program, programs, say, status, wait_for, wait_for_members
+from processes import Machine, MeasuredNode, Program, programs, say, status, wait_for, wait_for_members
 
 GROUPS = 500
 KILLED_S, ENDS_S, WATCHED_S, REPEATED_S = 40, 240, 900, 60
@@ -115,7 +115,7 @@ def config_for(url: str) -> str:
     return json.dumps({"route": {"receiver": "chats", "group_by": ["alertname"]}, "receivers": [receiver]})
 
 
-def post(nodes: list[Node], starts: datetime, ends: datetime) -> None:
+def post(nodes: list[MeasuredNode], starts: datetime, ends: datetime) -> None:
     times = {"startsAt": starts.isoformat(), "endsAt": ends.isoformat(), "generatorURL": "http://prometheus/"}
     labels = ({"alertname": f"Down{number}", "severity": "warning"} for number in range(GROUPS))
     body = json.dumps([{"labels": each, **times} for each in labels])
@@ -126,9 +126,9 @@ def post(nodes: list[Node], starts: datetime, ends: datetime) -> None:
             connection.getresponse().read()
 
 
-def start_cluster(machine: Machine, program: Program, url: str) -> list[Node]:
+def start_cluster(machine: Machine, program: Program, url: str) -> list[MeasuredNode]:
     """Three nodes, in the order in which they notify."""
-    nodes: list[Node] = []
+    nodes: list[MeasuredNode] = []
     for _ in range(3):
         peers = [node.gossip_address for node in nodes]
         nodes.append(machine.node(program.kind, peers, config=config_for(url), python=program.python))

@@ -73,7 +73,7 @@ def play(plan: Plan, seed: int) -> Record:
     return stage.record
 
 
-class _Node(ContractNode):
+class _NodeWithMocks(ContractNode):
     """A node of the simulator that reaches the mocks, and has the flags of a setup."""
 
     def __init__(
@@ -137,7 +137,7 @@ class _Stage:
         self._setups = [setup] * setup.nodes
         self._unread: dict[int, Edit] = {}
         self._nodes = [
-            _Node(
+            _NodeWithMocks(
                 index,
                 replace(
                     context, config=partial(self._read_file, index), extra=partial(self._read_extra, index)
@@ -199,7 +199,7 @@ class _Stage:
         if at_s < inf:
             self._loop.at(round(at_s * 1e6), call, *args)
 
-    def _serving(self, first: int) -> list[_Node]:
+    def _serving(self, first: int) -> list[_NodeWithMocks]:
         first %= len(self._nodes)
         return [node for node in self._nodes[first:] + self._nodes[:first] if node.serving]
 

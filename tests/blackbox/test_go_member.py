@@ -24,8 +24,8 @@ from tests.blackbox.report import stories
 from tests.blackbox.rules import violations
 from tests.blackbox.wire import said_by_webhook
 from tests.e2e.api import call
-from tests.e2e.cluster import Cluster
-from tests.e2e.node import Node
+from tests.e2e.cluster import ProcessCluster
+from tests.e2e.node import RestartableNode
 from tests.e2e.settings import PEER_TIMEOUT_S
 from tests.support.programs import Programs, alertmanager_command
 from tests.support.sink import Answer, Sink
@@ -55,7 +55,7 @@ class Night(Sink):
         self.record = Record(SETUP, 0)
         self._epoch_s = time.time()
         config = files.alertmanager_yml(SETUP).replace(f"http://{PAGER.server.host}:80", self.url(""))
-        self.cluster = Cluster(programs, ("amfast", "go"), config)
+        self.cluster = ProcessCluster(programs, ("amfast", "go"), config)
         self._starts_s: dict[Alert, float] = {}
         self._running: tuple[int, ...] = ()
 
@@ -102,7 +102,7 @@ class Night(Sink):
 
     def repeats(self, post: Post) -> None:
         times = {"startsAt": self._text(post.starts_s), "endsAt": self._text(post.ends_s)}
-        for node in sorted((self.cluster[index] for index in self._running), key=Node.position):
+        for node in sorted((self.cluster[index] for index in self._running), key=RestartableNode.position):
             node.api.post_alerts({"labels": post.alert.labels, **times})
 
     def answers(self, answer: Acknowledgement | Undo) -> None:

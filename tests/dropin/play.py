@@ -71,7 +71,7 @@ def report(plan: Plan, record: Record, violations: Sequence[Violation], options:
     return "\n".join(lines)
 
 
-class _Node:
+class _ComparedNode:
     def __init__(
         self,
         plan: Plan,
@@ -140,7 +140,7 @@ class _Node:
         return self._members == 1 or (cluster["status"] == "ready" and len(cluster["peers"]) == self._members)
 
 
-async def _on_each(nodes: Sequence[_Node], work: Callable[[_Node], object]) -> None:
+async def _on_each(nodes: Sequence[_ComparedNode], work: Callable[[_ComparedNode], object]) -> None:
     await asyncio.gather(*(asyncio.to_thread(work, node) for node in nodes))
 
 
@@ -150,8 +150,8 @@ class _Player:
         firings = [firing for team in plan.teams for firing in team.firings]
         self._record.held = {firing.name for firing in firings if firing.role == "held"}
         self._record.busy = {firing.name for firing in firings if firing.role == "busy"}
-        self._nodes: list[_Node] = []
-        self._down: list[_Node] = []
+        self._nodes: list[_ComparedNode] = []
+        self._down: list[_ComparedNode] = []
         self._starts: dict[Firing, str] = {}
         """The ``startsAt`` of the alerts that their senders repeat."""
 
@@ -175,13 +175,14 @@ class _Player:
                 programs.folder.mkdir(parents=True)
                 (programs.folder / "alertmanager.yml").write_text(services.config())
                 self._nodes += [
-                    _Node(plan, programs, command, index, next(ports), relays) for index in range(plan.nodes)
+                    _ComparedNode(plan, programs, command, index, next(ports), relays)
+                    for index in range(plan.nodes)
                 ]
             await self._start(self._nodes, reference if plan.upset == "swap" else ())
             await self._run()
         return record
 
-    async def _start(self, nodes: Sequence[_Node], other_command: Sequence[str] = ()) -> None:
+    async def _start(self, nodes: Sequence[_ComparedNode], other_command: Sequence[str] = ()) -> None:
         for node in nodes:
             node.start(other_command)
         await _on_each(
@@ -232,7 +233,7 @@ class _Player:
             self._down, lambda node: eventually(lambda: not node.program.is_running, "the node ends")
         )
         if self._plan.upset == "rollout":
-            await _on_each(self._down, _Node.lose_data)
+            await _on_each(self._down, _ComparedNode.lose_data)
         self._note("", f"node {victim} starts")
         starting = asyncio.create_task(self._start(self._down))
         while not starting.done():

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
     from pathlib import Path
 
-    from .node import Node
+    from .node import RestartableNode
 
 _SETTINGS = """\
 daemon off;
@@ -57,7 +57,9 @@ class Balancer:
     over a kept connection to a Kubernetes Service.
     """
 
-    def __init__(self, programs: Programs, nodes: Sequence[Node], *, is_sticky: bool = False) -> None:
+    def __init__(
+        self, programs: Programs, nodes: Sequence[RestartableNode], *, is_sticky: bool = False
+    ) -> None:
         port = free_port()
         self.address = f"127.0.0.1:{port}"
         self.api = Api(f"http://{self.address}")

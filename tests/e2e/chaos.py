@@ -19,8 +19,8 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from .api import Api
-    from .cluster import Cluster
-    from .node import Node
+    from .cluster import ProcessCluster
+    from .node import RestartableNode
 
 GROUP_INTERVAL_S = 10
 RESEND_S = 1.0
@@ -123,11 +123,11 @@ class Prometheus:
 class Chaos:
     """Disturbs one node after the other, each until it is mended. One node is spared."""
 
-    def __init__(self, cluster: Cluster, draw: random.Random) -> None:
+    def __init__(self, cluster: ProcessCluster, draw: random.Random) -> None:
         self._draw = draw
         self.spared = draw.choice(cluster.nodes)
         self._well = {node.name: node for node in cluster.others(self.spared)}
-        self._ends: list[tuple[float, Node, bool]] = []
+        self._ends: list[tuple[float, RestartableNode, bool]] = []
         self.starts: list[float] = []
         self.deeds: dict[str, int] = {"kill": 0, "stop": 0, "pause": 0}
 

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from tests.support.waiting import eventually
 
-from .node import Node
+from .node import RestartableNode
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -16,19 +16,19 @@ if TYPE_CHECKING:
     from tests.support.sink import Notification
 
 
-class Cluster:
+class ProcessCluster:
     """Nodes of the given kinds; every node has the same configuration and all others as peers."""
 
     def __init__(self, programs: Programs, kinds: Sequence[str], config: str) -> None:
-        self.nodes = [Node(programs, f"node-{i}", kind, config) for i, kind in enumerate(kinds)]
+        self.nodes = [RestartableNode(programs, f"node-{i}", kind, config) for i, kind in enumerate(kinds)]
 
-    def __iter__(self) -> Iterator[Node]:
+    def __iter__(self) -> Iterator[RestartableNode]:
         return iter(self.nodes)
 
     def __len__(self) -> int:
         return len(self.nodes)
 
-    def __getitem__(self, index: int) -> Node:
+    def __getitem__(self, index: int) -> RestartableNode:
         return self.nodes[index]
 
     def start(self) -> None:
@@ -42,14 +42,14 @@ class Cluster:
             "every node has its own position",
         )
 
-    def others(self, than: Node) -> list[Node]:
+    def others(self, than: RestartableNode) -> list[RestartableNode]:
         return [node for node in self.nodes if node is not than]
 
-    def by_position(self) -> list[Node]:
+    def by_position(self) -> list[RestartableNode]:
         """The nodes in the order in which they would notify."""
-        return sorted(self.nodes, key=Node.position)
+        return sorted(self.nodes, key=RestartableNode.position)
 
-    def sender_of(self, notification: Notification) -> Node:
+    def sender_of(self, notification: Notification) -> RestartableNode:
         return next(node for node in self.nodes if node.http_port == notification.port_of_sender)
 
     def post_alert(self, alert: dict[str, Any]) -> None:
@@ -57,8 +57,10 @@ class Cluster:
 
         In the order in which they notify, so that on a busy machine nobody's turn comes before an earlier one's.
         """
-        for node in sorted((node for node in self.nodes if node.program.is_running), key=Node.position):
+        for node in sorted(
+            (node for node in self.nodes if node.program.is_running), key=RestartableNode.position
+        ):
             node.api.post_alerts(alert)
 
 
-StartCluster = Callable[[Sequence[str], str], Cluster]
+StartCluster = Callable[[Sequence[str], str], ProcessCluster]

@@ -11,7 +11,7 @@ from tests.support.programs import Programs, alertmanager_command
 from tests.support.sink import Sink
 
 from .amtool import Amtool
-from .cluster import Cluster, StartCluster
+from .cluster import ProcessCluster, StartCluster
 from .prometheus import Target, start_prometheus
 
 if TYPE_CHECKING:
@@ -54,11 +54,11 @@ def sink() -> Iterator[Sink]:
 
 
 @pytest.fixture
-def watch_with_prometheus(programs: Programs) -> Iterator[Callable[[Cluster], Target]]:
+def watch_with_prometheus(programs: Programs) -> Iterator[Callable[[ProcessCluster], Target]]:
     """Start a Prometheus that sends to a cluster, and return the target it alerts on."""
     target = Target()
 
-    def watch(cluster: Cluster) -> Target:
+    def watch(cluster: ProcessCluster) -> Target:
         start_prometheus(programs, target, [node.address for node in cluster])
         return target
 
@@ -75,10 +75,10 @@ def amtool(tmp_path: Path) -> Amtool:
 def start_cluster(programs: Programs) -> StartCluster:
     """Start nodes of the given kinds with one configuration, and wait until they are one cluster."""
 
-    def start(kinds: Sequence[str], config: str) -> Cluster:
+    def start(kinds: Sequence[str], config: str) -> ProcessCluster:
         for kind in kinds:
             alertmanager_command(kind)  # skips here, before anything runs
-        cluster = Cluster(programs, kinds, config)
+        cluster = ProcessCluster(programs, kinds, config)
         cluster.start()
         return cluster
 

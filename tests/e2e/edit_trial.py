@@ -25,7 +25,7 @@ from tests.support.sink import Answer, Notification, Sink
 from tests.support.waiting import eventually, stays_quiet
 
 from .api import matcher, silence
-from .cluster import Cluster
+from .cluster import ProcessCluster
 from .prometheus import Target, start_prometheus
 from .settings import GROUP_INTERVAL_WITH_RESOLVE_S, quiet_s
 
@@ -129,7 +129,7 @@ class Outcome:
 
 def trial(kind: str, programs: Programs, sink: Sink, target: Target) -> Outcome:
     """Play the outage on three nodes of a kind."""
-    cluster = Cluster(programs, [kind] * NODES, _config(sink, is_edited=False))
+    cluster = ProcessCluster(programs, [kind] * NODES, _config(sink, is_edited=False))
     cluster.start()
     start_prometheus(programs, target, [node.address for node in cluster])
     for case in _OUTAGE:
@@ -152,7 +152,7 @@ def trial(kind: str, programs: Programs, sink: Sink, target: Target) -> Outcome:
     return outcome
 
 
-def _roll(cluster: Cluster, config: str) -> None:
+def _roll(cluster: ProcessCluster, config: str) -> None:
     first, second, third = cluster.by_position()
     for node in (second, third, first):
         node.config_file.write_text(config)

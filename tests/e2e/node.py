@@ -38,7 +38,7 @@ def on_loopback() -> Place:
     return Place("127.0.0.1", free_port(), free_port())
 
 
-class Node:
+class RestartableNode:
     """A node keeps its ports, its data directory and its log over all its lives.
 
     `data_folder` lets two nodes, one after the other, use one data directory.

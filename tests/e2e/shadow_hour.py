@@ -24,7 +24,7 @@ from tests.support.programs import TOOL, Program, Programs
 from tests.support.sink import Answer, Sink
 
 from .api import matcher, silence
-from .cluster import Cluster
+from .cluster import ProcessCluster
 from .prometheus import Target, start_prometheus
 
 TEAMS = ("db", "web", "shop")
@@ -83,7 +83,7 @@ class Hour:
             (folder / name).mkdir()
             programs = Programs(folder / name)
             stack.callback(programs.stop)
-            cluster = Cluster(programs, ["go"] * 3, self.config(sink, repeat_minutes=30))
+            cluster = ProcessCluster(programs, ["go"] * 3, self.config(sink, repeat_minutes=30))
             for node in cluster:
                 node.timers = [f"--cluster.peer-timeout={self.span(0.25)}", "--cluster.settle-timeout=3s"]
             cluster.start()

@@ -36,8 +36,8 @@ from .chaos import (
     promises,
     untrue,
 )
-from .cluster import Cluster
-from .node import Node, Place
+from .cluster import ProcessCluster
+from .node import Place, RestartableNode
 from .settings import config_text
 from .wall_clock import WallClock
 
@@ -55,12 +55,12 @@ INHIBITION: Final = (
 class Dashboards:
     """Ask every node for everything again and again."""
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: ProcessCluster) -> None:
         self._stopping = threading.Event()
         self._thread = threading.Thread(target=self._ask, args=(cluster,))
         self._thread.start()
 
-    def _ask(self, cluster: Cluster) -> None:
+    def _ask(self, cluster: ProcessCluster) -> None:
         while not self._stopping.wait(0.5):
             for node in cluster:
                 for path in ("alerts", "alerts/groups", "silences", "receivers", "status"):
@@ -83,10 +83,10 @@ class Life:
         self.programs = Programs(folder)
         config = config_text(self.listener.url(), group_interval_s=GROUP_INTERVAL_S) + INHIBITION
         self._configs = [config, f"{config}# another\n"]
-        self.cluster = Cluster(self.programs, (), "")
+        self.cluster = ProcessCluster(self.programs, (), "")
         self._clocks = [WallClock(folder, f"node-{number}") for number in range(NODES)]
         self.cluster.nodes = [
-            Node(
+            RestartableNode(
                 self.programs,
                 f"node-{number}",
                 "amfast",

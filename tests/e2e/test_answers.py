@@ -15,7 +15,7 @@ from tests.support.sink import Answer
 from tests.support.waiting import eventually
 
 from .api import alert, call, in_seconds
-from .node import Node
+from .node import RestartableNode
 from .settings import config_text
 
 if TYPE_CHECKING:
@@ -27,13 +27,13 @@ if TYPE_CHECKING:
 AT_ONCE = "--cluster.settle-timeout=0s"
 
 
-def get(node: Node, target: str) -> Any:
+def get(node: RestartableNode, target: str) -> Any:
     status, text = call("GET", f"http://{node.address}/api/v2/{target}")
     assert status == 200, text
     return json.loads(text)
 
 
-def notified(node: Node) -> list[tuple[str, str]]:
+def notified(node: RestartableNode) -> list[tuple[str, str]]:
     entries = get(node, "history?event=notified")["entries"]
     return [(entry["group"]["labels"]["case"], entry["node"]) for entry in entries]
 
@@ -47,9 +47,9 @@ def test_a_node_names_who_notified_also_if_that_is_alertmanager_or_dead(
     programs: Programs, sink: Sink, capsysbinary
 ) -> None:
     config = config_text(sink.url())
-    go = Node(programs, "go", "go", config, flags=[AT_ONCE])
+    go = RestartableNode(programs, "go", "go", config, flags=[AT_ONCE])
     first, second = (
-        Node(programs, name, "amfast", config, flags=[AT_ONCE, f"--cluster.peer-name={name}"])
+        RestartableNode(programs, name, "amfast", config, flags=[AT_ONCE, f"--cluster.peer-name={name}"])
         for name in "ab"
     )
     go.start()
@@ -81,7 +81,8 @@ def test_a_node_names_who_notified_also_if_that_is_alertmanager_or_dead(
 
 def test_explain_for_all_nodes_fails_if_a_member_is_lost(programs: Programs, capsysbinary) -> None:
     first, second = (
-        Node(programs, name, "amfast", config_text("http://127.0.0.1:1/"), flags=[AT_ONCE]) for name in "ab"
+        RestartableNode(programs, name, "amfast", config_text("http://127.0.0.1:1/"), flags=[AT_ONCE])
+        for name in "ab"
     )
     first.start()
     first.wait_ready(1)
@@ -110,10 +111,12 @@ def test_a_node_with_passwords_answers_its_peers_only_over_tls(
         flags.append(f"--cluster.tls-config={file}")
     web = tmp_path / "web.yml"
     web.write_text(f"basic_auth_users: {{me: '{bcrypt.hashpw(b'secret', bcrypt.gensalt(4)).decode()}'}}")
-    asking = Node(programs, "open", "amfast", config, flags=flags)
+    asking = RestartableNode(programs, "open", "amfast", config, flags=flags)
     asking.start()
     asking.wait_ready(1)
-    protected = Node(programs, "protected", "amfast", config, flags=[*flags, f"--web.config.file={web}"])
+    protected = RestartableNode(
+        programs, "protected", "amfast", config, flags=[*flags, f"--web.config.file={web}"]
+    )
     protected.start([asking.gossip_address])
     asking.wait_ready(2)
     with_password = f"me:secret@{protected.address}"
@@ -140,10 +143,12 @@ def test_a_node_that_asks_for_certificates_does_not_answer_its_peers_without_tls
         f"tls_server_config: {{cert_file: {certificate}, key_file: {key}, client_ca_file: {authority.file}, "
         "client_auth_type: RequireAndVerifyClientCert}"
     )
-    asking = Node(programs, "open", "amfast", config, flags=[AT_ONCE])
+    asking = RestartableNode(programs, "open", "amfast", config, flags=[AT_ONCE])
     asking.start()
     asking.wait_ready(1)
-    protected = Node(programs, "protected", "amfast", config, flags=[AT_ONCE, f"--web.config.file={web}"])
+    protected = RestartableNode(
+        programs, "protected", "amfast", config, flags=[AT_ONCE, f"--web.config.file={web}"]
+    )
     protected.start([asking.gossip_address])
     asking.wait_ready(2)
 
@@ -159,7 +164,7 @@ def test_a_node_that_asks_for_certificates_does_not_answer_its_peers_without_tls
 def test_the_tool_has_a_node_try_a_failing_receiver_again(
     programs: Programs, sink: Sink, capsysbinary
 ) -> None:
-    node = Node(programs, "a", "amfast", config_text(sink.url()), flags=[AT_ONCE])
+    node = RestartableNode(programs, "a", "amfast", config_text(sink.url()), flags=[AT_ONCE])
     node.start()
     node.wait_ready(1)
     (receiver,) = [receiver["name"] for receiver in get(node, "receivers") if receiver["integrations"]]
@@ -187,7 +192,9 @@ def test_the_tool_has_a_node_try_a_failing_receiver_again(
 def test_explain_mentions_the_alerts_that_are_over_beside_one_that_fires(
     programs: Programs, sink: Sink, capsysbinary
 ) -> None:
-    node = Node(programs, "a", "amfast", config_text(sink.url()), flags=[AT_ONCE, "--alerts.gc-interval=1s"])
+    node = RestartableNode(
+        programs, "a", "amfast", config_text(sink.url()), flags=[AT_ONCE, "--alerts.gc-interval=1s"]
+    )
     node.start()
     node.wait_ready(1)
     node.api.post_alerts(alert("hosts", host="a"), alert("hosts", host="b"))
@@ -205,7 +212,7 @@ def test_explain_mentions_the_alerts_that_are_over_beside_one_that_fires(
 def test_explain_mentions_an_alert_that_fires_beside_an_ended_one_with_exactly_the_labels(
     programs: Programs, sink: Sink, capsysbinary
 ) -> None:
-    node = Node(programs, "a", "amfast", config_text(sink.url()), flags=[AT_ONCE])
+    node = RestartableNode(programs, "a", "amfast", config_text(sink.url()), flags=[AT_ONCE])
     node.start()
     node.wait_ready(1)
     node.api.post_alerts({"labels": {"alertname": "Disk"}, "endsAt": in_seconds(-5)})

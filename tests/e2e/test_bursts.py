@@ -9,7 +9,7 @@ import pytest
 from tests.support.waiting import stays_quiet
 
 from .api import alert
-from .node import Node
+from .node import RestartableNode
 from .settings import PEER_TIMEOUT_S, config_text, quiet_s
 
 if TYPE_CHECKING:
@@ -31,8 +31,10 @@ def test_a_burst_is_notified_once_and_goes_in_batches_only_if_all_members_take_t
     config = config_text(sink.url(), group_interval_s=60)
     flags = [f"--cluster.peer-timeout={2 * PEER_TIMEOUT_S}s", "--cluster.gossip-interval=200ms"]
     # A name that begins with "-" sorts before the ULID of any member, so this node is the first to notify.
-    first = Node(programs, "first", kinds[0], config, flags=[*flags, "--cluster.peer-name=-first"])
-    others = [Node(programs, f"node-{i}", kind, config, flags=flags) for i, kind in enumerate(kinds[1:])]
+    first = RestartableNode(programs, "first", kinds[0], config, flags=[*flags, "--cluster.peer-name=-first"])
+    others = [
+        RestartableNode(programs, f"node-{i}", kind, config, flags=flags) for i, kind in enumerate(kinds[1:])
+    ]
     nodes = [first, *others]
     for node in nodes:
         node.timers = ["--cluster.settle-timeout=5s", "--cluster.reconnect-interval=1s"]

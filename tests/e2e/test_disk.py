@@ -16,7 +16,7 @@ from tests.support.sink import Answer
 from tests.support.waiting import eventually, stays_quiet
 
 from .api import alert, in_seconds, matcher, silence
-from .node import Node
+from .node import RestartableNode
 from .settings import config_text, quiet_s
 
 if TYPE_CHECKING:
@@ -30,17 +30,17 @@ REPEATED_S = 240
 """An alert that a Prometheus repeats every minute holds for this long."""
 
 
-def lone_node(programs: Programs, sink: Sink, *flags: str, group_wait_s: int = 1) -> Node:
+def lone_node(programs: Programs, sink: Sink, *flags: str, group_wait_s: int = 1) -> RestartableNode:
     config = config_text(sink.url(), group_wait_s=group_wait_s)
-    return Node(programs, "node", "amfast", config, flags=flags)
+    return RestartableNode(programs, "node", "amfast", config, flags=flags)
 
 
-def start(node: Node) -> None:
+def start(node: RestartableNode) -> None:
     node.start()
     node.wait_ready(1)
 
 
-def wait_written(node: Node) -> None:
+def wait_written(node: RestartableNode) -> None:
     """Wait until all alerts of the node are on disk."""
     path = node.data_folder / "alerts"
     eventually(path.exists, "the alerts are written")
@@ -81,7 +81,7 @@ def test_a_killed_node_has_every_silence_it_answered_and_repeats_no_notification
 class Silencer(threading.Thread):
     """Makes silences as fast as it is answered, and ends every other one, until nobody answers."""
 
-    def __init__(self, node: Node, number: int) -> None:
+    def __init__(self, node: RestartableNode, number: int) -> None:
         super().__init__()
         self._node, self._number = node, number
         self.states: dict[str, str] = {}

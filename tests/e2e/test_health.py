@@ -12,7 +12,7 @@ from amfast.programs.tool.__main__ import main
 from tests.support.certificates import Authority, tls_file
 from tests.support.waiting import eventually
 
-from .node import Node
+from .node import RestartableNode
 from .settings import config_text
 
 if TYPE_CHECKING:
@@ -24,17 +24,17 @@ CONFIG = config_text("http://127.0.0.1:1/")
 AT_ONCE = "--cluster.settle-timeout=0s"
 
 
-def cluster(capsys: pytest.CaptureFixture[bytes], node: Node, *words: str) -> tuple[int, str]:
+def cluster(capsys: pytest.CaptureFixture[bytes], node: RestartableNode, *words: str) -> tuple[int, str]:
     status = main([f"--alertmanager.url=http://{node.address}", "cluster", *words])
     return status, capsys.readouterr().out.decode()
 
 
 def test_the_exit_status_says_whether_all_is_well(programs: Programs, capsysbinary) -> None:
     first, second = (
-        Node(programs, name, "amfast", CONFIG, flags=[AT_ONCE, f"--cluster.peer-name={name}"])
+        RestartableNode(programs, name, "amfast", CONFIG, flags=[AT_ONCE, f"--cluster.peer-name={name}"])
         for name in "ab"
     )
-    go = Node(programs, "go", "go", CONFIG, flags=[AT_ONCE])
+    go = RestartableNode(programs, "go", "go", CONFIG, flags=[AT_ONCE])
     first.start()
     second.start([first.gossip_address])
     second.wait_ready(2)
@@ -74,12 +74,12 @@ def test_a_node_with_passwords_reports_only_over_tls(
         flags.append(f"--cluster.tls-config={file}")
     web = tmp_path / "web.yml"
     web.write_text(f"basic_auth_users: {{me: '{bcrypt.hashpw(b'secret', bcrypt.gensalt(4)).decode()}'}}")
-    asked = Node(programs, "open", "amfast", CONFIG, flags=flags)
+    asked = RestartableNode(programs, "open", "amfast", CONFIG, flags=flags)
     asked.start()
     asked.wait_ready(1)
-    Node(programs, "protected", "amfast", CONFIG, flags=[*flags, f"--web.config.file={web}"]).start(
-        [asked.gossip_address]
-    )
+    RestartableNode(
+        programs, "protected", "amfast", CONFIG, flags=[*flags, f"--web.config.file={web}"]
+    ).start([asked.gossip_address])
     asked.wait_ready(2)
     expected = (0, "all is well") if has_tls else (3, "reports only with --cluster.tls-config")
     eventually(lambda: expected[1] in cluster(capsysbinary, asked)[1], expected[1])

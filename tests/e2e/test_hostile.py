@@ -18,8 +18,8 @@ from .settings import RSS_GROWTH_MAX_KIB, config_text
 if TYPE_CHECKING:
     from tests.support.sink import Sink
 
-    from .cluster import Cluster, StartCluster
-    from .node import Node
+    from .cluster import ProcessCluster, StartCluster
+    from .node import RestartableNode
 
 _PACKETS_PER_NODE = 650
 _STREAMS_PER_NODE = 60
@@ -27,7 +27,7 @@ _EXPANDING_S = 10
 _PAUSE_S = 0.002  # leaves the nodes' socket buffers room for their own packets
 
 
-def _pelt(node: Node, chance: random.Random) -> None:
+def _pelt(node: RestartableNode, chance: random.Random) -> None:
     with contextlib.ExitStack() as half_open:
         for first_bytes in streams(chance, _STREAMS_PER_NODE):
             stream = half_open.enter_context(socket.create_connection(("127.0.0.1", node.gossip_port), 5))
@@ -39,7 +39,7 @@ def _pelt(node: Node, chance: random.Random) -> None:
                 time.sleep(_PAUSE_S)
 
 
-def _silence_spreads(cluster: Cluster, case: str) -> None:
+def _silence_spreads(cluster: ProcessCluster, case: str) -> None:
     silence_id = cluster[0].api.add_silence(silence(matcher("case", case)))
     for node in cluster:
         node.wait_silence(silence_id, "active")

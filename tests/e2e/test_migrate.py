@@ -15,8 +15,8 @@ from tests.support.sink import Notification, Sink
 from tests.support.waiting import eventually, stays_quiet
 
 from .api import alert, ended, matcher, silence
-from .cluster import Cluster, StartCluster
-from .node import Node
+from .cluster import ProcessCluster, StartCluster
+from .node import RestartableNode
 from .settings import config_text, quiet_s
 
 PAGE = (ROOT / "docs" / "migrate.md").read_text()
@@ -24,7 +24,7 @@ COMMANDS = re.findall(r"(?:^|`)amfast-tool ([^`\n]+)", PAGE, re.MULTILINE)
 CANARY_FLAG = re.search(r"--cluster\.peer-name=[\w-]+", PAGE)[0]
 
 
-def replace_with(kind: str, node: Node, cluster: Cluster, *flags: str) -> None:
+def replace_with(kind: str, node: RestartableNode, cluster: ProcessCluster, *flags: str) -> None:
     node.terminate()
     node.kind, node.flags = kind, flags
     node.start()
@@ -65,7 +65,7 @@ def test_a_cluster_moves_to_amfast_and_back_and_each_alert_is_notified_once(
         for posted in alerts:
             cluster.post_alert(posted)
 
-    def notify(case: str) -> tuple[dict, Node]:
+    def notify(case: str) -> tuple[dict, RestartableNode]:
         """A new alert, and the node that has sent it."""
         repeat(posted := alert(case))
         eventually(lambda: sent(case), f"{case} is notified")

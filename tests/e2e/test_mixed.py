@@ -17,10 +17,10 @@ if TYPE_CHECKING:
 
     from tests.support.sink import Sink
 
-    from .cluster import Cluster, StartCluster
+    from .cluster import ProcessCluster, StartCluster
 
 
-def _everywhere(cluster: Cluster, silence_id: str, state: str) -> None:
+def _everywhere(cluster: ProcessCluster, silence_id: str, state: str) -> None:
     for node in cluster:
         node.wait_silence(silence_id, state)
 

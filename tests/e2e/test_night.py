@@ -13,14 +13,14 @@ from tests.support.programs import alertmanager_command, environment
 from tests.support.waiting import eventually
 
 from .api import alert, in_seconds
-from .cluster import Cluster
+from .cluster import ProcessCluster
 
 if TYPE_CHECKING:
     from tests.support.programs import Programs
     from tests.support.sink import Sink
 
     from .amtool import Amtool
-    from .node import Node
+    from .node import RestartableNode
 
 MIN_AGE_S = 6
 CONFIG = """\
@@ -36,7 +36,7 @@ receivers:
 """
 
 
-def tool(node: Node, *words: str) -> str:
+def tool(node: RestartableNode, *words: str) -> str:
     command = [
         sys.executable,
         "-m",
@@ -64,17 +64,17 @@ def wait_notified(sink: Sink, receiver: str, host: str, status: str) -> None:
     )
 
 
-def silence_states(node: Node, comment: str) -> list[str]:
+def silence_states(node: RestartableNode, comment: str) -> list[str]:
     return sorted(one["status"]["state"] for one in node.api.silences().values() if one["comment"] == comment)
 
 
-def host_states(node: Node) -> dict[str, Any]:
+def host_states(node: RestartableNode) -> dict[str, Any]:
     return {one["labels"]["instance"]: one["status"]["state"] for one in node.api.alerts()}
 
 
-def start(programs: Programs, sink: Sink) -> Cluster:
+def start(programs: Programs, sink: Sink) -> ProcessCluster:
     alertmanager_command("go")  # This skips the test before anything runs.
-    cluster = Cluster(programs, ["amfast"] * 3, CONFIG.format(url=sink.url()))
+    cluster = ProcessCluster(programs, ["amfast"] * 3, CONFIG.format(url=sink.url()))
     extra = programs.folder / "amfast.yml"
     extra.write_text(f"receivers: {{lead: {{min_age: {MIN_AGE_S}s}}}}")
     for node in cluster:
@@ -83,7 +83,7 @@ def start(programs: Programs, sink: Sink) -> Cluster:
     return cluster
 
 
-def roll_back(node: Node, members: int) -> None:
+def roll_back(node: RestartableNode, members: int) -> None:
     node.kind, node.flags = "go", []
     node.start(None if members > 1 else [])
     node.wait_ready(members)

@@ -22,7 +22,7 @@ from tests.support.seclusion import dialled, seclude
 from tests.support.waiting import eventually
 
 from .api import alert, in_seconds
-from .node import Node, Place
+from .node import Place, RestartableNode
 from .settings import RSS_GROWTH_MAX_KIB
 
 if TYPE_CHECKING:
@@ -63,7 +63,7 @@ def config_of(near: str) -> str:
     return "\n".join(lines)
 
 
-def footprint(node: Node) -> tuple[int, int]:
+def footprint(node: RestartableNode) -> tuple[int, int]:
     """Memory in KiB, and open files."""
     return node.resident_kib(), len(list(Path(f"/proc/{node.program.pid}/fd").iterdir()))
 
@@ -95,7 +95,7 @@ def test_without_a_network_the_local_receiver_is_notified_of_everything_and_all_
     trust = ("env", f"SSL_CERT_FILE={authority.file}", "AWS_EC2_METADATA_DISABLED=true")
     place = Place("127.0.0.1", free_port(), free_port(), (*ASKING_IT, str(resolver), *trust))
     config = config_of(sink.url().replace("127.0.0.1", "localhost"))
-    node = Node(programs, "node", "amfast", config, place=place)
+    node = RestartableNode(programs, "node", "amfast", config, place=place)
     with ExitStack() as stack:
         names = NameServer()
         stack.callback(names.close)

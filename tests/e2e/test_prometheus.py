@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from tests.support.sink import Sink
 
     from .amtool import Amtool
-    from .cluster import Cluster, StartCluster
+    from .cluster import ProcessCluster, StartCluster
     from .prometheus import Target
 
 _RUNS = 5
@@ -27,7 +27,7 @@ _RUNS = 5
 def test_an_alert_that_fires_and_resolves_is_notified_once_each_in_five_runs(
     kinds: Sequence[str],
     start_cluster: StartCluster,
-    watch_with_prometheus: Callable[[Cluster], Target],
+    watch_with_prometheus: Callable[[ProcessCluster], Target],
     sink: Sink,
     amtool: Amtool,
 ) -> None:
@@ -50,7 +50,7 @@ def test_an_alert_that_fires_and_resolves_is_notified_once_each_in_five_runs(
 def test_a_silence_added_by_amtool_spreads_and_keeps_its_alert_from_being_notified(
     kinds: Sequence[str],
     start_cluster: StartCluster,
-    watch_with_prometheus: Callable[[Cluster], Target],
+    watch_with_prometheus: Callable[[ProcessCluster], Target],
     sink: Sink,
     amtool: Amtool,
 ) -> None:
@@ -75,7 +75,7 @@ def test_a_silence_added_by_amtool_spreads_and_keeps_its_alert_from_being_notifi
 def test_flushes_take_the_short_way_and_alerts_are_notified_once_while_the_nodes_before_the_last_are_killed(
     kinds: Sequence[str],
     start_cluster: StartCluster,
-    watch_with_prometheus: Callable[[Cluster], Target],
+    watch_with_prometheus: Callable[[ProcessCluster], Target],
     sink: Sink,
 ) -> None:
     cluster = start_cluster(kinds, config_text(sink.url(), group_interval_s=GROUP_INTERVAL_WITH_RESOLVE_S))

@@ -10,7 +10,7 @@ from tests.support.waiting import eventually, stays_quiet
 
 from .api import alert, matcher, silence
 from .compositions import EVERY, REFERENCE, SINGLE
-from .node import Node
+from .node import RestartableNode
 from .settings import config_text, quiet_s
 
 if TYPE_CHECKING:
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from tests.support.programs import Programs
     from tests.support.sink import Sink
 
-    from .cluster import Cluster, StartCluster
+    from .cluster import ProcessCluster, StartCluster
     from .prometheus import Target
 
 
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 def test_a_restarted_node_neither_notifies_again_nor_loses_a_silence(
     kinds: Sequence[str],
     start_cluster: StartCluster,
-    watch_with_prometheus: Callable[[Cluster], Target],
+    watch_with_prometheus: Callable[[ProcessCluster], Target],
     sink: Sink,
 ) -> None:
     cluster = start_cluster(kinds, config_text(sink.url()))
@@ -65,8 +65,8 @@ def test_a_data_directory_written_by_one_kind_is_read_by_the_other(
     writer: str, reader: str, programs: Programs, sink: Sink
 ) -> None:
     data = programs.folder / "data"
-    old = Node(programs, "writer", writer, config_text(sink.url()), data_folder=data)
-    new = Node(programs, "reader", reader, config_text(sink.url()), data_folder=data)
+    old = RestartableNode(programs, "writer", writer, config_text(sink.url()), data_folder=data)
+    new = RestartableNode(programs, "reader", reader, config_text(sink.url()), data_folder=data)
     old.start()
     old.wait_ready(1)
     old.api.post_alerts(alert("known"))

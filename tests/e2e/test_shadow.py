@@ -21,7 +21,7 @@ from tests.support.waiting import eventually
 
 from .api import alert, call, ended, matcher, silence
 from .cluster import StartCluster
-from .node import Node
+from .node import RestartableNode
 from .settings import GROUP_INTERVAL_WITH_RESOLVE_S, config_text
 
 
@@ -122,7 +122,7 @@ def test_a_password_gossip_tls_and_a_forwarded_port_work(
     tls = f"--cluster.tls-config={tls_file(tmp_path, 'tls', trusted=authority.file, pair=authority.sign('node'))}"
     hashed = bcrypt.hashpw(b"hunter2", bcrypt.gensalt(4)).decode()
     (tmp_path / "web.yml").write_text(f"basic_auth_users: {{ada: '{hashed}'}}")
-    node = Node(
+    node = RestartableNode(
         programs,
         "node",
         kind,
@@ -143,7 +143,9 @@ def test_a_password_gossip_tls_and_a_forwarded_port_work(
 
 
 def test_a_label_works_and_its_lack_is_said_at_once(programs: Programs, sink: Sink, tmp_path: Path) -> None:
-    node = Node(programs, "node", "amfast", config_text(sink.url()), flags=["--cluster.label=prod"])
+    node = RestartableNode(
+        programs, "node", "amfast", config_text(sink.url()), flags=["--cluster.label=prod"]
+    )
     node.start()
     node.wait_ready(1)
     without = shadow(tmp_path, f"http://{node.address}", "--duration=1ms")
@@ -157,7 +159,9 @@ def test_a_label_works_and_its_lack_is_said_at_once(programs: Programs, sink: Si
 def test_the_gossip_port_of_another_cluster_is_not_believed(
     programs: Programs, sink: Sink, tmp_path: Path
 ) -> None:
-    watched, other = (Node(programs, name, "go", config_text(sink.url())) for name in ("watched", "other"))
+    watched, other = (
+        RestartableNode(programs, name, "go", config_text(sink.url())) for name in ("watched", "other")
+    )
     for node in watched, other:
         node.start()
         node.wait_ready(1)
@@ -170,7 +174,9 @@ def test_the_gossip_port_of_another_cluster_is_not_believed(
 def test_a_node_without_gossip_gets_no_advice_to_open_a_port(
     programs: Programs, sink: Sink, tmp_path: Path
 ) -> None:
-    node = Node(programs, "node", "go", config_text(sink.url()), flags=["--cluster.listen-address="])
+    node = RestartableNode(
+        programs, "node", "go", config_text(sink.url()), flags=["--cluster.listen-address="]
+    )
     node.start()
     eventually(lambda: call("GET", f"http://{node.address}/-/ready")[0] == 200, "it is ready")
     done = shadow(tmp_path, f"http://{node.address}", "--duration=1ms")
@@ -189,7 +195,7 @@ receivers:
   pagerduty_configs: [{routing_key: hunter2, url: "http://127.0.0.1:1/"}]
   webhook_configs: [{url: "http://127.0.0.1:1/hunter2"}]
 """
-    node = Node(programs, "node", "go", config)
+    node = RestartableNode(programs, "node", "go", config)
     node.start()
     node.wait_ready(1)
 

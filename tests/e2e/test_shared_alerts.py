@@ -14,13 +14,13 @@ from tests.support.sink import Sink
 from tests.support.waiting import eventually, stays_quiet
 
 from .api import alert, in_seconds
-from .cluster import Cluster
+from .cluster import ProcessCluster
 from .settings import GROUP_INTERVAL_WITH_RESOLVE_S, config_text, quiet_s
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from .node import Node
+    from .node import RestartableNode
 
 GROUP_WAIT_S = 3
 QUIET_S = quiet_s(3, GROUP_INTERVAL_WITH_RESOLVE_S)
@@ -38,26 +38,26 @@ def people() -> Iterator[Sink]:
 
 
 @pytest.fixture(scope="module")
-def nodes(tmp_path_factory: pytest.TempPathFactory, people: Sink) -> Iterator[Cluster]:
+def nodes(tmp_path_factory: pytest.TempPathFactory, people: Sink) -> Iterator[ProcessCluster]:
     programs = Programs(tmp_path_factory.mktemp("shared"))
     config = config_text(
         people.url(), group_wait_s=GROUP_WAIT_S, group_interval_s=GROUP_INTERVAL_WITH_RESOLVE_S
     )
     try:
-        cluster = Cluster(programs, ["amfast"] * 3, config + RULES)
+        cluster = ProcessCluster(programs, ["amfast"] * 3, config + RULES)
         cluster.start()
         yield cluster
     finally:
         programs.stop()
 
 
-def restart_empty(node: Node) -> None:
+def restart_empty(node: RestartableNode) -> None:
     node.data_folder = node.data_folder.with_name(f"{node.data_folder.name}-new")
     node.start()
     node.wait_ready(3)
 
 
-def test_an_alert_fires_at_one_node_and_is_resolved_at_another(nodes: Cluster, people: Sink) -> None:
+def test_an_alert_fires_at_one_node_and_is_resolved_at_another(nodes: ProcessCluster, people: Sink) -> None:
     fired = alert("moved")
     nodes[0].api.post_alerts(fired | {"endsAt": in_seconds(3600)})
     people.wait_for("moved")
@@ -68,7 +68,7 @@ def test_an_alert_fires_at_one_node_and_is_resolved_at_another(nodes: Cluster, p
     assert [node.api.alert_of("moved") for node in nodes] == [None] * 3
 
 
-def test_a_source_at_one_node_inhibits_a_target_at_another(nodes: Cluster, people: Sink) -> None:
+def test_a_source_at_one_node_inhibits_a_target_at_another(nodes: ProcessCluster, people: Sink) -> None:
     nodes[0].api.post_alerts(alert("source"))
     nodes[1].api.post_alerts(alert("target"))
     people.wait_for("source")
@@ -77,14 +77,14 @@ def test_a_source_at_one_node_inhibits_a_target_at_another(nodes: Cluster, peopl
     assert [node.wait_alert("target")["status"]["state"] for node in nodes] == ["suppressed"] * 3
 
 
-def test_a_node_with_an_empty_folder_lists_all_alerts_once_it_is_ready(nodes: Cluster) -> None:
+def test_a_node_with_an_empty_folder_lists_all_alerts_once_it_is_ready(nodes: ProcessCluster) -> None:
     nodes[0].api.post_alerts(alert("earlier"))
     nodes[2].terminate()
     restart_empty(nodes[2])
     assert nodes[2].api.alert_of("earlier") is not None
 
 
-def test_the_status_says_with_whom_a_node_shares(nodes: Cluster) -> None:
+def test_the_status_says_with_whom_a_node_shares(nodes: ProcessCluster) -> None:
     def shown() -> list[object]:
         return sorted(str(peer.get("sharesAlerts")) for peer in nodes[0].api.status()["cluster"]["peers"])
 

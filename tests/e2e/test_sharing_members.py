@@ -9,8 +9,8 @@ import bcrypt
 from tests.support.waiting import eventually, stays_quiet
 
 from .api import alert, call, in_seconds
-from .cluster import Cluster
-from .node import Node
+from .cluster import ProcessCluster
+from .node import RestartableNode
 from .settings import config_text, quiet_s
 
 if TYPE_CHECKING:
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 UPDATES = 'alertmanager_cluster_messages_received_total{msg_type="update"}'
 
 
-def share(nodes: Iterable[Node], step: str) -> None:
+def share(nodes: Iterable[RestartableNode], step: str) -> None:
     """Post an alert to each node, and wait until each lists all of them."""
     cases = {node: f"{step} at {node.name}" for node in nodes}
     for node, case in cases.items():
@@ -44,9 +44,9 @@ def test_a_member_that_cannot_share_gets_no_new_message_logs_nothing_and_keeps_i
     programs: Programs, sink: Sink
 ) -> None:
     config = slow_but_for_loud(sink)
-    other = Node(programs, "other", "go", config)
+    other = RestartableNode(programs, "other", "go", config)
     other.start()
-    cluster = Cluster(programs, ["amfast"] * 2, config)
+    cluster = ProcessCluster(programs, ["amfast"] * 2, config)
     other.wait_members(1)
     for node in cluster:
         node.start([other.gossip_address])
@@ -100,7 +100,7 @@ def test_a_rolling_reload_and_a_rolling_restart_do_not_interrupt_sharing(
 def test_two_installations_that_meet_do_not_page_the_people_of_each_other(
     programs: Programs, sink: Sink
 ) -> None:
-    cluster = Cluster(programs, ["amfast"] * 2, "")
+    cluster = ProcessCluster(programs, ["amfast"] * 2, "")
     for node in cluster:
         node.config_file.write_text(config_text(sink.url(f"/{node.name}")))
     cluster.start()
@@ -119,7 +119,7 @@ def test_passwords_switch_sharing_off_with_one_line_of_the_log_whose_advice_swit
 ) -> None:
     web = programs.folder / "web.yml"
     web.write_text(f"basic_auth_users: {{me: '{bcrypt.hashpw(b'secret', bcrypt.gensalt(4)).decode()}'}}")
-    cluster = Cluster(programs, ["amfast"] * 2, slow_but_for_loud(sink))
+    cluster = ProcessCluster(programs, ["amfast"] * 2, slow_but_for_loud(sink))
     for node in cluster:
         node.flags, node.api.login = [f"--web.config.file={web}"], "me:secret"
     cluster.start()

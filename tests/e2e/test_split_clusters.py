@@ -17,7 +17,7 @@ from tests.support.programs import real_program
 from tests.support.waiting import eventually
 from tests.support.web import ask
 
-from .node import Node
+from .node import RestartableNode
 
 if TYPE_CHECKING:
     from tests.support.programs import Programs
@@ -30,7 +30,7 @@ inhibit_rules: [{source_matchers: [alertname=Down], target_matchers: [alertname=
 SENT = [(cluster, name) for cluster in ("", *"abcdefgh") for name in ("Down", "Slow")]
 
 
-def listed(node: Node) -> dict[tuple[str, str], str]:
+def listed(node: RestartableNode) -> dict[tuple[str, str], str]:
     alerts = json.loads(ask(node.http_port, "GET", "/api/v2/alerts").body)
     assert all(alert["labels"].keys() <= {"alertname", "cluster"} for alert in alerts)
     return {
@@ -48,7 +48,7 @@ def test_each_alert_reaches_one_cluster_together_with_what_inhibits_it(programs:
         "global": {"evaluation_interval": "1s"},
         "rule_files": ["rules.yml"],
     }
-    nodes = [Node(programs, name, "amfast", CONFIG) for name in "ab"]
+    nodes = [RestartableNode(programs, name, "amfast", CONFIG) for name in "ab"]
     for node, cluster in zip(nodes, config["alerting"]["alertmanagers"], strict=True):
         cluster["static_configs"] = [{"targets": [node.address]}]
     rules = [{"alert": name, "expr": "vector(1)", "labels": {"cluster": cluster}} for cluster, name in SENT]

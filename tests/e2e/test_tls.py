@@ -15,7 +15,7 @@ from tests.support.programs import alertmanager_command
 from tests.support.waiting import eventually, stays_quiet
 
 from .api import alert, matcher, silence
-from .node import Node
+from .node import RestartableNode
 from .settings import config_text, quiet_s
 
 if TYPE_CHECKING:
@@ -46,11 +46,11 @@ def tls_flag(
     return f"--cluster.tls-config={tls_file(authority.folder, name, trusted=trusted or authority.file, pair=pair)}"
 
 
-def nodes_of(programs: Programs, authority: Authority, sink: Sink) -> list[Node]:
+def nodes_of(programs: Programs, authority: Authority, sink: Sink) -> list[RestartableNode]:
     for kind in KINDS:
         alertmanager_command(kind)  # skips here, before anything runs
     return [
-        Node(
+        RestartableNode(
             programs,
             f"node-{i}",
             kind,
@@ -61,7 +61,7 @@ def nodes_of(programs: Programs, authority: Authority, sink: Sink) -> list[Node]
     ]
 
 
-def start(nodes: list[Node]) -> None:
+def start(nodes: list[RestartableNode]) -> None:
     for node in nodes:
         node.start([other.gossip_address for other in nodes if other is not node])
     for node in nodes:
@@ -109,7 +109,7 @@ def test_who_has_no_right_certificate_stays_out_and_gets_in_when_it_has(
     what: str, programs: Programs, authority: Authority, sink: Sink, tmp_path: Path
 ) -> None:
     inside, stranger = (
-        Node(
+        RestartableNode(
             programs,
             name,
             "amfast",
@@ -154,11 +154,11 @@ def test_the_shared_key_of_a_running_cluster_is_changed_as_the_manual_tells(
 ) -> None:
     desk = make_shared_files(tmp_path / "desk")
 
-    def node_with_files(name: str, kind: str) -> Node:
+    def node_with_files(name: str, kind: str) -> RestartableNode:
         alertmanager_command(kind)
         folder = shutil.copytree(desk, tmp_path / f"keys-{name}")
         flags = [f"--cluster.tls-config={folder}/tls.yml", "--cluster.tcp-timeout=2s"]
-        return Node(programs, name, kind, config_text(sink.url()), flags=flags)
+        return RestartableNode(programs, name, kind, config_text(sink.url()), flags=flags)
 
     nodes = [node_with_files(f"node-{number}", kind) for number, kind in enumerate(KINDS)]
     left_behind = node_with_files("left-behind", "amfast")

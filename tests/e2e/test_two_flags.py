@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from tests.support.waiting import eventually, stays_quiet
 
 from .api import alert, in_seconds
-from .cluster import Cluster
+from .cluster import ProcessCluster
 from .settings import config_text
 
 if TYPE_CHECKING:
@@ -22,7 +22,7 @@ def test_nodes_with_default_timers_behave_like_one_that_has_received_everything(
     programs: Programs, sink: Sink
 ) -> None:
     """The first node notifies at once of whatever it believes. `test_shared_alerts.py` waits for all turns."""
-    cluster = Cluster(programs, ["amfast"] * 3, config_text(sink.url(), group_wait_s=2) + RULES)
+    cluster = ProcessCluster(programs, ["amfast"] * 3, config_text(sink.url(), group_wait_s=2) + RULES)
     for node in cluster:
         node.timers = ()
     cluster.start()

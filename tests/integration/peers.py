@@ -44,7 +44,7 @@ def record(text, size=0):
     return (bytes((len(body),)) if len(body) < 128 else bytes((len(body) & 127 | 128, len(body) >> 7))) + body
 
 
-class Node:
+class LoopbackPeer:
     """A Peer with two states and short intervals."""
 
     def __init__(self, name, peers=(), listen=None, run=asyncio.to_thread, **options):
@@ -85,14 +85,14 @@ class Node:
         return host.strip("[]"), int(port)
 
 
-class Cluster:
+class LoopbackPeers:
     """Starts nodes and closes them all."""
 
     def __init__(self):
         self.nodes = []
 
     async def start(self, name, peers=(), **options):
-        node = Node(name, [peer.peer.address for peer in peers], **options)
+        node = LoopbackPeer(name, [peer.peer.address for peer in peers], **options)
         self.nodes.append(node)
         await node.start()
         return node
@@ -130,7 +130,7 @@ def on_loop(request, caplog):
     """Run ``body(cluster)`` on a loop of the given kind; nothing may be left over or have gone wrong."""
 
     async def main(body):
-        cluster = Cluster()
+        cluster = LoopbackPeers()
         try:
             async with asyncio.timeout(TEST_TIMEOUT_S):
                 await body(cluster)

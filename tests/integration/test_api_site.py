@@ -35,7 +35,7 @@ from tests.support.web import (
 )
 
 
-class Node:
+class ServedSite:
     """A served site with its stand-ins."""
 
     def __init__(self, options: SiteOptions | None = None, config: str = CONFIG) -> None:
@@ -58,22 +58,22 @@ class Node:
 
 
 @pytest.fixture
-def node() -> Iterator[Node]:
-    node = Node()
+def node() -> Iterator[ServedSite]:
+    node = ServedSite()
     with node.server:
         yield node
 
 
-def prefixed(**changes: object) -> Node:
-    return Node(SiteOptions(BUILD, **changes))  # type: ignore[arg-type]
+def prefixed(**changes: object) -> ServedSite:
+    return ServedSite(SiteOptions(BUILD, **changes))  # type: ignore[arg-type]
 
 
-def post_alert(node: Node, **labels: str) -> None:
+def post_alert(node: ServedSite, **labels: str) -> None:
     body = json.dumps([{"labels": labels, "endsAt": "2090-01-01T00:00:00Z"}])
     assert node.ask("POST", "/api/v2/alerts", body).status == 200
 
 
-def test_the_front_page_is_a_page_for_people(node: Node) -> None:
+def test_the_front_page_is_a_page_for_people(node: ServedSite) -> None:
     answer = node.ask("GET", "/")
     assert answer.status == 200
     assert answer.header("Content-Type") == "text/html; charset=utf-8"
@@ -105,7 +105,7 @@ def test_the_web_configuration_decides_only_who_may_frame_the_page(policy, optio
             assert rest == f"frame-ancestors {ancestors}"
 
 
-def test_browsers_keep_the_page_until_it_is_another(node: Node) -> None:
+def test_browsers_keep_the_page_until_it_is_another(node: ServedSite) -> None:
     first = node.ask("GET", "/page/main.js")
     tag = str(first.header("ETag"))
     assert first.header("Content-Type") == "text/javascript; charset=utf-8"
@@ -117,7 +117,7 @@ def test_browsers_keep_the_page_until_it_is_another(node: Node) -> None:
 @pytest.mark.parametrize(
     "path", ["", "none.js", "..%2fpages.py", "../web/pages.py", "alerts", "%00", "index.html%00.js"]
 )
-def test_nothing_but_the_page_is_served_with_it(node: Node, path: str) -> None:
+def test_nothing_but_the_page_is_served_with_it(node: ServedSite, path: str) -> None:
     assert node.ask("GET", f"/page/{path}").status in (301, 307, 404)
 
 
@@ -153,7 +153,7 @@ def test_everything_stands_below_the_prefix() -> None:
         assert "/am/x" not in text
 
 
-def test_receivers_show_how_sending_through_their_integrations_goes(node: Node) -> None:
+def test_receivers_show_how_sending_through_their_integrations_goes(node: ServedSite) -> None:
     used, unused = json.loads(node.ask("GET", "/api/v2/receivers").body)
     assert unused == {"integrations": [], "labels": {"name": "unused"}, "name": "unused"}
     assert used["integrations"] == [
@@ -178,7 +178,7 @@ def test_receivers_show_how_sending_through_their_integrations_goes(node: Node) 
     ]
 
 
-def test_an_explanation_is_asked_for_by_labels(node: Node) -> None:
+def test_an_explanation_is_asked_for_by_labels(node: ServedSite) -> None:
     answer = json.loads(node.ask("GET", "/api/v2/explain?filter=a=%22b%22&filter=c!=d&limit=7").body)
     assert (answer["total"], answer["alerts"]) == (7, ['a="b"', 'c!="d"'])
     for query, wrong in (
@@ -192,7 +192,7 @@ def test_an_explanation_is_asked_for_by_labels(node: Node) -> None:
         assert wrong in json.loads(answer.body)
 
 
-def test_a_reload_is_asked_for_and_its_failure_is_reported(node: Node) -> None:
+def test_a_reload_is_asked_for_and_its_failure_is_reported(node: ServedSite) -> None:
     answer = node.ask("POST", "/-/reload")
     assert (answer.status, answer.body, node.behind.reloads) == (200, b"", 1)
     node.behind.reload_error = AmfastError("line 3: no such receiver")
@@ -244,7 +244,7 @@ def test_gets_whose_answers_nobody_reads_use_up_the_places(monkeypatch: pytest.M
     assert samples[f"{name}[('code', '503'), ('handler', '/api/v2/alerts'), ('method', 'get')]"] == 1
 
 
-def test_the_metrics_count_what_happened(node: Node) -> None:
+def test_the_metrics_count_what_happened(node: ServedSite) -> None:
     post_alert(node, alertname="A")
     two = [
         {"labels": {}, "endsAt": "2020-01-01T00:00:00Z"},
@@ -271,7 +271,7 @@ def test_the_metrics_count_what_happened(node: Node) -> None:
     assert any(name.startswith("alertmanager_build_info") for name in samples)
 
 
-def test_the_metrics_page_is_in_the_format_that_scrapers_expect(node: Node) -> None:
+def test_the_metrics_page_is_in_the_format_that_scrapers_expect(node: ServedSite) -> None:
     node.ask("GET", "/-/healthy")
     answer = node.ask("GET", "/metrics")
     assert answer.header("Content-Type") == "text/plain; version=0.0.4; charset=utf-8; escaping=underscores"
@@ -288,7 +288,7 @@ def test_the_metrics_page_is_in_the_format_that_scrapers_expect(node: Node) -> N
     )
 
 
-def test_a_page_that_fails_is_counted(node: Node) -> None:
+def test_a_page_that_fails_is_counted(node: ServedSite) -> None:
     class Broken:
         def metrics(self) -> Iterator[Family]:
             raise AmfastError("broken")
@@ -303,7 +303,7 @@ def test_a_page_that_fails_is_counted(node: Node) -> None:
     }
 
 
-def test_families_are_chosen_by_name(node: Node) -> None:
+def test_families_are_chosen_by_name(node: ServedSite) -> None:
     samples = node.samples(
         "?name[]=alertmanager_build_info&name[]=alertmanager_alerts_received_total&name[]=none"
     )
@@ -313,7 +313,7 @@ def test_families_are_chosen_by_name(node: Node) -> None:
     }
 
 
-def test_paths_that_nobody_registered_do_not_grow_the_metrics_for_ever(node: Node) -> None:
+def test_paths_that_nobody_registered_do_not_grow_the_metrics_for_ever(node: ServedSite) -> None:
     many = b"".join(b"GET /api/v2/x%d HTTP/1.1\r\nHost: x\r\n\r\n" % number for number in range(500))
     exchange(node.server.port, many + b"GET /z HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
     counts = [
@@ -323,14 +323,14 @@ def test_paths_that_nobody_registered_do_not_grow_the_metrics_for_ever(node: Nod
     assert any("{other}" in name for name in counts)
 
 
-def test_line_ends_in_a_path_do_not_become_header_lines(node: Node) -> None:
+def test_line_ends_in_a_path_do_not_become_header_lines(node: ServedSite) -> None:
     for path in ("/api/v1/silence/%0d%0aSet-Cookie:a=b%0d%0aX:/", "/-/Healthy/?%0d%0aSet-Cookie:a=b"):
         answer = node.ask("GET", path)
         assert answer.status == 301
         assert not [line for line in answer.headers if line[0].lower().startswith("set-cookie")]
 
 
-def test_version_1_is_gone_and_says_where_to_go(node: Node, caplog: pytest.LogCaptureFixture) -> None:
+def test_version_1_is_gone_and_says_where_to_go(node: ServedSite, caplog: pytest.LogCaptureFixture) -> None:
     answer = node.ask("POST", "/api/v1/alerts", "[]")
     shown = json.loads(answer.body)
     assert answer.status == 410
@@ -354,7 +354,7 @@ receivers: [{name: d}, {name: z}]
 
 
 def test_groups_are_filtered_sorted_and_show_all_receivers_of_an_alert() -> None:
-    node = Node(config=TREE)
+    node = ServedSite(config=TREE)
     with node.server:
         post_alert(node, n="1", a="2", job="b")
         post_alert(node, n="2", a="2", job="b", instance="2")
@@ -402,7 +402,7 @@ def test_groups_are_filtered_sorted_and_show_all_receivers_of_an_alert() -> None
         assert listed[0]["receivers"] == [{"name": "z"}, {"name": "d"}], "in the order of the routes"
 
 
-def test_listings_show_silences_at_once_and_filter_by_them(node: Node) -> None:
+def test_listings_show_silences_at_once_and_filter_by_them(node: ServedSite) -> None:
     post_alert(node, alertname="A", x="1")
     post_alert(node, alertname="B", x="1")
     silence = {
@@ -426,7 +426,7 @@ def test_listings_show_silences_at_once_and_filter_by_them(node: Node) -> None:
     assert '"annotations":{"a":"\\u003c","z":"1"},"comment":' in text
 
 
-def test_silences_are_sorted_by_state_and_time(node: Node) -> None:
+def test_silences_are_sorted_by_state_and_time(node: ServedSite) -> None:
     now_ns = node.clock.now_ns()
 
     def put(name: str, start_s: int, end_s: int) -> None:
@@ -449,7 +449,7 @@ def test_silences_are_sorted_by_state_and_time(node: Node) -> None:
     assert [item["comment"] for item in shown] == ["a1"]
 
 
-def test_a_silence_with_several_matcher_sets_cannot_be_shown(node: Node) -> None:
+def test_a_silence_with_several_matcher_sets_cannot_be_shown(node: ServedSite) -> None:
     now_ns = node.clock.now_ns()
     sets = ((MatcherSpec(0, "a", "b"),), (MatcherSpec(0, "c", "d"),))
     silence_id = node.behind.silences.set(Silence("", sets, now_ns, now_ns + 60 * NS, now_ns, "", "", {}))
@@ -460,7 +460,7 @@ def test_a_silence_with_several_matcher_sets_cannot_be_shown(node: Node) -> None
     assert node.ask("GET", "/api/v2/silences?filter=x=y").text == "[]\n"
 
 
-def test_the_status_names_the_version_and_the_configuration(node: Node) -> None:
+def test_the_status_names_the_version_and_the_configuration(node: ServedSite) -> None:
     answer = node.ask("GET", "/api/v2/status")
     shown = json.loads(answer.body)
     assert list(shown) == ["cluster", "config", "uptime", "versionInfo"]
@@ -472,7 +472,7 @@ def test_the_status_names_the_version_and_the_configuration(node: Node) -> None:
 
 
 def test_generated_times_are_local_and_posted_ones_keep_their_zone() -> None:
-    node = Node()
+    node = ServedSite()
     node.behind.side.store._local_offset_s = lambda _now_ns: 5400
     node.behind.side.store._offset_until_ns = 0
     with node.server:
@@ -484,7 +484,7 @@ def test_generated_times_are_local_and_posted_ones_keep_their_zone() -> None:
     assert shown["updatedAt"].endswith("+01:30")
 
 
-def test_the_post_of_alerts_is_answered_without_a_task(node: Node) -> None:
+def test_the_post_of_alerts_is_answered_without_a_task(node: ServedSite) -> None:
     """The busiest request of all must not wait for the event loop."""
     request = WebRequest(
         "POST",
@@ -495,6 +495,6 @@ def test_the_post_of_alerts_is_answered_without_a_task(node: Node) -> None:
     assert isinstance(node.site.handle(request), Response)
 
 
-def test_uptime_is_a_time_of_the_server(node: Node) -> None:
+def test_uptime_is_a_time_of_the_server(node: ServedSite) -> None:
     node.behind.uptime = Time(0, 3600)
     assert json.loads(node.ask("GET", "/api/v2/status").body)["uptime"] == "1970-01-01T01:00:00.000+01:00"

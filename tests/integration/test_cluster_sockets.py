@@ -13,7 +13,7 @@ from amfast.cluster.streams import STREAMS_MAX
 from amfast.model.errors import AmfastError
 from tests.integration.peers import (
     QUICK,
-    Node,
+    LoopbackPeer,
     hand_over_after_the_end,
     record,
     until,
@@ -264,7 +264,7 @@ def test_nodes_on_ipv6_and_on_every_address_form_one_cluster(on_loop, first, sec
 def test_a_name_as_peer_is_resolved(on_loop):
     async def body(cluster):
         first = await cluster.start("a")
-        second = Node("b", [f"localhost:{first.udp_tcp[1]}"])
+        second = LoopbackPeer("b", [f"localhost:{first.udp_tcp[1]}"])
         cluster.nodes.append(second)
         await second.start()
         assert second.names == ["a", "b"]
@@ -286,6 +286,6 @@ def test_closing_twice_or_before_the_start_is_harmless(on_loop):
         node = await cluster.start("a")
         await node.peer.close()
         await node.peer.close()
-        await Node("b").peer.close()
+        await LoopbackPeer("b").peer.close()
 
     on_loop(body)

@@ -19,7 +19,7 @@ from amfast.cluster.tls.names import host_names, is_valid_for
 from amfast.cluster.tls.outbound import Outbound
 from amfast.cluster.tls.session import Session
 from amfast.model.errors import AmfastError
-from tests.integration.peers import QUICK, Node, hand_over_after_the_end, record, until
+from tests.integration.peers import QUICK, LoopbackPeer, hand_over_after_the_end, record, until
 from tests.integration.tls_peers import counts
 from tests.support.certificates import Authority
 from tests.support.ports import free_port
@@ -194,7 +194,7 @@ class Elsewhere:
         self._thread.start()
 
     async def _live(self, name, peers, settings):
-        node = Node(name, peers, tls=settings)
+        node = LoopbackPeer(name, peers, tls=settings)
         await node.start()
         while not self._stopping.is_set():
             began = time.monotonic()
@@ -680,7 +680,7 @@ def test_a_peer_that_is_given_by_name_may_have_a_certificate_for_that_name(
         ports = free_port(), free_port()
         peers = [f"localhost:{port}" for port in ports]
         for name, port in zip("ab", ports, strict=True):
-            cluster.nodes.append(Node(name, peers, f"127.0.0.1:{port}", tls=tls(name, **certified)))
+            cluster.nodes.append(LoopbackPeer(name, peers, f"127.0.0.1:{port}", tls=tls(name, **certified)))
             await cluster.nodes[-1].start()
         first, second = cluster.nodes
         if joins:
@@ -697,7 +697,7 @@ def test_a_peer_that_is_given_by_name_may_have_a_certificate_for_that_name(
 def test_a_certificate_for_the_name_of_a_peer_must_be_from_the_authority(on_loop, tls, stranger, caplog):
     async def body(cluster):
         first = await cluster.start("a", tls=tls("a", signer=stranger, dns=("localhost",)))
-        second = Node("b", [f"localhost:{first.udp_tcp[1]}"], tls=tls("b"))
+        second = LoopbackPeer("b", [f"localhost:{first.udp_tcp[1]}"], tls=tls("b"))
         cluster.nodes.append(second)
         await second.start()
         assert second.names == ["b"]

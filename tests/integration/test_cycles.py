@@ -40,7 +40,7 @@ receivers:
 TIMES = 20
 
 
-class Node:
+class CycleProbe:
     def __init__(self, process: NodeProcess, trusted: ssl.SSLContext) -> None:
         self._process, self.port, self._trusted = process, process.port, trusted
 
@@ -61,7 +61,7 @@ class Node:
 
 
 @pytest.fixture
-def node(tmp_path: Path) -> Iterator[Node]:
+def node(tmp_path: Path) -> Iterator[CycleProbe]:
     authority = Authority(tmp_path)
     certificate, key = authority.sign("node")
     (tmp_path / "web.yml").write_text(f"tls_server_config: {{cert_file: {certificate}, key_file: {key}}}")
@@ -69,14 +69,14 @@ def node(tmp_path: Path) -> Iterator[Node]:
     with socket.create_server(("127.0.0.1", 0), backlog=1000) as silent:
         config = CONFIG.format(refusing=free_port(), silent=silent.getsockname()[1])
         with NodeProcess(tmp_path, flag, config=config, command=command, stdout=subprocess.PIPE) as process:
-            found = Node(process, authority.trusted())
+            found = CycleProbe(process, authority.trusted())
             found.ask("GET", "/-/ready")
             found.cycles()
             yield found
             process.kill()
 
 
-def test_connections_with_tls_leave_none_whether_the_handshake_works_or_not(node: Node) -> None:
+def test_connections_with_tls_leave_none_whether_the_handshake_works_or_not(node: CycleProbe) -> None:
     for _ in range(TIMES):
         with socket.create_connection(("127.0.0.1", node.port)) as plain, pytest.raises(ssl.SSLError):
             ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).wrap_socket(plain, server_hostname="127.0.0.1")
@@ -84,7 +84,7 @@ def test_connections_with_tls_leave_none_whether_the_handshake_works_or_not(node
     assert node.cycles().count("TlsConnection") == 0
 
 
-def test_attempts_leave_none_that_are_refused_or_not_answered_and_then_cut_off(node: Node) -> None:
+def test_attempts_leave_none_that_are_refused_or_not_answered_and_then_cut_off(node: CycleProbe) -> None:
     def failed() -> float:
         text = node.ask("GET", "/metrics")
         return float(text.split('requests_failed_total{integration="webhook"} ')[1].split()[0])

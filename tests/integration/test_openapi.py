@@ -18,7 +18,7 @@ from schemathesis.specs.openapi.checks import (
     status_code_conformance,
 )
 
-from tests.e2e.node import Node
+from tests.e2e.node import RestartableNode
 from tests.support.manual import ROOT
 from tests.support.nodes import Nodes
 from tests.support.ports import free_port
@@ -59,7 +59,7 @@ EVENTS = {"started", "reloaded", "fired", "notified", "failed", "silence", "sile
 class Client:
     """Every answer that passes through this client is checked against the document."""
 
-    def __init__(self, node: Node) -> None:
+    def __init__(self, node: RestartableNode) -> None:
         self.schema = schemathesis.openapi.from_url(f"http://{node.address}/api/v2/openapi.json")
         self.port = node.http_port
 
@@ -86,7 +86,9 @@ def client(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Client]:
     extra = programs.folder / "amfast.yml"
     extra.write_text("receivers: {broken: {fallback: team, fallback_after: 1h}, lead: {min_age: 1h}}")
     config = CONFIG % (sink.url(), free_port())
-    nodes = [Node(programs, name, "amfast", config, flags=[f"--config.extra={extra}"]) for name in "ab"]
+    nodes = [
+        RestartableNode(programs, name, "amfast", config, flags=[f"--config.extra={extra}"]) for name in "ab"
+    ]
     try:
         for node in nodes:
             node.start([other.gossip_address for other in nodes])

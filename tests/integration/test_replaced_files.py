@@ -41,7 +41,7 @@ TEMPLATE = """{{ define "slack.default.title" -}}
 ALERT = '[{"labels": {"alertname": "disk füll"}, "annotations": {"summary": "<b>&#150;</b>"}}]'
 
 
-class Node(NodeProcess):
+class NodeFromCopy(NodeProcess):
     """A node that runs from a copy of the package, and lists its modules on request."""
 
     def __init__(self, folder: Path) -> None:
@@ -73,8 +73,8 @@ class Node(NodeProcess):
 
 
 @pytest.fixture
-def node(tmp_path: Path) -> Iterator[Node]:
-    with Node(tmp_path) as started:
+def node(tmp_path: Path) -> Iterator[NodeFromCopy]:
+    with NodeFromCopy(tmp_path) as started:
         yield started
 
 
@@ -105,7 +105,7 @@ receivers:
 
 @pytest.mark.parametrize("change", [shutil.rmtree, replace_files])
 def test_a_node_notifies_through_every_kind_after_its_files_have_changed(
-    tmp_path: Path, node: Node, change: Callable[[Path], None]
+    tmp_path: Path, node: NodeFromCopy, change: Callable[[Path], None]
 ) -> None:
     at_start = node.modules()
     change(node.package)
@@ -131,7 +131,7 @@ def test_a_node_notifies_through_every_kind_after_its_files_have_changed(
 
 @pytest.mark.parametrize("change", [shutil.rmtree, replace_files])
 def test_a_node_serves_its_own_page_and_explains_errors_after_its_files_have_changed(
-    node: Node, change: Callable[[Path], None]
+    node: NodeFromCopy, change: Callable[[Path], None]
 ) -> None:
     at_start = node.modules()
     change(node.package)
@@ -148,7 +148,7 @@ def test_a_node_serves_its_own_page_and_explains_errors_after_its_files_have_cha
     assert node.modules() - at_start == set()
 
 
-def test_extras_are_the_only_packages_that_a_reload_loads(tmp_path: Path, node: Node) -> None:
+def test_extras_are_the_only_packages_that_a_reload_loads(tmp_path: Path, node: NodeFromCopy) -> None:
     replace_files(node.package)
     sns, collector = friendly("sns"), friendly("webhook")
     with closing(Neighbourhood([sns, collector])):
@@ -160,7 +160,7 @@ def test_extras_are_the_only_packages_that_a_reload_loads(tmp_path: Path, node: 
         assert node.terminate() == 0, node.log
 
 
-def test_a_reload_names_an_extra_that_cannot_be_loaded(tmp_path: Path, node: Node) -> None:
+def test_a_reload_names_an_extra_that_cannot_be_loaded(tmp_path: Path, node: NodeFromCopy) -> None:
     (node.package.parent / "botocore.py").write_text("raise RuntimeError('half installed')")
     refused = node.reload(large_config(tmp_path, {"sns": entry("sns", 1, "")}))
     assert refused.status == 500

@@ -14,7 +14,7 @@ import pytest
 from amfast.model.timestamp import NS, Time
 from amfast.programs.tool import times
 from amfast.programs.tool.__main__ import main
-from tests.e2e.node import Node
+from tests.e2e.node import RestartableNode
 from tests.support.programs import Programs
 from tests.support.waiting import eventually
 
@@ -24,7 +24,7 @@ Run = Callable[..., str]
 @pytest.fixture
 def run(tmp_path: Path, capsysbinary: pytest.CaptureFixture[bytes]) -> Iterator[Run]:
     programs = Programs(tmp_path)
-    node = Node(programs, "a", "amfast", "{route: {receiver: a}, receivers: [{name: a}]}")
+    node = RestartableNode(programs, "a", "amfast", "{route: {receiver: a}, receivers: [{name: a}]}")
 
     def run(*words: str) -> str:
         status = main([f"--alertmanager.url={node.api.base_url}", "--no-version-check", "silence", *words])

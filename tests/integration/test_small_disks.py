@@ -40,11 +40,11 @@ class SmallDisk:
     def node(self, *flags: str, end: signal.Signals = signal.SIGTERM) -> Iterator[OurAlertmanager]:
         enter = ["nsenter", f"--target={self._holder}", "--mount", f"--wd={Path.cwd()}"]
 
-        class Node(OurAlertmanager):
+        class NodeOnSmallDisk(OurAlertmanager):
             def command(self) -> list[str]:
                 return [*enter, *super().command()]
 
-        node = Node(self._folder, CONFIG, more=flags)
+        node = NodeOnSmallDisk(self._folder, CONFIG, more=flags)
         try:
             yield node
             node.signal(end)

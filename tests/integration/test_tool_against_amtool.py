@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.amtool import Node, noted, prepare, run
+from tests.support.amtool import CannedNode, noted, prepare, run
 from tests.support.partners import go_program
 from tests.support.reference import OurAlertmanager, ReferenceAlertmanager
 
@@ -119,7 +119,7 @@ def test_what_is_noted_of_amtool_is_true(tmp_path: Path) -> None:
     if "--id=" not in known.stdout:
         pytest.skip("needs amtool 0.34, not an older one")
     prepare(tmp_path)
-    with Node() as node:
+    with CannedNode() as node:
         wrong = [
             call.words for call, was in noted() if run(go_program("amtool"), call, node, tmp_path) != was
         ]

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 import pytest
 
 from tests.e2e.conftest import programs, pytest_runtest_makereport
-from tests.e2e.node import Node, Place
+from tests.e2e.node import Place, RestartableNode
 from tests.support.programs import alertmanager_command
 from tests.support.sink import Sink
 
@@ -63,12 +63,12 @@ def network(request: pytest.FixtureRequest) -> Iterator[Network]:
 def start_nodes(programs: Programs):
     """Start one node a host, of the given kinds, each with all others as peers, and wait until they are one."""
 
-    def start(network: Network, kinds: Sequence[str], config: str) -> list[Node]:
+    def start(network: Network, kinds: Sequence[str], config: str) -> list[RestartableNode]:
         nodes = []
         for host, kind in zip(network.hosts, kinds, strict=True):
             alertmanager_command(kind)  # skips here, before anything runs
             place = Place(host.ip, _WEB_PORT, _GOSSIP_PORT, tuple(host.prefix))
-            nodes.append(Node(programs, f"host-{host.number}", kind, config, place=place))
+            nodes.append(RestartableNode(programs, f"host-{host.number}", kind, config, place=place))
         for node in nodes:
             node.start([other.gossip_address for other in nodes if other is not node])
         for node in nodes:

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 import pytest
 
 from tests.e2e.api import alert, call, matcher, silence
-from tests.e2e.node import Node, Place
+from tests.e2e.node import Place, RestartableNode
 from tests.e2e.settings import config_text
 from tests.support.programs import alertmanager_command
 from tests.support.waiting import eventually
@@ -106,7 +106,7 @@ def lay_out(machine: Host, commands: str) -> None:
 def advertised(programs: Programs, machine: Host, kind: str, flags: list[str]) -> str | None:
     """The IP address of a node with a peer, or None if it ends for want of one."""
     place = Place("127.0.0.1", 9093, 9094, tuple(machine.prefix))
-    node = Node(programs, kind, kind, NOBODY, place=place, flags=[EVERYWHERE, *flags])
+    node = RestartableNode(programs, kind, kind, NOBODY, place=place, flags=[EVERYWHERE, *flags])
     node.start(["127.0.0.1:9095"])
     eventually(lambda: not node.program.is_running or node.api.members(), f"{kind} serves or ends")
     if not node.program.is_running:
@@ -138,7 +138,7 @@ def test_a_node_without_peers_and_a_private_address_notifies_and_nobody_joins_it
     network.observer.configure("route", "add", "172.32.0.0/24", "dev", network.observer.device)
     config = config_text(network.sink.url())
     place = Place("172.32.0.1", 9093, 9094, tuple(public.prefix))
-    first = Node(programs, "first", "amfast", config, place=place, flags=[EVERYWHERE])
+    first = RestartableNode(programs, "first", "amfast", config, place=place, flags=[EVERYWHERE])
     first.start()
     eventually(lambda: not first.program.is_running or first.api.is_ready(), "the first node serves or ends")
     assert [
@@ -150,7 +150,7 @@ def test_a_node_without_peers_and_a_private_address_notifies_and_nobody_joins_it
     network.sink.wait_for("alone")
 
     place = Place(private.ip, 9093, 9094, tuple(private.prefix))
-    second = Node(programs, "second", "amfast", config, place=place)
+    second = RestartableNode(programs, "second", "amfast", config, place=place)
     second.start([first.gossip_address])
     second.wait_ready(1)
     _, health = call("GET", second.api.base_url + "/api/v2/cluster")
@@ -165,7 +165,7 @@ def test_a_node_that_starts_before_it_has_an_address_is_joined_when_it_has_one(
     late.configure("addr", "flush", "dev", late.device)
     config = config_text(network.sink.url())
     place = Place("127.0.0.1", 9093, 9094, tuple(late.prefix))
-    first = Node(programs, "first", "amfast", config, place=place, flags=[EVERYWHERE])
+    first = RestartableNode(programs, "first", "amfast", config, place=place, flags=[EVERYWHERE])
 
     def warnings() -> str:
         return str(json.loads(call("GET", first.api.base_url + "/api/v2/cluster")[1])["warnings"])
@@ -179,7 +179,7 @@ def test_a_node_that_starts_before_it_has_an_address_is_joined_when_it_has_one(
         assert "--cluster.advertise-address" in before
         assert "--cluster.advertise-address" not in warnings()
 
-    second = Node(
+    second = RestartableNode(
         programs, "second", "amfast", config, place=Place(other.ip, 9093, 9094, tuple(other.prefix))
     )
     second.start([f"{late.ip}:9094"])

@@ -18,11 +18,11 @@ from .switch import Link
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
-    from tests.e2e.node import Node
+    from tests.e2e.node import RestartableNode
 
     from .conftest import Network
 
-    StartNodes = Callable[[Network, Sequence[str], str], list[Node]]
+    StartNodes = Callable[[Network, Sequence[str], str], list[RestartableNode]]
 
 KINDS = ("amfast", "go", "amfast", "go", "amfast")
 DEATH_S = 56.0
@@ -38,12 +38,12 @@ HEAL_S = 20.0
 """After healing: one reconnect interval (1 s) to meet, one push/pull interval (5 s) and retransmissions."""
 
 
-def post(nodes: Sequence[Node], body: dict[str, Any]) -> None:
+def post(nodes: Sequence[RestartableNode], body: dict[str, Any]) -> None:
     for node in nodes:
         node.api.post_alerts(body)
 
 
-def all_see(nodes: Sequence[Node], members: int, within_s: float) -> None:
+def all_see(nodes: Sequence[RestartableNode], members: int, within_s: float) -> None:
     deadline = time.monotonic() + within_s
     for node in nodes:
         eventually(
@@ -53,7 +53,7 @@ def all_see(nodes: Sequence[Node], members: int, within_s: float) -> None:
         )
 
 
-def agree(nodes: Sequence[Node], silence_ids: set[str]) -> None:
+def agree(nodes: Sequence[RestartableNode], silence_ids: set[str]) -> None:
     """Within the bound every node lists the same members and the same silences."""
     all_see(nodes, len(nodes), HEAL_S)
     for node in nodes:
@@ -145,7 +145,7 @@ def test_a_node_without_peers_and_prometheus_closes_no_incident_where_alertmanag
     alone, *others = nodes
     firing = alert("cut off")
 
-    def report(to: Sequence[Node]) -> None:
+    def report(to: Sequence[RestartableNode]) -> None:
         post(to, firing | {"endsAt": in_seconds(LIFE_S)})
 
     report(nodes)

@@ -58,7 +58,7 @@ class Outcome(NamedTuple):
     """Each request: method, path, parameters, body."""
 
 
-class Node:
+class CannedNode:
     """Answers from ``node.json`` or from given answers, knows its silences, and refuses what contains ``refused``."""
 
     def __init__(self, says: Mapping[str, Any] | None = None) -> None:
@@ -115,7 +115,7 @@ class Node:
         return (404, None) if found is None else (200, found if method == "GET" else None)
 
 
-def run(program: str, call: Call, node: Node, folder: Path) -> Outcome:
+def run(program: str, call: Call, node: CannedNode, folder: Path) -> Outcome:
     """What an amtool makes of a call."""
     node.asked.clear()
     done = subprocess.run(
@@ -134,7 +134,7 @@ def run(program: str, call: Call, node: Node, folder: Path) -> Outcome:
     )
 
 
-def words_for(node: Node, call: Call) -> Sequence[str]:
+def words_for(node: CannedNode, call: Call) -> Sequence[str]:
     """The call at this node. What is asked to compare versions is left out."""
     return [f"--alertmanager.url={node.url}", "--no-version-check", *call.words]
 

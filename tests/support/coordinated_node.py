@@ -51,7 +51,7 @@ class Sink:
         return taken
 
 
-class Node:
+class CoordinatedNode:
     """The parts that a reload replaces, around a store that stays."""
 
     def __init__(self, clock: VirtualClock, folder: Path = Path(), http: Sink | None = None) -> None:

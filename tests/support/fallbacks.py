@@ -14,7 +14,7 @@ from amfast.receivers.mail.client import Format, Mail
 from tests.support.every_kind import ACCEPTED
 from tests.support.recording_server import Reply
 from tests.support.services.base import Call, as_text
-from tests.support.small_cluster import Cluster, Hook
+from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.virtual import VirtualClock
 
 CONFIG = """
@@ -30,7 +30,7 @@ A, B = {"i": "a"}, {"i": "b"}
 DOWN, REFUSED = as_text(503, "maintenance"), as_text(403, "wrong key")
 
 
-class Site(Cluster):
+class Site(DeliveryCluster):
     """A cluster whose pager is down."""
 
     def __init__(

@@ -67,7 +67,7 @@ class People:
         """Nothing is open."""
 
 
-class Node:
+class NodeWithHistory:
     """A node, the receivers that it notifies, and its history."""
 
     def __init__(self, app: App, clock: VirtualClock, people: People, data: Path) -> None:
@@ -107,7 +107,7 @@ def answer_of(serve: Callable[[lookups.Lookup], bytes], question: HistoryQuery) 
 
 
 def run_node(
-    main: Callable[[Node], Coroutine[Any, Any, None]],
+    main: Callable[[NodeWithHistory], Coroutine[Any, Any, None]],
     folder: Path,
     *flags: str,
     config: str = CONFIG,
@@ -131,7 +131,7 @@ def run_node(
         app = App(options, clock, random.Random(1), Environment(run=at_once, http=people, history=run))
         await app.start()
         try:
-            await main(Node(app, clock, people, folder / "data"))
+            await main(NodeWithHistory(app, clock, people, folder / "data"))
         finally:
             await app.stop()
 

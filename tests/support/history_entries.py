@@ -6,12 +6,12 @@ import random
 
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS
-from tests.support.histories import Entry, Node
+from tests.support.histories import Entry, NodeWithHistory
 
 HOUR_S = 3600
 
 
-def silence(node: Node, name: str, value: str, hours: float = 1) -> str:
+def silence(node: NodeWithHistory, name: str, value: str, hours: float = 1) -> str:
     now_ns = node.clock.now_ns()
     ends_ns = now_ns + int(hours * HOUR_S) * NS
     wish = Silence("", ((MatcherSpec(0, name, value),),), now_ns, ends_ns, 0, "ops", "node drain", {})

@@ -99,7 +99,7 @@ class SettlingEvent(asyncio.Event):
         await self.wait()
 
 
-class Node:
+class PipelineNode:
     """The notifying half of a node: a log, a position, one receiver."""
 
     def __init__(self, clock: VirtualClock, *integrations: FakeIntegration, wait_s: float = 0.0) -> None:

@@ -71,7 +71,7 @@ def predicted(
     A group that was left behind resolves by a timer, some steps later or after the last. So the model takes the step
     from what amfast has ``sent``, if that is the very message which the group owes then.
     """
-    node, rounds = _Node(is_amfast, collects), []
+    node, rounds = _ModelledNode(is_amfast, collects), []
     for number, (change, first_status, _) in enumerate(scenario.steps):
         attempts, statuses = sent[number] if sent else [], {first_status, 200}
         # The timer may run out just before the change.
@@ -82,7 +82,7 @@ def predicted(
     return rounds
 
 
-class _Node:
+class _ModelledNode:
     def __init__(self, is_amfast: bool, collects: bool) -> None:
         self._is_amfast, self._collects = is_amfast, collects
         self._state = State()

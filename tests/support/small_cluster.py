@@ -60,7 +60,7 @@ class Hook(Service):
 class Member:
     """The alerts, groups and notification log of one process. It is also its own HTTP client."""
 
-    def __init__(self, cluster: Cluster, position: int, logged: bytes = b"") -> None:
+    def __init__(self, cluster: DeliveryCluster, position: int, logged: bytes = b"") -> None:
         clock = cluster.clock
         self._cluster = cluster
         self.position = position
@@ -132,7 +132,7 @@ class Member:
         return sum(value for family in families if family.name == name for _, value in family.samples)
 
 
-class Cluster:
+class DeliveryCluster:
     """Runs the nodes within ``async with``. ``services`` are reached by their host names."""
 
     def __init__(

@@ -21,7 +21,7 @@ from amfast.matching.matcher import MatcherMode, parse_matcher
 from amfast.model.timestamp import Time, parse_rfc3339
 from amfast.model.version import API_VERSION
 from amfast.programs.tool.__main__ import main
-from tests.support.amtool import NEW_ID, Node
+from tests.support.amtool import NEW_ID, CannedNode
 
 PAGE = Path(__file__).parents[2] / "docs" / "reference" / "commands.md"
 NOW = "2026-03-14T03:20:00.000Z"
@@ -122,7 +122,7 @@ ACKNOWLEDGEMENT = {
 }
 
 
-class _Node(Node):
+class _ListingNode(CannedNode):
     """Lists the alerts that are asked for."""
 
     def _answer(self, method: str, target: str, body: bytes) -> tuple[int, Any]:
@@ -146,7 +146,7 @@ class _Node(Node):
 
 def filled(page: str) -> str:
     """The page with what its examples print now."""
-    with tempfile.TemporaryDirectory() as folder, _Node(SAYS) as node, contextlib.chdir(folder):
+    with tempfile.TemporaryDirectory() as folder, _ListingNode(SAYS) as node, contextlib.chdir(folder):
         Path("alertmanager.yml").write_text(CONFIG)
         Path("new.yml").write_text(WRONG)
         with patch.dict(os.environ, HOME=folder, TZ="UTC"), patch("amfast.programs.tool.times.now", _now):

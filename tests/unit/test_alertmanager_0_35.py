@@ -27,7 +27,7 @@ from amfast.template.errors import TemplateError
 from amfast.web.ports import AlertFilter, SummaryPage
 from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert
-from tests.support.coordinated_node import Node
+from tests.support.coordinated_node import CoordinatedNode
 from tests.support.corpus import framed
 from tests.support.http import GivenHttp, at_once, notification, notify
 from tests.support.states import silencing
@@ -317,7 +317,7 @@ def test_the_last_day_of_a_month_is_right_when_summer_time_begins_in_it() -> Non
 def test_the_api_shows_time_intervals_as_of_the_request_without_a_flush(key: str) -> None:
     async def main(clock: VirtualClock) -> None:
         begin, end = (datetime.fromtimestamp(START_NS // NS + s, UTC).strftime("%H:%M") for s in (120, 240))
-        node, times = Node(clock), f"{{start_time: '{begin}', end_time: '{end}'}}"
+        node, times = CoordinatedNode(clock), f"{{start_time: '{begin}', end_time: '{end}'}}"
         await node.reload(
             f"route: {{receiver: r, group_wait: 1h, routes: [{{{key}: [i]}}]}}\nreceivers: [{{name: r}}]\n"
             f"time_intervals: [{{name: i, time_intervals: [{{times: [{times}]}}]}}]"
@@ -375,7 +375,7 @@ def test_a_target_stays_inhibited_while_any_source_fires_that_is_no_target() -> 
 
 def test_a_reload_whose_client_gives_up_ends_and_holds_up_no_other() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = CoordinatedNode(clock)
         apply, applied = node.running.apply, []
 
         async def slowly(config: Config) -> None:

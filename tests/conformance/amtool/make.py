@@ -10,12 +10,12 @@ import sys
 import tempfile
 from pathlib import Path
 
-from tests.support.amtool import VECTORS, Node, calls, prepare, run
+from tests.support.amtool import VECTORS, CannedNode, calls, prepare, run
 
 
 def main(program: str) -> None:
     """Write the file anew, a line for each call."""
-    with tempfile.TemporaryDirectory() as name, Node() as node:
+    with tempfile.TemporaryDirectory() as name, CannedNode() as node:
         prepare(Path(name))
         lines = [
             json.dumps([*call, *run(program, call, node, Path(name))], ensure_ascii=False) for call in calls()

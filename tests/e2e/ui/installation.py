@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-from tests.e2e.cluster import Cluster
+from tests.e2e.cluster import ProcessCluster
 from tests.e2e.settings import config_text
 from tests.support.programs import Programs
 from tests.support.sink import Sink
@@ -18,7 +18,7 @@ PATIENT = ("--cluster.probe-interval=10s", "--cluster.probe-timeout=5s")
 """With these flags no node is taken for lost because browsers keep the machine busy."""
 
 
-class Installation(Cluster):
+class Installation(ProcessCluster):
     """The nodes am-0 to am-2 and their receiver. Changes go to am-0, and return once all nodes have them."""
 
     def __init__(

@@ -5,7 +5,7 @@ from __future__ import annotations
 from playwright.sync_api import Page
 
 from tests.e2e.api import call
-from tests.e2e.node import Node
+from tests.e2e.node import RestartableNode
 from tests.support.programs import Programs
 from tests.support.waiting import eventually
 
@@ -20,8 +20,8 @@ def silence(page: Page, case: str, comment: str) -> None:
     page.wait_for_selector("#notices p")
 
 
-def start(programs: Programs, *flags: str) -> Node:
-    node = Node(programs, "node", "amfast", CONFIG, flags=["--cluster.listen-address=", *flags])
+def start(programs: Programs, *flags: str) -> RestartableNode:
+    node = RestartableNode(programs, "node", "amfast", CONFIG, flags=["--cluster.listen-address=", *flags])
     node.start()
     return node
 

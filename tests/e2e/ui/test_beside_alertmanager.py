@@ -9,8 +9,8 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from amfast.programs.tool.__main__ import main
-from tests.e2e.cluster import Cluster
-from tests.e2e.node import Node
+from tests.e2e.cluster import ProcessCluster
+from tests.e2e.node import RestartableNode
 from tests.support.programs import Programs, alertmanager_command
 
 from .conftest import Visitor
@@ -23,20 +23,20 @@ REASON = re.compile(r"the Alertmanager at 127\.0\.0\.1:\d+ is a member")
 
 
 @pytest.fixture
-def node(programs: Programs) -> Node:
+def node(programs: Programs) -> RestartableNode:
     alertmanager_command("go")  # This skips the test before anything runs.
-    cluster = Cluster(programs, ("amfast", "go"), CONFIG)
+    cluster = ProcessCluster(programs, ("amfast", "go"), CONFIG)
     cluster.start()
     return cluster[0]
 
 
-def fire(node: Node, hosts: int) -> None:
+def fire(node: RestartableNode, hosts: int) -> None:
     node.api.post_alerts(
         *({"labels": {"alertname": "HostDown", "instance": f"db {n}"}} for n in range(hosts))
     )
 
 
-def acknowledge(node: Node, page: Page, visitor: Visitor) -> None:
+def acknowledge(node: RestartableNode, page: Page, visitor: Visitor) -> None:
     page.goto(node.api.base_url)
     page.get_by_role("button", name="Acknowledge").click()
     page.get_by_label("Your name").fill("ada")
@@ -46,13 +46,15 @@ def acknowledge(node: Node, page: Page, visitor: Visitor) -> None:
     assert "status of 400" in visitor.errors.pop()
 
 
-def assert_all_are_silenced(node: Node) -> None:
+def assert_all_are_silenced(node: RestartableNode) -> None:
     (silence,) = node.api.silences().values()
     assert not silence.get("annotations")
     assert {alert["status"]["state"] for alert in node.api.alerts()} == {"suppressed"}
 
 
-def test_a_group_leads_to_the_form_for_its_silence(node: Node, page: Page, visitor: Visitor) -> None:
+def test_a_group_leads_to_the_form_for_its_silence(
+    node: RestartableNode, page: Page, visitor: Visitor
+) -> None:
     fire(node, 1)
     acknowledge(node, page, visitor)
     page.get_by_role("dialog").get_by_role("button", name="Silence…").click()
@@ -60,7 +62,7 @@ def test_a_group_leads_to_the_form_for_its_silence(node: Node, page: Page, visit
     expect(page.get_by_label("Why")).to_be_visible()
 
 
-def test_a_fold_is_silenced_with_one_more_tap(node: Node, page: Page, visitor: Visitor) -> None:
+def test_a_fold_is_silenced_with_one_more_tap(node: RestartableNode, page: Page, visitor: Visitor) -> None:
     fire(node, 12)
     acknowledge(node, page, visitor)
     page.get_by_role("button", name="Silence for 1 h").click()
@@ -69,7 +71,7 @@ def test_a_fold_is_silenced_with_one_more_tap(node: Node, page: Page, visitor: V
 
 
 def test_the_tool_prints_a_command_that_silences_the_alerts(
-    node: Node, capsys: pytest.CaptureFixture[str]
+    node: RestartableNode, capsys: pytest.CaptureFixture[str]
 ) -> None:
     fire(node, 1)
     url = f"--alertmanager.url={node.api.base_url}"

@@ -7,7 +7,7 @@ import asyncio
 import pytest
 
 from tests.e2e.api import alert
-from tests.e2e.node import Node
+from tests.e2e.node import RestartableNode
 from tests.support.firefox import firefox
 from tests.support.programs import Programs
 from tests.support.waiting import eventually
@@ -17,14 +17,14 @@ CONFIG = "route: {receiver: people, group_by: [case]}\nreceivers: [{name: people
 
 
 def test_alerts_are_found_and_silenced_in_firefox(programs: Programs) -> None:
-    node = Node(programs, "node", "amfast", CONFIG)
+    node = RestartableNode(programs, "node", "amfast", CONFIG)
     node.start()
     eventually(node.api.is_healthy, "the node answers")
     node.api.post_alerts(alert("one", team="web"), alert("two", team="db"))
     asyncio.run(look_around(node))
 
 
-async def look_around(node: Node) -> None:
+async def look_around(node: RestartableNode) -> None:
     async with firefox() as page:
         if page is None:
             pytest.skip("needs Firefox (Debian package firefox-esr)")

@@ -11,7 +11,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.e2e.api import alert, call, matcher, silence
-from tests.e2e.node import Node
+from tests.e2e.node import RestartableNode
 from tests.support.ports import free_port
 from tests.support.programs import Programs
 from tests.support.sink import Sink
@@ -71,7 +71,7 @@ def url(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     (programs.folder / "amfast.yml").write_text(json.dumps(EXTRA))
     config = CONFIG.replace("WORKS", sink.url()).replace("FAILS", f"http://127.0.0.1:{free_port()}/")
     flags = ["--cluster.listen-address=", f"--config.extra={programs.folder}/amfast.yml"]
-    node = Node(programs, "node", "amfast", config, flags=flags)
+    node = RestartableNode(programs, "node", "amfast", config, flags=flags)
     try:
         node.start()
         eventually(node.api.is_ready, "the node is ready")
@@ -82,7 +82,7 @@ def url(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
         sink.close()
 
 
-def fill(node: Node) -> None:
+def fill(node: RestartableNode) -> None:
     node.api.post_alerts(
         *(
             alert("list", alertname=name, severity=severity, team=team, **{"cluster": "eu", **labels})

@@ -15,7 +15,7 @@ from playwright.sync_api import Browser, Page, expect
 from tests.e2e.api import alert, call, matcher
 from tests.e2e.api import silence as silence_of
 from tests.e2e.cluster import StartCluster
-from tests.e2e.node import Node
+from tests.e2e.node import RestartableNode
 from tests.e2e.settings import config_text
 from tests.support.ports import free_port
 from tests.support.programs import Programs, real_program
@@ -97,7 +97,7 @@ def test_a_page_that_was_open_during_an_upgrade_loads_the_files_of_the_new_versi
 def test_a_group_shows_who_was_notified_and_why_nobody_else_is(
     programs: Programs, visitor: Visitor, sink: Sink
 ) -> None:
-    node = Node(programs, "node", "amfast", config_text(sink.url()))
+    node = RestartableNode(programs, "node", "amfast", config_text(sink.url()))
     node.start()
     await_answer(node.api.base_url)
     node.api.post_alerts(alert("one"))
@@ -120,7 +120,9 @@ def test_a_group_shows_how_many_attempts_failed_and_a_silence_that_was_undone(
     programs: Programs, visitor: Visitor, sink: Sink
 ) -> None:
     sink.plan(Answer(503), Answer(503), Answer(400))
-    node = Node(programs, "node", "amfast", config_text(sink.url()), flags=["--cluster.listen-address="])
+    node = RestartableNode(
+        programs, "node", "amfast", config_text(sink.url()), flags=["--cluster.listen-address="]
+    )
     node.start()
     await_answer(node.api.base_url)
     node.api.post_alerts(alert("one"))
@@ -146,7 +148,7 @@ def test_a_group_shows_how_many_attempts_failed_and_a_silence_that_was_undone(
 def test_a_notification_still_leads_to_its_group_when_that_is_over(
     programs: Programs, visitor: Visitor, sink: Sink
 ) -> None:
-    node = Node(programs, "node", "amfast", config_text(sink.url()))
+    node = RestartableNode(programs, "node", "amfast", config_text(sink.url()))
     node.start()
     await_answer(node.api.base_url)
     node.api.post_alerts(alert("one"))
@@ -247,7 +249,7 @@ def test_a_silence_set_at_one_of_three_nodes_shows_at_the_others(
 def test_an_alert_that_expires_does_not_read_as_a_recovery(
     programs: Programs, visitor: Visitor, sink: Sink
 ) -> None:
-    node = Node(programs, "node", "amfast", config_text(sink.url()))
+    node = RestartableNode(programs, "node", "amfast", config_text(sink.url()))
     node.start()
     await_answer(node.api.base_url)
     node.api.post_alerts(alert("one") | {"endsAt": (datetime.now(UTC) + timedelta(seconds=3)).isoformat()})

@@ -14,7 +14,7 @@ from playwright.sync_api import Browser, Page, expect
 
 from tests.e2e.api import alert, matcher
 from tests.e2e.api import silence as silence_of
-from tests.e2e.node import Node
+from tests.e2e.node import RestartableNode
 from tests.support.browser import NAMED_HOST
 from tests.support.ports import free_port
 from tests.support.programs import Programs, real_program
@@ -35,7 +35,7 @@ SEND = """async ([url, method, body, more]) => {
 SILENCE = silence_of(matcher("a", "b"))
 
 
-def proxy(programs: Programs, folder: Path, port: int, node: Node, more: str = "") -> None:
+def proxy(programs: Programs, folder: Path, port: int, node: RestartableNode, more: str = "") -> None:
     """Start nginx, which passes ``/on/call/`` on to the node, and has a page of its own at every other path."""
     settings = folder / "nginx.conf"
     own = (

@@ -10,7 +10,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.e2e.api import matcher, silence
-from tests.e2e.node import Node
+from tests.e2e.node import RestartableNode
 from tests.support.waiting import eventually
 
 from .conftest import Visitor
@@ -18,7 +18,7 @@ from .installation import Installation
 
 
 @pytest.fixture
-def node(installation: Installation, visitor: Visitor) -> Iterator[Node]:
+def node(installation: Installation, visitor: Visitor) -> Iterator[RestartableNode]:
     """The first node, whose silences end with the test, and a browser that shows UTC and knows its user."""
     visitor.context.add_init_script(
         "if (location.host) Object.assign(localStorage, {defaultCreator: 'mara', zone: 'UTC'})"
@@ -29,7 +29,7 @@ def node(installation: Installation, visitor: Visitor) -> Iterator[Node]:
         node.api.expire_silence(one["id"])
 
 
-def coming(node: Node) -> list[dict[str, Any]]:
+def coming(node: RestartableNode) -> list[dict[str, Any]]:
     found = [one for one in node.api.silences().values() if one["status"]["state"] != "expired"]
     return sorted(found, key=lambda one: one["startsAt"])
 
@@ -54,7 +54,7 @@ def send(page: Page, notice: str) -> None:
 
 
 def test_a_silence_is_planned_shown_in_the_week_of_another_node_and_keeps_its_length_when_it_is_moved(
-    installation: Installation, node: Node, page: Page
+    installation: Installation, node: RestartableNode, page: Page
 ) -> None:
     page.goto(f"{node.api.base_url}/#/plan")
     page.get_by_role("link", name="Plan a silence").click()
@@ -88,7 +88,7 @@ def test_a_silence_is_planned_shown_in_the_week_of_another_node_and_keeps_its_le
         ]
 
 
-def test_a_planned_silence_can_begin_now(node: Node, page: Page) -> None:
+def test_a_planned_silence_can_begin_now(node: RestartableNode, page: Page) -> None:
     its_id = node.api.add_silence(silence(matcher("a", "b"), starts_in_s=80_000, ends_in_s=87_200))
     page.goto(f"{node.api.base_url}/#/silences/{its_id}/edit")
     page.get_by_label("Now").check()
@@ -97,7 +97,7 @@ def test_a_planned_silence_can_begin_now(node: Node, page: Page) -> None:
     assert [one["status"]["state"] for one in coming(node)] == ["active"]
 
 
-def test_a_series_is_made_changed_and_changed_back(node: Node, visitor: Visitor) -> None:
+def test_a_series_is_made_changed_and_changed_back(node: RestartableNode, visitor: Visitor) -> None:
     page = visitor.open(f"{node.api.base_url}/#/silences/new?filter=job%3Dbackup")
     page.get_by_label("Repeating").check()
     page.get_by_role("button", name=f"{day(5):%a}", exact=True).click()
@@ -123,7 +123,9 @@ def test_a_series_is_made_changed_and_changed_back(node: Node, visitor: Visitor)
     )
 
 
-def test_a_running_window_has_two_buttons_and_the_others_one_tap_away(node: Node, page: Page) -> None:
+def test_a_running_window_has_two_buttons_and_the_others_one_tap_away(
+    node: RestartableNode, page: Page
+) -> None:
     notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(30):%Y-%m-%d}"}
     node.api.add_silence(silence(matcher("job", "buttons")) | {"annotations": notes})
     eventually(lambda: len(coming(node)) == 2, "the next window is made")
@@ -141,7 +143,7 @@ def test_a_running_window_has_two_buttons_and_the_others_one_tap_away(node: Node
 
 
 def test_a_series_whose_window_runs_is_listed_once_and_a_copy_does_not_bring_it_back(
-    node: Node, page: Page
+    node: RestartableNode, page: Page
 ) -> None:
     notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(30):%Y-%m-%d}", "ticket": "7"}
     first = node.api.add_silence(silence(matcher("job", "copy")) | {"annotations": notes})
@@ -171,14 +173,16 @@ def test_a_series_whose_window_runs_is_listed_once_and_a_copy_does_not_bring_it_
     assert [one["annotations"] for one in coming(node)] == [{"ticket": "7"}]
 
 
-def test_a_search_that_fails_does_not_pass_for_one_that_finds_nothing(node: Node, visitor: Visitor) -> None:
+def test_a_search_that_fails_does_not_pass_for_one_that_finds_nothing(
+    node: RestartableNode, visitor: Visitor
+) -> None:
     page = visitor.open(f"{node.api.base_url}/#/silences")
     page.get_by_label("Search silences").fill('a=~"("')
     expect(page.locator("#view")).to_contain_text("The alerts were not searched")
 
 
 def test_a_weekend_is_planned_and_skipped_and_stays_one_series_when_its_end_changes(
-    node: Node, visitor: Visitor
+    node: RestartableNode, visitor: Visitor
 ) -> None:
     page = visitor.open(f"{node.api.base_url}/#/silences/new?filter=job%3Dweekend")
     page.get_by_label("Repeating").check()
@@ -202,7 +206,9 @@ def test_a_weekend_is_planned_and_skipped_and_stays_one_series_when_its_end_chan
     )
 
 
-def test_a_running_window_is_finished_and_the_end_of_its_series_is_taken_back(node: Node, page: Page) -> None:
+def test_a_running_window_is_finished_and_the_end_of_its_series_is_taken_back(
+    node: RestartableNode, page: Page
+) -> None:
     notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(30):%Y-%m-%d}"}
     first = node.api.add_silence(silence(matcher("job", "early")) | {"annotations": notes})
     page.goto(f"{node.api.base_url}/#/silences/{first}")
@@ -222,7 +228,7 @@ def test_a_running_window_is_finished_and_the_end_of_its_series_is_taken_back(no
 
 @pytest.mark.parametrize(("last_day", "left"), [(9, []), (12, [12]), (13, [12])])
 def test_an_earlier_last_day_does_not_bring_a_skipped_window_back(
-    node: Node, page: Page, last_day: int, left: list[int]
+    node: RestartableNode, page: Page, last_day: int, left: list[int]
 ) -> None:
     notes = {"amfast_repeat": f"{day(5):%a} 02:00-04:00 UTC".lower(), "amfast_until": f"{day(40):%Y-%m-%d}"}
     times = {"startsAt": day(5, 2).isoformat(), "endsAt": day(5, 4).isoformat()}
@@ -239,7 +245,7 @@ def test_an_earlier_last_day_does_not_bring_a_skipped_window_back(
     assert [times_of(window)[0] for window in coming(node)] == [day(ahead, 2) for ahead in left]
 
 
-def test_a_form_whose_window_has_begun_meanwhile_changes_nothing(node: Node, page: Page) -> None:
+def test_a_form_whose_window_has_begun_meanwhile_changes_nothing(node: RestartableNode, page: Page) -> None:
     notes = {"amfast_repeat": "daily 02:00-04:00 UTC", "amfast_until": f"{day(40):%Y-%m-%d}"}
     times = {"startsAt": day(1, 2).isoformat(), "endsAt": day(1, 4).isoformat()}
     first = node.api.add_silence(silence(matcher("job", "begun")) | times | {"annotations": notes})
@@ -254,7 +260,7 @@ def test_a_form_whose_window_has_begun_meanwhile_changes_nothing(node: Node, pag
 
 @pytest.mark.parametrize(("form", "deed"), [("Edit recurrence", "skip"), ("Edit window", "end")])
 def test_a_form_does_not_take_back_what_a_colleague_has_done_meanwhile(
-    node: Node, page: Page, form: str, deed: str
+    node: RestartableNode, page: Page, form: str, deed: str
 ) -> None:
     notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(40):%Y-%m-%d}"}
     first = node.api.add_silence(silence(matcher("job", "stale")) | {"annotations": notes})
@@ -273,7 +279,9 @@ def test_a_form_does_not_take_back_what_a_colleague_has_done_meanwhile(
     assert coming(node) == left
 
 
-def test_planning_a_series_that_exists_says_so_and_offers_no_undo(node: Node, visitor: Visitor) -> None:
+def test_planning_a_series_that_exists_says_so_and_offers_no_undo(
+    node: RestartableNode, visitor: Visitor
+) -> None:
     for words in ("The recurring silence is planned", "This recurring silence exists already"):
         page = visitor.open(f"{node.api.base_url}/#/silences/new?filter=job%3Dtwice")
         page.get_by_label("Repeating").check()
@@ -283,7 +291,9 @@ def test_planning_a_series_that_exists_says_so_and_offers_no_undo(node: Node, vi
     assert len(coming(node)) == 1
 
 
-def test_a_change_of_one_window_that_would_change_its_series_is_asked_about(node: Node, page: Page) -> None:
+def test_a_change_of_one_window_that_would_change_its_series_is_asked_about(
+    node: RestartableNode, page: Page
+) -> None:
     notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(30):%Y-%m-%d}"}
     node.api.add_silence(silence(matcher("job", "asked")) | {"annotations": notes})
     eventually(lambda: len(coming(node)) == 2, "the next window is made")
@@ -303,7 +313,9 @@ def test_a_change_of_one_window_that_would_change_its_series_is_asked_about(node
     assert coming(node) == before
 
 
-def test_the_link_of_a_series_shows_it_when_its_first_window_is_over(node: Node, page: Page) -> None:
+def test_the_link_of_a_series_shows_it_when_its_first_window_is_over(
+    node: RestartableNode, page: Page
+) -> None:
     notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(30):%Y-%m-%d}"}
     first = node.api.add_silence(silence(matcher("job", "ticket")) | {"annotations": notes})
     page.goto(f"{node.api.base_url}/#/silences/{first}")
@@ -317,7 +329,7 @@ def test_the_link_of_a_series_shows_it_when_its_first_window_is_over(node: Node,
 
 
 def test_a_series_whose_first_window_is_no_longer_stored_is_found_and_ended_by_its_id(
-    node: Node, visitor: Visitor
+    node: RestartableNode, visitor: Visitor
 ) -> None:
     series_id, window_id = "11111111-1111-4111-8111-111111111111", "22222222-2222-4222-8222-222222222222"
     notes = {
@@ -339,7 +351,7 @@ def test_a_series_whose_first_window_is_no_longer_stored_is_found_and_ended_by_i
 
 
 def test_an_edit_of_a_colleague_s_series_takes_neither_her_name_nor_the_running_window(
-    node: Node, page: Page
+    node: RestartableNode, page: Page
 ) -> None:
     notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(2):%Y-%m-%d}"}
     # A running window that went on past midnight would be listed with the coming ones.
@@ -356,7 +368,7 @@ def test_an_edit_of_a_colleague_s_series_takes_neither_her_name_nor_the_running_
 
 
 def test_a_form_does_not_bring_back_an_acknowledgement_that_was_taken_back_meanwhile(
-    node: Node, page: Page
+    node: RestartableNode, page: Page
 ) -> None:
     node.api.post_alerts({"labels": {"alertname": "TakenBack"}})
     acknowledgements = f"{node.api.base_url}/api/v2/acknowledgements?filter=alertname%3DTakenBack"

@@ -10,7 +10,7 @@ import pytest
 from playwright.sync_api import Locator, Page, Route, expect
 
 from tests.e2e.api import alert, ended
-from tests.e2e.node import Node
+from tests.e2e.node import RestartableNode
 from tests.support.programs import Programs
 from tests.support.sink import Answer, Sink
 from tests.support.waiting import eventually
@@ -48,13 +48,13 @@ TIME = r"[\w ,]*\d\d:\d\d"
 
 
 @pytest.fixture(scope="module")
-def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
+def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RestartableNode]:
     folder = tmp_path_factory.mktemp("receivers")
     (folder / "amfast.yml").write_text(EXTRA)
     programs = Programs(folder)
     with closing(Sink(answer=lambda path, _: Answer(503 if path == "/down" else 200))) as sink:
         flags = ["--cluster.listen-address=", f"--config.extra={folder}/amfast.yml"]
-        node = Node(programs, "node", "amfast", CONFIG.replace("SINK", sink.url("")), flags=flags)
+        node = RestartableNode(programs, "node", "amfast", CONFIG.replace("SINK", sink.url("")), flags=flags)
         try:
             node.start()
             await_answer(node.api.base_url)
@@ -65,7 +65,7 @@ def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
             programs.stop()
 
 
-def open_group(page: Page, node: Node, case: str, receiver: str) -> None:
+def open_group(page: Page, node: RestartableNode, case: str, receiver: str) -> None:
     page.goto(f"{node.api.base_url}/#/group?receiver={receiver}&filter=case%3D{case}")
 
 
@@ -79,7 +79,7 @@ def expect_row(page: Page, receiver: str, *patterns: str) -> None:
 
 
 def test_each_receiver_has_one_row_with_its_last_message_its_next_one_and_its_trouble(
-    node: Node, page: Page
+    node: RestartableNode, page: Page
 ) -> None:
     page.set_viewport_size({"width": 1366, "height": 768})
     open_group(page, node, "all", "pager")
@@ -106,12 +106,16 @@ def test_each_receiver_has_one_row_with_its_last_message_its_next_one_and_its_tr
         assert not AXE.exists() or faults(page) == []
 
 
-def test_a_receiver_that_fails_for_another_group_promises_no_message(node: Node, page: Page) -> None:
+def test_a_receiver_that_fails_for_another_group_promises_no_message(
+    node: RestartableNode, page: Page
+) -> None:
     open_group(page, node, "waiting", "pager")
     expect_row(page, "pager", "None yet", f"{TIME} if it works then", f"Failing since {TIME} .*503.*")
 
 
-def test_what_the_node_does_not_know_does_not_read_as_good_news(node: Node, visitor: Visitor) -> None:
+def test_what_the_node_does_not_know_does_not_read_as_good_news(
+    node: RestartableNode, visitor: Visitor
+) -> None:
     def with_doubts(route: Route) -> None:
         answer = route.fetch().json()
         (group,) = answer["alerts"][0]["groups"]
@@ -139,7 +143,9 @@ def test_what_the_node_does_not_know_does_not_read_as_good_news(node: Node, visi
     page.unroute_all(behavior="ignoreErrors")
 
 
-def test_acknowledging_what_went_to_pagerduty_says_that_it_goes_on_ringing(node: Node, page: Page) -> None:
+def test_acknowledging_what_went_to_pagerduty_says_that_it_goes_on_ringing(
+    node: RestartableNode, page: Page
+) -> None:
     page.add_init_script("localStorage.setItem('defaultCreator', 'ada')")
     open_group(page, node, "duty", "duty")
     expect(cells_of(page, "duty").first).to_have_text(re.compile(TIME))
@@ -147,7 +153,9 @@ def test_acknowledging_what_went_to_pagerduty_says_that_it_goes_on_ringing(node:
     expect(page.locator("#notices")).to_contain_text("PagerDuty goes on ringing until you acknowledge there")
 
 
-def test_a_new_address_is_not_credited_with_the_message_to_the_one_before(node: Node, page: Page) -> None:
+def test_a_new_address_is_not_credited_with_the_message_to_the_one_before(
+    node: RestartableNode, page: Page
+) -> None:
     open_group(page, node, "moved", "moved")
     expect(cells_of(page, "moved").first).to_have_text(re.compile(TIME))
     node.config_file.write_text(node.config_file.read_text().replace("/before", "/after"))
@@ -156,7 +164,9 @@ def test_a_new_address_is_not_credited_with_the_message_to_the_one_before(node: 
     expect_row(page, "moved", "None yet", TIME, "Not tried yet")
 
 
-def test_the_message_of_an_ended_alert_to_an_earlier_address_is_marked(node: Node, page: Page) -> None:
+def test_the_message_of_an_ended_alert_to_an_earlier_address_is_marked(
+    node: RestartableNode, page: Page
+) -> None:
     over = alert("over")
     node.api.post_alerts(over)
 

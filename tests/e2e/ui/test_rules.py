@@ -12,7 +12,7 @@ import pytest
 from playwright.sync_api import Browser, Locator, Page, Route, expect
 
 from tests.e2e.api import alert, in_seconds, matcher, silence
-from tests.e2e.node import Node
+from tests.e2e.node import RestartableNode
 from tests.support.programs import Programs
 from tests.support.waiting import eventually
 
@@ -46,13 +46,13 @@ def programs(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Programs]:
 
 
 @pytest.fixture(scope="module")
-def node(programs: Programs) -> Node:
+def node(programs: Programs) -> RestartableNode:
     """A node that takes the browser for its proxy."""
     write_rules(programs)
     passwords = programs.folder / "web.yml"
     passwords.write_text(f"basic_auth_users: {{ops: {bcrypt.hashpw(b'secret', bcrypt.gensalt(4)).decode()}}}")
     files = [f"--config.extra={programs.folder}/amfast.yml", f"--web.config.file={passwords}"]
-    node = Node(programs, "node", "amfast", CONFIG, flags=["--cluster.listen-address=", *files])
+    node = RestartableNode(programs, "node", "amfast", CONFIG, flags=["--cluster.listen-address=", *files])
     node.start()
     eventually(node.api.is_ready, "the node is ready")
     return node
@@ -64,7 +64,7 @@ def no_script_fails(visitor: Visitor) -> Iterator[None]:
     assert [error for error in visitor.errors if "Failed to load resource" not in error] == []
 
 
-def sign_in(visitor: Visitor, node: Node, groups: str, address: str, name: str = "ada") -> Page:
+def sign_in(visitor: Visitor, node: RestartableNode, groups: str, address: str, name: str = "ada") -> Page:
     visitor.context.set_extra_http_headers({"X-User": name, "X-Groups": groups})
     page = visitor.open(f"{node.api.base_url}/#/{address}")
     expect(page.locator("#user")).to_have_text(f"Signed in as {name}")
@@ -89,13 +89,15 @@ def form_for(matchers: str) -> str:
     return f"silences/new?filter={quote(matchers)}"
 
 
-def send_form(page: Page, node: Node) -> dict[str, Any]:
+def send_form(page: Page, node: RestartableNode) -> dict[str, Any]:
     with page.expect_response("**/api/v2/silences") as answer:
         button(page, "Silence").click()
     return node.api.silences()[answer.value.json()["silenceID"]]
 
 
-def test_a_reader_is_offered_nothing_that_writes_and_links_say_why(node: Node, visitor: Visitor) -> None:
+def test_a_reader_is_offered_nothing_that_writes_and_links_say_why(
+    node: RestartableNode, visitor: Visitor
+) -> None:
     node.api.post_alerts(alert("read", pod="a"), alert("read", pod="b"), alert("read", alertname="Other"))
     silence_id = node.api.add_silence(silence(matcher("case", "read"), starts_in_s=600))
     node.api.add_silence(silence(matcher("case", "unread")))
@@ -117,7 +119,9 @@ def test_a_reader_is_offered_nothing_that_writes_and_links_say_why(node: Node, v
         expect(writing.locator("visible=true")).to_have_count(0)
 
 
-def test_a_team_acknowledges_its_own_rows_without_giving_a_name(node: Node, visitor: Visitor) -> None:
+def test_a_team_acknowledges_its_own_rows_without_giving_a_name(
+    node: RestartableNode, visitor: Visitor
+) -> None:
     node.api.post_alerts(alert("row-db", team="db"), alert("row-web", team="web"), alert("row-nobody"))
     page = sign_in(visitor, node, "db", "alerts?search=row-")
     expect(page.locator(".row")).to_have_count(3)
@@ -134,7 +138,9 @@ def test_a_team_acknowledges_its_own_rows_without_giving_a_name(node: Node, visi
     expect(button(page, "Take back")).to_have_count(0)
 
 
-def test_in_a_group_of_several_teams_a_person_is_told_what_is_left_out(node: Node, visitor: Visitor) -> None:
+def test_in_a_group_of_several_teams_a_person_is_told_what_is_left_out(
+    node: RestartableNode, visitor: Visitor
+) -> None:
     node.api.post_alerts(*(alert("mixed", team=team) for team in ("db", "web", "net")))
     page = sign_in(visitor, node, "db,web", link_to_acknowledge("mixed"))
     expect(page.get_by_role("link", name="Silence this one")).to_have_count(2)
@@ -150,7 +156,9 @@ def test_in_a_group_of_several_teams_a_person_is_told_what_is_left_out(node: Nod
     expect(page.locator("#notices")).to_contain_text("The acknowledgement of ada is taken back")
 
 
-def test_a_link_to_the_alerts_of_other_teams_says_why_it_has_no_button(node: Node, visitor: Visitor) -> None:
+def test_a_link_to_the_alerts_of_other_teams_says_why_it_has_no_button(
+    node: RestartableNode, visitor: Visitor
+) -> None:
     node.api.post_alerts(alert("foreign", team="web"), alert("foreign", team="net"))
     page = sign_in(visitor, node, "db", link_to_acknowledge("foreign"))
     expect(page.locator(".about")).to_contain_text(ONLY_DB)
@@ -161,7 +169,9 @@ def test_a_link_to_the_alerts_of_other_teams_says_why_it_has_no_button(node: Nod
     expect(page.locator("form .problem:visible")).to_contain_text('needs team="db"')
 
 
-def test_the_form_has_the_matcher_of_the_team_and_asks_for_no_name(node: Node, visitor: Visitor) -> None:
+def test_the_form_has_the_matcher_of_the_team_and_asks_for_no_name(
+    node: RestartableNode, visitor: Visitor
+) -> None:
     page = sign_in(visitor, node, "db", form_for("case=form"))
     expect(page.get_by_label("Your name")).to_be_hidden()
     stored = send_form(page, node)
@@ -171,7 +181,9 @@ def test_the_form_has_the_matcher_of_the_team_and_asks_for_no_name(node: Node, v
     eventually(lambda: node.api.silence_state(stored["id"]) == "expired", "the silence is undone")
 
 
-def test_a_person_in_two_teams_chooses_one_unless_the_alerts_tell(node: Node, visitor: Visitor) -> None:
+def test_a_person_in_two_teams_chooses_one_unless_the_alerts_tell(
+    node: RestartableNode, visitor: Visitor
+) -> None:
     page = sign_in(visitor, node, "db,web", form_for("case=two"))
     button(page, "Silence").click()
     expect(page.locator("form .problem:visible")).to_contain_text('needs team="db" or team="web"')
@@ -184,7 +196,7 @@ def test_a_person_in_two_teams_chooses_one_unless_the_alerts_tell(node: Node, vi
 
 
 def test_only_silences_and_series_with_the_matcher_of_the_team_have_buttons(
-    node: Node, visitor: Visitor
+    node: RestartableNode, visitor: Visitor
 ) -> None:
     schedule = {"amfast_repeat": "daily 02:00-03:00 UTC", "amfast_until": in_seconds(30 * 86_400)[:10]}
     daily = {"annotations": schedule, "startsAt": None, "endsAt": None}
@@ -203,7 +215,9 @@ def test_only_silences_and_series_with_the_matcher_of_the_team_have_buttons(
         expect(button(page, "Save")).to_be_visible(visible=is_own)
 
 
-def test_who_may_name_the_author_begins_with_their_own_name_each_time(node: Node, visitor: Visitor) -> None:
+def test_who_may_name_the_author_begins_with_their_own_name_each_time(
+    node: RestartableNode, visitor: Visitor
+) -> None:
     page = sign_in(visitor, node, "desk", form_for("case=named"))
     page.get_by_label("Your name").fill("a caller")
     assert send_form(page, node)["createdBy"] == "a caller"
@@ -213,7 +227,7 @@ def test_who_may_name_the_author_begins_with_their_own_name_each_time(node: Node
 
 
 def test_an_open_page_follows_the_rules_and_keeps_what_was_typed(
-    programs: Programs, node: Node, visitor: Visitor
+    programs: Programs, node: RestartableNode, visitor: Visitor
 ) -> None:
     def grant(**rule: object) -> None:
         write_rules(programs, {"users": ["eve"], **rule})
@@ -243,7 +257,9 @@ def test_an_open_page_follows_the_rules_and_keeps_what_was_typed(
     expect(page.locator("#outdated")).to_contain_text("eve lacks the permission read")
 
 
-def test_a_change_that_finds_the_login_gone_offers_to_sign_in_again(node: Node, visitor: Visitor) -> None:
+def test_a_change_that_finds_the_login_gone_offers_to_sign_in_again(
+    node: RestartableNode, visitor: Visitor
+) -> None:
     node.api.post_alerts(alert("late", team="db"))
     page = sign_in(visitor, node, "db", form_for("case=late"))
     expect(page.locator(".covers")).to_contain_text("Covers 1 alert")
@@ -254,7 +270,7 @@ def test_a_change_that_finds_the_login_gone_offers_to_sign_in_again(node: Node, 
 
 
 def test_where_anybody_may_read_one_can_still_give_a_password(
-    programs: Programs, node: Node, browser: Browser
+    programs: Programs, node: RestartableNode, browser: Browser
 ) -> None:
     write_rules(programs, {"anybody": True, "may": ["read"]}, {"users": ["ops"], "may": ["silence"]})
     assert node.api.reload()[0] == 200
@@ -269,7 +285,9 @@ def test_where_anybody_may_read_one_can_still_give_a_password(
         assert send_form(page, node)["createdBy"] == "ops"
 
 
-def test_the_list_is_shown_while_the_node_has_not_said_who_is_signed_in(node: Node, visitor: Visitor) -> None:
+def test_the_list_is_shown_while_the_node_has_not_said_who_is_signed_in(
+    node: RestartableNode, visitor: Visitor
+) -> None:
     node.api.post_alerts(alert("early"))
     visitor.context.set_extra_http_headers({"X-User": "ada", "X-Groups": "staff"})
     page = visitor.open()
@@ -280,7 +298,9 @@ def test_the_list_is_shown_while_the_node_has_not_said_who_is_signed_in(node: No
     expect(button(page, "Acknowledge")).to_have_count(0)
 
 
-def test_the_history_says_who_has_reloaded_and_a_long_name_fits_a_phone(node: Node, visitor: Visitor) -> None:
+def test_the_history_says_who_has_reloaded_and_a_long_name_fits_a_phone(
+    node: RestartableNode, visitor: Visitor
+) -> None:
     name = "augusta.ada.king.countess.of.lovelace@engines.example.org"
     page = sign_in(visitor, node, "desk", "status", name)
     assert page.request.post(f"{node.api.base_url}/-/reload").ok
@@ -291,7 +311,7 @@ def test_the_history_says_who_has_reloaded_and_a_long_name_fits_a_phone(node: No
 
 
 def test_a_link_to_silence_alerts_without_a_team_does_not_become_one_that_covers_nothing(
-    node: Node, visitor: Visitor
+    node: RestartableNode, visitor: Visitor
 ) -> None:
     node.api.post_alerts(alert("ownerless"))
     page = sign_in(visitor, node, "db", form_for("case=ownerless"))
@@ -300,7 +320,7 @@ def test_a_link_to_silence_alerts_without_a_team_does_not_become_one_that_covers
 
 
 def test_the_form_asks_before_it_silences_a_whole_team_with_the_matcher_that_it_has_filled_in(
-    node: Node, visitor: Visitor
+    node: RestartableNode, visitor: Visitor
 ) -> None:
     page, questions = sign_in(visitor, node, "db", "silences/new"), []
     page.on("dialog", lambda dialog: (questions.append(dialog.message), dialog.dismiss()))
@@ -311,7 +331,7 @@ def test_the_form_asks_before_it_silences_a_whole_team_with_the_matcher_that_it_
 
 @pytest.mark.parametrize("layout", ["", "&by=case"], ids=["list", "columns"])
 def test_a_row_of_several_teams_has_the_buttons_for_the_users_own_alerts(
-    node: Node, visitor: Visitor, layout: str
+    node: RestartableNode, visitor: Visitor, layout: str
 ) -> None:
     case = f"halves{len(layout)}"
     node.api.post_alerts(*(alert(case, team=team) for team in ("db", "web")))
@@ -326,7 +346,7 @@ def test_a_row_of_several_teams_has_the_buttons_for_the_users_own_alerts(
 
 @pytest.mark.parametrize(("team", "buttons"), [("db", 1), ("web", 0)])
 def test_only_the_team_of_a_silence_is_offered_to_acknowledge_its_reminder(
-    node: Node, visitor: Visitor, team: str, buttons: int
+    node: RestartableNode, visitor: Visitor, team: str, buttons: int
 ) -> None:
     case = f"reminder-{team}"
     silence_id = node.api.add_silence(silence(matcher("team", team), matcher("case", "ending")))
@@ -340,7 +360,7 @@ def test_only_the_team_of_a_silence_is_offered_to_acknowledge_its_reminder(
 
 @pytest.mark.parametrize("schedule", [{}, {"amfast_repeat": "daily 00:00-24:00 UTC"}])
 def test_a_silence_that_a_colleague_ends_and_brings_back_stays_its_authors(
-    node: Node, visitor: Visitor, schedule: dict[str, str]
+    node: RestartableNode, visitor: Visitor, schedule: dict[str, str]
 ) -> None:
     annotations = schedule and schedule | {"amfast_until": in_seconds(10 * 86400)[:10]}
     posted = silence(matcher("team", "db"), matcher("case", f"undone-{len(schedule)}"))

@@ -12,7 +12,7 @@ import pytest
 from playwright.sync_api import Browser, Locator, Page, expect
 
 from tests.e2e.api import alert, call, matcher, silence
-from tests.e2e.node import Node
+from tests.e2e.node import RestartableNode
 from tests.support.ports import free_port
 from tests.support.programs import Programs
 from tests.support.sink import Sink
@@ -52,11 +52,11 @@ WARNINGS = ["DiskBusy", "JobFailed", "PodNotReady", "QueueGrowing", "SlowQueries
 
 
 @pytest.fixture
-def node(programs: Programs, sink: Sink) -> Node:
+def node(programs: Programs, sink: Sink) -> RestartableNode:
     (programs.folder / "amfast.yml").write_text(json.dumps(EXTRA))
     config = CONFIG.replace("WORKS", sink.url()).replace("FAILS", f"http://127.0.0.1:{free_port()}/")
     flags = ["--cluster.listen-address=", f"--config.extra={programs.folder}/amfast.yml"]
-    node = Node(programs, "node", "amfast", config, flags=flags)
+    node = RestartableNode(programs, "node", "amfast", config, flags=flags)
     node.start()
     eventually(node.api.is_ready, "the node is ready")
     return node
@@ -85,25 +85,25 @@ def row_of(page: Page, name: str) -> Locator:
     return page.locator(".row", has=page.locator(".open", has_text=name))
 
 
-def summary_of(node: Node) -> Any:
+def summary_of(node: RestartableNode) -> Any:
     return json.loads(
         call("GET", f"{node.api.base_url}/api/v2/alerts/groups/summary?incidents=true&fold=true")[1]
     )
 
 
-def expect_counts(node: Node, **counts: int) -> None:
+def expect_counts(node: RestartableNode, **counts: int) -> None:
     def counted() -> dict[str, int]:
         return {state: count for state, count in summary_of(node)["total"]["alerts"].items() if count}
 
     eventually(lambda: counted() == counts, f"the node counts {counts}")
 
 
-def acknowledge(node: Node, selected: str) -> None:
+def acknowledge(node: RestartableNode, selected: str) -> None:
     address = f"{node.api.base_url}/api/v2/acknowledgements?filter={selected}"
     assert call("POST", address, {"createdBy": "bo"})[0] == 200
 
 
-def freeze_list(page: Page, node: Node) -> None:
+def freeze_list(page: Page, node: RestartableNode) -> None:
     """From now on the list gets the same answer again and again."""
     drawn = summary_of(node)
     page.route(re.compile("fold=true"), lambda route: route.fulfill(json=drawn))
@@ -116,7 +116,7 @@ def sign_in(page: Page, address: str, groups: str) -> None:
 
 
 def test_2000_groups_fit_on_a_laptop_and_a_wall_and_a_phone_begins_with_the_critical_ones(
-    node: Node, ada: Page
+    node: RestartableNode, ada: Page
 ) -> None:
     for name in CRITICAL:
         node.api.post_alerts(*storm(name, 250, severity="critical"))
@@ -141,7 +141,9 @@ def test_2000_groups_fit_on_a_laptop_and_a_wall_and_a_phone_begins_with_the_crit
     )
 
 
-def test_a_queued_warning_is_no_failure_and_stays_below_a_critical_alert(node: Node, ada: Page) -> None:
+def test_a_queued_warning_is_no_failure_and_stays_below_a_critical_alert(
+    node: RestartableNode, ada: Page
+) -> None:
     node.api.post_alerts(*storm("PostgresDown", 1, severity="critical", team="db"))
     node.api.post_alerts(*storm("PodNotReady", 150, via="chat"), *storm("Lost", 5, via="pager"))
     ada.goto(node.api.base_url)
@@ -159,7 +161,9 @@ def test_a_queued_warning_is_no_failure_and_stays_below_a_critical_alert(node: N
     expect(ada.locator("#view")).not_to_contain_text("Not delivered")
 
 
-def test_an_acknowledged_fold_says_that_a_pager_never_got_its_alerts(node: Node, ada: Page) -> None:
+def test_an_acknowledged_fold_says_that_a_pager_never_got_its_alerts(
+    node: RestartableNode, ada: Page
+) -> None:
     node.api.post_alerts(*storm("Lost", 5, via="pager"))
     ada.goto(node.api.base_url)
     expect(row_of(ada, "Lost")).to_contain_text("Not delivered to pager (5)")
@@ -168,7 +172,7 @@ def test_an_acknowledged_fold_says_that_a_pager_never_got_its_alerts(node: Node,
 
 
 def test_a_label_is_usual_only_if_nearly_all_rows_and_nearly_all_groups_have_it(
-    node: Node, ada: Page
+    node: RestartableNode, ada: Page
 ) -> None:
     node.api.post_alerts(*storm("Many", 100, team="shop", env="test"))
     node.api.post_alerts(*(one for name in WARNINGS for one in storm(name, 1, env="test")))
@@ -178,7 +182,7 @@ def test_a_label_is_usual_only_if_nearly_all_rows_and_nearly_all_groups_have_it(
     expect(row_of(ada, "DiskBusy")).to_contain_text("team infra")
 
 
-def test_a_few_groups_do_not_fold_and_a_fold_opens_into_its_groups(node: Node, ada: Page) -> None:
+def test_a_few_groups_do_not_fold_and_a_fold_opens_into_its_groups(node: RestartableNode, ada: Page) -> None:
     node.api.post_alerts(*storm("Few", 4, severity="critical"), *storm("Many", 7))
     ada.goto(node.api.base_url)
     expect(ada.locator(".row .open")).to_have_text([*["Few"] * 4, "Many"])
@@ -200,7 +204,7 @@ def test_a_few_groups_do_not_fold_and_a_fold_opens_into_its_groups(node: Node, a
 
 @pytest.mark.parametrize("screen", [LAPTOP, PHONE], ids=["laptop", "phone"])
 def test_one_click_acknowledges_a_fold_and_another_undoes_that(
-    node: Node, ada: Page, screen: dict[str, int]
+    node: RestartableNode, ada: Page, screen: dict[str, int]
 ) -> None:
     node.api.post_alerts(*storm("Many", 60), *storm("Many", 2, 60, severity="critical"))
     ada.set_viewport_size(screen)
@@ -217,7 +221,7 @@ def test_one_click_acknowledges_a_fold_and_another_undoes_that(
 
 
 def test_taps_open_a_fold_and_silence_it_for_somebody_who_has_to_give_a_name(
-    node: Node, browser: Browser
+    node: RestartableNode, browser: Browser
 ) -> None:
     node.api.post_alerts(*storm("Many", 6))
     with browser.new_context(viewport=PHONE, has_touch=True, is_mobile=True) as context:
@@ -234,7 +238,7 @@ def test_taps_open_a_fold_and_silence_it_for_somebody_who_has_to_give_a_name(
     assert [one["createdBy"] for one in node.api.silences().values()] == ["bo"]
 
 
-def test_a_fold_that_changes_loses_neither_the_focus_nor_a_click(node: Node, ada: Page) -> None:
+def test_a_fold_that_changes_loses_neither_the_focus_nor_a_click(node: RestartableNode, ada: Page) -> None:
     node.api.post_alerts(*storm("Many", 60))
     ada.goto(node.api.base_url)
     button = ada.get_by_role("button", name="Silence…")
@@ -251,7 +255,9 @@ def test_a_fold_that_changes_loses_neither_the_focus_nor_a_click(node: Node, ada
     expect(ada.get_by_role("dialog")).to_contain_text("Silence 62 alerts")
 
 
-def test_taking_back_asks_first_if_it_covers_more_than_the_row_shows(node: Node, ada: Page) -> None:
+def test_taking_back_asks_first_if_it_covers_more_than_the_row_shows(
+    node: RestartableNode, ada: Page
+) -> None:
     node.api.post_alerts(*storm("Many", 8))
     acknowledge(node, "cluster=us")
     freeze_list(ada, node)
@@ -263,7 +269,7 @@ def test_taking_back_asks_first_if_it_covers_more_than_the_row_shows(node: Node,
     expect_counts(node, active=8)
 
 
-def test_a_filter_and_a_column_narrow_what_is_acknowledged(node: Node, ada: Page) -> None:
+def test_a_filter_and_a_column_narrow_what_is_acknowledged(node: RestartableNode, ada: Page) -> None:
     node.api.post_alerts(*storm("Many", 40, via="chat"), *storm("Many", 40, 40))
     for address, count in (("receiver=chat", 40), ("search=ns7", 11), ("by=cluster", 20)):
         ada.goto(f"{node.api.base_url}/#/alerts?{address}")
@@ -273,7 +279,7 @@ def test_a_filter_and_a_column_narrow_what_is_acknowledged(node: Node, ada: Page
         expect_counts(node, active=80)
 
 
-def test_a_silence_says_first_how_many_alerts_its_matchers_cover(node: Node, ada: Page) -> None:
+def test_a_silence_says_first_how_many_alerts_its_matchers_cover(node: RestartableNode, ada: Page) -> None:
     node.api.post_alerts(
         *storm("Many", 8, via="chat"), *storm("Many", 12, 8), *storm("Other", 1, severity="info")
     )
@@ -294,7 +300,7 @@ def test_a_silence_says_first_how_many_alerts_its_matchers_cover(node: Node, ada
 
 
 def test_neither_a_second_tap_nor_a_stray_word_answers_the_question_of_a_silence(
-    node: Node, ada: Page
+    node: RestartableNode, ada: Page
 ) -> None:
     node.api.post_alerts(*storm("Many", 10))
     ada.goto(node.api.base_url)
@@ -311,7 +317,7 @@ def test_neither_a_second_tap_nor_a_stray_word_answers_the_question_of_a_silence
 
 
 def test_a_silence_asks_again_if_the_fold_has_grown_while_its_question_was_open(
-    node: Node, ada: Page
+    node: RestartableNode, ada: Page
 ) -> None:
     node.api.post_alerts(*storm("Many", 10))
     ada.goto(node.api.base_url)
@@ -323,7 +329,9 @@ def test_a_silence_asks_again_if_the_fold_has_grown_while_its_question_was_open(
     assert node.api.silences() == {}
 
 
-def test_acknowledging_a_fold_leaves_out_the_groups_that_have_just_recovered(node: Node, ada: Page) -> None:
+def test_acknowledging_a_fold_leaves_out_the_groups_that_have_just_recovered(
+    node: RestartableNode, ada: Page
+) -> None:
     alerts = storm("Many", 30, via="chat")
     node.api.post_alerts(*alerts)
     eventually(lambda: summary_of(node)["groups"][0]["fold"]["notified"], "some groups are notified")
@@ -336,7 +344,7 @@ def test_acknowledging_a_fold_leaves_out_the_groups_that_have_just_recovered(nod
 
 
 def test_a_fold_that_has_grown_is_acknowledged_only_after_a_question_and_not_for_another_team(
-    node: Node, ada: Page
+    node: RestartableNode, ada: Page
 ) -> None:
     node.api.post_alerts(*storm("Many", 10))
     ada.goto(node.api.base_url)
@@ -352,7 +360,7 @@ def test_a_fold_that_has_grown_is_acknowledged_only_after_a_question_and_not_for
     expect_counts(node, active=3, acknowledged=30)
 
 
-def test_a_fold_that_is_too_large_to_acknowledge_offers_a_silence(node: Node, ada: Page) -> None:
+def test_a_fold_that_is_too_large_to_acknowledge_offers_a_silence(node: RestartableNode, ada: Page) -> None:
     for pod in range(11):
         node.api.post_alerts(
             *(one for replica in range(100) for one in storm("Huge", 10, pod=f"{pod}-{replica}"))
@@ -364,7 +372,7 @@ def test_a_fold_that_is_too_large_to_acknowledge_offers_a_silence(node: Node, ad
     expect_counts(node, silenced=11_000)
 
 
-def test_the_buttons_of_a_fold_cover_only_what_the_rules_allow(node: Node, ada: Page) -> None:
+def test_the_buttons_of_a_fold_cover_only_what_the_rules_allow(node: RestartableNode, ada: Page) -> None:
     node.api.post_alerts(
         *storm("Many", 8, team="db"), *storm("Many", 24, 8), *storm("Foreign", 5, cluster="eu")
     )
@@ -387,7 +395,9 @@ def test_the_buttons_of_a_fold_cover_only_what_the_rules_allow(node: Node, ada: 
 
 @pytest.mark.skipif(not AXE.exists(), reason="needs axe-core, which `make ui` installs")
 @pytest.mark.parametrize("screen", [LAPTOP, PHONE], ids=["laptop", "phone"])
-def test_axe_finds_nothing_in_folds_or_in_their_dialog(node: Node, ada: Page, screen: dict[str, int]) -> None:
+def test_axe_finds_nothing_in_folds_or_in_their_dialog(
+    node: RestartableNode, ada: Page, screen: dict[str, int]
+) -> None:
     node.api.post_alerts(*storm("Lost", 6, via="pager", severity="critical"), *storm("Many", 9, via="chat"))
     node.api.add_silence(silence(matcher("namespace", "ns1")))
     acknowledge(node, "namespace=ns2")

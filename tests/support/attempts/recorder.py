@@ -92,7 +92,7 @@ def _steady_services(outside: Outside) -> None:
 class _Recorder:
     def __init__(self, attempts: list[RecordedAttempt]) -> None:
         self._attempts = attempts
-        self._clusters: dict[VirtualLoop | small_cluster.Cluster, int] = {}
+        self._clusters: dict[VirtualLoop | small_cluster.DeliveryCluster, int] = {}
         self._places: dict[VirtualProcess | Integration, _Place] = {}
         """Whole nodes are known by their process, and members of a small cluster by their integrations."""
         self._names: dict[int, str] = {}
@@ -111,7 +111,7 @@ class _Recorder:
             patch.object(
                 small_cluster, "random", SimpleNamespace(Random=lambda seed: self._steadied(Random(seed)))
             ),
-            _after(small_cluster.Cluster, "__init__", self._number_of),
+            _after(small_cluster.DeliveryCluster, "__init__", self._number_of),
             patch.object(contract_node, "App", app),
             patch.object(asyncio.events, "TimerHandle", _TimerInOrder),
             patch.object(nodes, "_Ticking", _SteadyTicking),
@@ -126,7 +126,7 @@ class _Recorder:
         rng.random = lambda: Random(f"back-off {self._last_ended_seed}").random()
         return rng
 
-    def _number_of(self, cluster: VirtualLoop | small_cluster.Cluster) -> int:
+    def _number_of(self, cluster: VirtualLoop | small_cluster.DeliveryCluster) -> int:
         return self._clusters.setdefault(cluster, len(self._clusters))
 
     def _placing(self, kind: Callable[..., Integration]) -> Callable[..., Integration]:

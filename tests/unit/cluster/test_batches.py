@@ -88,7 +88,7 @@ class Member:
         return dict(family.samples)[label,]
 
 
-class Cluster:
+class BatchingCluster:
     """Settled members, of which the first writes. Each letter of ``kinds`` is one: ``b`` takes batches, ``g`` not."""
 
     def __init__(self, kinds, seed=1):
@@ -160,7 +160,7 @@ def lose_a_tenth(cluster):
 
 
 def delays_at_last(kinds, fault, seed=1, **writes):
-    with Cluster(kinds, seed) as cluster:
+    with BatchingCluster(kinds, seed) as cluster:
         fault(cluster)
         cluster.write(**writes)
         cluster.pass_s(5)
@@ -201,7 +201,7 @@ def test_on_a_lossy_network_all_entries_arrive_and_on_average_sooner_than_by_gos
 
 @pytest.mark.parametrize("seed", [1, 2])
 def test_long_bursts_pass_a_cut_link_whole_before_and_after_the_request_over_it_has_failed(seed):
-    with Cluster("bbb", seed) as cluster:
+    with BatchingCluster("bbb", seed) as cluster:
         cut_to_last(cluster)
         for _ in range(2):
             cluster.write(600, apart_s=0.001)
@@ -211,7 +211,7 @@ def test_long_bursts_pass_a_cut_link_whole_before_and_after_the_request_over_it_
 
 @pytest.mark.parametrize("cut_off", range(1, 6))
 def test_among_six_members_a_burst_passes_a_cut_link_and_a_hanging_member_at_once(cut_off):
-    with Cluster("bbbbbb") as cluster:
+    with BatchingCluster("bbbbbb") as cluster:
         hanging = cut_off - 1 or 5
         cluster.cut(0, cut_off)
         cluster.members[hanging].hang()
@@ -222,7 +222,7 @@ def test_among_six_members_a_burst_passes_a_cut_link_and_a_hanging_member_at_onc
 
 
 def test_a_member_gets_the_entries_of_a_burst_twice_and_the_metrics_count_the_batches():
-    with Cluster("bbb") as cluster:
+    with BatchingCluster("bbb") as cluster:
         cluster.write(1000, apart_s=0.001)
         cluster.pass_s(5)
         writer, follower, _ = members = cluster.members
@@ -241,7 +241,7 @@ def test_a_member_gets_the_entries_of_a_burst_twice_and_the_metrics_count_the_ba
 def test_a_lone_entry_goes_as_by_gossip_alone(size, connections, copies):
     traffic = []
     for kinds in ("bbb", "ggg"):
-        with Cluster(kinds) as cluster:
+        with BatchingCluster(kinds) as cluster:
             streams = cluster.network.streams
             cluster.write(1, size)
             cluster.pass_s(5)
@@ -256,7 +256,7 @@ def test_a_lone_entry_goes_as_by_gossip_alone(size, connections, copies):
 def test_with_a_member_that_takes_no_batches_all_goes_as_by_gossip_alone(kinds):
     mixed, gossiped = (delays_at_last(one, cut_to_last, count=60) for one in (kinds, "ggg"))
     assert max(mixed) <= max(gossiped) + ROUND_S < NEVER_S
-    with Cluster(kinds) as cluster:
+    with BatchingCluster(kinds) as cluster:
         cluster.write(60)
         cluster.pass_s(5)
         assert [member.peer._node.channels.update.sent for member in cluster.members] == [0] * 3
@@ -264,7 +264,7 @@ def test_with_a_member_that_takes_no_batches_all_goes_as_by_gossip_alone(kinds):
 
 @pytest.mark.parametrize("takes_batches", [True, False])
 def test_a_member_that_the_writer_does_not_know_yet_gets_the_burst_from_another(takes_batches):
-    with Cluster("bbbbbb") as cluster:
+    with BatchingCluster("bbbbbb") as cluster:
         cluster.members.append(Member(cluster, 6, takes_batches))
         cluster.pass_s(1)
         for index in (0, 2, 3, 4, 5):
@@ -275,7 +275,7 @@ def test_a_member_that_the_writer_does_not_know_yet_gets_the_burst_from_another(
 
 
 def test_where_only_udp_is_open_a_burst_goes_by_gossip_after_one_round_and_the_next_at_once():
-    with Cluster("bbb") as cluster:
+    with BatchingCluster("bbb") as cluster:
         cluster.network.filter = lambda _source, _target, data: bool(
             data
         )  # A connection begins without data.
@@ -288,7 +288,7 @@ def test_where_only_udp_is_open_a_burst_goes_by_gossip_after_one_round_and_the_n
 
 
 def test_a_refused_batch_goes_by_gossip_and_batches_are_tried_again_later():
-    with Cluster("bb") as cluster:
+    with BatchingCluster("bb") as cluster:
         writer, follower = cluster.members
         take = follower.peer.requests._handlers.pop(ENTRIES)
         cluster.write(16)
@@ -303,7 +303,7 @@ def test_a_refused_batch_goes_by_gossip_and_batches_are_tried_again_later():
 
 
 def test_a_member_that_was_taken_for_dead_gets_the_gossip_that_goes_to_the_dead():
-    with Cluster("bbb") as cluster:
+    with BatchingCluster("bbb") as cluster:
         silent = cluster.members[2]
         cluster.network.cut([2], [0, 1])
         cluster.pass_s(15)
@@ -318,7 +318,7 @@ def test_a_member_that_was_taken_for_dead_gets_the_gossip_that_goes_to_the_dead(
 def test_silences_arrive_no_later_than_by_gossip_alone(fault, apart_s):
     delays_s = []
     for kinds in ("bbb", "ggg"):
-        with Cluster(kinds) as cluster:
+        with BatchingCluster(kinds) as cluster:
             for member in cluster.members:
                 member.log, member.broadcast = member.silences, member.broadcast_silence
             fault(cluster)
@@ -329,14 +329,14 @@ def test_silences_arrive_no_later_than_by_gossip_alone(fault, apart_s):
 
 
 def test_a_script_that_makes_silences_leaves_the_other_members_no_backlog():
-    with Cluster("bbb") as cluster:
+    with BatchingCluster("bbb") as cluster:
         cluster.members[0].broadcast = cluster.members[0].broadcast_silence
         cluster.write(300, apart_s=0.01)
         assert max(member.peer.core.queued_user_messages() for member in cluster.members) < 50
 
 
 def test_hurry_sends_a_batch_that_would_have_waited():
-    with Cluster("bbb") as cluster:
+    with BatchingCluster("bbb") as cluster:
         cluster.write(GOSSIPED_MAX)
         cluster.members[0].peer.hurry()
         cluster.pass_s(0.001)
@@ -355,7 +355,7 @@ def test_what_is_written_right_before_a_leave_arrives(fault):
         await cluster.members[0].peer.leave()
         await cluster.members[0].peer.close()
 
-    with Cluster("bbb") as cluster:
+    with BatchingCluster("bbb") as cluster:
         fault(cluster)
         cluster.run(stop())
         cluster.pass_s(1)
@@ -363,7 +363,7 @@ def test_what_is_written_right_before_a_leave_arrives(fault):
 
 
 def test_an_entry_that_is_longer_than_a_batch_goes_as_by_gossip_alone():
-    with Cluster("bb") as cluster:
+    with BatchingCluster("bb") as cluster:
         writer, follower = cluster.members
         entries = record("entry", 10_000) * (BATCH_BYTES_MAX // 10_000 + 1)
         cluster.loop.call_soon(writer.broadcast, entries)
@@ -372,7 +372,7 @@ def test_an_entry_that_is_longer_than_a_batch_goes_as_by_gossip_alone():
 
 
 def test_a_batch_writes_only_into_its_state_and_only_its_small_news_is_passed_on():
-    with Cluster("bbb") as cluster:
+    with BatchingCluster("bbb") as cluster:
         _, second, third = cluster.members
         small, large = record("small", 690), record("large", 691)
         for _ in range(2):
@@ -388,7 +388,7 @@ def test_a_batch_writes_only_into_its_state_and_only_its_small_news_is_passed_on
     ids=["broken", "too long"],
 )
 def test_an_unusable_batch_is_refused_whole(data, reason):
-    with Cluster("bb") as cluster:
+    with BatchingCluster("bb") as cluster:
         with pytest.raises(RefusedError, match=reason):
             cluster.ask(data)
         assert not cluster.members[1].log.seen
@@ -396,7 +396,7 @@ def test_an_unusable_batch_is_refused_whole(data, reason):
 
 @pytest.mark.parametrize("label", ["", "another"])
 def test_a_batch_of_a_node_that_is_no_member_is_not_taken(label):
-    with Cluster("bb") as cluster:
+    with BatchingCluster("bb") as cluster:
         member = cluster.members[1]
         cluster.cut(2, 0)
         cluster.members.append(stranger := Member(cluster, 2, takes_batches=True, label=label))
@@ -421,6 +421,6 @@ def test_a_leave_waits_for_what_goes_by_tcp_without_a_batch(kinds, count, size):
         await cluster.writing(count, size)
         await cluster.members[0].peer.leave()
 
-    with Cluster(kinds) as cluster:
+    with BatchingCluster(kinds) as cluster:
         cluster.run(stop())
         assert len(cluster.members[2].log.seen) == count

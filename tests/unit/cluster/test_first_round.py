@@ -10,14 +10,14 @@ from tests.sim.contract.node import ContractNode
 from tests.sim.contract.node_network import Port
 from tests.support.health import BY_ALERT
 from tests.support.nodes import Nodes
-from tests.unit.cluster.virtual_cluster import PORT, Node, record, virtual_cluster
+from tests.unit.cluster.virtual_cluster import PORT, VirtualPeer, record, virtual_cluster
 
 
 def test_silent_peers_are_dialled_together_and_do_not_delay_one_that_answers():
     async def body(wire, start):
         (await start(1)).sil.seen.add(record("ours"))
         wire.silent |= {(parse_ip(f"10.0.0.{number}"), PORT) for number in (7, 8, 9)}
-        node = Node(wire, 2, [7, 8, 9, 1])
+        node = VirtualPeer(wire, 2, [7, 8, 9, 1])
         starting = asyncio.create_task(node.start())
         await wire.clock.sleep(1)
         assert (node.sil.seen, starting.done()) == ({record("ours")}, False)
@@ -36,7 +36,7 @@ def test_a_name_that_is_slow_to_look_up_delays_no_other_peer():
 
         await start(1)
         await start(3)
-        node = Node(wire, 2, hosts=(f"slow:{PORT}", f"10.0.0.1:{PORT}"), lookup=slow)
+        node = VirtualPeer(wire, 2, hosts=(f"slow:{PORT}", f"10.0.0.1:{PORT}"), lookup=slow)
         starting = asyncio.create_task(node.start())
         await wire.clock.sleep(1)
         assert node.names() == ["node1", "node2"]

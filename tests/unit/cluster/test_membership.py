@@ -5,7 +5,7 @@ import logging
 import pytest
 
 from amfast.cluster.address import parse_ip
-from tests.unit.cluster.virtual_cluster import PORT, Node, record, virtual_cluster
+from tests.unit.cluster.virtual_cluster import PORT, VirtualPeer, record, virtual_cluster
 
 FAILED = "alertmanager_cluster_failed_peers"
 
@@ -43,7 +43,7 @@ class Names:
         return [parse_ip(f"10.0.0.{number}") for number in self.numbers]
 
     async def start(self, number):
-        node = Node(self.wire, number, lookup=self.lookup, hosts=(f"am:{PORT}",))
+        node = VirtualPeer(self.wire, number, lookup=self.lookup, hosts=(f"am:{PORT}",))
         self.nodes.append(node)
         await node.start()
         return node

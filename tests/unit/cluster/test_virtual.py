@@ -16,7 +16,7 @@ from tests.support.message_bodies import encode_body
 from tests.unit.cluster.virtual_cluster import (
     LATENCY_S,
     PORT,
-    Node,
+    VirtualPeer,
     answer_of,
     record,
     virtual_cluster,
@@ -240,7 +240,7 @@ def test_the_first_node_of_a_cluster_warns_of_nothing(caplog):
 def test_joining_counts_the_exchanges_that_worked():
     async def body(wire, start):
         await start(1)
-        assert await Node(wire, 2, [1, 9]).start() == 1
+        assert await VirtualPeer(wire, 2, [1, 9]).start() == 1
         await wire.handlers[parse_ip("10.0.0.2"), PORT].close()
 
     virtual_cluster(body)

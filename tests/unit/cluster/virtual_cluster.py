@@ -145,7 +145,7 @@ def split(data):
     return records
 
 
-class Node:
+class VirtualPeer:
     """A Peer with two states on the wire."""
 
     def __init__(self, wire, number, peers=(), hosts=(), lookup=system_lookup, interfaces=list, **options):
@@ -188,7 +188,7 @@ def virtual_cluster(body):
         nodes = []
 
         async def start(number, peers=(), **options):
-            node = Node(wire, number, peers, **options)
+            node = VirtualPeer(wire, number, peers, **options)
             nodes.append(node)
             await node.start()
             return node

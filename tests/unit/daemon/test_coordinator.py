@@ -25,7 +25,7 @@ from amfast.receivers.mail.pool import SmtpPool
 from amfast.web.ports import AlertFilter
 from tests.support.alert_side import post
 from tests.support.alerts import alert, at
-from tests.support.coordinated_node import ROUTE, Node, Sink
+from tests.support.coordinated_node import ROUTE, CoordinatedNode, Sink
 from tests.support.group_rows import sorted_rows
 from tests.support.nulls import with_nulls
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
@@ -73,7 +73,7 @@ BY_CRITICAL = (f"{CRITICAL.fingerprint:016x}",)
 
 def test_a_reload_puts_other_rules_over_the_same_alerts() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = CoordinatedNode(clock)
         await node.reload(OVER_WARNINGS)
         post(node.store, WARNING, CRITICAL, INFO)
         assert node.inhibited() == {"warning": BY_CRITICAL}
@@ -96,7 +96,7 @@ def test_a_reload_puts_other_rules_over_the_same_alerts() -> None:
 
 def test_groups_ask_the_rules_in_force_and_only_those_who_still_fire_inhibit() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = CoordinatedNode(clock)
         await node.reload(OVER_INFO)
         post(node.store, WARNING, CRITICAL, INFO)
         await node.reload(OVER_WARNINGS)
@@ -121,7 +121,7 @@ def test_templates_of_files_reach_url_payload_and_route_labels_and_a_reload_rene
     tmp_path: Path,
 ) -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock, tmp_path)
+        node = CoordinatedNode(clock, tmp_path)
         write(tmp_path, a='{{ define "team" }}{{ .CommonLabels.s }}-{{ .NotificationReason }}{{ end }}')
         write(tmp_path, b='{{ define "words" }}{{ .RouteLabels.who }}, {{ len .Alerts }}{{ end }}')
         await node.reload(SENDING)
@@ -139,7 +139,7 @@ def test_templates_of_files_reach_url_payload_and_route_labels_and_a_reload_rene
 
 def test_a_file_that_cannot_be_parsed_leaves_the_configuration_as_it_was(tmp_path: Path) -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock, tmp_path)
+        node = CoordinatedNode(clock, tmp_path)
         write(tmp_path, a='{{ define "team" }}t{{ end }}{{ define "words" }}old{{ end }}')
         await node.reload(SENDING)
         post(node.store, alert(ends=600, s="x", a="1"))
@@ -162,7 +162,7 @@ def test_route_labels_that_cannot_be_rendered_are_left_out_and_logged(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock, tmp_path)
+        node = CoordinatedNode(clock, tmp_path)
         write(tmp_path, a='{{ define "team" }}{{ routeLabels "who" }}{{ end }}{{ define "words" }}x{{ end }}')
         await node.reload(SENDING)
         post(node.store, alert(ends=600, s="x", a="1"))
@@ -183,7 +183,7 @@ def test_texts_that_can_never_be_rendered_are_logged_when_the_configuration_is_r
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock, tmp_path)
+        node = CoordinatedNode(clock, tmp_path)
         write(tmp_path, a='{{ define "team" }}{{ if .Status }}{{ template "gone" }}{{ end }}{{ end }}')
         await node.reload(
             "templates: ['t/*.tmpl']\nroute: {receiver: r}\n"
@@ -206,7 +206,7 @@ def test_texts_that_can_never_be_rendered_are_logged_when_the_configuration_is_r
 
 def test_listed_groups_show_rendered_route_labels_of_the_alerts_they_have(tmp_path: Path) -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock, tmp_path)
+        node = CoordinatedNode(clock, tmp_path)
         write(tmp_path, a='{{ define "team" }}{{ len .Alerts }} {{ .NotificationReason }}{{ end }}')
         await node.reload(SENDING)
         post(node.store, alert(ends=600, s="x", a="1"))
@@ -278,7 +278,7 @@ def test_a_reload_that_fails_at_any_step_leaves_the_old_configuration_in_force(
     old, new = OLD_AND_NEW
 
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = CoordinatedNode(clock)
         await node.reload(old)
         notified, ending = (alert(ends=600, a=a, s="x") for a in ("told", "ending"))
         post(node.store, notified, ending)
@@ -327,7 +327,7 @@ def test_receivers_that_no_route_uses_do_not_matter_wherever_they_are_listed(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = CoordinatedNode(clock)
         unused, used = (f"{{name: {one}, webhook_configs: [{{url: 'http://h/{one}'}}]}}" for one in "ur")
         assert node.running.integrations("r") == ()
         counted: list[list[tuple[str, str]]] = []
@@ -347,7 +347,7 @@ def test_receivers_that_no_route_uses_do_not_matter_wherever_they_are_listed(
 
 def test_whether_and_when_the_configuration_was_read_is_known_from_the_start() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = CoordinatedNode(clock)
         read_at = "config_last_reload_success_timestamp_seconds"
         assert (node.value("config_last_reload_successful"), node.value(read_at)) == (0, 0)
         await clock.sleep(5)
@@ -366,7 +366,7 @@ def test_whether_and_when_the_configuration_was_read_is_known_from_the_start() -
 
 def test_a_route_to_a_receiver_that_is_not_there_is_no_configuration() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = CoordinatedNode(clock)
         await node.reload(ROUTE)
         with pytest.raises(AmfastError, match="routes name receivers that are not there: r"):
             await node.running.apply(replace(node.running.config, receivers=()))
@@ -387,7 +387,7 @@ def test_whatever_is_null_in_a_configuration_that_is_taken_the_node_takes_alerts
     texts = {place: text for text, (_, place) in with_nulls().items()}
 
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = CoordinatedNode(clock)
         await node.reload(ROUTE)
         taken = 0
         for text in texts.values():
@@ -408,7 +408,7 @@ def test_whatever_is_null_in_a_configuration_that_is_taken_the_node_takes_alerts
 
 def test_what_comes_in_the_midst_of_a_reload_inhibits_by_the_old_rules_and_the_new_ones() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = CoordinatedNode(clock)
         await node.reload(OVER_WARNINGS)
         post(node.store, WARNING, INFO)
         reload = asyncio.ensure_future(node.reload(OVER_INFO))
@@ -425,9 +425,9 @@ def test_what_comes_in_the_midst_of_a_reload_inhibits_by_the_old_rules_and_the_n
 
 def test_a_node_that_ends_flushes_no_more_and_takes_no_configuration() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = CoordinatedNode(clock)
         await node.running.stop()  # before there is a configuration
-        node = Node(clock)
+        node = CoordinatedNode(clock)
         await node.reload(OLD_AND_NEW[0])
         post(node.store, alert(ends=600, a="before", s="x"))
         await node.running.halt()
@@ -441,7 +441,7 @@ def test_a_node_that_ends_flushes_no_more_and_takes_no_configuration() -> None:
         await node.running.stop()
         assert list(node.running.timers()) == []
 
-        node = Node(clock)
+        node = CoordinatedNode(clock)
         await node.reload(OLD_AND_NEW[0])
         post(node.store, alert(ends=600, a="before", s="x"))
         await node.running.stop()
@@ -453,7 +453,7 @@ def test_a_node_that_ends_flushes_no_more_and_takes_no_configuration() -> None:
 
 def test_events_are_recorded_of_whom_the_configuration_says(monkeypatch: pytest.MonkeyPatch) -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = CoordinatedNode(clock)
         recording = node.running._parts.context.recording
         events: list[object] = []
 
@@ -473,7 +473,7 @@ def test_events_are_recorded_of_whom_the_configuration_says(monkeypatch: pytest.
 
 def test_traces_go_where_the_configuration_in_force_says(monkeypatch: pytest.MonkeyPatch) -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = CoordinatedNode(clock)
         endpoints: list[str | None] = []
 
         async def trace(tracing: Tracing | None) -> None:
@@ -492,7 +492,7 @@ def test_traces_go_where_the_configuration_in_force_says(monkeypatch: pytest.Mon
 
 def test_the_time_after_which_alerts_end_is_that_of_the_configuration_in_force() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = CoordinatedNode(clock)
         for text, minutes in ((ROUTE, 5), (f"{ROUTE}global: {{resolve_timeout: 7m}}", 7), (ROUTE, 5)):
             await node.reload(text)
             assert node.running.resolve_timeout_ns == minutes * 60 * NS
@@ -503,7 +503,7 @@ def test_the_time_after_which_alerts_end_is_that_of_the_configuration_in_force()
 
 def test_intervals_that_do_not_go_together_are_warned_of(caplog: pytest.LogCaptureFixture) -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = CoordinatedNode(clock)
         await node.reload(ROUTE)
         assert caplog.records == []
         await node.reload(ROUTE.replace("group_interval: 10s", "group_interval: 5m, repeat_interval: 1m"))
@@ -516,7 +516,7 @@ def test_intervals_that_do_not_go_together_are_warned_of(caplog: pytest.LogCaptu
 
 def test_a_receiver_that_cannot_be_built_leaves_the_old_configuration_in_force(tmp_path: Path) -> None:
     async def scenario(clock: VirtualClock) -> None:
-        node = Node(clock, tmp_path, Unable())
+        node = CoordinatedNode(clock, tmp_path, Unable())
         await node.reload(ROUTE)
         webhook = "{webhook_configs: [{url: 'http://h'}], name: r}"
         with pytest.raises(AmfastError, match=r"receiver 'r', webhook\[0\]: a library is missing"):
@@ -531,7 +531,7 @@ def test_a_receiver_that_cannot_be_built_leaves_the_old_configuration_in_force(t
 
 def test_what_a_reload_replaces_goes_at_once() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = CoordinatedNode(clock)
         await node.reload(OLD_AND_NEW[0])
         post(node.store, *(alert(ends=600, a=str(number), s="x") for number in range(10)))
         await clock.sleep(6)
@@ -560,7 +560,7 @@ def test_the_log_says_why_a_reload_failed_whoever_asked_for_it(
         raise AmfastError("tracing needs opentelemetry")
 
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = CoordinatedNode(clock)
         await node.reload(ROUTE)
         monkeypatch.setattr(node.running, "_parts", replace(node.running._parts, trace=fail))
         with pytest.raises(AmfastError):

@@ -11,7 +11,7 @@ from amfast._ext.codec.pb import EntryFields, encode_entry
 from tests.support.edits import DB1, DB2, config, edit, end, fire_for, heard, hook
 from tests.support.nodes import Nodes
 from tests.support.services.on_call import OpsgenieService
-from tests.support.small_cluster import Cluster
+from tests.support.small_cluster import DeliveryCluster
 from tests.support.virtual import run_virtual
 
 PAGER = {"team": ["pager"]}
@@ -213,7 +213,7 @@ def test_an_incident_is_not_closed_while_another_receiver_has_it_open_in_the_sam
 
     async def main(clock):
         genie = OpsgenieService(lambda: clock.elapsed_s)
-        async with Cluster(clock, handed_to("team"), {"genie": genie}) as cluster:
+        async with DeliveryCluster(clock, handed_to("team"), {"genie": genie}) as cluster:
             cluster.post(DB1)
             await clock.sleep(60)
             cluster.config = handed_to("ops")

@@ -11,7 +11,7 @@ receivers: [{name: page, webhook_configs: [{url: 'http://page/'}]}]
 STEADY = {"alertname": "CrashLoop", "pod": "steady"}
 
 
-class Cluster(Nodes):
+class PhasedNodes(Nodes):
     def __init__(self, size):
         super().__init__(CONFIG, size, peer_timeout_s=1.0, settle_timeout_s=3.0)
 
@@ -34,7 +34,7 @@ class Cluster(Nodes):
 
 @pytest.mark.parametrize("is_reloaded", [False, True])
 def test_after_a_rollout_without_volumes_each_node_has_only_the_phase_of_its_first_post(is_reloaded):
-    with Cluster(3) as cluster:
+    with PhasedNodes(3) as cluster:
         cluster.repeat(30)
         for node, at_s in enumerate((60, 80, 100)):
             cluster.until(at_s)
@@ -47,7 +47,7 @@ def test_after_a_rollout_without_volumes_each_node_has_only_the_phase_of_its_fir
 
 
 def test_a_copy_that_is_younger_than_group_wait_at_a_start_gives_no_second_phase():
-    with Cluster(2) as cluster:
+    with PhasedNodes(2) as cluster:
         cluster.repeat(30)
         cluster.until(32)
         cluster.replace(0)
@@ -56,7 +56,7 @@ def test_a_copy_that_is_younger_than_group_wait_at_a_start_gives_no_second_phase
 
 
 def test_the_copies_that_come_after_a_cut_give_no_second_phase():
-    with Cluster(2) as cluster:
+    with PhasedNodes(2) as cluster:
         heal = cluster.cut_off(0)
         cluster.repeat(30, only=1)
         cluster.until(70)
@@ -66,7 +66,7 @@ def test_the_copies_that_come_after_a_cut_give_no_second_phase():
 
 
 def test_a_saved_phase_is_moved_if_the_node_has_long_had_only_copies():
-    with Cluster(2) as cluster:
+    with PhasedNodes(2) as cluster:
         cluster.repeat(30, only=1)
         cluster.until(60)
         cluster.replace(0)
@@ -77,14 +77,14 @@ def test_a_saved_phase_is_moved_if_the_node_has_long_had_only_copies():
 
 
 def test_a_node_stays_in_step_with_the_member_that_got_the_first_alert():
-    with Cluster(2) as cluster:
+    with PhasedNodes(2) as cluster:
         cluster.repeat(30, only=1)
         cluster.repeat(50, only=0)
         assert cluster.seconds_of_messages(60) == [35, 50]
 
 
 def test_a_copy_that_ends_during_the_peer_wait_does_not_keep_a_post_from_moving_the_phase():
-    with Cluster(2) as cluster:
+    with PhasedNodes(2) as cluster:
         cluster.post({**STEADY, "pod": "short"}, ends_in_s=30.5, only=0)
         cluster.repeat(30.1, only=0)
         cluster.until(59)
@@ -107,7 +107,7 @@ def roll_out(cluster, sender_to):
 @pytest.mark.parametrize(("sender_to", "second"), [(0, 10), (2, 50 + 2)])
 @pytest.mark.parametrize("end", ["never", "runs out", "is posted"])
 def test_after_a_rollout_the_nodes_with_only_copies_add_no_message(sender_to, second, end):
-    with Cluster(3) as cluster:
+    with PhasedNodes(3) as cluster:
         roll_out(cluster, sender_to)
         for at_s in range(120, 480, 5):
             cluster.until(at_s + 0.5)
@@ -122,7 +122,7 @@ def test_after_a_rollout_the_nodes_with_only_copies_add_no_message(sender_to, se
 
 @pytest.mark.parametrize(("is_posted_again", "within_s"), [(True, 2), (False, 2 * 60)])
 def test_the_nodes_with_only_copies_take_over_from_one_that_dies(is_posted_again, within_s):
-    with Cluster(3) as cluster:
+    with PhasedNodes(3) as cluster:
         roll_out(cluster, 0)
         for at_s in (180, 240, 251):
             cluster.until(at_s)

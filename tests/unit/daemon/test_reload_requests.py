@@ -17,7 +17,7 @@ from amfast.programs.virtual.loop import ProcessClock
 from amfast.web.ports import AlertFilter
 from tests.support.alert_side import post
 from tests.support.alerts import alert
-from tests.support.coordinated_node import Node
+from tests.support.coordinated_node import CoordinatedNode
 from tests.support.nodes import Nodes
 from tests.support.running_node import RunningNode
 from tests.support.virtual import VirtualClock, run_virtual
@@ -152,7 +152,7 @@ def test_an_answer_is_of_one_configuration_at_whichever_step_the_reload_comes(
 @pytest.mark.parametrize("what", ["alerts", "groups"])
 def test_a_list_is_whole_however_much_of_it_was_read_and_holds_no_configuration(what: str) -> None:
     async def scenario(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = CoordinatedNode(clock)
         await node.reload(config("before"))
         post(node.store, *(alert(ends=600, annotations={"a": "x" * 1000}, **one) for one in labels(600)))
         lists = []
@@ -180,7 +180,7 @@ def test_a_list_that_is_asked_for_at_any_step_of_a_reload_is_of_one_configuratio
             texts = [part if isinstance(part, bytes) else await part() or b"" for part in parts]
             return configuration_of(json.loads(b"".join(texts)), 15)
 
-        node = Node(clock)
+        node = CoordinatedNode(clock)
         await node.reload(config("before"))
         post(node.store, *(alert(ends=600, **one) for one in labels(15)))
         reloading = asyncio.create_task(node.reload(config("after")))

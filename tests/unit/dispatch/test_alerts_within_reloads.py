@@ -8,7 +8,7 @@ from amfast.dispatch.dispatcher import Dispatcher
 from tests.support.alert_side import post
 from tests.support.alerts import alert
 from tests.support.services.base import as_text
-from tests.support.small_cluster import Cluster, Hook
+from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.virtual import VirtualClock, run_virtual
 
 CONFIG = """
@@ -20,7 +20,7 @@ STEPS = ["begin", "succeed", "run"]
 """Before these methods the old groups are halted, the new ones lack their timers, and the new ones have them."""
 
 
-async def reload_with_posts(cluster: Cluster, monkeypatch, **alerts_by_step) -> None:
+async def reload_with_posts(cluster: DeliveryCluster, monkeypatch, **alerts_by_step) -> None:
     """Reload, and post each alert just before a method of the new dispatcher."""
     node = cluster.nodes[0]
 
@@ -40,7 +40,7 @@ async def reload_with_posts(cluster: Cluster, monkeypatch, **alerts_by_step) -> 
 def test_a_group_that_only_owes_a_resolution_pages_a_new_alert_after_group_wait(step, monkeypatch) -> None:
     async def main(clock: VirtualClock) -> None:
         pager = Hook(lambda: clock.elapsed_s)
-        async with Cluster(clock, CONFIG, {"pager": pager}) as cluster:
+        async with DeliveryCluster(clock, CONFIG, {"pager": pager}) as cluster:
             store = cluster.nodes[0].store
             post(store, alert(i="db", k="muted"))
             await clock.sleep(50)
@@ -58,7 +58,7 @@ def next_page_s(monkeypatch, beside: list[str], **alerts_by_step) -> int:
 
     async def main(clock: VirtualClock) -> int:
         pager = Hook(lambda: clock.elapsed_s)
-        async with Cluster(
+        async with DeliveryCluster(
             clock, CONFIG.replace("[i]}", "[i], repeat_interval: 299s}"), {"pager": pager}
         ) as cluster:
             store = cluster.nodes[0].store

@@ -10,7 +10,7 @@ from amfast.dispatch.route_cache import RouteCache
 from amfast.dispatch.value_kinds import KINDS_MAX, ValueKinds
 from amfast.model.timestamp import NS
 from tests.support.alerts import alert
-from tests.support.small_cluster import Cluster
+from tests.support.small_cluster import DeliveryCluster
 from tests.support.virtual import run_virtual
 from tests.unit.dispatch.dispatchers import build, route
 
@@ -34,7 +34,7 @@ time_intervals: [{name: day, time_intervals: [{times: [{start_time: "08:00", end
 @pytest.fixture
 def dispatcher():
     async def main(clock):
-        async with Cluster(clock, CONFIG, {}, extra="receivers: {lead: {min_age: 10m}}") as cluster:
+        async with DeliveryCluster(clock, CONFIG, {}, extra="receivers: {lead: {min_age: 10m}}") as cluster:
             return cluster.nodes[0].coordinator.dispatcher
 
     return run_virtual(main)

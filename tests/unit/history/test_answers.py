@@ -21,7 +21,7 @@ from amfast.history.store import DamageError, HistoryStore
 from amfast.model.wire import unpack
 from tests.support.alert_side import post
 from tests.support.alerts import alert
-from tests.support.histories import Node, answer_of, run_node
+from tests.support.histories import NodeWithHistory, answer_of, run_node
 from tests.support.history_entries import HOUR_S, instances, kinds, long_text, silence
 from tests.support.nodes import Nodes
 from tests.unit.history.configs import CONFIG
@@ -44,7 +44,7 @@ def test_a_start_after_a_kill_records_no_silence_again(count: int, tmp_path: Pat
 
 
 def test_the_history_of_an_alert_has_a_silence_that_was_made_before_it_fired(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         silence(node, "instance", "a")
         await node.clock.sleep(100)
         post(node.app.store, alert(starts=100, updated=100, ends=200, alertname="Down", instance="a"))
@@ -55,7 +55,7 @@ def test_the_history_of_an_alert_has_a_silence_that_was_made_before_it_fired(tmp
 
 
 def test_the_history_of_an_alert_has_what_happened_around_it_while_it_fired(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         node.app.reload_soon()
         await node.clock.sleep(10)
         post(node.app.store, alert(starts=10, updated=10, ends=200, alertname="Down", instance="a"))
@@ -93,7 +93,7 @@ def test_the_history_of_an_alert_has_what_happened_around_it_while_it_fired(tmp_
 
 
 def test_a_notification_says_how_many_attempts_it_took(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         node.people.status = 503
         post(node.app.store, alert(ends=HOUR_S, alertname="Down"))
         await node.clock.sleep(60)
@@ -109,7 +109,7 @@ def test_a_notification_says_how_many_attempts_it_took(tmp_path: Path) -> None:
 
 
 def test_a_quiet_node_forgets_on_time_and_keeps_the_labels_of_what_fires(tmp_path: Path) -> None:
-    async def first(node: Node) -> None:
+    async def first(node: NodeWithHistory) -> None:
         post(node.app.store, alert(ends=9 * HOUR_S, alertname="Old", instance="a"))
         await node.clock.sleep(620)
         assert kinds((await node.ask())["entries"]) == ["notified"]
@@ -117,7 +117,7 @@ def test_a_quiet_node_forgets_on_time_and_keeps_the_labels_of_what_fires(tmp_pat
         connection = node.app.history_store._opened().connection
         assert connection.execute("SELECT count(*) FROM entries").fetchone() == (0,)
 
-    async def second(node: Node) -> None:
+    async def second(node: NodeWithHistory) -> None:
         post(node.app.store, alert(ends=9 * HOUR_S, alertname="Old", instance="b"))
         await node.clock.sleep(620)
         assert [(one["event"], instances(one)) for one in await node.entries()] == [("notified", ["a", "b"])]
@@ -221,7 +221,7 @@ def test_zeros_anywhere_in_the_file_are_found_or_harmless_and_mostly_cost_one_ro
 
 
 def test_damage_is_logged_and_shown_in_every_answer(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         for name in "abc":
             post(node.app.store, alert(ends=9 * HOUR_S, alertname=name, instance=name))
             await node.clock.sleep(100)

@@ -17,7 +17,7 @@ from amfast.matching.matcher import Matcher
 from amfast.runtime.tasks import outcome_of
 from tests.support.alert_side import post
 from tests.support.alerts import alert
-from tests.support.histories import Node, run_node
+from tests.support.histories import NodeWithHistory, run_node
 from tests.support.nodes import Nodes
 from tests.unit.history.one_pager import CONFIG
 from tests.unit.history.records import ROOM, fired
@@ -69,7 +69,7 @@ def test_a_query_that_times_out_frees_the_thread_and_is_no_failure_of_the_disk(
         job.add_done_callback(lambda done: done.cancelled() or done.exception())
         return outcome_of(job)
 
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         history = node.app._history
         assert history is not None
         await node.clock.sleep(20.5)

@@ -17,7 +17,7 @@ from amfast.model.span import Span
 from amfast.model.timestamp import NS
 from tests.support.alert_side import post
 from tests.support.alerts import alert
-from tests.support.histories import Node, run_node
+from tests.support.histories import NodeWithHistory, run_node
 from tests.support.history_entries import long_text
 from tests.support.nodes import Nodes
 from tests.unit.history.one_pager import CONFIG
@@ -144,7 +144,7 @@ def test_a_gap_of_one_node_is_covered_by_the_record_of_another(tmp_path: Path) -
 
 @pytest.mark.parametrize("flag", ["--history.size=1MB", "--history.retention=2m"])
 def test_what_is_pruned_is_not_covered(flag: str, tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         times = []
         for number in range(100):
             times.append(node.clock.now_ns())

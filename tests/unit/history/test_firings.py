@@ -12,7 +12,7 @@ import pytest
 from amfast.programs.tool.history import describe
 from tests.support.alert_side import post
 from tests.support.alerts import alert
-from tests.support.histories import Node, run_node
+from tests.support.histories import NodeWithHistory, run_node
 from tests.support.nodes import Nodes
 from tests.unit.history.configs import CONFIG, DOWN
 
@@ -46,7 +46,7 @@ def test_an_entry_shows_the_annotations_of_its_own_firing(
 ) -> None:
     monkeypatch.setattr("amfast.history.database.FULL_BYTES", row_bytes)
 
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         for number, left in enumerate(("3 %", "50 %", "90 %")):
             post(node.app.store, alert(ends=number * 900 + 100, annotations={"left": left}, alertname="Disk"))
             await node.clock.sleep(900)
@@ -66,7 +66,7 @@ def annotations_by_entry(entries: list[Any]) -> list[tuple[str, Any]]:
 
 
 def test_a_notification_shows_the_annotations_that_it_was_sent_with(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         for left, status in (("90 %", 200), ("3 %", 200), ("2 %", 400), ("90 %", 200)):
             node.people.status = status
             post(node.app.store, alert(ends=10**6, annotations={"left": left}, alertname="Disk"))
@@ -86,12 +86,12 @@ def test_a_notification_shows_the_annotations_that_it_was_sent_with(tmp_path: Pa
 def test_annotations_that_changed_before_a_restart_are_shown_as_they_were_sent_after_it(
     tmp_path: Path,
 ) -> None:
-    async def first_life(node: Node) -> None:
+    async def first_life(node: NodeWithHistory) -> None:
         for left in ("90 %", "3 %"):
             post(node.app.store, alert(ends=10**6, annotations={"left": left}, alertname="Disk"))
             await node.clock.sleep(5)
 
-    async def second_life(node: Node) -> None:
+    async def second_life(node: NodeWithHistory) -> None:
         await node.clock.sleep(400)
         assert annotations_by_entry(await node.entries("event=notified")) == [("notified", [{"left": "3 %"}])]
 
@@ -126,7 +126,7 @@ def test_annotations_for_which_an_entry_has_no_room_are_left_out_and_not_taken_f
 ) -> None:
     monkeypatch.setattr("amfast.history.sent_annotations.ENTRY_BYTES_MAX", 70)
 
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         for left in ("90 %", "3 %"):
             await node.clock.sleep(5)
             for disk in "ab":
@@ -141,7 +141,7 @@ def test_annotations_for_which_an_entry_has_no_room_are_left_out_and_not_taken_f
 
 
 def test_only_the_start_of_an_alert_shows_the_routes_that_took_it(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         post(node.app.store, alert(ends=1000, alertname="Disk"))
         await node.clock.sleep(60)
         notified, fired = await node.entries()

@@ -26,14 +26,14 @@ from amfast.runtime.slices import exhaust
 from tests.support.alert_restarts import at_once
 from tests.support.alert_side import post
 from tests.support.alerts import alert
-from tests.support.histories import Entry, Node, run_node
+from tests.support.histories import Entry, NodeWithHistory, run_node
 from tests.support.history_entries import HOUR_S, instances, kinds, long_text, silence
 
 # What is kept
 
 
 def test_the_history_of_an_alert_says_when_it_fired_and_who_was_notified(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         post(node.app.store, alert(ends=600, alertname="HostDown", instance="a"))
         await node.clock.sleep(HOUR_S)
         entries = await node.entries("filter=instance=a")
@@ -59,7 +59,7 @@ def test_the_history_of_an_alert_says_when_it_fired_and_who_was_notified(tmp_pat
 
 
 def test_large_silences_are_put_into_words_by_a_thread_one_at_a_time(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         worded: list[object] = []
 
         async def run(work: Callable[[], int]) -> int:
@@ -104,7 +104,7 @@ def test_a_silence_has_one_entry_for_all_alerts_that_it_muted_whatever_others_di
 
 
 def test_a_query_sees_what_is_not_written_to_the_database_yet(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         await node.clock.sleep(60)
         for number in range(3):
             post(node.app.store, alert(ends=HOUR_S, alertname=f"A{number}"))
@@ -115,7 +115,7 @@ def test_a_query_sees_what_is_not_written_to_the_database_yet(tmp_path: Path) ->
 
 
 def test_what_happened_is_not_written_every_second_and_waits_no_longer_than_a_few(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         await node.clock.sleep(60)
         written = []
         for number in range(20):
@@ -129,7 +129,7 @@ def test_what_happened_is_not_written_every_second_and_waits_no_longer_than_a_fe
 
 
 def test_an_alert_that_is_sent_again_makes_no_entry(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         for minute in range(30):
             post(node.app.store, alert(ends=minute * 60 + 300, alertname="HostDown", instance="a"))
             await node.clock.sleep(60)
@@ -140,7 +140,7 @@ def test_an_alert_that_is_sent_again_makes_no_entry(tmp_path: Path) -> None:
 
 
 def test_a_failure_is_recorded_once_with_its_words_and_once_when_it_is_given_up(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         node.people.status = 503
         post(node.app.store, alert(ends=HOUR_S, alertname="HostDown", instance="a"))
         await node.clock.sleep(334)
@@ -156,7 +156,7 @@ def test_a_failure_is_recorded_once_with_its_words_and_once_when_it_is_given_up(
 
 
 def test_what_a_silence_keeps_back_is_recorded_once_with_who_made_it(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         its_id = silence(node, "instance", "a")
         post(
             node.app.store,
@@ -177,7 +177,7 @@ def test_what_a_silence_keeps_back_is_recorded_once_with_who_made_it(tmp_path: P
 
 
 def test_what_is_inhibited_names_the_alert_that_does_it(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         for severity in ("critical", "warning"):
             post(node.app.store, alert(ends=HOUR_S, alertname="Disk", severity=severity, instance="a"))
         await node.clock.sleep(HOUR_S / 2)
@@ -190,7 +190,7 @@ def test_what_is_inhibited_names_the_alert_that_does_it(tmp_path: Path) -> None:
 
 
 def test_a_group_that_time_intervals_mute_is_recorded_once(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         post(node.app.store, alert(ends=2 * HOUR_S, alertname="Disk", team="night"))
         await node.clock.sleep(HOUR_S)
         (entry,) = await node.entries("event=muted")
@@ -201,7 +201,7 @@ def test_a_group_that_time_intervals_mute_is_recorded_once(tmp_path: Path) -> No
 
 
 def test_a_reload_and_a_restart_record_only_themselves(tmp_path: Path) -> None:
-    async def first(node: Node) -> None:
+    async def first(node: NodeWithHistory) -> None:
         silence(node, "instance", "b", 9)
         await node.clock.sleep(2)
         for one in ("a", "b"):
@@ -217,7 +217,7 @@ def test_a_reload_and_a_restart_record_only_themselves(tmp_path: Path) -> None:
         assert (reloaded["event"], reloaded["changed"], others) == ("reloaded", True, before)
         assert kinds(before) == ["notified", "silenced", "fired", "silence"]
 
-    async def second(node: Node) -> None:
+    async def second(node: NodeWithHistory) -> None:
         await node.clock.sleep(30)
         assert kinds(await node.entries("filter=instance=a&event=notified&event=fired")) == [
             "notified",
@@ -229,7 +229,7 @@ def test_a_reload_and_a_restart_record_only_themselves(tmp_path: Path) -> None:
 
 
 def test_after_many_alerts_at_the_start_the_memory_for_comparing_them_is_free_again(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         post(
             node.app.store, *(alert(ends=HOUR_S, number=str(n), text=long_text(400, n)) for n in range(1000))
         )
@@ -244,7 +244,7 @@ def test_after_many_alerts_at_the_start_the_memory_for_comparing_them_is_free_ag
 
 
 def test_entries_are_found_by_labels_receiver_group_kind_and_time(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         post(node.app.store, alert(ends=9 * HOUR_S, alertname="HostDown", instance="a"))
         post(node.app.store, alert(ends=9 * HOUR_S, alertname="HostDown", instance="b"))
         await node.clock.sleep(HOUR_S)
@@ -267,7 +267,7 @@ def test_entries_are_found_by_labels_receiver_group_kind_and_time(tmp_path: Path
 
 
 def test_pages_follow_each_other_without_a_gap(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         for number in range(7):
             post(node.app.store, alert(ends=9 * HOUR_S, alertname=f"A{number}", instance="a"))
             await node.clock.sleep(2)
@@ -288,7 +288,7 @@ def test_pages_follow_each_other_without_a_gap(tmp_path: Path) -> None:
 
 
 def test_what_is_older_than_the_retention_goes_but_not_what_a_firing_alert_says(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         post(node.app.store, alert(ends=9 * HOUR_S, alertname="Old", instance="a"))
         await node.clock.sleep(900)
         post(node.app.store, alert(ends=9 * HOUR_S, alertname="Old", instance="b"))
@@ -302,7 +302,7 @@ def test_what_is_older_than_the_retention_goes_but_not_what_a_firing_alert_says(
 
 
 def test_the_oldest_goes_where_there_is_no_room(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         for number in range(300):
             text = long_text(20_000, number)
             post(node.app.store, alert(ends=number * 3 + 2, alertname=f"A{number}", text=text))
@@ -317,7 +317,7 @@ def test_the_oldest_goes_where_there_is_no_room(tmp_path: Path) -> None:
 
 
 def test_alerts_that_fire_and_have_no_room_cost_the_oldest_of_them_and_not_all(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         known = []
         for number in range(60):
             text = long_text(48_000, number)
@@ -332,7 +332,7 @@ def test_alerts_that_fire_and_have_no_room_cost_the_oldest_of_them_and_not_all(t
 
 
 def test_it_can_be_switched_off(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         post(node.app.store, alert(ends=HOUR_S, alertname="A"))
         await node.clock.sleep(HOUR_S)
         assert node.app._history is None
@@ -376,7 +376,7 @@ def test_a_file_that_cannot_be_used_is_set_aside(
     spoil(file)
     before = file.read_bytes()
 
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         post(node.app.store, alert(ends=HOUR_S, alertname="A"))
         await node.clock.sleep(60)
         assert kinds(await node.entries()) == ["notified", "damaged", "fired"]
@@ -389,7 +389,7 @@ def test_a_file_that_cannot_be_used_is_set_aside(
 
 
 def test_a_file_that_is_damaged_while_the_node_runs_is_replaced_and_knows_what_fires(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         post(node.app.store, alert(ends=9 * HOUR_S, alertname="A", instance="a"))
         await node.clock.sleep(60)
         file = node.data / "history.db"
@@ -417,7 +417,7 @@ def test_a_disk_that_fails_costs_entries_and_one_line_and_is_tried_again(
             raise OSError("database or disk is full")
         return work()
 
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         nonlocal is_full
         await node.clock.sleep(10)
         is_full = True
@@ -444,7 +444,7 @@ def test_a_disk_that_fails_costs_entries_and_one_line_and_is_tried_again(
 
 
 def test_a_disk_that_is_full_costs_what_came_then_and_nothing_that_was_kept(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         post(node.app.store, alert(ends=9 * HOUR_S, alertname="A", instance="a"))
         await node.clock.sleep(60.5)  # At a whole second the history might look before the flush.
         history = node.app._history
@@ -479,7 +479,7 @@ def test_nobody_waits_for_a_disk_that_hangs_and_what_waits_is_bounded(
         await works.wait()
         return work()
 
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         works.set()
         await node.clock.sleep(5)
         works.clear()
@@ -499,14 +499,14 @@ def test_nobody_waits_for_a_disk_that_hangs_and_what_waits_is_bounded(
 
 
 def test_a_second_node_on_the_folder_keeps_its_events_until_the_first_has_gone(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         from amfast.daemon.app import App
         from amfast.daemon.environment import Environment
 
         environment = Environment(run=at_once, http=node.people, history=lambda: at_once)
         second = App(node.app._options, node.clock, random.Random(2), environment)
         await second.start()
-        other = Node(second, node.clock, node.people, node.data)
+        other = NodeWithHistory(second, node.clock, node.people, node.data)
         post(second.store, alert(ends=9 * HOUR_S, alertname="A"))
         await node.clock.sleep(60)
         with pytest.raises(NoHistory, match="another process"):

@@ -9,13 +9,13 @@ import pytest
 from amfast.events import NodeChanged
 from amfast.history import lookups
 from amfast.history.query import HistoryQuery
-from tests.support.histories import Node, run_node
+from tests.support.histories import NodeWithHistory, run_node
 
 OLD_MEMBERS = {"changed": False, "error": "am.yml:2:23: the tag !hunter2 is not supported"}
 
 
 def test_neither_the_api_nor_a_peer_gets_an_error_that_an_earlier_version_stored(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         history = node.app._history
         history.keep(NodeChanged("reloaded", OLD_MEMBERS))
         await node.clock.sleep(10)
@@ -38,7 +38,7 @@ def test_neither_the_api_nor_a_peer_gets_an_error_that_an_earlier_version_stored
 def test_of_an_unexpected_failure_only_the_type_is_recorded(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         monkeypatch.setattr("amfast.config.load.read_file", lambda _: int("hunter2"))
         node.app.reload_soon()
         await node.clock.sleep(10)

@@ -17,7 +17,7 @@ from amfast.history.files import ROOM_MIN
 from amfast.history.store import HistoryStore
 from tests.support.alert_side import post
 from tests.support.alerts import alert
-from tests.support.histories import Node, run_node
+from tests.support.histories import NodeWithHistory, run_node
 from tests.support.history_entries import HOUR_S, long_text
 from tests.unit.history.records import ask, ended, fired, known, notified
 
@@ -201,7 +201,7 @@ def test_a_full_disk_stops_a_small_history_and_does_not_remove_it(disk: Disk) ->
         assert newest(store) == "3"
 
 
-async def storm(node: Node) -> None:
+async def storm(node: NodeWithHistory) -> None:
     for number in range(100):
         text = long_text(60_000, number)
         post(node.app.store, alert(ends=number * 3 + 2, alertname=f"A{number}", text=text))
@@ -227,7 +227,7 @@ def test_a_file_system_that_does_not_say_its_size_takes_the_history_and_the_aler
 
 
 def test_a_quiet_node_gives_room_back_when_others_fill_the_disk(disk: Disk) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         await storm(node)
         await node.clock.sleep(HOUR_S)
         disk.size = disk.used()
@@ -240,7 +240,7 @@ def test_a_quiet_node_gives_room_back_when_others_fill_the_disk(disk: Disk) -> N
 
 
 def test_a_smaller_size_holds_from_the_start_although_nothing_happens(disk: Disk) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         await node.clock.sleep(2)
         assert MIB // 2 < disk.used() <= MIB
 
@@ -249,7 +249,7 @@ def test_a_smaller_size_holds_from_the_start_although_nothing_happens(disk: Disk
 
 
 def test_what_fires_is_recorded_again_after_the_whole_history_was_removed(disk: Disk) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         post(node.app.store, alert(ends=9 * HOUR_S, alertname="A", instance="a"))
         await node.clock.sleep(60)
         assert node.app._history._store.reclaim(0)

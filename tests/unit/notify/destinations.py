@@ -10,7 +10,7 @@ from amfast.model.outcome_words import NEVER_ARRIVED, NEVER_CONFIRMED
 from tests.support.recording_server import Reply
 from tests.support.services.base import Arrival, Call, Rate, Refusal, Service, as_json, as_text, whole_seconds
 from tests.support.services.slack import SlackService
-from tests.support.small_cluster import Cluster, Hook
+from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.virtual import VirtualClock
 
 SLACK = "slack_configs: [{api_url: 'http://chat/hook'}]"
@@ -116,7 +116,7 @@ NOTHING_ELSE = "webhook_configs: []"
 DOWN = as_text(503, "maintenance")
 
 
-def never_arrived(cluster: Cluster) -> list[str]:
+def never_arrived(cluster: DeliveryCluster) -> list[str]:
     """The groups of which the history says that their notification never arrived."""
     lost = [event for event in cluster.history if isinstance(event, NotNotified)]
     return sorted(

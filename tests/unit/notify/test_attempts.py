@@ -17,10 +17,9 @@ from amfast.read_side.answers.status import StatusQueries
 from amfast.web.ports import IntegrationStatus
 from tests.support.alert_side import post
 from tests.support.alerts import alert
-from tests.support.coordinated_node import Node, Sink
+from tests.support.coordinated_node import CoordinatedNode, Sink
 from tests.support.one_integration import DOWN, DROPPED, A, Late, OneIntegration, too_many
-from tests.support.pipelines import FakeIntegration
-from tests.support.pipelines import Node as Pipeline
+from tests.support.pipelines import FakeIntegration, PipelineNode
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
 
 CONFIG = """
@@ -60,7 +59,7 @@ class Shown:
     def __init__(self, clock: VirtualClock) -> None:
         self.clock = clock
         self.server = Server(clock)
-        self.node = Node(clock, http=self.server)
+        self.node = CoordinatedNode(clock, http=self.server)
         self.queries = StatusQueries(self.node.running, None, Time(0))
 
     def fire(self, group: str, *answers: int, **labels: str) -> None:
@@ -135,7 +134,7 @@ def test_a_later_peer_retries_after_its_peer_wait() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         webhook.failures = [NotifyError("no", retry=False)]
-        node = Pipeline(clock, webhook, wait_s=15)
+        node = PipelineNode(clock, webhook, wait_s=15)
         with pytest.raises(NotifyError):
             await node.flush(alert(i="1"), timeout_s=60, later=(alert(i="1"),))
         shown = node.pipeline.deliveries[0].attempts.overdue(clock.monotonic_us())
@@ -157,7 +156,7 @@ def test_a_retry_after_beyond_the_end_of_a_flush_is_left_to_the_next_flush() -> 
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         webhook.failures = [NotifyError("too many", retry=True, after_s=600)]
-        node = Pipeline(clock, webhook)
+        node = PipelineNode(clock, webhook)
         flushing = asyncio.ensure_future(node.flush(alert(i="1"), timeout_s=60))
         await clock.sleep(1)
         shown = node.pipeline.deliveries[0].attempts.overdue(clock.monotonic_us())
@@ -170,7 +169,7 @@ def test_a_retry_after_beyond_the_end_of_a_flush_is_left_to_the_next_flush() -> 
 
 def test_a_notification_queued_for_a_dead_destination_shows_no_attempt() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Pipeline(clock, FakeIntegration(clock))
+        node = PipelineNode(clock, FakeIntegration(clock))
         node.jam()
         with pytest.raises(TimeoutError):
             await node.flush(alert(i="1"))

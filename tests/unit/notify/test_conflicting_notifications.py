@@ -9,17 +9,19 @@ import pytest
 
 from amfast.model.alert import Alert
 from tests.support.alerts import alert
-from tests.support.pipelines import FakeIntegration, Node
+from tests.support.pipelines import FakeIntegration, PipelineNode
 from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
 
 FIRES, IS_OVER, OTHER = alert(i="1"), alert(i="1", ends=0), alert(i="2")
 
 
-async def crossed(clock: VirtualClock, *alert_sets: tuple[Alert, ...]) -> tuple[list[Node], FakeIntegration]:
+async def crossed(
+    clock: VirtualClock, *alert_sets: tuple[Alert, ...]
+) -> tuple[list[PipelineNode], FakeIntegration]:
     """Nodes that notify the first alerts together, then one of the other sets each, and then reconnect."""
     webhook = FakeIntegration(clock)
-    nodes = [Node(clock, webhook) for _ in alert_sets[1:]]
+    nodes = [PipelineNode(clock, webhook) for _ in alert_sets[1:]]
     await nodes[0].flush(*alert_sets[0])
     for node in nodes[1:]:
         node.nflog.merge(marshalled(nodes[0].nflog))
@@ -70,7 +72,7 @@ def test_an_alert_on_which_they_agreed_is_not_notified_again() -> None:
 def test_an_alert_that_was_notified_since_is_not_doubted() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
-        here, there, third = (Node(clock, webhook) for _ in range(3))
+        here, there, third = (PipelineNode(clock, webhook) for _ in range(3))
         for node in (here, there):
             await node.flush(FIRES, OTHER)
         await clock.sleep(300)

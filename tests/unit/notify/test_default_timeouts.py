@@ -11,7 +11,7 @@ from amfast.client.errors import HttpError
 from amfast.config.receivers.robots import ROBOTS
 from amfast.model.notification import ANSWER_S
 from tests.support.services.base import as_json
-from tests.support.small_cluster import Cluster, Hook
+from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.destinations import KEYS, WEBHOOK, alerts, config
 
@@ -41,7 +41,7 @@ def requests(
     async def main(clock: VirtualClock) -> None:
         services = dict.fromkeys(("chat", "spare", "api.pushover.net"), Agreeable())
         text = config(integration, other=WEBHOOK.replace("chat", "spare"))
-        async with Cluster(clock, text, services, extra=extra) as cluster:
+        async with DeliveryCluster(clock, text, services, extra=extra) as cluster:
             (node,) = cluster.nodes
             request = node.request
 

@@ -20,13 +20,13 @@ from tests.support.alerts import alert, at
 from tests.support.deliveries import hashes
 from tests.support.flushes import HOUR_NS, flush_at, with_fields
 from tests.support.nodes import Nodes
-from tests.support.pipelines import FakeIntegration, MutedIf, Node
+from tests.support.pipelines import FakeIntegration, MutedIf, PipelineNode
 from tests.support.virtual import VirtualClock, run_virtual
 
 
 def test_a_flush_whose_alerts_are_all_silenced_does_not_wait_for_the_peers():
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock, FakeIntegration(clock), wait_s=15)
+        node = PipelineNode(clock, FakeIntegration(clock), wait_s=15)
         node.muted = {"a"}
         await node.flush(alert(i="a"))
         assert clock.elapsed_s == 0
@@ -37,7 +37,7 @@ def test_a_flush_whose_alerts_are_all_silenced_does_not_wait_for_the_peers():
 def test_a_receiver_with_a_min_age_may_have_no_integrations():
     async def main(clock: VirtualClock) -> None:
         muters = Muters(MutedIf(lambda *_: False), MutedIf(lambda *_: False), IntervalsByName(()))
-        pipeline = Pipeline(build_stages(muters), [], Node(clock).context, min_age_ns=HOUR_NS)
+        pipeline = Pipeline(build_stages(muters), [], PipelineNode(clock).context, min_age_ns=HOUR_NS)
         assert not await pipeline(flush_at(at(0).ns), PlainAlerts((alert(i="a"),), at(0).ns))
 
     run_virtual(main)
@@ -60,7 +60,7 @@ def test_an_alert_that_has_joined_the_retries_counts_as_stopped_by_a_mute_only_w
     async def main(clock: VirtualClock) -> None:
         pager = FakeIntegration(clock)
         pager.failures = [NotifyError("down", retry=True) for _ in range(100)]
-        node = Node(clock)
+        node = PipelineNode(clock)
         context = replace(node.context, on_stopped=lambda _flush, alerts: stopped.update(alerts))
         fallback = FallbackSettings("team", "sms", HOUR_NS, [DeliveryTarget(FakeIntegration(clock))])
         pipeline = Pipeline(node.pipeline.stages, [pager], context, fallback if has_fallback else None)
@@ -76,7 +76,7 @@ def test_a_trace_shows_which_stage_has_dropped_alerts_and_which_flush_had_news()
     exporter = InMemorySpanExporter()
 
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = PipelineNode(clock)
         node.pipeline = TracedPipeline(node.pipeline.stages, [FakeIntegration(clock)], node.context)
         tracer = node.context.tracing.tracer = OtelTracer(exporter, 1.0)
         await node.flush(alert(i="a"))

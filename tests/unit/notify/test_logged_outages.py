@@ -47,7 +47,7 @@ class SetClock(VirtualClock):
         return self.us_at(self.now_s)
 
 
-class Node:
+class OutageLog:
     """The log and the integrations of one node. Each step takes a second."""
 
     def __init__(self, clock, name):
@@ -124,12 +124,12 @@ class Node:
 @pytest.fixture
 def node():
     with closing(VirtualLoop()) as loop:
-        yield Node(SetClock(loop), "here")
+        yield OutageLog(SetClock(loop), "here")
 
 
 @pytest.fixture
 def peer(node):
-    return Node(node.clock, "there")
+    return OutageLog(node.clock, "there")
 
 
 @pytest.mark.parametrize("fails_again", [False, True])

@@ -14,7 +14,7 @@ from amfast.programs.replay.sources import of_node
 from amfast.programs.virtual.loop import START_NS
 from tests.support.escalation import BEGIN_S, CONFIG, EXTRA, OUTAGE, A, B, firing, flap, forecast_s, got
 from tests.support.nodes import Nodes
-from tests.support.small_cluster import Cluster, Hook
+from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.virtual import run_virtual
 
 HOURLY = CONFIG.replace("7m", "1h")
@@ -694,7 +694,7 @@ def test_only_the_messages_of_the_lead_say_that_they_are_escalations():
     pager, lead = Hook(), Hook()
 
     async def main(clock):
-        async with Cluster(clock, CONFIG, {"pager": pager, "lead": lead}, 1, EXTRA) as cluster:
+        async with DeliveryCluster(clock, CONFIG, {"pager": pager, "lead": lead}, 1, EXTRA) as cluster:
             cluster.post(A | {"i": "a"})
             await clock.sleep(1000)
 

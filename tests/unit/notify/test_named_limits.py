@@ -8,7 +8,7 @@ import pytest
 
 from tests.support.services.base import Rate, as_json, as_text
 from tests.support.services.chats import DiscordService, RocketchatService
-from tests.support.small_cluster import Cluster
+from tests.support.small_cluster import DeliveryCluster
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
 from tests.unit.notify.destinations import DISCORD, Chat, alerts, config, groups
 
@@ -28,7 +28,7 @@ def test_a_pause_that_discord_names_in_milliseconds_is_not_taken_for_seconds(is_
 
     async def main(clock: VirtualClock) -> None:
         discord = Unversioned(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(DISCORD), {"chat": discord}) as cluster:
+        async with DeliveryCluster(clock, config(DISCORD), {"chat": discord}) as cluster:
             cluster.post(*alerts(7))
             await clock.sleep(4)
             assert len(discord.arrived) == 7
@@ -40,7 +40,7 @@ def test_a_pause_that_discord_names_in_milliseconds_is_not_taken_for_seconds(is_
 def test_a_new_critical_alert_is_tried_in_a_long_pause_and_its_success_ends_the_pause(nodes: int) -> None:
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock)
-        async with Cluster(clock, config(DISCORD), {"chat": chat}, nodes) as cluster:
+        async with DeliveryCluster(clock, config(DISCORD), {"chat": chat}, nodes) as cluster:
             chat.outage = as_text(429, "slow down", {"Retry-After": "3600"})
             cluster.post(*alerts(1))
             await clock.sleep(60)
@@ -57,7 +57,7 @@ def test_a_new_critical_alert_is_tried_in_a_long_pause_and_its_success_ends_the_
 def test_each_critical_alert_of_a_storm_tries_a_paused_service_once() -> None:
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock)
-        async with Cluster(clock, config(DISCORD), {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(DISCORD), {"chat": chat}) as cluster:
             chat.outage = as_text(429, "slow down", {"Retry-After": "3600"})
             cluster.post(*alerts(1))
             await clock.sleep(5)
@@ -71,7 +71,7 @@ def test_each_critical_alert_of_a_storm_tries_a_paused_service_once() -> None:
 def test_the_limit_of_rocket_chat_is_forgotten_when_its_answers_no_longer_name_one() -> None:
     async def main(clock: VirtualClock) -> None:
         rocketchat = RocketchatService(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(ROCKETCHAT), {"chat": rocketchat}, 3) as cluster:
+        async with DeliveryCluster(clock, config(ROCKETCHAT), {"chat": rocketchat}, 3) as cluster:
             cluster.post(*alerts(1))
             await clock.sleep(100)
             rocketchat.rates = ()
@@ -92,7 +92,7 @@ def test_the_limit_of_rocket_chat_has_the_period_that_its_server_is_set_to() -> 
 
     async def main(clock: VirtualClock) -> None:
         rocketchat = EachFiveSeconds(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(ROCKETCHAT), {"chat": rocketchat}) as cluster:
+        async with DeliveryCluster(clock, config(ROCKETCHAT), {"chat": rocketchat}) as cluster:
             cluster.post(*alerts(24))
             await clock.sleep(15)
             assert (len(rocketchat.arrived), rocketchat.refused) == (24, [])
@@ -103,7 +103,7 @@ def test_the_limit_of_rocket_chat_has_the_period_that_its_server_is_set_to() -> 
 def test_a_critical_alert_that_is_refused_again_and_again_does_not_fall_ever_further_behind() -> None:
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock)
-        async with Cluster(clock, config(DISCORD), {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(DISCORD), {"chat": chat}) as cluster:
             chat.outage = as_text(429, "slow down", {"Retry-After": "1"})
             cluster.post(*alerts(1, severity="critical"))
             await clock.sleep(150)

@@ -15,7 +15,7 @@ from amfast.notify.queue import rate_log
 from amfast.notify.sending.outbox import Outbox
 from amfast.notify.sending.progress import Hold
 from tests.support.flushes import HOUR_NS, flush_at
-from tests.support.small_cluster import Cluster, Hook
+from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.permits import CRITICAL, DOWN, KEY, WARNING, Sender, due_with, paced
@@ -318,7 +318,9 @@ receivers: [{name: team, webhook_configs: [{url: 'http://chat/'}]}]
 
     async def main(clock: VirtualClock) -> None:
         chat = Hook()
-        async with Cluster(clock, text, {"chat": chat}, extra="receivers: {team: {pace: 1/15s}}") as cluster:
+        async with DeliveryCluster(
+            clock, text, {"chat": chat}, extra="receivers: {team: {pace: 1/15s}}"
+        ) as cluster:
             cluster.post({"i": "a"}, {"i": "b"})
             await clock.sleep(100)
             assert sorted(chat.texts) == ["firing a", "firing b"]

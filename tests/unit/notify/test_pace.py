@@ -22,7 +22,7 @@ from tests.support.recording_server import Reply
 from tests.support.services.base import Call, Rate, as_text
 from tests.support.services.slack import SlackService
 from tests.support.services.teams import WorkflowService
-from tests.support.small_cluster import Cluster, Hook
+from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.templates import renderer
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.destinations import (
@@ -69,7 +69,7 @@ def test_a_storm_through_two_receivers_arrives_once_and_is_refused_only_where_it
 ) -> None:
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock, *rates) if rates else StrictSlack(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(integration, interval), {"chat": chat}, nodes) as cluster:
+        async with DeliveryCluster(clock, config(integration, interval), {"chat": chat}, nodes) as cluster:
             cluster.post(*alerts(30, team="a"), *alerts(30, 30, team="a", to="two"))
             await clock.sleep(within_s + 70)
             assert sorted(groups(chat)) == list(range(60))
@@ -86,7 +86,9 @@ def test_requests_that_take_seconds_to_arrive_do_not_make_later_ones_too_early(l
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock, Rate(20, 60))
         extra = "receivers: {one: {dingtalk_configs: [{url: 'http://chat/'}]}}"
-        async with Cluster(clock, config("webhook_configs: []"), {"chat": chat}, extra=extra) as cluster:
+        async with DeliveryCluster(
+            clock, config("webhook_configs: []"), {"chat": chat}, extra=extra
+        ) as cluster:
             cluster.latency_s[chat] = latency_s
             cluster.post(*alerts(36, severity="critical"))
             await clock.sleep(1)
@@ -101,7 +103,7 @@ def test_a_copy_from_the_next_node_does_not_get_a_robot_banned() -> None:
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock, Rate(20, 60))
         extra = "receivers: {one: {dingtalk_configs: [{url: 'http://chat/'}]}}"
-        async with Cluster(clock, config("webhook_configs: []"), {"chat": chat}, 2, extra) as cluster:
+        async with DeliveryCluster(clock, config("webhook_configs: []"), {"chat": chat}, 2, extra) as cluster:
             request, delays_s = cluster.nodes[0].request, [25]
 
             async def first_is_late(*what: str, **more: object) -> Answer:
@@ -121,7 +123,7 @@ def test_a_copy_from_the_next_node_does_not_get_a_robot_banned() -> None:
 def test_channels_that_a_template_chooses_do_not_wait_for_each_other() -> None:
     async def main(clock: VirtualClock) -> None:
         chat = StrictSlack(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(SLACK_APP), {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(SLACK_APP), {"chat": chat}) as cluster:
             cluster.post(*[{"i": f"g{number}g", "team": f"t{number}"} for number in range(10)])
             await clock.sleep(0.5)
             assert len(chat.arrived) == 10
@@ -132,7 +134,7 @@ def test_channels_that_a_template_chooses_do_not_wait_for_each_other() -> None:
 def test_the_next_node_takes_over_what_waits_when_the_first_one_ends() -> None:
     async def main(clock: VirtualClock) -> None:
         chat = StrictSlack(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(SLACK), {"chat": chat}, 3) as cluster:
+        async with DeliveryCluster(clock, config(SLACK), {"chat": chat}, 3) as cluster:
             cluster.post(*alerts(80))
             await clock.sleep(40)
             await cluster.nodes[0].coordinator.halt()
@@ -145,7 +147,7 @@ def test_the_next_node_takes_over_what_waits_when_the_first_one_ends() -> None:
 def test_a_page_that_only_a_later_node_has_does_not_wait_for_the_backlog_of_the_first() -> None:
     async def main(clock: VirtualClock) -> None:
         chat = SlackService(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(SLACK), {"chat": chat}, 2) as cluster:
+        async with DeliveryCluster(clock, config(SLACK), {"chat": chat}, 2) as cluster:
             cluster.post(*alerts(100, severity="info"))
             cluster.nodes[1].post(*alerts(1, 100, severity="critical"))
             await clock.sleep(150)
@@ -158,7 +160,7 @@ def test_a_page_that_only_a_later_node_has_does_not_wait_for_the_backlog_of_the_
 def test_the_worst_severity_goes_first_and_within_it_what_has_waited_longest_across_flushes() -> None:
     async def main(clock: VirtualClock) -> None:
         chat = StrictSlack(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(SLACK, "10s"), {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(SLACK, "10s"), {"chat": chat}) as cluster:
             cluster.post(*alerts(30, severity="info"))
             await clock.sleep(0.5)
             cluster.post(*alerts(5, 30, severity="warning"), *alerts(5, 35, severity="critical"))
@@ -178,7 +180,7 @@ def test_the_worst_severity_goes_first_and_within_it_what_has_waited_longest_acr
 def test_all_groups_and_receivers_wait_as_long_as_one_was_asked_to(nodes: int) -> None:
     async def main(clock: VirtualClock) -> None:
         hook = ClosedChat(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(SLACK, "10s"), {"chat": hook}, nodes) as cluster:
+        async with DeliveryCluster(clock, config(SLACK, "10s"), {"chat": hook}, nodes) as cluster:
             cluster.post(*alerts(1))
             await clock.sleep(1)
             cluster.post(*alerts(10, 1), *alerts(10, 11, to="two"))
@@ -197,7 +199,7 @@ def test_a_pause_holds_up_no_other_destination_and_ends_without_a_trace() -> Non
     async def main(clock: VirtualClock) -> None:
         hook, other = ClosedChat(lambda: clock.elapsed_s), Hook(lambda: clock.elapsed_s)
         text = config(SLACK, other="webhook_configs: [{url: 'http://other/'}]")
-        async with Cluster(clock, text, {"chat": hook, "other": other}) as cluster:
+        async with DeliveryCluster(clock, text, {"chat": hook, "other": other}) as cluster:
             cluster.post(*alerts(1))
             await clock.sleep(1)
             cluster.post(*alerts(1, 1, to="two"))
@@ -214,7 +216,7 @@ def test_a_retry_after_of_years_is_logged_as_an_error_and_not_obeyed(caplog) -> 
     async def main(clock: VirtualClock) -> None:
         hook = Chat(clock)
         hook.outage = as_text(429, "", {"Retry-After": "9" * 400})
-        async with Cluster(clock, config(DISCORD), {"chat": hook}) as cluster:
+        async with DeliveryCluster(clock, config(DISCORD), {"chat": hook}) as cluster:
             cluster.post(*alerts(3))
             await clock.sleep(5)
             hook.outage = None
@@ -232,7 +234,7 @@ def test_a_message_that_alone_is_always_refused_does_not_keep_the_others_out() -
 
     async def main(clock: VirtualClock) -> None:
         hook = Picky(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(WEBHOOK), {"chat": hook}) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK), {"chat": hook}) as cluster:
             cluster.post(*alerts(1, severity="critical"))
             await clock.sleep(1)
             cluster.post(*alerts(10, 1))
@@ -250,7 +252,7 @@ def test_a_group_that_resolves_while_it_waits_is_announced_once_and_last(
 ) -> None:
     async def main(clock: VirtualClock) -> None:
         chat = StrictSlack(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(integration, interval), {"chat": chat}, nodes) as cluster:
+        async with DeliveryCluster(clock, config(integration, interval), {"chat": chat}, nodes) as cluster:
             cluster.post(*alerts(40, severity="critical"), *alerts(5, 40, severity="info"), *alerts(1, 45))
             await clock.sleep(36)
             cluster.post(*alerts(1, 45), is_resolved=True)
@@ -269,7 +271,7 @@ def test_what_has_waited_is_sent_with_the_alerts_of_that_moment_and_without_the_
     async def main(clock: VirtualClock) -> None:
         hook = Closed(lambda: clock.elapsed_s)
         text = config(WEBHOOK) + "inhibit_rules: [{source_matchers: [s=source], target_matchers: [s=target]}]"
-        async with Cluster(clock, text, {"chat": hook}) as cluster:
+        async with DeliveryCluster(clock, text, {"chat": hook}) as cluster:
             cluster.post({"i": "a"}, {"i": "b", "s": "target"})
             await clock.sleep(30)
             cluster.post({"i": "a", "s": "source"})
@@ -282,7 +284,7 @@ def test_what_has_waited_is_sent_with_the_alerts_of_that_moment_and_without_the_
 def test_reloads_keep_the_rate_and_send_nothing_twice() -> None:
     async def main(clock: VirtualClock) -> None:
         chat = StrictSlack(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(SLACK), {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(SLACK), {"chat": chat}) as cluster:
             cluster.post(*alerts(30))
             for _ in range(25):
                 await clock.sleep(1.03)
@@ -298,7 +300,7 @@ def test_an_attempt_that_is_admitted_at_the_end_of_its_flush_gets_its_answer() -
     async def main(clock: VirtualClock) -> None:
         chat = StrictSlack(lambda: clock.elapsed_s)
         extra = "receivers: {one: {pace: 1/s}}"
-        async with Cluster(clock, config(SLACK, "10s"), {"chat": chat}, extra=extra) as cluster:
+        async with DeliveryCluster(clock, config(SLACK, "10s"), {"chat": chat}, extra=extra) as cluster:
             cluster.latency_s[chat] = 3
             cluster.post(*alerts(30))
             await clock.sleep(60)
@@ -339,7 +341,7 @@ class Crowded:
 def test_receivers_share_the_connections_that_a_server_allows(integration: str, most: int) -> None:
     async def main(clock: VirtualClock) -> None:
         server = Crowded(clock)
-        cluster = Cluster(
+        cluster = DeliveryCluster(
             clock, config(integration.replace("NAME", "a"), other=integration.replace("NAME", "b")), {}
         )
         cluster.mail = server
@@ -360,7 +362,9 @@ def test_requests_that_hang_do_not_hold_up_the_others_until_they_time_out() -> N
             await clock.sleep(10**6 if hanging and hanging.pop() else 0)
             return await server.request()
 
-        async with Cluster(clock, config("pushover_configs: [{token: a, user_key: a}]"), {}) as cluster:
+        async with DeliveryCluster(
+            clock, config("pushover_configs: [{token: a, user_key: a}]"), {}
+        ) as cluster:
             cluster.nodes[0].request = request
             cluster.post(*alerts(6))
             await clock.sleep(13)
@@ -406,7 +410,7 @@ def test_the_time_to_wait_is_read_from_the_header_or_the_body(
 def test_attempts_that_a_service_did_not_take_leave_its_rate_untouched(outage: str) -> None:
     async def main(clock: VirtualClock) -> None:
         teams = WorkflowService(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(TEAMS), {"chat": teams}) as cluster:
+        async with DeliveryCluster(clock, config(TEAMS), {"chat": teams}) as cluster:
             if outage == "status 503":
                 teams.outage = as_text(503)
             else:
@@ -424,7 +428,7 @@ def test_attempts_that_a_service_did_not_take_leave_its_rate_untouched(outage: s
 def test_a_request_whose_answer_does_not_come_counts_against_the_rate() -> None:
     async def main(clock: VirtualClock) -> None:
         teams = WorkflowService(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(TEAMS), {"chat": teams}) as cluster:
+        async with DeliveryCluster(clock, config(TEAMS), {"chat": teams}) as cluster:
             request = cluster.nodes[0].request
 
             async def unanswered(*what: str, **more: object) -> Answer:
@@ -445,7 +449,7 @@ def test_a_receivers_own_pace_replaces_that_of_its_service(pace: str, first_minu
     async def main(clock: VirtualClock) -> None:
         teams = WorkflowService()
         extra = f"receivers: {{one: {{pace: {pace}}}}}"
-        async with Cluster(clock, config(TEAMS), {"chat": teams}, extra=extra) as cluster:
+        async with DeliveryCluster(clock, config(TEAMS), {"chat": teams}, extra=extra) as cluster:
             cluster.post(*alerts(60, severity="critical"))
             await clock.sleep(55)
             assert len(teams.arrived) == first_minute
@@ -458,7 +462,7 @@ def test_a_receivers_own_pace_replaces_that_of_its_service(pace: str, first_minu
 def test_a_reload_that_switches_the_pace_off_sends_what_waits() -> None:
     async def main(clock: VirtualClock) -> None:
         teams = WorkflowService()
-        async with Cluster(clock, config(TEAMS), {"chat": teams}) as cluster:
+        async with DeliveryCluster(clock, config(TEAMS), {"chat": teams}) as cluster:
             cluster.post(*alerts(60))
             await clock.sleep(10)
             cluster.extra = "receivers: {one: {pace: off}}"

@@ -14,7 +14,7 @@ from tests.support.alert_side import AlertSide, post, route_to
 from tests.support.alerts import alert
 from tests.support.cases import set_notes
 from tests.support.notification_log import LogKey
-from tests.support.pipelines import FakeIntegration, Node
+from tests.support.pipelines import FakeIntegration, PipelineNode
 from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
 
@@ -30,7 +30,7 @@ class Whole:
     def __init__(self, clock: VirtualClock) -> None:
         self.clock = clock
         self.webhook = FakeIntegration(clock)
-        self.node = Node(clock, self.webhook)
+        self.node = PipelineNode(clock, self.webhook)
         self.side = AlertSide(clock, CONFIG, {"d": self.node.pipeline})
 
     async def start(self) -> None:

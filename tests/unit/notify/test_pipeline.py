@@ -14,7 +14,7 @@ from amfast.notify.queue.traffic import DEAD_AFTER, DEAD_SPACING_US, UNDER_WAY_M
 from amfast.notify.traced import TracedPipeline
 from amfast.telemetry.tracing.tracer import OtelTracer
 from tests.support.alerts import alert
-from tests.support.pipelines import FakeIntegration, Node
+from tests.support.pipelines import FakeIntegration, PipelineNode
 from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
 
@@ -32,7 +32,7 @@ def test_an_attempt_without_a_limit_of_its_own_gets_what_is_left_of_its_flush() 
         webhook = Slow(clock)
         webhook.failures = [NotifyError("no answer", retry=True) for _ in range(5)]
         with pytest.raises(TimeoutError):
-            await Node(clock, webhook).flush(alert(i="1"), timeout_s=300)
+            await PipelineNode(clock, webhook).flush(alert(i="1"), timeout_s=300)
 
     run_virtual(main)
     assert limits == [300, pytest.approx(153, abs=1), 10], (
@@ -43,7 +43,7 @@ def test_an_attempt_without_a_limit_of_its_own_gets_what_is_left_of_its_flush() 
 def test_the_same_state_is_notified_once() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
-        node = Node(clock, webhook)
+        node = PipelineNode(clock, webhook)
         await node.flush(alert(i="1"))
         await node.flush(alert(i="1"))
         await node.flush(alert(i="1"), alert(i="2"))
@@ -63,7 +63,7 @@ def test_the_same_state_is_notified_once() -> None:
 def test_a_lasting_state_is_repeated_after_the_repeat_interval() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
-        node = Node(clock, webhook)
+        node = PipelineNode(clock, webhook)
         for _ in range(5):
             await node.flush(alert(i="1"), repeat_ns=25 * 10**9)
             await clock.sleep(10)
@@ -78,7 +78,7 @@ def test_a_lasting_state_is_repeated_after_the_repeat_interval() -> None:
 def test_the_next_peer_stays_quiet_when_it_learns_of_the_notification_in_time() -> None:
     async def main(clock: VirtualClock) -> None:
         first_hook, second_hook = FakeIntegration(clock), FakeIntegration(clock)
-        first, second = Node(clock, first_hook), Node(clock, second_hook, wait_s=15)
+        first, second = PipelineNode(clock, first_hook), PipelineNode(clock, second_hook, wait_s=15)
         first.nflog.on_change = second.nflog.merge
         await asyncio.gather(first.flush(alert(i="1")), second.flush(alert(i="1")))
         assert (len(first_hook.sent), len(second_hook.sent)) == (1, 0)
@@ -89,7 +89,7 @@ def test_the_next_peer_stays_quiet_when_it_learns_of_the_notification_in_time() 
 def test_the_resolution_of_one_alert_does_not_hide_that_of_another_which_a_peer_notified_as_firing() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
-        first, second = Node(clock, webhook), Node(clock, webhook)
+        first, second = PipelineNode(clock, webhook), PipelineNode(clock, webhook)
         first.nflog.on_change, second.nflog.on_change = second.nflog.merge, first.nflog.merge
         await second.flush(alert(i="1"), alert(i="2", ends=0))
         await first.flush(alert(i="2", ends=0))
@@ -107,7 +107,7 @@ def test_a_delivery_after_retries_is_no_collision(failures: int) -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         webhook.failures = [NotifyError("down", retry=True)] * failures
-        here, there = Node(clock, webhook), Node(clock, FakeIntegration(clock))
+        here, there = PipelineNode(clock, webhook), PipelineNode(clock, FakeIntegration(clock))
         await here.flush(alert(i="1"))
         clock.skew_ns = 10**8
         await there.flush(alert(i="1"))
@@ -121,7 +121,7 @@ def test_a_retry_waits_as_long_as_the_server_asks() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         webhook.failures = [NotifyError("too many", retry=True, reason="rateLimited", after_s=40)]
-        await Node(clock, webhook).flush(alert(i="1"), later=(alert(i="1"),))
+        await PipelineNode(clock, webhook).flush(alert(i="1"), later=(alert(i="1"),))
         assert [at for at, _, _ in webhook.sent] == [40]
 
     run_virtual(main)
@@ -130,7 +130,7 @@ def test_a_retry_waits_as_long_as_the_server_asks() -> None:
 def test_the_next_peer_notifies_after_its_wait_when_no_entry_arrives() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
-        await Node(clock, webhook, wait_s=15).flush(alert(i="1"), later=(alert(i="1"),))
+        await PipelineNode(clock, webhook, wait_s=15).flush(alert(i="1"), later=(alert(i="1"),))
         assert [at for at, _, _ in webhook.sent] == [16.5]
 
     run_virtual(main)
@@ -139,7 +139,7 @@ def test_the_next_peer_notifies_after_its_wait_when_no_entry_arrives() -> None:
 def test_a_resolution_is_notified_though_a_peer_without_the_alert_notified_that_all_is_resolved() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
-        old, new = Node(clock, webhook), Node(clock, webhook)
+        old, new = PipelineNode(clock, webhook), PipelineNode(clock, webhook)
         old.nflog.on_change, new.nflog.on_change = new.nflog.merge, old.nflog.merge
         await old.flush(alert(i="1"), alert(i="2"))
         await new.flush(alert(i="1", ends=0))
@@ -153,7 +153,7 @@ def test_a_resolution_is_notified_though_a_peer_without_the_alert_notified_that_
 def test_the_resolution_of_an_alert_that_was_notified_and_then_muted_is_notified_after_the_mute() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
-        node = Node(clock, webhook)
+        node = PipelineNode(clock, webhook)
         await node.flush(alert(i="1"), alert(i="2"))
         node.muted = {"2"}
         await node.flush(alert(i="1", ends=0), alert(i="2"))
@@ -171,7 +171,7 @@ def test_the_resolution_of_an_alert_that_was_notified_and_then_muted_is_notified
 def test_a_node_notifies_what_was_due_and_what_has_joined_during_its_peer_wait() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
-        node = Node(clock, webhook, wait_s=15)
+        node = PipelineNode(clock, webhook, wait_s=15)
         await node.flush(alert(i="1"), later=(alert(i="1", ends=5),))
         assert webhook.sent.pop() == (16.5, "first notification", ["1"])
         await node.flush(alert(i="1", ends=5))
@@ -187,7 +187,7 @@ def test_a_node_notifies_what_was_due_and_what_has_joined_during_its_peer_wait()
 def test_what_is_muted_is_counted_once_a_flush_also_if_it_looks_again() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook, three = FakeIntegration(clock), alert(i="3")
-        node = Node(clock, webhook, FakeIntegration(clock, index=1), wait_s=15)
+        node = PipelineNode(clock, webhook, FakeIntegration(clock, index=1), wait_s=15)
         node.muted, node.inhibited = {"2"}, {three.fingerprint: "3"}
         alerts = (alert(i="1"), alert(i="2"), three)
         await node.flush(*alerts, later=alerts)
@@ -203,7 +203,10 @@ def test_what_is_muted_is_counted_once_a_flush_also_if_it_looks_again() -> None:
 def test_of_two_nodes_whose_waits_end_together_the_first_in_the_order_notifies() -> None:
     async def main(clock: VirtualClock) -> None:
         second_hook, third_hook = FakeIntegration(clock), FakeIntegration(clock)
-        second, third = Node(clock, second_hook, wait_s=15), Node(clock, third_hook, wait_s=30)
+        second, third = (
+            PipelineNode(clock, second_hook, wait_s=15),
+            PipelineNode(clock, third_hook, wait_s=30),
+        )
         second.nflog.on_change = third.nflog.merge
         flushing = asyncio.ensure_future(third.flush(alert(i="1"), later=(alert(i="1"),)))
         await clock.sleep(15)  # out of step by just so much that both waits end at 30
@@ -217,7 +220,7 @@ def test_of_two_nodes_whose_waits_end_together_the_first_in_the_order_notifies()
 def test_a_node_that_finds_everything_notified_after_its_wait_does_not_take_the_alerts_anew() -> None:
     async def main(clock: VirtualClock) -> None:
         first_hook, second_hook = FakeIntegration(clock), FakeIntegration(clock)
-        first, second = Node(clock, first_hook), Node(clock, second_hook, wait_s=15)
+        first, second = PipelineNode(clock, first_hook), PipelineNode(clock, second_hook, wait_s=15)
         first.nflog.on_change = second.nflog.merge
         await asyncio.gather(first.flush(alert(i="1")), second.flush(alert(i="1"), later=None))
         assert second_hook.sent == []
@@ -228,7 +231,7 @@ def test_a_node_that_finds_everything_notified_after_its_wait_does_not_take_the_
 def test_no_attempt_follows_once_a_peer_has_notified_the_same() -> None:
     async def main(clock: VirtualClock) -> None:
         first_hook, second_hook = FakeIntegration(clock), FakeIntegration(clock)
-        first, second = Node(clock, first_hook), Node(clock, second_hook)
+        first, second = PipelineNode(clock, first_hook), PipelineNode(clock, second_hook)
         second.nflog.on_change = first.nflog.merge
         first_hook.failures = [NotifyError("busy", retry=True) for _ in range(100)]
         flushing = asyncio.ensure_future(first.flush(alert(i="1"), later=(alert(i="1"),)))
@@ -243,7 +246,7 @@ def test_no_attempt_follows_once_a_peer_has_notified_the_same() -> None:
 def test_a_node_that_a_peer_overtakes_notifies_what_is_left() -> None:
     async def main(clock: VirtualClock) -> None:
         first_hook, second_hook = FakeIntegration(clock), FakeIntegration(clock)
-        first, second = Node(clock, first_hook), Node(clock, second_hook)
+        first, second = PipelineNode(clock, first_hook), PipelineNode(clock, second_hook)
         second.nflog.on_change = first.nflog.merge
         first_hook.failures = [NotifyError("busy", retry=True) for _ in range(8)]
         both = alert(i="1"), alert(i="2")
@@ -259,7 +262,7 @@ def test_a_node_that_a_peer_overtakes_notifies_what_is_left() -> None:
 def test_silenced_alerts_are_left_out_and_a_group_of_only_those_notifies_nobody() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
-        node = Node(clock, webhook)
+        node = PipelineNode(clock, webhook)
         node.muted = {"1"}
         await node.flush(alert(i="1"))
         assert webhook.sent == []
@@ -274,7 +277,7 @@ def test_a_retryable_failure_is_tried_again_with_growing_pauses() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         webhook.failures = [NotifyError("busy", retry=True, reason="serverError") for _ in range(6)]
-        node = Node(clock, webhook)
+        node = PipelineNode(clock, webhook)
         await node.flush(alert(i="1"))
         gaps = [after - before for before, after in zip(webhook.attempts, webhook.attempts[1:], strict=False)]
         for step, gap in enumerate(gaps):
@@ -300,7 +303,7 @@ def test_a_failure_is_logged_if_it_differs_from_the_last_and_so_is_the_final_suc
         webhook.failures = [
             NotifyError(text, retry=True) for text in ("refused", "refused", "503", "refused")
         ]
-        await Node(clock, webhook).flush(alert(i="1"))
+        await PipelineNode(clock, webhook).flush(alert(i="1"))
         assert len(webhook.sent) == 1
 
     run_virtual(main)
@@ -312,7 +315,7 @@ def test_a_failure_is_logged_if_it_differs_from_the_last_and_so_is_the_final_suc
 def test_a_receiver_that_answers_is_notified_at_once_however_often() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
-        node = Node(clock, webhook)
+        node = PipelineNode(clock, webhook)
         for number in range(2 * UNDER_WAY_MIN):
             await node.flush(alert(i=str(number)))
         assert [at for at, _, _ in webhook.sent] == [0] * 2 * UNDER_WAY_MIN
@@ -325,7 +328,7 @@ def test_many_groups_try_a_dead_receiver_again_so_many_times_a_second() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         webhook.failures = [NotifyError("refused", retry=True)] * 5000
-        node = Node(clock, webhook)
+        node = PipelineNode(clock, webhook)
         flushes = [asyncio.ensure_future(node.flush(alert(i="1"))) for _ in range(500)]
         await clock.sleep(4)
         for flush in flushes:
@@ -339,7 +342,7 @@ def test_many_groups_try_a_dead_receiver_again_so_many_times_a_second() -> None:
 def test_what_waits_for_a_dead_receiver_is_cut_off_by_the_deadline_and_counted() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
-        node = Node(clock, webhook)
+        node = PipelineNode(clock, webhook)
         node.jam()
         with pytest.raises(TimeoutError):
             await node.flush(alert(i="1"))
@@ -353,7 +356,7 @@ def test_what_waits_for_a_dead_receiver_is_cut_off_by_the_deadline_and_counted()
 def test_a_notification_queued_for_a_dead_receiver_is_dropped_once_a_peer_has_delivered_it() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook, other = FakeIntegration(clock), FakeIntegration(clock)
-        node, peer = Node(clock, webhook), Node(clock, other)
+        node, peer = PipelineNode(clock, webhook), PipelineNode(clock, other)
         node.jam()
         waiting = asyncio.ensure_future(node.flush(alert(i="1"), later=(alert(i="1"),)))
         await clock.sleep(1)
@@ -374,7 +377,7 @@ def test_a_permanent_failure_is_logged_while_another_integration_is_still_retryi
         slack, mail = FakeIntegration(clock), FakeIntegration(clock, index=1)
         slack.failures = [NotifyError("channel_not_found", retry=False)]
         mail.failures = [NotifyError("refused", retry=True)] * 100
-        flush = asyncio.create_task(Node(clock, slack, mail).flush(alert(i="1")))
+        flush = asyncio.create_task(PipelineNode(clock, slack, mail).flush(alert(i="1")))
         await clock.sleep(20)
         flush.cancel()
         with suppress(asyncio.CancelledError):
@@ -389,7 +392,7 @@ def test_a_permanent_failure_ends_the_flush_and_nothing_is_logged_as_sent() -> N
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         webhook.failures = [NotifyError("bad request", retry=False, reason="clientError")]
-        node = Node(clock, webhook)
+        node = PipelineNode(clock, webhook)
         with pytest.raises(NotifyError, match=r"team/webhook\[0\]: bad request"):
             await node.flush(alert(i="1"))
         assert node.count("notifications_failed_total", "webhook", "clientError") == 1
@@ -405,7 +408,7 @@ def test_a_traced_flush_mutes_notifies_and_fails_as_any_other() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         webhook.failures = [NotifyError("refused", retry=False), NotifyError("busy", retry=True)]
-        node = Node(clock, webhook)
+        node = PipelineNode(clock, webhook)
         node.pipeline = TracedPipeline(node.pipeline.stages, [webhook], node.context)
         tracer = node.context.tracing.tracer = OtelTracer(exporter, 1.0)
         node.muted = {"2"}
@@ -429,7 +432,7 @@ def test_a_traced_flush_mutes_notifies_and_fails_as_any_other() -> None:
 def test_a_flush_that_runs_out_of_time_says_why(*, failing: bool, reason: str) -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
-        node = Node(clock, webhook)
+        node = PipelineNode(clock, webhook)
         if failing:
             webhook.failures = [NotifyError("busy", retry=True, reason="serverError") for _ in range(100)]
         else:
@@ -449,7 +452,7 @@ def test_one_failing_integration_stops_no_other_and_is_tried_alone_next_time() -
     async def main(clock: VirtualClock) -> None:
         bad, good = FakeIntegration(clock, index=0), FakeIntegration(clock, index=1)
         bad.failures = [NotifyError("no", retry=False)]
-        node = Node(clock, bad, good)
+        node = PipelineNode(clock, bad, good)
         with pytest.raises(NotifyError):
             await node.flush(alert(i="1"))
         await node.flush(alert(i="1"))
@@ -461,7 +464,7 @@ def test_one_failing_integration_stops_no_other_and_is_tried_alone_next_time() -
 def test_without_send_resolved_the_resolution_is_logged_but_not_sent() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock, send_resolved=False)
-        node = Node(clock, webhook)
+        node = PipelineNode(clock, webhook)
         await node.flush(alert(i="1"), alert(i="2"))
         await node.flush(alert(i="1", ends=0), alert(i="2"), alert(i="3"))
         await node.flush(alert(i="1", ends=0), alert(i="2", ends=0), alert(i="3", ends=0))
@@ -474,7 +477,7 @@ def test_without_send_resolved_the_resolution_is_logged_but_not_sent() -> None:
 def test_an_inhibited_alert_is_not_notified_and_not_counted_as_silenced_too() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
-        node = Node(clock, webhook)
+        node = PipelineNode(clock, webhook)
         alerts = [alert(i=name) for name in "123"]
         node.inhibited = {one.fingerprint: one.labels["i"] for one in alerts[:2]}
         node.muted = {"2", "3"}
@@ -492,7 +495,7 @@ def test_an_inhibited_alert_is_not_notified_and_not_counted_as_silenced_too() ->
 def test_nothing_is_notified_before_the_cluster_has_settled_and_then_the_alerts_of_that_time() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
-        node = Node(clock, webhook)
+        node = PipelineNode(clock, webhook)
         node.settled.clear()
         clock.call_later(10, node.settled.set)
         await node.flush(alert(i="1"), later=(alert(i="1"), alert(i="2")))
@@ -517,7 +520,7 @@ class SlowKeeper:
 
 def test_a_notified_resolution_is_on_disk_before_the_group_forgets_it_and_gossip_does_not_wait() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock, FakeIntegration(clock))
+        node = PipelineNode(clock, FakeIntegration(clock))
         persistence = node.nflog.persistence = SlowKeeper(clock)
         gossiped: list[float] = []
         node.nflog.on_change = lambda _record: gossiped.append(clock.elapsed_s)

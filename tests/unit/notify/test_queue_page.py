@@ -13,7 +13,7 @@ from amfast.notify.queue import limits, line, outage, rate_window, traffic, urge
 from amfast.notify.sending import back_off
 from tests.support.services.base import Call, Refusal, Service, as_text
 from tests.support.services.slack import SlackService
-from tests.support.small_cluster import Cluster, Hook
+from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.destinations import DOWN, NO_NOTICES, SLACK, WEBHOOK, alerts, config, groups
 from tests.unit.notify.permits import Sender
@@ -50,7 +50,7 @@ def test_the_table_of_capacities_is_right():
         assert [str(rate_window.capacity_beside(rate, float(reserves))) for rate in rates] == capacities
 
 
-async def post_at(cluster: Cluster, *due: tuple[float, str]) -> None:
+async def post_at(cluster: DeliveryCluster, *due: tuple[float, str]) -> None:
     """Post one alert for each time and severity. The groups are numbered in this order."""
     for number, (due_s, severity) in enumerate(due):
         await cluster.clock.sleep(due_s - cluster.clock.elapsed_s)
@@ -71,7 +71,7 @@ def test_examples_1_and_5_a_rate_with_its_reserve_and_a_peer(nodes, stops, expec
     async def main(clock: VirtualClock) -> None:
         hook = Hook(lambda: clock.elapsed_s)
         extra = "receivers: {one: {pace: 5/5m}}"
-        async with Cluster(clock, config(WEBHOOK), {"chat": hook}, nodes, extra) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK), {"chat": hook}, nodes, extra) as cluster:
             warnings = [(due_s, "warning") for due_s in (0, 30, 60, 90, 150)]
             await post_at(cluster, *warnings, (160, "error"), (170, "critical"), (180, "critical"))
             await clock.sleep(20)
@@ -96,7 +96,7 @@ def test_example_2_a_pause(pause_s, throttled_s):
 
     async def main(clock: VirtualClock) -> None:
         slack = Paused(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(SLACK), {"chat": slack}, extra=NO_NOTICES) as cluster:
+        async with DeliveryCluster(clock, config(SLACK), {"chat": slack}, extra=NO_NOTICES) as cluster:
             await post_at(cluster, (0, "warning"), (5, "warning"), (10, "critical"))
             await clock.sleep(280)
             assert throttled_at_s == pytest.approx(throttled_s, abs=0.5)
@@ -108,7 +108,7 @@ def test_example_2_a_pause(pause_s, throttled_s):
 def test_example_3_back_offs_in_an_outage():
     async def main(clock: VirtualClock) -> None:
         hook = Hook(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(WEBHOOK), {"chat": hook}) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK), {"chat": hook}) as cluster:
             hook.outage = DOWN
             await post_at(cluster, (0, "warning"), (50, "warning"))
             await clock.sleep(50)

@@ -7,7 +7,7 @@ import pytest
 from amfast.config.load import loads
 from amfast.receivers.destinations import chat_of
 from tests.support.services.base import Refusal, as_text
-from tests.support.small_cluster import Cluster, Hook
+from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.templates import renderer
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.destinations import NOTICE, alerts, config
@@ -44,7 +44,7 @@ def test_teams_with_different_tokens_at_one_gateway_get_no_names_of_each_other()
             f"discord_configs: [{{webhook_url: {AT}, http_config: {{bearer_token: {team}-token}}}}]"
             for team in ("red", "blue")
         )
-        async with Cluster(clock, config(red, other=blue), {"chat": gateway}) as cluster:
+        async with DeliveryCluster(clock, config(red, other=blue), {"chat": gateway}) as cluster:
             cluster.post(*alerts(80, alertname="RedDown"), *alerts(80, 80, alertname="BlueDown", to="two"))
             await clock.sleep(100)
         told = {("red-token" in who, "RedDown" in text, "BlueDown" in text) for who, text in gateway.notices}
@@ -92,7 +92,7 @@ def test_a_notice_keeps_to_the_size_of_a_known_service_and_is_shortened_for_an_u
     async def main(clock: VirtualClock) -> None:
         gateway = Gateway(most)
         services = dict.fromkeys(("chat", "discord.com", "hooks.slack.com"), gateway)
-        async with Cluster(clock, config(integration), services, extra=PACE) as cluster:
+        async with DeliveryCluster(clock, config(integration), services, extra=PACE) as cluster:
             cluster.post(*[{"i": str(i), "alertname": f"KubeStatefulSetMismatch{i}"} for i in range(200)])
             await clock.sleep(20)
         assert (len(gateway.notices), len(gateway.refused)) == (1, refused)

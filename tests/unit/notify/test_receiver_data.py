@@ -11,7 +11,7 @@ from amfast.model.notification import Notification, NotifyError
 from amfast.notify.log.receiver_data import texts_in, with_texts
 from tests.support.alerts import alert
 from tests.support.official_records import OFFICIAL, texts
-from tests.support.pipelines import FakeIntegration, Node
+from tests.support.pipelines import FakeIntegration, PipelineNode
 from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
 
@@ -82,7 +82,7 @@ def test_what_cannot_be_read_counts_for_nothing_and_is_not_passed_on(inner: byte
 def test_an_integration_finds_what_it_kept_until_the_group_begins_anew() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = Remembering(clock)
-        node = Node(clock, webhook)
+        node = PipelineNode(clock, webhook)
         await node.flush(alert(i="1"))
         await node.flush(alert(i="1"), alert(i="2"))
         await node.flush(alert(i="1", ends=0), alert(i="2", ends=0))
@@ -98,7 +98,7 @@ def test_what_was_kept_by_attempts_that_failed_is_there_for_the_next_and_in_the_
 ):
     async def main(clock: VirtualClock) -> None:
         webhook = Remembering(clock)
-        node = Node(clock, webhook)
+        node = PipelineNode(clock, webhook)
         await node.flush(alert(i="1"))
         webhook.failures = [NotifyError("busy", retry=True), NotifyError("no", retry=False)]
         with pytest.raises(NotifyError):
@@ -113,7 +113,7 @@ def test_what_an_alertmanager_kept_is_used_by_the_node_that_notifies_next() -> N
     async def main(clock: VirtualClock) -> None:
         slack = Remembering(clock)
         slack.kind = "slack"
-        node = Node(clock, slack)
+        node = PipelineNode(clock, slack)
         assert node.nflog.merge(FROM_GO) == 1
         await node.flush(alert(i="1"))
         assert slack.found == [FROM_GO_TEXTS]

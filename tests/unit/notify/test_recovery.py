@@ -15,7 +15,7 @@ from amfast.receivers.mail.errors import recipient_refusal, refusal
 from tests.support.every_kind import entry
 from tests.support.services.base import Rate, as_text
 from tests.support.services.teams import WorkflowService
-from tests.support.small_cluster import Cluster, Hook
+from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.destinations import (
     DOWN,
@@ -37,7 +37,7 @@ from tests.unit.notify.destinations import (
 def test_critical_alerts_stay_first_when_a_service_that_is_back_asks_for_a_pause(outage_s, nodes) -> None:
     async def main(clock: VirtualClock) -> None:
         slack = StrictSlack(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(SLACK), {"chat": slack}, nodes) as cluster:
+        async with DeliveryCluster(clock, config(SLACK), {"chat": slack}, nodes) as cluster:
             slack.outage = DOWN
             cluster.post(*alerts(60), *alerts(6, 60, severity="critical"))
             await clock.sleep(outage_s)
@@ -52,7 +52,7 @@ def test_critical_alerts_stay_first_when_a_service_that_is_back_asks_for_a_pause
 def test_an_alert_that_outlasts_an_outage_by_seconds_is_notified(status: int) -> None:
     async def main(clock: VirtualClock) -> None:
         slack = StrictSlack(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(SLACK_APP), {"chat": slack}) as cluster:
+        async with DeliveryCluster(clock, config(SLACK_APP), {"chat": slack}) as cluster:
             each_in_its_channel = [alerts(1, number, team=f"team{number}")[0] for number in range(8)]
             slack.outage = as_text(status, "down")
             cluster.post(*each_in_its_channel)
@@ -69,7 +69,7 @@ def test_an_alert_that_outlasts_an_outage_by_seconds_is_notified(status: int) ->
 def test_a_crowd_that_waits_adds_one_probe_in_ten_seconds_at_most() -> None:
     async def main(clock: VirtualClock) -> None:
         hook = Hook()
-        async with Cluster(clock, config(WEBHOOK, "1h"), {"chat": hook}) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK, "1h"), {"chat": hook}) as cluster:
             hook.outage = DOWN
             cluster.post(*alerts(3))
             await clock.sleep(600)
@@ -84,7 +84,7 @@ def test_a_crowd_that_waits_adds_one_probe_in_ten_seconds_at_most() -> None:
 def test_a_new_critical_alert_is_tried_at_once_after_requests_have_hung(outage_s: int) -> None:
     async def main(clock: VirtualClock) -> None:
         teams = WorkflowService(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(TEAMS), {"chat": teams}) as cluster:
+        async with DeliveryCluster(clock, config(TEAMS), {"chat": teams}) as cluster:
             request = cluster.nodes[0].request
             cluster.nodes[0].request = giving_up(clock, after_s=20)
             cluster.post(*alerts(6, severity="critical"))
@@ -102,7 +102,7 @@ def test_a_new_critical_alert_is_tried_at_once_after_requests_have_hung(outage_s
 def test_a_slow_answer_may_take_until_the_next_flush(interval: str, limit_s: int) -> None:
     async def main(clock: VirtualClock) -> None:
         limits_s = []
-        async with Cluster(clock, config(WEBHOOK, interval), {"chat": Hook()}) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK, interval), {"chat": Hook()}) as cluster:
             request = cluster.nodes[0].request
 
             def noting(*what: str, **more: object):
@@ -129,7 +129,7 @@ def test_a_slow_mail_server_gets_one_mail_however_near_the_next_flush_is(interva
                 await clock.sleep(works_s)
                 return {}
 
-        cluster = Cluster(clock, config(mail, interval), {})
+        cluster = DeliveryCluster(clock, config(mail, interval), {})
         cluster.mail = Scanner()
         async with cluster:
             cluster.post(*alerts(1))
@@ -157,7 +157,7 @@ class Relay:
 @pytest.mark.parametrize(("until_s", "latest_s"), [(8, 11), (22, 28), (100, 190)])
 def test_a_mail_that_is_refused_for_good_is_retried_as_alertmanager_does(code, until_s, latest_s) -> None:
     async def main(clock: VirtualClock) -> None:
-        cluster = Cluster(clock, config(f"email_configs: [{{{entry('email', 1, '')}}}]"), {})
+        cluster = DeliveryCluster(clock, config(f"email_configs: [{{{entry('email', 1, '')}}}]"), {})
         relay = cluster.mail = Relay(clock, code, "not now", until_s)
         async with cluster:
             cluster.post(*alerts(1))
@@ -179,7 +179,7 @@ def test_critical_alerts_that_fill_several_windows_lose_none_to_warnings() -> No
 
     async def main(clock: VirtualClock) -> None:
         hook = Windowed(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(WEBHOOK), {"chat": hook}) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK), {"chat": hook}) as cluster:
             cluster.post(*alerts(24, severity="critical"))
             await clock.sleep(4)
             cluster.post(*alerts(60, 24))
@@ -231,7 +231,7 @@ def test_the_back_off_begins_anew_when_a_service_is_back_and_throttles_with_a_50
 
     async def main(clock: VirtualClock) -> None:
         hook = Throttling(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(WEBHOOK), {"chat": hook}) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK), {"chat": hook}) as cluster:
             hook.outage = DOWN
             cluster.post(*alerts(35))
             await clock.sleep(90)
@@ -248,7 +248,7 @@ def test_what_waits_for_a_fallback_is_dropped_when_the_first_receiver_has_got_it
         pager, sms = Hook(), Hook()
         both = config(WEBHOOK, "1h", other=WEBHOOK.replace("chat", "sms"))
         extra = "receivers: {one: {fallback: two, fallback_after: 20s}, two: {pace: 5/1m}}"
-        async with Cluster(clock, both, {"chat": pager, "sms": sms}, nodes, extra=extra) as cluster:
+        async with DeliveryCluster(clock, both, {"chat": pager, "sms": sms}, nodes, extra=extra) as cluster:
             pager.outage = DOWN
             cluster.post(*alerts(20))
             await clock.sleep(50)
@@ -264,7 +264,7 @@ def test_what_waits_for_a_fallback_is_dropped_when_the_first_receiver_has_got_it
 def test_groups_that_always_time_out_leave_permits_to_others_under_a_pace(severity: str, slow: int) -> None:
     async def main(clock: VirtualClock) -> None:
         hook = Hook()
-        async with Cluster(
+        async with DeliveryCluster(
             clock, config(WEBHOOK), {"chat": hook}, extra="receivers: {one: {pace: 300/5m}}"
         ) as cluster:
             answering, hanging = cluster.nodes[0].request, giving_up(clock, after_s=10)
@@ -283,7 +283,7 @@ def test_groups_that_always_time_out_leave_permits_to_others_under_a_pace(severi
     run_virtual(main)
 
 
-def send_large_ones_to_broken(cluster: Cluster) -> None:
+def send_large_ones_to_broken(cluster: DeliveryCluster) -> None:
     for node in cluster.nodes:
         node.request = lambda method, url, request=node.request, **more: request(
             method, "http://broken/" if b"large" in more["body"] else url, **more
@@ -300,7 +300,7 @@ def test_groups_that_always_get_an_error_leave_permits_to_others(
         hook, broken = Hook(), Hook()
         broken.outage = as_text(status, "too large for me")
         services = {"chat": hook, "broken": broken}
-        async with Cluster(
+        async with DeliveryCluster(
             clock, config(WEBHOOK), services, nodes, "receivers: {one: {pace: 300/5m}}"
         ) as cluster:
             cluster.latency_s[broken] = after_s
@@ -333,7 +333,7 @@ def test_what_has_failed_in_an_outage_is_not_kept_behind_younger_groups_that_alw
         hook, broken = Hook(), Hook()
         hook.outage, broken.outage = DOWN, as_text(504, "too large for me")
         services = {"chat": hook, "broken": broken}
-        async with Cluster(
+        async with DeliveryCluster(
             clock, config(WEBHOOK), services, 1, "receivers: {one: {pace: 300/5m}}"
         ) as cluster:
             cluster.latency_s[broken] = 29
@@ -355,7 +355,7 @@ def test_one_message_that_fails_does_not_make_an_outage_of_the_wait_of_others(st
         hook, broken = Hook(), Hook()
         broken.outage = as_text(status, "too large for me")
         services = {"chat": hook, "broken": broken}
-        async with Cluster(
+        async with DeliveryCluster(
             clock, config(WEBHOOK), services, nodes, "receivers: {one: {pace: 25/5m}}"
         ) as cluster:
             send_large_ones_to_broken(cluster)
@@ -382,7 +382,9 @@ def test_what_waits_in_line_when_a_quiet_time_begins_is_sent_after_it(integratio
         text = config(integration, "1m").replace("[to=two]", "[to=two], mute_time_intervals: [quiet]")
         text += "time_intervals: [{name: quiet, time_intervals: [{times: [{start_time: '00:02', end_time: '03:00'}]}]}]"
         keys = "pace: 4/5m, storm_notices: false" if integration == SLACK else "pace: 4/5m"
-        async with Cluster(clock, text, {"chat": chat}, nodes, f"receivers: {{two: {{{keys}}}}}") as cluster:
+        async with DeliveryCluster(
+            clock, text, {"chat": chat}, nodes, f"receivers: {{two: {{{keys}}}}}"
+        ) as cluster:
             cluster.post(*alerts(8, to="two", severity="critical"))
             await clock.sleep(ends_s)
             cluster.post(*alerts(8, to="two", severity="critical"), is_resolved=True)
@@ -402,7 +404,7 @@ def test_what_waits_in_line_when_a_quiet_time_begins_is_sent_after_it(integratio
 def test_a_limiter_before_a_dead_service_does_not_make_its_outage_a_wait_in_line(refusing_s, heard, nodes):
     async def main(clock: VirtualClock) -> None:
         hook = Hook()
-        async with Cluster(clock, config(WEBHOOK), {"chat": hook}, nodes) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK), {"chat": hook}, nodes) as cluster:
             hook.outage = DOWN
             cluster.post(*alerts(21))
             await clock.sleep(100)
@@ -425,7 +427,7 @@ def test_a_limiter_before_a_dead_service_does_not_make_its_outage_a_wait_in_line
 def test_a_rate_that_lost_requests_have_used_up_does_not_prolong_their_outage(begins_s, nodes):
     async def main(clock: VirtualClock) -> None:
         hook = Hook()
-        async with Cluster(
+        async with DeliveryCluster(
             clock, config(WEBHOOK), {"chat": hook}, nodes, "receivers: {one: {pace: 25/5m}}"
         ) as cluster:
             answering, cluster.nodes[0].request = cluster.nodes[0].request, giving_up(clock, after_s=20)
@@ -444,7 +446,7 @@ def test_a_rate_that_lost_requests_have_used_up_does_not_prolong_their_outage(be
 def test_one_burst_of_lost_requests_that_no_retry_could_follow_is_no_outage():
     async def main(clock: VirtualClock) -> None:
         hook = Hook()
-        async with Cluster(
+        async with DeliveryCluster(
             clock, config(WEBHOOK, "1m"), {"chat": hook}, 1, "receivers: {one: {pace: 25/5m}}"
         ) as cluster:
             answering, cluster.nodes[0].request = cluster.nodes[0].request, giving_up(clock, after_s=20)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.support.services.teams import WorkflowService
-from tests.support.small_cluster import Cluster, Hook
+from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.destinations import TEAMS, WEBHOOK, alerts, config, groups
 
@@ -17,7 +17,7 @@ def test_a_new_critical_alert_finds_capacity_however_long_warnings_have_waited(
 ) -> None:
     async def main(clock: VirtualClock) -> None:
         teams = WorkflowService(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(TEAMS), {"chat": teams}, nodes) as cluster:
+        async with DeliveryCluster(clock, config(TEAMS), {"chat": teams}, nodes) as cluster:
             cluster.post(*alerts(100, severity="warning"))
             for number, after_s in enumerate((5, 400, 500), 100):
                 await clock.sleep(after_s)
@@ -39,7 +39,7 @@ def test_resolutions_and_repeats_leave_capacity_for_new_alerts(
     async def main(clock: VirtualClock) -> None:
         teams = WorkflowService(lambda: clock.elapsed_s)
         text = config(TEAMS, "400s").replace("group_wait", "repeat_interval: 390s, group_wait")
-        async with Cluster(clock, text, {"chat": teams}, nodes) as cluster:
+        async with DeliveryCluster(clock, text, {"chat": teams}, nodes) as cluster:
             cluster.post(*alerts(20))
             await clock.sleep(200)
             cluster.post(*alerts(20), is_resolved=is_resolved)
@@ -57,7 +57,7 @@ def test_resolutions_and_repeats_leave_capacity_for_new_alerts(
 def test_the_resolution_of_a_critical_alert_finds_capacity_behind_those_of_warnings(after_s: int) -> None:
     async def main(clock: VirtualClock) -> None:
         teams = WorkflowService(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(TEAMS, "1300s"), {"chat": teams}) as cluster:
+        async with DeliveryCluster(clock, config(TEAMS, "1300s"), {"chat": teams}) as cluster:
             cluster.post(*alerts(60))
             await clock.sleep(after_s)
             cluster.post(*alerts(1, 60, severity="critical"))
@@ -72,7 +72,7 @@ def test_the_resolution_of_a_critical_alert_finds_capacity_behind_those_of_warni
 def test_resolutions_that_have_waited_long_still_leave_that_capacity() -> None:
     async def main(clock: VirtualClock) -> None:
         teams = WorkflowService(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(TEAMS, "1000s"), {"chat": teams}) as cluster:
+        async with DeliveryCluster(clock, config(TEAMS, "1000s"), {"chat": teams}) as cluster:
             cluster.post(*alerts(60))
             await clock.sleep(700)
             cluster.post(*alerts(60), is_resolved=True)
@@ -89,7 +89,7 @@ def test_a_resolution_does_not_starve_beside_new_alerts_that_always_just_find_ca
     async def main(clock: VirtualClock) -> None:
         hook = Hook(lambda: clock.elapsed_s)
         extra = "receivers: {one: {pace: 25/5m}}"
-        async with Cluster(clock, config(WEBHOOK, "400s"), {"chat": hook}, extra=extra) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK, "400s"), {"chat": hook}, extra=extra) as cluster:
             cluster.post({"i": "old"})
             await clock.sleep(1)
             cluster.post({"i": "old"}, is_resolved=True)
@@ -104,7 +104,7 @@ def test_a_resolution_does_not_starve_beside_new_alerts_that_always_just_find_ca
 def test_a_resolution_leaves_only_the_reserve_of_a_pace_of_a_few_messages() -> None:
     async def main(clock: VirtualClock) -> None:
         hook, extra = Hook(), "receivers: {one: {pace: 3/2m}}"
-        async with Cluster(clock, config(WEBHOOK, "10s"), {"chat": hook}, extra=extra) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK, "10s"), {"chat": hook}, extra=extra) as cluster:
             cluster.post({"i": "a"})
             await clock.sleep(1)
             cluster.post({"i": "a"}, is_resolved=True)
@@ -117,7 +117,7 @@ def test_a_resolution_leaves_only_the_reserve_of_a_pace_of_a_few_messages() -> N
 def test_the_log_says_how_long_a_notification_has_waited_for_its_turn(caplog) -> None:
     async def main(clock: VirtualClock) -> None:
         extra = "receivers: {one: {pace: 5/2m}}"
-        async with Cluster(clock, config(WEBHOOK, "50s"), {"chat": Hook()}, extra=extra) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK, "50s"), {"chat": Hook()}, extra=extra) as cluster:
             cluster.post(*alerts(5))
             await clock.sleep(150)
 

@@ -18,7 +18,7 @@ from tests.support.services.on_call import PushoverService
 from tests.support.services.slack import SlackService
 from tests.support.services.teams import WorkflowService
 from tests.support.services.wechat import WechatService
-from tests.support.small_cluster import Cluster, Hook
+from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.templates import renderer
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.destinations import (
@@ -53,7 +53,7 @@ def test_a_gateway_that_refuses_one_team_holds_up_no_warning_of_another(headers,
 
     async def main(clock: VirtualClock) -> None:
         hook = PerTeam()
-        async with Cluster(clock, config(WEBHOOK), {"chat": hook}, nodes) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK), {"chat": hook}, nodes) as cluster:
             cluster.post(*alerts(refused, 1, severity="critical", team="web"))
             await clock.sleep(1.2)
             cluster.post(*alerts(1, team="db"))
@@ -70,7 +70,7 @@ def test_a_message_that_a_chat_always_refuses_without_a_time_does_not_keep_the_o
 
     async def main(clock: VirtualClock) -> None:
         slack = Picky()
-        async with Cluster(clock, config(SLACK), {"chat": slack}) as cluster:
+        async with DeliveryCluster(clock, config(SLACK), {"chat": slack}) as cluster:
             cluster.post(*alerts(1, severity="critical"))
             await clock.sleep(40)
             cluster.post(*alerts(1, 1))
@@ -113,7 +113,9 @@ class SlackMethods(SlackService):
 def test_slack_pauses_only_the_method_that_it_has_refused(closed, replies, asked):
     async def main(clock: VirtualClock) -> None:
         slack = SlackMethods(clock)
-        async with Cluster(clock, config(SLACK_EDITS % replies, "5s"), {"slack.com": slack}) as cluster:
+        async with DeliveryCluster(
+            clock, config(SLACK_EDITS % replies, "5s"), {"slack.com": slack}
+        ) as cluster:
             cluster.post(*alerts(1))
             await clock.sleep(1)
             slack.closed = closed
@@ -132,7 +134,7 @@ def test_a_pace_counts_the_edits_and_the_posts_of_slack_together():
     async def main(clock: VirtualClock) -> None:
         slack, extra = SlackMethods(clock), "receivers: {one: {pace: 1/20s}}"
         text = config(SLACK_EDITS % False, "5s")
-        async with Cluster(clock, text, {"slack.com": slack}, extra=extra) as cluster:
+        async with DeliveryCluster(clock, text, {"slack.com": slack}, extra=extra) as cluster:
             cluster.post(*alerts(1))
             await clock.sleep(1)
             cluster.post(*alerts(1, host="b"))
@@ -149,7 +151,7 @@ def test_pushover_is_asked_once_in_a_flush_when_the_quota_of_the_month_is_used_u
         pushover = PushoverService(lambda: clock.elapsed_s)
         pushover.quota = 0
         text = config("pushover_configs: [{user_key: u, token: t}]")
-        async with Cluster(clock, text, {"api.pushover.net": pushover}) as cluster:
+        async with DeliveryCluster(clock, text, {"api.pushover.net": pushover}) as cluster:
             cluster.post(*alerts(1, severity="critical"))
             await clock.sleep(299)
             pushover.quota = 1
@@ -176,7 +178,7 @@ def test_a_named_time_delays_a_first_notification_only_until_alertmanager_would_
 def test_a_message_and_its_unanswered_attempts_spend_one_permit(severity, room, nodes, stall_s):
     async def main(clock: VirtualClock) -> None:
         teams = WorkflowService(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(TEAMS), {"chat": teams}, nodes) as cluster:
+        async with DeliveryCluster(clock, config(TEAMS), {"chat": teams}, nodes) as cluster:
             requests = [node.request for node in cluster.nodes]
             for node in cluster.nodes:
                 node.request = giving_up(clock, after_s=4)
@@ -214,7 +216,7 @@ def test_a_message_that_never_gets_an_answer_does_not_occupy_a_rate_for_ever():
 def test_requests_that_hang_at_a_failing_service_delay_a_new_warning_by_two_seconds_at_most():
     async def main(clock: VirtualClock) -> None:
         teams = WorkflowService(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(TEAMS), {"chat": teams}) as cluster:
+        async with DeliveryCluster(clock, config(TEAMS), {"chat": teams}) as cluster:
             request, cluster.nodes[0].request = cluster.nodes[0].request, giving_up(clock, after_s=20)
             cluster.post(*alerts(10, 1))
             await clock.sleep(22)
@@ -230,7 +232,7 @@ def test_requests_that_hang_at_a_failing_service_delay_a_new_warning_by_two_seco
 def test_a_service_that_only_throttles_the_excess_gets_all_warnings_that_fit_into_its_rate(warnings, at_once):
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock, Rate(20, 60))
-        async with Cluster(clock, config(TELEGRAM), {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(TELEGRAM), {"chat": chat}) as cluster:
             cluster.post(*alerts(warnings))
             await clock.sleep(1)
             assert (len(chat.arrived), chat.refused) == (at_once, [])
@@ -253,7 +255,7 @@ def test_a_service_that_only_throttles_the_excess_gets_all_warnings_that_fit_int
 def test_wechat_counts_for_each_named_recipient(stormy, other, is_apart, nodes):
     async def main(clock: VirtualClock) -> None:
         wechat = WechatService(lambda: clock.elapsed_s)
-        async with Cluster(
+        async with DeliveryCluster(
             clock, config(WECHAT % stormy, other=WECHAT % other), {"chat": wechat}, nodes
         ) as cluster:
             cluster.post(*alerts(30, 10, who="ann"))
@@ -278,7 +280,7 @@ def test_only_a_group_has_the_rate_of_telegram_also_if_a_file_names_the_chat(cha
 def test_a_pause_that_discord_names_in_whole_seconds_is_kept_by_all_groups_and_flushes(path, pause_s):
     async def main(clock: VirtualClock) -> None:
         chat, text = Chat(clock), config(DISCORD.replace("/hook", f"/{path}/webhooks/1/a"), "10s")
-        async with Cluster(clock, text, {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, text, {"chat": chat}) as cluster:
             body = {"message": "rate limited", "retry_after": pause_s, "global": False}
             chat.outage = as_json(429, body, {"Retry-After": str(pause_s)})
             cluster.post(*alerts(1))

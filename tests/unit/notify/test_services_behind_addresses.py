@@ -10,7 +10,7 @@ from amfast.config.receivers.robots import ROBOTS
 from amfast.model.pace import UNPACED
 from amfast.receivers.destinations import destination_of
 from tests.support.services.base import as_text
-from tests.support.small_cluster import Cluster, Hook
+from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.templates import renderer
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.destinations import KEYS, Chat, alerts, config, singles
@@ -36,7 +36,7 @@ def test_both_kinds_for_teams_together_post_no_more_than_a_workflow_takes():
             f"{kind}_configs: [{{webhook_url: 'http://chat/workflows/1/triggers/manual'}}]"
             for kind in ("msteams", "msteamsv2")
         )
-        async with Cluster(clock, config(old, other=new), {"chat": workflow}) as cluster:
+        async with DeliveryCluster(clock, config(old, other=new), {"chat": workflow}) as cluster:
             cluster.post(*alerts(30), *alerts(30, 30, to="two"))
             await clock.sleep(290)
             assert 20 <= len(workflow.arrived) <= 25
@@ -168,7 +168,7 @@ def test_retry_after_pauses_as_long_and_as_much_as_the_service_documents(kind, e
         integration, service = f"{kind}_configs: [{{{KEYS[kind]}}}]", Throttling(lambda: clock.elapsed_s)
         extra = f"receivers: {{one: {{{integration}}}}}" if kind in ROBOTS else None
         text = config("webhook_configs: []" if extra else integration)
-        async with Cluster(
+        async with DeliveryCluster(
             clock, text, {"chat": service, "api.pushover.net": service}, extra=extra
         ) as cluster:
             cluster.post(*alerts(1))

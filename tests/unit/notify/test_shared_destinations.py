@@ -13,7 +13,7 @@ from amfast.receivers.destinations import destination_of
 from tests.support.services.base import Rate
 from tests.support.services.teams import WorkflowService
 from tests.support.services.wechat import WechatService
-from tests.support.small_cluster import Cluster, Hook
+from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.templates import renderer
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.destinations import (
@@ -42,7 +42,7 @@ CHAT_AND_PAGER = config("webhook_configs: [{url: 'http://chat/hook'}, {url: 'htt
 def test_retries_whose_connections_are_dropped_after_seconds_do_not_spend_the_window() -> None:
     async def main(clock: VirtualClock) -> None:
         teams = WorkflowService(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(TEAMS), {"chat": teams}) as cluster:
+        async with DeliveryCluster(clock, config(TEAMS), {"chat": teams}) as cluster:
             request = cluster.nodes[0].request
             cluster.nodes[0].request = giving_up(clock, after_s=3)
             cluster.post(*alerts(6, severity="critical"))
@@ -59,7 +59,7 @@ def test_retries_whose_connections_are_dropped_after_seconds_do_not_spend_the_wi
 def test_a_first_node_whose_requests_hang_holds_back_no_other() -> None:
     async def main(clock: VirtualClock) -> None:
         teams = WorkflowService(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(TEAMS), {"chat": teams}, 3) as cluster:
+        async with DeliveryCluster(clock, config(TEAMS), {"chat": teams}, 3) as cluster:
             cluster.nodes[0].request = giving_up(clock, after_s=150)
             cluster.post(*alerts(12))
             await clock.sleep(5)
@@ -78,7 +78,7 @@ def test_a_first_node_whose_requests_hang_holds_back_no_other() -> None:
 def test_a_service_that_answers_all_nodes_very_late_bans_none(latency_s: int) -> None:
     async def main(clock: VirtualClock) -> None:
         robot = Chat(clock, Rate(20, 60))
-        async with Cluster(clock, config(NOTHING_ELSE), {"chat": robot}, 3, DINGTALK) as cluster:
+        async with DeliveryCluster(clock, config(NOTHING_ELSE), {"chat": robot}, 3, DINGTALK) as cluster:
             for node in cluster.nodes:
                 node.request = answering_late(clock, node.request, latency_s)
             cluster.post(*alerts(40, severity="critical"))
@@ -91,7 +91,7 @@ def test_a_service_that_answers_all_nodes_very_late_bans_none(latency_s: int) ->
 def test_a_node_that_moves_up_while_it_waits_for_the_rate_goes_by_its_new_position() -> None:
     async def main(clock: VirtualClock) -> None:
         robot = Chat(clock, Rate(20, 60))
-        async with Cluster(clock, config(NOTHING_ELSE), {"chat": robot}, 2, DINGTALK) as cluster:
+        async with DeliveryCluster(clock, config(NOTHING_ELSE), {"chat": robot}, 2, DINGTALK) as cluster:
             cluster.post(*alerts(45))
             await clock.sleep(20)
             await cluster.restart(0)
@@ -106,7 +106,7 @@ def test_a_node_that_moves_up_while_it_waits_for_the_rate_goes_by_its_new_positi
 def test_a_pace_of_a_few_messages_has_a_reserve_too() -> None:
     async def main(clock: VirtualClock) -> None:
         hook = Hook()
-        async with Cluster(
+        async with DeliveryCluster(
             clock, config(WEBHOOK), {"chat": hook}, 1, "receivers: {one: {pace: 4/1m}}"
         ) as cluster:
             cluster.post(*alerts(6))
@@ -153,7 +153,7 @@ def test_a_gentler_pace_of_one_receiver_neither_overruns_the_service_nor_holds_u
     async def main(clock: VirtualClock) -> None:
         teams = WorkflowService(lambda: clock.elapsed_s)
         extra = "receivers: {one: {pace: 10/5m}}"
-        async with Cluster(clock, config(TEAMS), {"chat": teams}, nodes, extra) as cluster:
+        async with DeliveryCluster(clock, config(TEAMS), {"chat": teams}, nodes, extra) as cluster:
             cluster.post(*alerts(12, severity="critical"))
             await clock.sleep(2)
             cluster.post(*alerts(20, 12, to="two"))
@@ -175,7 +175,7 @@ def test_an_alert_that_fires_again_after_a_retry_has_dropped_it_waits_only_group
     async def main(clock: VirtualClock) -> None:
         hook = Hook()
         text = config(WEBHOOK).replace("[i], group_wait: 0s", "[], group_wait: 30s")
-        async with Cluster(clock, text, {"chat": hook}, nodes) as cluster:
+        async with DeliveryCluster(clock, text, {"chat": hook}, nodes) as cluster:
             hook.outage = DOWN
             cluster.post(*alerts(1 + others))
             await clock.sleep(75)
@@ -194,7 +194,7 @@ def test_an_alert_that_fires_again_after_a_retry_has_dropped_it_waits_only_group
 def test_a_relapse_whose_flush_falls_on_a_regular_one_keeps_no_news_from_the_pager() -> None:
     async def main(clock: VirtualClock) -> None:
         chat, pager = Hook(), Hook()
-        async with Cluster(clock, CHAT_AND_PAGER, {"chat": chat, "pager": pager}) as cluster:
+        async with DeliveryCluster(clock, CHAT_AND_PAGER, {"chat": chat, "pager": pager}) as cluster:
             chat.outage = DOWN
             cluster.post(*alerts(2))
             await clock.sleep(75)
@@ -210,7 +210,7 @@ def test_a_relapse_whose_flush_falls_on_a_regular_one_keeps_no_news_from_the_pag
 def test_alerts_that_follow_each_other_beside_a_broken_chat_page_a_working_pager_once_an_interval() -> None:
     async def main(clock: VirtualClock) -> None:
         chat, pager = Hook(), Hook()
-        async with Cluster(clock, CHAT_AND_PAGER, {"chat": chat, "pager": pager}) as cluster:
+        async with DeliveryCluster(clock, CHAT_AND_PAGER, {"chat": chat, "pager": pager}) as cluster:
             chat.outage = DOWN
             for number in range(3):
                 cluster.post(*alerts(1, number))
@@ -230,7 +230,7 @@ def test_alerts_that_follow_each_other_beside_a_broken_chat_page_a_working_pager
 def test_a_blip_beside_a_broken_chat_does_not_put_off_the_regular_flush_of_a_working_pager() -> None:
     async def main(clock: VirtualClock) -> None:
         chat, pager = Hook(), Hook()
-        async with Cluster(clock, CHAT_AND_PAGER, {"chat": chat, "pager": pager}) as cluster:
+        async with DeliveryCluster(clock, CHAT_AND_PAGER, {"chat": chat, "pager": pager}) as cluster:
             chat.outage = DOWN
             for number, fires_s, rests_s in ((0, 60, 60), (1, 10, 190)):
                 cluster.post(*alerts(1, number))
@@ -247,7 +247,7 @@ def test_a_blip_beside_a_broken_chat_does_not_put_off_the_regular_flush_of_a_wor
 def test_a_relapse_after_a_late_message_to_a_chat_pages_nobody_out_of_turn() -> None:
     async def main(clock: VirtualClock) -> None:
         chat, pager = Hook(), Hook()
-        async with Cluster(clock, CHAT_AND_PAGER, {"chat": chat, "pager": pager}) as cluster:
+        async with DeliveryCluster(clock, CHAT_AND_PAGER, {"chat": chat, "pager": pager}) as cluster:
             chat.outage = DOWN
             cluster.post(*alerts(3))
             await clock.sleep(75)
@@ -272,7 +272,7 @@ def test_a_pace_of_one_receiver_gets_no_robot_banned_that_it_shares(pace: str, n
         robot = Chat(clock, Rate(20, 60))
         same = "dingtalk_configs: [{url: 'http://chat/'}]"
         extra = f"receivers: {{one: {{{same}, pace: {pace}}}, two: {{{same}}}}}"
-        async with Cluster(clock, config(NOTHING_ELSE), {"chat": robot}, nodes, extra) as cluster:
+        async with DeliveryCluster(clock, config(NOTHING_ELSE), {"chat": robot}, nodes, extra) as cluster:
             cluster.post(*alerts(8 if pace == "off" else 30, severity="critical"))
             await clock.sleep(2)
             cluster.post(*alerts(30, 30, to="two"))
@@ -285,7 +285,7 @@ def test_a_pace_of_one_receiver_gets_no_robot_banned_that_it_shares(pace: str, n
 def test_the_messages_of_other_receivers_do_not_count_against_a_pace() -> None:
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock, Rate(20, 60))
-        async with Cluster(
+        async with DeliveryCluster(
             clock, config(TELEGRAM), {"chat": chat}, 1, "receivers: {one: {pace: 5/1h}}"
         ) as cluster:
             cluster.post(*alerts(10, to="two"))
@@ -309,7 +309,7 @@ def test_critical_alerts_keep_their_place_when_an_outage_ends(nodes: int, monkey
 
         monkeypatch.setattr(Group, "renew", renew_in_turn)
         teams = WorkflowService(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(TEAMS), {"chat": teams}, nodes) as cluster:
+        async with DeliveryCluster(clock, config(TEAMS), {"chat": teams}, nodes) as cluster:
             teams.outage = DOWN
             cluster.post(*alerts(100))
             await clock.sleep(3)
@@ -327,7 +327,7 @@ def test_a_failure_that_follows_one_that_a_retry_has_dropped_waits_only_group_wa
     async def main(clock: VirtualClock) -> None:
         hook = Hook()
         text = config(WEBHOOK).replace("[i], group_wait: 0s", "[], group_wait: 1s")
-        async with Cluster(clock, text, {"chat": hook}) as cluster:
+        async with DeliveryCluster(clock, text, {"chat": hook}) as cluster:
             hook.outage = DOWN
             cluster.post(*alerts(1))
             await clock.sleep(5)
@@ -349,7 +349,7 @@ def test_a_recovery_that_waits_in_line_pages_no_fallback_for_what_has_arrived() 
         chat, sms = Hook(), Hook()
         text = config(WEBHOOK, "1m", "webhook_configs: [{url: 'http://sms/'}]").replace("[i]", "[g]")
         extra = "receivers: {one: {pace: 25/5m, fallback: two, fallback_after: 1m}}"
-        async with Cluster(clock, text, {"chat": chat, "sms": sms}, 1, extra) as cluster:
+        async with DeliveryCluster(clock, text, {"chat": chat, "sms": sms}, 1, extra) as cluster:
             ending = [{"g": str(number), "i": "ends"} for number in range(17)]
             cluster.post(*ending, *[{**labels, "i": "stays"} for labels in ending])
             await clock.sleep(10)
@@ -365,7 +365,7 @@ def test_a_resolution_that_waits_for_the_chat_is_not_in_the_pagers_later_message
         pager, chat = Hook(), Hook()
         both = "webhook_configs: [{url: 'http://pager/'}, {url: 'http://chat/'}]"
         text = config(both, "1m").replace("[i]", "[]")
-        async with Cluster(clock, text, {"pager": pager, "chat": chat}) as cluster:
+        async with DeliveryCluster(clock, text, {"pager": pager, "chat": chat}) as cluster:
             cluster.post({"i": "old"})
             await clock.sleep(10)
             chat.outage = DOWN
@@ -386,7 +386,7 @@ def test_a_resolution_that_waits_for_the_chat_is_not_in_the_pagers_later_message
 def test_three_nodes_keep_up_with_one_where_answers_take_longer_than_the_peer_wait() -> None:
     async def main(clock: VirtualClock) -> None:
         robot = Chat(clock, Rate(20, 60))
-        async with Cluster(clock, config(NOTHING_ELSE), {"chat": robot}, 3, DINGTALK) as cluster:
+        async with DeliveryCluster(clock, config(NOTHING_ELSE), {"chat": robot}, 3, DINGTALK) as cluster:
             for node in cluster.nodes:
                 node.request = answering_late(clock, node.request, 18)
             cluster.post(*alerts(48))
@@ -400,7 +400,7 @@ def test_an_alert_that_ended_in_line_gets_the_text_of_a_firing_one() -> None:
     async def main(clock: VirtualClock) -> None:
         slack = StrictSlack(lambda: clock.elapsed_s)
         own = SLACK.replace("}]", ", title: '{{ .CommonLabels.i }} is firing'}]")
-        async with Cluster(clock, config(own), {"chat": slack}) as cluster:
+        async with DeliveryCluster(clock, config(own), {"chat": slack}) as cluster:
             cluster.post(*alerts(2))
             await clock.sleep(0.5)
             cluster.post(*alerts(2), is_resolved=True)
@@ -415,7 +415,7 @@ def test_an_alert_that_ended_in_line_gets_the_text_of_a_firing_one() -> None:
 def test_after_groups_get_new_keys_those_that_nobody_has_heard_of_go_before_the_copies(edit, nodes) -> None:
     async def main(clock: VirtualClock) -> None:
         teams = WorkflowService(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(TEAMS), {"chat": teams}, nodes) as cluster:
+        async with DeliveryCluster(clock, config(TEAMS), {"chat": teams}, nodes) as cluster:
             cluster.post(*alerts(30, j="j"))
             await clock.sleep(60)
             cluster.config = config(TEAMS).replace(*edit)
@@ -433,7 +433,7 @@ def test_an_alert_that_ended_in_line_goes_to_a_renamed_receiver_or_is_named_in_t
 ) -> None:
     async def main(clock: VirtualClock) -> None:
         teams = WorkflowService(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(TEAMS, other=WEBHOOK), {"chat": teams}) as cluster:
+        async with DeliveryCluster(clock, config(TEAMS, other=WEBHOOK), {"chat": teams}) as cluster:
             cluster.post(*alerts(22))
             await clock.sleep(1)
             cluster.post(*alerts(22), is_resolved=True)
@@ -455,7 +455,9 @@ def test_an_alert_that_ended_in_line_is_still_sent_after_a_reload_that_renames_i
     async def main(clock: VirtualClock) -> None:
         hook = Hook()
         quiet = config(WEBHOOK.replace("}]", ", send_resolved: false}]"))
-        async with Cluster(clock, quiet, {"chat": hook}, 1, "receivers: {two: {pace: 1/10s}}") as cluster:
+        async with DeliveryCluster(
+            clock, quiet, {"chat": hook}, 1, "receivers: {two: {pace: 1/10s}}"
+        ) as cluster:
             cluster.post(*alerts(3, to="two"))
             await clock.sleep(1)
             cluster.post(*alerts(3, to="two"), is_resolved=True)
@@ -474,7 +476,7 @@ def test_timeouts_under_an_hourly_pace_put_off_the_retry_by_a_minute_at_most(
 ) -> None:
     async def main(clock: VirtualClock) -> None:
         hook, extra = Hook(), "receivers: {one: {pace: 10/1h}}"
-        async with Cluster(clock, config(WEBHOOK), {"chat": hook}, size, extra) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK), {"chat": hook}, size, extra) as cluster:
             requests = [node.request for node in cluster.nodes]
             for node in cluster.nodes:
                 node.request = giving_up(clock, after_s=10)
@@ -492,7 +494,7 @@ def test_timeouts_under_an_hourly_pace_put_off_the_retry_by_a_minute_at_most(
 def test_a_burst_that_hangs_does_not_spend_an_hourly_pace(size: int) -> None:
     async def main(clock: VirtualClock) -> None:
         service, extra = Hook(), "receivers: {one: {pace: 10/1h}}"
-        async with Cluster(clock, config(WEBHOOK), {"chat": service}, size, extra) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK), {"chat": service}, size, extra) as cluster:
             requests = [node.request for node in cluster.nodes]
             for node in cluster.nodes:
                 node.request = giving_up(clock, after_s=15)
@@ -510,7 +512,7 @@ def test_a_burst_that_hangs_does_not_spend_an_hourly_pace(size: int) -> None:
 def test_alerts_that_ended_in_line_never_delay_a_new_one(size: int) -> None:
     async def main(clock: VirtualClock) -> None:
         teams = WorkflowService(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(TEAMS), {"chat": teams}, size, NO_NOTICES) as cluster:
+        async with DeliveryCluster(clock, config(TEAMS), {"chat": teams}, size, NO_NOTICES) as cluster:
             cluster.post(*alerts(150))
             await clock.sleep(120)
             cluster.post(*alerts(150), is_resolved=True)
@@ -530,7 +532,7 @@ def test_a_relapse_that_only_a_retry_has_seen_keeps_the_phase_of_the_other_integ
     async def main(clock: VirtualClock) -> None:
         chat, pager = Hook(), Hook()
         both = "webhook_configs: [{url: 'http://chat/'}, {url: 'http://pager/'}]"
-        async with Cluster(
+        async with DeliveryCluster(
             clock, config(both).replace("[i]", "[]"), {"chat": chat, "pager": pager}
         ) as cluster:
             chat.outage = DOWN
@@ -551,7 +553,9 @@ def test_a_repeat_does_not_go_last_because_another_alert_of_its_group_ended_in_l
     async def main(clock: VirtualClock) -> None:
         hook = Hook()
         text = config(WEBHOOK, "30s").replace("group_wait", "repeat_interval: 2m, group_wait")
-        async with Cluster(clock, text, {"chat": hook}, 1, "receivers: {one: {pace: 10/1m}}") as cluster:
+        async with DeliveryCluster(
+            clock, text, {"chat": hook}, 1, "receivers: {one: {pace: 10/1m}}"
+        ) as cluster:
             cluster.post(*alerts(1, severity="critical"))
             await clock.sleep(1)
             cluster.post(*alerts(100, 1), *alerts(1, short="yes"))
@@ -582,7 +586,7 @@ def test_an_outage_that_is_over_makes_no_node_drop_what_ends_in_line(
     async def main(clock: VirtualClock) -> None:
         slack = StrictSlack(lambda: clock.elapsed_s)
         text = config(f"slack_configs: [{{api_url: 'http://chat/hook', channel: '{channel}'}}]", "15s")
-        async with Cluster(clock, text, {"chat": slack}, 3, NO_NOTICES) as cluster:
+        async with DeliveryCluster(clock, text, {"chat": slack}, 3, NO_NOTICES) as cluster:
             slack.outage = DOWN
             cluster.post(*alerts(1, 40, team="ops"))
             await clock.sleep(40)
@@ -605,7 +609,7 @@ def test_a_first_message_does_not_read_as_a_recovery_because_one_of_its_alerts_e
     async def main(clock: VirtualClock) -> None:
         slack = StrictSlack(lambda: clock.elapsed_s)
         own = SLACK.replace("}]", ", title: '{{ .CommonLabels.i }} is firing'}]")
-        async with Cluster(clock, config(own), {"chat": slack}) as cluster:
+        async with DeliveryCluster(clock, config(own), {"chat": slack}) as cluster:
             cluster.post(*alerts(2), *alerts(1, 1, host="other"))
             await clock.sleep(0.5)
             cluster.post(*alerts(1, 1), is_resolved=True)
@@ -623,7 +627,7 @@ def test_a_reload_that_changes_the_recipients_of_wechat_does_not_begin_its_rate_
     async def main(clock: VirtualClock) -> None:
         wechat = WechatService(lambda: clock.elapsed_s)
         through = "wechat_configs: [{api_url: 'http://chat/', api_secret: s, corp_id: c, agent_id: '1', WHO}]"
-        async with Cluster(
+        async with DeliveryCluster(
             clock, config(through.replace("WHO", "to_user: bob")), {"chat": wechat}, nodes
         ) as cluster:
             cluster.post(*alerts(60))
@@ -652,7 +656,7 @@ def test_the_accounts_at_one_mail_server_are_throttled_apart() -> None:
 def test_a_pace_holds_for_a_gateway_that_takes_the_text_in_its_url() -> None:
     async def main(clock: VirtualClock) -> None:
         sms, in_url = Hook(), "webhook_configs: [{url: 'http://chat/send?text={{ .GroupLabels.i }}'}]"
-        async with Cluster(
+        async with DeliveryCluster(
             clock, config(in_url), {"chat": sms}, extra="receivers: {one: {pace: 5/1m}}"
         ) as cluster:
             cluster.post(*alerts(20))
@@ -665,7 +669,7 @@ def test_a_pace_holds_for_a_gateway_that_takes_the_text_in_its_url() -> None:
 def test_a_pace_counts_apart_for_the_urls_that_a_template_picks() -> None:
     async def main(clock: VirtualClock) -> None:
         hook, by_team = Hook(), "webhook_configs: [{url: 'http://chat/{{ .CommonLabels.team }}'}]"
-        async with Cluster(
+        async with DeliveryCluster(
             clock, config(by_team), {"chat": hook}, extra="receivers: {one: {pace: 5/1m}}"
         ) as cluster:
             cluster.post(*alerts(20, team="web"), *alerts(20, 20, team="db"))

@@ -16,7 +16,7 @@ from amfast.notify.view.stages import ActiveIntervals, MuteIntervals, Muters, Si
 from tests.support.alerts import alert, at
 from tests.support.flush_alerts import OneGroup, flushed_alerts
 from tests.support.flushes import HOUR_NS, flush_at, silencer
-from tests.support.small_cluster import LOG, Cluster, Member
+from tests.support.small_cluster import LOG, DeliveryCluster, Member
 from tests.support.virtual import run_virtual
 
 CONFIG = """
@@ -105,7 +105,7 @@ def test_the_first_flush_of_a_group_notes_a_silence_that_began_after_an_alert_en
         )
         silences.set(silence)
         await clock.sleep(100)
-        context = Member(Cluster(clock, CONFIG, {}), 0).context
+        context = Member(DeliveryCluster(clock, CONFIG, {}), 0).context
         stage = SilenceStage(BY_TIME._replace(silences=silencer(silences, clock)), context)
         alerts = flushed_alerts(alert(name="a", ends=ends_s), now_ns=clock.now_ns())
         noted = await stage.annotate(flush_at(clock.now_ns(), number=1), alerts)

@@ -12,7 +12,7 @@ from amfast.notify.sending import storm_text
 from amfast.notify.sending.storm_text import NameState
 from tests.support.services.base import Rate
 from tests.support.services.slack import SlackService
-from tests.support.small_cluster import Cluster
+from tests.support.small_cluster import DeliveryCluster
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.destinations import NOTICE, Chat, answering_late, config
 
@@ -51,7 +51,7 @@ def hosts_sent_as_firing(messages: list[str]) -> set[str]:
 def test_a_name_is_counted_with_its_alerts_that_the_channel_got_long_ago(is_db2_muted: bool) -> None:
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock, Rate(20, 60))
-        async with Cluster(clock, config(telegram()) + INHIBITS_DB2, {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(telegram()) + INHIBITS_DB2, {"chat": chat}) as cluster:
             cluster.post(DB1, DB2, {"i": "disk", "alertname": "DiskFull", "severity": "error"})
             await clock.sleep(100)
             cluster.post(DB1, is_resolved=True)
@@ -74,7 +74,7 @@ def test_the_counts_cover_all_receivers_of_the_channel_and_no_other_channel() ->
         chat = SlackService(lambda: clock.elapsed_s)
         slack = "slack_configs: [{api_url: 'http://chat/', channel: '#{{ .CommonLabels.team }}'}]"
         paces = "receivers: {one: {pace: 10/1m}}"
-        async with Cluster(clock, config(slack), {"chat": chat}, extra=paces) as cluster:
+        async with DeliveryCluster(clock, config(slack), {"chat": chat}, extra=paces) as cluster:
             cluster.post(*storm(3, 100, team="db", to="two"), *storm(4, 200, team="web", to="two"))
             await clock.sleep(10)
             cluster.post(*storm(30, team="db"))
@@ -88,7 +88,7 @@ def test_the_counts_cover_all_receivers_of_the_channel_and_no_other_channel() ->
 def test_a_name_is_not_only_resolved_while_an_alert_fires_that_was_muted_from_its_start() -> None:
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock, Rate(20, 60))
-        async with Cluster(clock, config(telegram()) + INHIBITS_DB2, {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(telegram()) + INHIBITS_DB2, {"chat": chat}) as cluster:
             cluster.post({"i": "cause"}, DB1, DB2)
             await clock.sleep(100)
             cluster.post(DB1, is_resolved=True)
@@ -102,7 +102,7 @@ def test_a_name_is_not_only_resolved_while_an_alert_fires_that_was_muted_from_it
 def test_a_muted_alert_of_another_severity_counts_beside_a_resolved_one_too() -> None:
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock, Rate(20, 60))
-        async with Cluster(clock, config(telegram()) + INHIBITS_DB2, {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(telegram()) + INHIBITS_DB2, {"chat": chat}) as cluster:
             cluster.post({"i": "cause"}, DB1 | {"severity": "error"}, DB2)
             await clock.sleep(100)
             cluster.post(DB1 | {"severity": "error"}, is_resolved=True)
@@ -124,7 +124,7 @@ def test_a_notice_stays_in_its_channel_when_a_mute_moves_a_waiting_message_to_an
         channel = "channel: '#{{ or .CommonLabels.team `ops` }}'"
         slack = f"slack_configs: [{{api_url: 'http://chat/', {title}, {channel}}}]"
         inhibits = "inhibit_rules: [{source_matchers: [i=cause], target_matchers: [team=db]}]"
-        async with Cluster(clock, config(slack) + inhibits, {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(slack) + inhibits, {"chat": chat}) as cluster:
             cluster.post(*storm(150, team="web"), *storm(150, alertname="Db", team="db", severity="critical"))
             await clock.sleep(5)
             cluster.post({"i": "cause"})
@@ -142,7 +142,7 @@ def test_the_sender_of_a_notice_is_that_of_firing_alerts_if_any_wait() -> None:
     async def main(clock: VirtualClock) -> None:
         chat = SlackService(lambda: clock.elapsed_s)
         slack = "slack_configs: [{api_url: 'http://chat/', send_resolved: true, username: '{{ .Status }}'}]"
-        async with Cluster(clock, config(slack, "10s"), {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(slack, "10s"), {"chat": chat}) as cluster:
             cluster.post(DB1)
             await clock.sleep(5)
             cluster.post(DB1, is_resolved=True)
@@ -157,7 +157,7 @@ def test_the_sender_of_a_notice_is_that_of_firing_alerts_if_any_wait() -> None:
 def test_a_name_is_listed_although_its_first_groups_have_other_names_too_and_so_show_none() -> None:
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock, Rate(20, 60))
-        async with Cluster(clock, config(telegram()), {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(telegram()), {"chat": chat}) as cluster:
             cluster.post(*storm(5, alertname="Other"), *storm(60))
             await clock.sleep(5)
         assert notices(chat)[0][1] == "warning: Slow 60 firing"
@@ -174,7 +174,7 @@ def test_a_spreading_storm_whose_names_are_withheld_is_read_once_in_a_window(
 
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock, Rate(20, 60))
-        async with Cluster(clock, config(telegram("Things are slow")), {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(telegram("Things are slow")), {"chat": chat}) as cluster:
             for second in range(150):
                 cluster.post(*storm(2, 2 * second))
                 await clock.sleep(1)
@@ -186,7 +186,9 @@ def test_a_spreading_storm_whose_names_are_withheld_is_read_once_in_a_window(
 def test_a_channel_without_send_resolved_reads_of_no_resolution() -> None:
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock, Rate(20, 60))
-        async with Cluster(clock, config(telegram(keys=", send_resolved: false")), {"chat": chat}) as cluster:
+        async with DeliveryCluster(
+            clock, config(telegram(keys=", send_resolved: false")), {"chat": chat}
+        ) as cluster:
             cluster.post(DB1, DB2)
             await clock.sleep(100)
             cluster.post(DB1, is_resolved=True)
@@ -211,7 +213,7 @@ def test_a_channel_without_send_resolved_reads_of_no_resolution() -> None:
 def test_a_notice_shows_only_what_the_template_shows(message: str, lines: list[str]) -> None:
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock, Rate(20, 60))
-        async with Cluster(clock, config(telegram(message)), {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(telegram(message)), {"chat": chat}) as cluster:
             cluster.post(*storm(60))
             await clock.sleep(5)
         assert [notice[1:] for notice in notices(chat)] == [lines]
@@ -225,7 +227,7 @@ def test_a_channel_whose_template_withholds_the_names_gets_all_its_messages_no_l
         async def main(clock: VirtualClock) -> list[tuple[int, str]]:
             chat = Chat(clock, Rate(20, 60))
             public = telegram("{{ .Status }} {{ .CommonLabels.i }}", ", send_resolved: false")
-            async with Cluster(clock, config(public, "10s"), {"chat": chat}, nodes, extra) as cluster:
+            async with DeliveryCluster(clock, config(public, "10s"), {"chat": chat}, nodes, extra) as cluster:
                 cluster.post(*storm(70))
                 await clock.sleep(5)
                 cluster.post(*storm(70), is_resolved=True)
@@ -244,7 +246,7 @@ def test_a_notice_neither_names_nor_replaces_the_alerts_that_a_template_withhold
         chat = Chat(clock, Rate(20, 60))
         message = "{{.Status}} {{with .CommonLabels}}{{.i}} {{if not .secret}}{{.alertname}}{{end}}{{end}}"
         alerts = [*storm(80), *storm(10, 100, alertname="RansomNote", secret="yes")]
-        async with Cluster(clock, config(telegram(message), "10s"), {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(telegram(message), "10s"), {"chat": chat}) as cluster:
             cluster.post(*alerts)
             await clock.sleep(5)
             cluster.post(*alerts, is_resolved=True)
@@ -263,7 +265,7 @@ def test_the_title_of_a_notice_has_no_link_that_the_messages_hide_or_that_is_for
         slack = (
             f"slack_configs: [{{api_url: 'http://chat/', text: '{{{{ .CommonLabels.alertname }}}}', {keys}}}]"
         )
-        async with Cluster(clock, config(slack), {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(slack), {"chat": chat}) as cluster:
             cluster.post(*storm(100))
             await clock.sleep(10)
         bodies = [call.body.decode() for call in chat.calls if NOTICE.search(call.body.decode())]
@@ -276,7 +278,7 @@ def test_the_title_of_a_notice_has_no_link_that_the_messages_hide_or_that_is_for
 def test_no_message_is_replaced_while_those_that_are_over_fit_into_one_window(hosts: int) -> None:
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock, Rate(20, 60))
-        async with Cluster(clock, config(telegram(), "10s"), {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(telegram(), "10s"), {"chat": chat}) as cluster:
             cluster.post(*storm(hosts))
             await clock.sleep(5)
             cluster.post(*storm(hosts), is_resolved=True)
@@ -295,7 +297,7 @@ def test_no_message_follows_for_the_alerts_of_which_a_notice_has_said_so(
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock, Rate(20, 60))
         integration = telegram(keys=f", send_resolved: {send_resolved}")
-        async with Cluster(clock, config(integration, "10s"), {"chat": chat}, nodes) as cluster:
+        async with DeliveryCluster(clock, config(integration, "10s"), {"chat": chat}, nodes) as cluster:
             for node in cluster.nodes:
                 node.request = answering_late(clock, node.request, answer_s)
             cluster.post(*storm(90))

@@ -15,7 +15,7 @@ from tests.support.services.base import Arrival, Call, Rate, Refusal, Service, a
 from tests.support.services.chats import RocketchatService
 from tests.support.services.slack import SlackService
 from tests.support.services.teams import WorkflowService
-from tests.support.small_cluster import Cluster, Hook
+from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.destinations import (
     NOTICE,
@@ -41,9 +41,9 @@ def named(*arrivals: Arrival) -> set[int]:
 
 def teams(
     clock: VirtualClock, nodes: int = 1, extra: str = "", interval: str = "5m"
-) -> tuple[Service, Cluster]:
+) -> tuple[Service, DeliveryCluster]:
     chat = WorkflowService(lambda: clock.elapsed_s)
-    return chat, Cluster(clock, config(TEAMS, interval), {"chat": chat}, nodes, extra)
+    return chat, DeliveryCluster(clock, config(TEAMS, interval), {"chat": chat}, nodes, extra)
 
 
 @pytest.mark.parametrize("nodes", [1, 3])
@@ -109,7 +109,7 @@ def test_a_storm_is_named_at_once_although_the_node_is_too_busy_to_see_it_for_se
 def test_a_webhook_gets_no_notice() -> None:
     async def main(clock: VirtualClock) -> None:
         hook = Hook(lambda: clock.elapsed_s)
-        async with Cluster(
+        async with DeliveryCluster(
             clock, config(WEBHOOK), {"chat": hook}, 1, "receivers: {one: {pace: 5/1m}}"
         ) as cluster:
             cluster.post(*storm(20))
@@ -196,7 +196,7 @@ def test_each_channel_of_a_destination_gets_the_notice_of_its_own_alerts() -> No
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock, Rate(20, 60))
         one, two = (TELEGRAM.replace("chat_id", f"message_thread_id: {topic}, chat_id") for topic in (11, 22))
-        async with Cluster(clock, config(one, "1m", two), {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(one, "1m", two), {"chat": chat}) as cluster:
             cluster.post(*storm(40))
             cluster.post(*storm(40, 500, to="two"))
             await clock.sleep(70)
@@ -215,7 +215,9 @@ def test_the_notices_of_many_channels_leave_most_permits_to_the_messages() -> No
     async def main(clock: VirtualClock) -> None:
         chat = RocketchatService(lambda: clock.elapsed_s)
         keys = "api_url: 'http://chat', token: t, token_id: i, channel: '#{{ .CommonLabels.team }}'"
-        async with Cluster(clock, config(f"rocketchat_configs: [{{{keys}}}]"), {"chat": chat}) as cluster:
+        async with DeliveryCluster(
+            clock, config(f"rocketchat_configs: [{{{keys}}}]"), {"chat": chat}
+        ) as cluster:
             for minute in range(15):
                 for team in range(10):
                     cluster.post(*storm(2, 100 * minute + 2 * team, team=str(team)))
@@ -245,7 +247,7 @@ def test_an_alert_that_is_over_waits_for_a_notice_that_has_space_for_its_name() 
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock, Rate(20, 60))
         alerts = storm(200, name="Very" * 15 + "Down")
-        async with Cluster(clock, config(TELEGRAM, "10s"), {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(TELEGRAM, "10s"), {"chat": chat}) as cluster:
             cluster.post(*alerts)
             await clock.sleep(5)
             cluster.post(*alerts, is_resolved=True)
@@ -258,7 +260,7 @@ def test_an_alert_that_is_over_waits_for_a_notice_that_has_space_for_its_name() 
 def test_names_that_did_not_fit_go_first_in_the_next_window() -> None:
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock, Rate(20, 60))
-        async with Cluster(clock, config(TELEGRAM), {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(TELEGRAM), {"chat": chat}) as cluster:
             cluster.post(*storm(100, name="Very" * 15 + "Down"))
             await clock.sleep(130)
         first, second = notices(chat)
@@ -272,7 +274,7 @@ def test_names_that_did_not_fit_go_first_in_the_next_window() -> None:
 def test_the_names_that_do_not_fit_are_those_whose_own_messages_come_next() -> None:
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock, Rate(20, 60))
-        async with Cluster(clock, config(TELEGRAM), {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(TELEGRAM), {"chat": chat}) as cluster:
             cluster.post(*storm(85, name="Very" * 15 + "Down"))
             await clock.sleep(65)
         assert named(notices(chat)[0], *singles(chat)) == set(range(85))
@@ -283,7 +285,7 @@ def test_the_names_that_do_not_fit_are_those_whose_own_messages_come_next() -> N
 def test_slack_gets_a_notice_once_it_has_refused_a_message() -> None:
     async def main(clock: VirtualClock) -> None:
         chat = SlackService(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(SLACK), {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(SLACK), {"chat": chat}) as cluster:
             cluster.post(*storm(100))
             await clock.sleep(130)
         (notice,) = notices(chat)
@@ -364,7 +366,7 @@ def test_alerts_that_are_over_get_their_own_messages_if_the_notice_fails(status:
     async def main(clock: VirtualClock) -> None:
         chat = Picky(clock, Rate(20, 60))
         chat.reply = as_text(status)
-        async with Cluster(clock, config(TELEGRAM, "10s"), {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(TELEGRAM, "10s"), {"chat": chat}) as cluster:
             cluster.post(*storm(45))
             await clock.sleep(5)
             cluster.post(*storm(45), is_resolved=True)

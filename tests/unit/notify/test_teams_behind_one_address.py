@@ -7,7 +7,7 @@ import re
 import pytest
 
 from tests.support.services.base import as_json
-from tests.support.small_cluster import Cluster, Hook
+from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.destinations import NOTICE, alerts, config
 from tests.unit.notify.permits import CRITICAL, WARNING, Sender, paced
@@ -41,7 +41,7 @@ def arrivals_s(
     async def main(clock: VirtualClock) -> None:
         services = dict.fromkeys(("chat", "discord.com"), Gateway(lambda: clock.elapsed_s))
         text = config(integration.replace("TEAM", "red"), other=integration.replace("TEAM", "blue"))
-        async with Cluster(clock, text, services) as cluster:
+        async with DeliveryCluster(clock, text, services) as cluster:
             cluster.post(*alerts(len(RED), severity=severity, alertname="Down"))
             await clock.sleep(20)
             cluster.post(*alerts(blue, BLUE[0], to="two", severity=severity, alertname="Down"))

@@ -6,7 +6,7 @@ import pytest
 
 from amfast.client.errors import HttpError
 from tests.support.services.base import Rate, as_text
-from tests.support.small_cluster import Cluster, Hook
+from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.destinations import DOWN, WEBHOOK, alerts, config, groups, never_arrived
 
@@ -28,7 +28,7 @@ def test_a_critical_alert_stays_first_while_a_service_refuses_without_naming_a_t
     async def main(clock: VirtualClock) -> None:
         hook = Terse(lambda: clock.elapsed_s)
         hook.rates = (rate,)
-        async with Cluster(clock, config(WEBHOOK), {"chat": hook}) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK), {"chat": hook}) as cluster:
             cluster.post(*alerts(400, severity="warning"))
             for number in range(1000, 1010):
                 await clock.sleep(16.3)
@@ -47,7 +47,7 @@ def test_a_critical_alert_that_alone_is_refused_as_too_many_holds_others_up_for_
     async def main(clock: VirtualClock) -> None:
         hook = Terse(lambda: clock.elapsed_s)
         hook.never = ("g1000g",)
-        async with Cluster(clock, config(WEBHOOK), {"chat": hook}) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK), {"chat": hook}) as cluster:
             cluster.post(*alerts(1, 1000, severity="critical"))
             await clock.sleep(0.5)
             cluster.post(*alerts(50, severity="warning"))
@@ -66,7 +66,7 @@ class Small(Hook):
 def test_a_storm_that_begins_and_ends_between_two_flushes_does_not_block_its_group(nodes) -> None:
     async def main(clock: VirtualClock) -> None:
         hook, one_group = Small(), config(WEBHOOK, "1m").replace("group_by: [i]", "group_by: []")
-        async with Cluster(clock, one_group, {"chat": hook}, nodes) as cluster:
+        async with DeliveryCluster(clock, one_group, {"chat": hook}, nodes) as cluster:
             cluster.post(*alerts(1))
             await clock.sleep(10)
             cluster.post(*alerts(20, 100))
@@ -83,7 +83,7 @@ def test_a_storm_that_begins_and_ends_between_two_flushes_does_not_block_its_gro
 def test_a_group_that_was_too_large_for_a_service_is_notified_again_when_its_storm_is_over(nodes) -> None:
     async def main(clock: VirtualClock) -> None:
         hook, one_group = Small(), config(WEBHOOK, "1m").replace("group_by: [i]", "group_by: []")
-        async with Cluster(clock, one_group, {"chat": hook}, nodes) as cluster:
+        async with DeliveryCluster(clock, one_group, {"chat": hook}, nodes) as cluster:
             cluster.post(*alerts(1))
             await clock.sleep(10)
             cluster.post(*alerts(20, 100))
@@ -106,7 +106,7 @@ def test_retries_that_alertmanager_would_not_make_are_too_few_for_a_ban(rate) ->
     async def main(clock: VirtualClock) -> None:
         hook = Terse(lambda: clock.elapsed_s)
         hook.rates = (rate,)
-        async with Cluster(clock, config(WEBHOOK, "1h"), {"chat": hook}) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK, "1h"), {"chat": hook}) as cluster:
             cluster.post(*alerts(70, severity="warning"))
             await clock.sleep(1)
             cluster.post(*alerts(400, 100, severity="warning"), *alerts(1, 1000, severity="critical"))
@@ -124,7 +124,7 @@ def test_groups_that_alone_are_refused_as_too_many_keep_no_others_out(severity, 
     async def main(clock: VirtualClock) -> None:
         hook = Terse(lambda: clock.elapsed_s)
         hook.never = tuple(f"g{number}g" for number in range(1000, 1000 + refused))
-        async with Cluster(clock, config(WEBHOOK), {"chat": hook}, nodes) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK), {"chat": hook}, nodes) as cluster:
             cluster.post(*alerts(refused, 1000, severity=severity))
             for wave in range(5):
                 await clock.sleep(133)
@@ -156,7 +156,7 @@ def test_a_program_that_may_have_got_an_alert_gets_its_resolution_once(trouble, 
     async def main(clock: VirtualClock) -> None:
         hook = Unconfirming(lambda: clock.elapsed_s)
         hook.trouble = trouble
-        async with Cluster(clock, config(WEBHOOK, "40s"), {"chat": hook}, nodes) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK, "40s"), {"chat": hook}, nodes) as cluster:
             cluster.post(*alerts(1))
             await clock.sleep(20)
             cluster.post(*alerts(1), is_resolved=True)
@@ -173,7 +173,7 @@ def test_a_program_that_has_refused_an_alert_gets_no_resolution() -> None:
     async def main(clock: VirtualClock) -> None:
         hook = Hook(lambda: clock.elapsed_s)
         hook.outage = DOWN
-        async with Cluster(clock, config(WEBHOOK, "40s"), {"chat": hook}) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK, "40s"), {"chat": hook}) as cluster:
             cluster.post(*alerts(1))
             await clock.sleep(20)
             cluster.post(*alerts(1), is_resolved=True)

@@ -19,7 +19,7 @@ from tests.support.nodes import Nodes
 from tests.support.services.base import Rate, as_text
 from tests.support.services.on_call import PagerdutyService
 from tests.support.services.teams import WorkflowService
-from tests.support.small_cluster import Cluster, Hook
+from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.destinations import (
@@ -48,7 +48,7 @@ ONE_IN_TEN_SECONDS = "receivers: {one: {pace: 1/10s}}"
 def test_a_service_that_only_refuses_gets_everything_at_once_for_as_long_as_it_does_not() -> None:
     async def main(clock: VirtualClock) -> None:
         slack = StrictSlack()
-        async with Cluster(clock, config(SLACK), {"chat": slack}) as cluster:
+        async with DeliveryCluster(clock, config(SLACK), {"chat": slack}) as cluster:
             cluster.post(*alerts(200))
             await clock.sleep(0.2)
             assert len(slack.arrived) == 200
@@ -59,7 +59,7 @@ def test_a_service_that_only_refuses_gets_everything_at_once_for_as_long_as_it_d
 def test_the_rate_that_a_refusal_has_brought_is_kept_only_until_nothing_waits() -> None:
     async def main(clock: VirtualClock) -> None:
         slack = StrictSlack(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(SLACK), {"chat": slack}) as cluster:
+        async with DeliveryCluster(clock, config(SLACK), {"chat": slack}) as cluster:
             cluster.post(*alerts(10))
             await clock.sleep(30)
             slack.rates = ()
@@ -74,7 +74,7 @@ def test_the_rate_that_a_refusal_has_brought_is_kept_only_until_nothing_waits() 
 def test_a_storm_in_one_channel_holds_up_no_other_channel_of_the_same_template(team: str) -> None:
     async def main(clock: VirtualClock) -> None:
         slack, templated = StrictSlack(), SLACK.replace("}]", f", channel: '#{{{{ {team} }}}}'}}]")
-        async with Cluster(clock, config(templated), {"chat": slack}) as cluster:
+        async with DeliveryCluster(clock, config(templated), {"chat": slack}) as cluster:
             slack.outage = as_text(429, "", {"Retry-After": "60"})
             cluster.post(*alerts(40, team="web"))
             await clock.sleep(1)
@@ -90,7 +90,7 @@ def test_a_storm_in_one_channel_holds_up_no_other_channel_of_the_same_url() -> N
     async def main(clock: VirtualClock) -> None:
         slack = StrictSlack()
         web, db = (SLACK.replace("}]", f", channel: '#{name}'}}]") for name in ("web", "db"))
-        async with Cluster(clock, config(web, other=db), {"chat": slack}) as cluster:
+        async with DeliveryCluster(clock, config(web, other=db), {"chat": slack}) as cluster:
             slack.outage = as_text(429, "", {"Retry-After": "60"})
             cluster.post(*alerts(40))
             await clock.sleep(1)
@@ -108,7 +108,7 @@ def test_a_message_says_if_its_alert_has_ended_while_it_waited(integration: str)
         chat, text, extra = Chat(clock), config(integration), ONE_IN_TEN_SECONDS
         if integration == "dingtalk":
             text, extra = config(NOTHING_ELSE), DINGTALK.replace("{one: {", "{one: {pace: 1/10s, ")
-        async with Cluster(clock, text, {"chat": chat}, extra=extra) as cluster:
+        async with DeliveryCluster(clock, text, {"chat": chat}, extra=extra) as cluster:
             cluster.post(*alerts(2))
             await clock.sleep(5)
             cluster.post(*alerts(2), is_resolved=True)
@@ -126,7 +126,7 @@ def test_the_order_is_newly_firing_then_resolved_then_repeated_and_within_each_b
         repeated = [{"i": "repeats", "severity": "critical"}]
         resolving = [{"i": "minor", "severity": "info"}, {"i": "major", "severity": "critical"}]
         new = [{"i": name, "severity": name} for name in ("info", "warning", "unheard-of", "critical")]
-        async with Cluster(clock, text, {"chat": hook}) as cluster:
+        async with DeliveryCluster(clock, text, {"chat": hook}) as cluster:
             cluster.post(*repeated, *resolving)
             await clock.sleep(99)
             cluster.post(*resolving, is_resolved=True)
@@ -153,7 +153,7 @@ def test_a_resolution_does_not_starve_behind_new_alerts_that_come_faster_than_th
     async def main(clock: VirtualClock) -> None:
         hook = Hook(lambda: clock.elapsed_s)
         extra = "receivers: {one: {pace: 10/1m}}"
-        async with Cluster(clock, config(WEBHOOK, "1m"), {"chat": hook}, extra=extra) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK, "1m"), {"chat": hook}, extra=extra) as cluster:
             cluster.post({"i": "old"})
             await clock.sleep(1)
             cluster.post({"i": "old"}, is_resolved=True)
@@ -170,7 +170,7 @@ def test_a_resolution_does_not_starve_behind_new_alerts_that_come_faster_than_th
 def test_what_fires_and_ends_within_a_short_outage_is_sent_afterwards(nodes, integration, messages) -> None:
     async def main(clock: VirtualClock) -> None:
         slack = StrictSlack(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(integration, "5m"), {"chat": slack}, nodes) as cluster:
+        async with DeliveryCluster(clock, config(integration, "5m"), {"chat": slack}, nodes) as cluster:
             slack.outage = DOWN
             cluster.post(*alerts(5, severity="critical"))
             await clock.sleep(5)
@@ -193,7 +193,7 @@ def test_what_fires_and_ends_within_a_long_outage_is_not_sent_and_the_history_sa
 ) -> None:
     async def main(clock: VirtualClock) -> None:
         slack = StrictSlack(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(integration, interval), {"chat": slack}, nodes) as cluster:
+        async with DeliveryCluster(clock, config(integration, interval), {"chat": slack}, nodes) as cluster:
             slack.outage = DOWN
             cluster.post(*alerts(20, severity="critical"), *alerts(1, 20))
             await clock.sleep(5)
@@ -220,7 +220,7 @@ def test_what_never_arrived_reaches_the_fallback_at_its_usual_time(nodes: int, i
         pager, sms = Hook(lambda: clock.elapsed_s), Hook(lambda: clock.elapsed_s)
         text = config(WEBHOOK, interval, "webhook_configs: [{url: 'http://sms/', send_resolved: false}]")
         extra = "receivers: {one: {fallback: two, fallback_after: 2m}}"
-        async with Cluster(clock, text, {"chat": pager, "sms": sms}, nodes, extra) as cluster:
+        async with DeliveryCluster(clock, text, {"chat": pager, "sms": sms}, nodes, extra) as cluster:
             pager.outage = DOWN
             cluster.post({"i": "a"})
             await clock.sleep(40)
@@ -236,7 +236,9 @@ def test_what_never_arrived_reaches_the_fallback_at_its_usual_time(nodes: int, i
 def test_what_ends_in_the_backlog_after_an_outage_has_waited_for_its_turn() -> None:
     async def main(clock: VirtualClock) -> None:
         hook = Hook(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(WEBHOOK), {"chat": hook}, extra=ONE_IN_TEN_SECONDS) as cluster:
+        async with DeliveryCluster(
+            clock, config(WEBHOOK), {"chat": hook}, extra=ONE_IN_TEN_SECONDS
+        ) as cluster:
             hook.outage = DOWN
             cluster.post(*alerts(10))
             await clock.sleep(20)
@@ -253,7 +255,9 @@ def test_what_ends_in_the_backlog_after_an_outage_has_waited_for_its_turn() -> N
 def test_the_history_shows_an_alert_that_was_announced_after_its_end() -> None:
     async def main(clock: VirtualClock) -> None:
         slack = StrictSlack()
-        async with Cluster(clock, config(SLACK), {"chat": slack}, extra=ONE_IN_TEN_SECONDS) as cluster:
+        async with DeliveryCluster(
+            clock, config(SLACK), {"chat": slack}, extra=ONE_IN_TEN_SECONDS
+        ) as cluster:
             cluster.post(*alerts(2))
             await clock.sleep(1)
             cluster.post(*alerts(2), is_resolved=True)
@@ -270,7 +274,7 @@ def test_an_alert_that_is_muted_between_two_retries_is_left_out_and_one_that_end
         hook = Hook(lambda: clock.elapsed_s)
         text = config(WEBHOOK).replace("[i]", "[]")
         text += "inhibit_rules: [{source_matchers: [i=source], target_matchers: [i=muted]}]"
-        async with Cluster(clock, text, {"chat": hook}) as cluster:
+        async with DeliveryCluster(clock, text, {"chat": hook}) as cluster:
             hook.outage = DOWN
             cluster.post({"i": "ends"}, {"i": "muted"}, {"i": "stays"})
             await clock.sleep(10)
@@ -292,7 +296,7 @@ def test_a_new_error_waits_for_one_window_at_most_behind_older_warnings() -> Non
     async def main(clock: VirtualClock) -> None:
         hook = Hook(lambda: clock.elapsed_s)
         extra = "receivers: {one: {pace: 25/5m}}"
-        async with Cluster(clock, config(WEBHOOK, "1m"), {"chat": hook}, 1, extra) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK, "1m"), {"chat": hook}, 1, extra) as cluster:
             cluster.post(*alerts(80))
             await clock.sleep(70)
             cluster.post(*alerts(1, 80, severity="high"))
@@ -306,7 +310,7 @@ def test_a_cut_message_keeps_the_new_recovery_and_not_those_that_prometheus_send
     async def main(clock: VirtualClock) -> None:
         hook = Hook(lambda: clock.elapsed_s)
         text = config("webhook_configs: [{url: 'http://chat/', max_alerts: 2}]", "1m").replace("[i]", "[]")
-        async with Cluster(clock, text, {"chat": hook}) as cluster:
+        async with DeliveryCluster(clock, text, {"chat": hook}) as cluster:
             cluster.post(*alerts(6))
             await clock.sleep(10)
             cluster.post(*alerts(4), is_resolved=True)
@@ -326,7 +330,7 @@ def test_a_new_warning_waits_for_one_window_at_most_behind_the_resolutions_of_a_
     async def main(clock: VirtualClock) -> None:
         hook = Hook(lambda: clock.elapsed_s)
         extra = "receivers: {one: {pace: 25/5m}}"
-        async with Cluster(clock, config(WEBHOOK, "1m"), {"chat": hook}, 1, extra) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK, "1m"), {"chat": hook}, 1, extra) as cluster:
             cluster.post(*alerts(80))
             await clock.sleep(1300)
             cluster.post(*alerts(80), is_resolved=True)
@@ -348,7 +352,7 @@ def test_an_alert_that_fires_again_reaches_the_pager_after_group_wait_whatever_t
     async def main(clock: VirtualClock) -> None:
         pager, other = Hook(lambda: clock.elapsed_s), Hook()
         text = config("webhook_configs: [{url: 'http://pager/'}, {url: 'http://chat/'}]").replace("[i]", "[]")
-        async with Cluster(clock, text, {"pager": pager, "chat": other}) as cluster:
+        async with DeliveryCluster(clock, text, {"pager": pager, "chat": other}) as cluster:
             cluster.post({"i": "a"})
             await clock.sleep(1)
             other.outage = {"waits": as_text(429, "", {"Retry-After": "500"}), "is down": DOWN}.get(chat)
@@ -368,7 +372,7 @@ def test_a_slow_answer_delays_no_later_flush_and_resolved_alerts_still_leave_the
         text = config("webhook_configs: [{url: 'http://pager/'}, {url: 'http://chat/'}]", "2s").replace(
             "[i]", "[]"
         )
-        async with Cluster(clock, text, {"pager": pager, "chat": slow}) as cluster:
+        async with DeliveryCluster(clock, text, {"pager": pager, "chat": slow}) as cluster:
             cluster.latency_s[slow] = 7
             cluster.post({"i": "stays"})
             await clock.sleep(1)
@@ -391,7 +395,7 @@ def test_a_cluster_keeps_a_rate_as_one_node_would(latency_s: float, trouble: str
         storm = [
             {"i": f"g{number}g", "severity": rng.choice(("critical", "warning"))} for number in range(50)
         ]
-        async with Cluster(clock, config(NOTHING_ELSE), {"chat": robot}, 3, DINGTALK) as cluster:
+        async with DeliveryCluster(clock, config(NOTHING_ELSE), {"chat": robot}, 3, DINGTALK) as cluster:
             for node in cluster.nodes:
                 node.request = answering_late(clock, node.request, latency_s)
             robot.outage = DOWN if trouble == "an outage" else None
@@ -413,7 +417,9 @@ def test_a_cluster_keeps_a_rate_as_one_node_would(latency_s: float, trouble: str
 def test_a_restart_remembers_a_firing_and_a_resolved_message_of_one_group_as_two() -> None:
     async def main(clock: VirtualClock) -> None:
         robot = Chat(clock, Rate(20, 60))
-        async with Cluster(clock, config(NOTHING_ELSE, "2s"), {"chat": robot}, extra=DINGTALK) as cluster:
+        async with DeliveryCluster(
+            clock, config(NOTHING_ELSE, "2s"), {"chat": robot}, extra=DINGTALK
+        ) as cluster:
             cluster.post(*alerts(7))
             await clock.sleep(1)
             cluster.post(*alerts(7), is_resolved=True)
@@ -446,7 +452,7 @@ def test_a_mail_server_with_three_connections_gets_a_critical_mail_next_and_noth
     async def main(clock: VirtualClock) -> None:
         mail = "email_configs: [{to: '{{ .CommonLabels.severity }}@x.example', from: a@x.example, smarthost: 'm:25'}]"
         rules = "inhibit_rules: [{source_matchers: [severity=critical], target_matchers: [severity=warning]}]"
-        cluster = Cluster(clock, config(mail) + rules, {})
+        cluster = DeliveryCluster(clock, config(mail) + rules, {})
         server = cluster.mail = Server(clock)
         async with cluster:
             cluster.post(*alerts(60, severity="warning"))
@@ -509,7 +515,7 @@ def test_a_resolution_that_waits_for_the_fallback_keeps_its_place_over_flushes()
         pager, sms = Hook(), Hook(lambda: clock.elapsed_s)
         text = config(WEBHOOK, "20s", "webhook_configs: [{url: 'http://sms/'}]")
         extra = "receivers: {one: {fallback: two, fallback_after: 1s}, two: {pace: 1/70s}}"
-        async with Cluster(clock, text, {"chat": pager, "sms": sms}, extra=extra) as cluster:
+        async with DeliveryCluster(clock, text, {"chat": pager, "sms": sms}, extra=extra) as cluster:
             pager.outage = DOWN
             cluster.post({"i": "a"})
             await clock.sleep(3)
@@ -535,7 +541,7 @@ def test_rocket_chat_is_held_to_the_rate_that_it_announces_and_to_none_otherwise
         free.limit = ""
         rocket = "rocketchat_configs: [{api_url: 'http://HOST/', token: t0ken, token_id: 1d, channel: c}]"
         text = config(rocket.replace("HOST", "chat"), other=rocket.replace("HOST", "free"))
-        async with Cluster(clock, text, {"chat": limited, "free": free}, 3) as cluster:
+        async with DeliveryCluster(clock, text, {"chat": limited, "free": free}, 3) as cluster:
             cluster.post(*alerts(30), *alerts(30, 30, to="two"))
             await clock.sleep(0.3)
             assert (len(limited.arrived), len(free.arrived)) == (8, 30)
@@ -556,7 +562,7 @@ def test_pagerduty_itself_gets_an_alert_that_ends_in_line_and_its_fallback_is_sp
         pager = "pagerduty_configs: [{url: 'http://chat/', routing_key: " + "k" * 32 + "}]"
         text = config(pager, "30s", "webhook_configs: [{url: 'http://sms/'}]")
         extra = f"receivers: {{one: {{fallback: two, fallback_after: 30s{', pace: 1/10s' * has_pace}}}}}"
-        async with Cluster(clock, text, {"chat": pagerduty, "sms": sms}, extra=extra) as cluster:
+        async with DeliveryCluster(clock, text, {"chat": pagerduty, "sms": sms}, extra=extra) as cluster:
             pagerduty.outage = None if has_pace else as_text(429, "slow down")
             cluster.post(*alerts(1 + has_pace))
             await clock.sleep(6)
@@ -577,7 +583,9 @@ def test_an_incident_that_people_close_by_hand_gets_no_resolution_of_an_alert_th
         pager = (
             "pagerduty_configs: [{url: 'http://chat/', routing_key: " + "k" * 32 + ", send_resolved: false}]"
         )
-        async with Cluster(clock, config(pager), {"chat": pagerduty}, extra=ONE_IN_TEN_SECONDS) as cluster:
+        async with DeliveryCluster(
+            clock, config(pager), {"chat": pagerduty}, extra=ONE_IN_TEN_SECONDS
+        ) as cluster:
             cluster.post(*alerts(2))
             await clock.sleep(1)
             cluster.post(*alerts(2), is_resolved=True)
@@ -605,7 +613,7 @@ def test_an_alert_that_ends_while_it_waits_is_sent_after_a_restart_too(ends: str
 def test_flushes_in_quick_succession_neither_restart_the_back_off_nor_count_as_failures() -> None:
     async def main(clock: VirtualClock) -> None:
         hook = Hook()
-        async with Cluster(clock, config(WEBHOOK, "1s"), {"chat": hook}) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK, "1s"), {"chat": hook}) as cluster:
             hook.outage = DOWN
             cluster.post(*alerts(1))
             await clock.sleep(35)
@@ -622,7 +630,7 @@ def test_messages_that_a_service_refuses_for_their_content_leave_its_rate_to_the
 
     async def main(clock: VirtualClock) -> None:
         chat = Picky(clock, Rate(20, 60))
-        async with Cluster(clock, config(TELEGRAM), {"chat": chat}) as cluster:
+        async with DeliveryCluster(clock, config(TELEGRAM), {"chat": chat}) as cluster:
             cluster.post(*[{"i": f"bad{number}", "severity": "critical"} for number in range(4)])
             await clock.sleep(15)
             cluster.post(*alerts(1, severity="critical"))
@@ -635,7 +643,7 @@ def test_messages_that_a_service_refuses_for_their_content_leave_its_rate_to_the
 def test_retries_whose_connections_are_dropped_at_once_do_not_spend_the_window() -> None:
     async def main(clock: VirtualClock) -> None:
         teams = WorkflowService(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(TEAMS), {"chat": teams}) as cluster:
+        async with DeliveryCluster(clock, config(TEAMS), {"chat": teams}) as cluster:
             request = cluster.nodes[0].request
             cluster.nodes[0].request = giving_up(clock, after_s=0)
             cluster.post(*alerts(6, severity="critical"))
@@ -651,7 +659,9 @@ def test_a_refusal_slows_down_no_later_storm_if_the_refused_notification_was_nev
     async def main(clock: VirtualClock) -> None:
         slack = StrictSlack()
         rules = "inhibit_rules: [{source_matchers: [i=source], target_matchers: [i=muted]}]"
-        async with Cluster(clock, config(SLACK, other=NOTHING_ELSE) + rules, {"chat": slack}) as cluster:
+        async with DeliveryCluster(
+            clock, config(SLACK, other=NOTHING_ELSE) + rules, {"chat": slack}
+        ) as cluster:
             slack.outage = as_text(429, "", {"Retry-After": "5"})
             cluster.post({"i": "muted"})
             await clock.sleep(1)
@@ -668,7 +678,7 @@ def test_a_refusal_slows_down_no_later_storm_if_the_refused_notification_was_nev
 def test_nodes_that_notify_a_slow_service_at_the_same_moment_notice_that_they_have_collided() -> None:
     async def main(clock: VirtualClock) -> None:
         hook = Hook()
-        async with Cluster(clock, config(WEBHOOK), {"chat": hook}, 2) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK), {"chat": hook}, 2) as cluster:
             cluster.latency_s[hook] = 3.0
             cluster.nodes[1].post(*alerts(1))
             await clock.sleep(16)
@@ -684,7 +694,7 @@ def test_a_short_fault_does_not_discard_what_has_ended_while_it_waited_for_its_t
     async def main(clock: VirtualClock) -> None:
         hook = Hook(lambda: clock.elapsed_s)
         extra = "receivers: {one: {pace: 5/1m}}"
-        async with Cluster(clock, config(WEBHOOK), {"chat": hook}, extra=extra) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK), {"chat": hook}, extra=extra) as cluster:
             cluster.post(*alerts(4))
             await clock.sleep(1)
             cluster.post({"i": "waits"})
@@ -703,7 +713,7 @@ def test_a_short_fault_does_not_discard_what_has_ended_while_it_waited_for_its_t
 def test_nodes_that_were_asked_to_come_back_at_the_same_moment_take_turns_again() -> None:
     async def main(clock: VirtualClock) -> None:
         hook = Closed(lambda: clock.elapsed_s)
-        async with Cluster(clock, config(WEBHOOK), {"chat": hook}, 3) as cluster:
+        async with DeliveryCluster(clock, config(WEBHOOK), {"chat": hook}, 3) as cluster:
             cluster.latency_s[hook] = 2
             cluster.post({"i": "a"})
             await clock.sleep(200)
@@ -716,7 +726,7 @@ def test_an_alert_that_a_peer_has_delivered_meanwhile_is_not_sent_as_missed_when
     async def main(clock: VirtualClock) -> None:
         hook, closed = Hook(lambda: clock.elapsed_s), Closed(lambda: clock.elapsed_s)
         text = config(WEBHOOK.replace("}]", ", send_resolved: false}]"), "30s")
-        async with Cluster(clock, text, {"chat": hook}, 2) as cluster:
+        async with DeliveryCluster(clock, text, {"chat": hook}, 2) as cluster:
             cluster.nodes[0].services["chat"] = closed
             cluster.post({"i": "a"})
             await clock.sleep(25)

@@ -21,7 +21,7 @@ from tests.support.services.on_call import NO_DEVICES
 from tests.support.services.outage import pod, pods, pods_omitted, pods_shown
 from tests.support.services.teams import ConnectorService, failed
 from tests.support.services.wechat import GONE
-from tests.support.small_cluster import Cluster
+from tests.support.small_cluster import DeliveryCluster
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.destinations import singles
 
@@ -336,7 +336,7 @@ receivers: [{{name: team, {kind}_configs: [{{{settings}}}]}}]
 
     async def main(clock: VirtualClock) -> Service:
         service = SERVICES[kind](lambda: clock.elapsed_s)
-        async with Cluster(clock, config, {"chat": service}) as cluster:
+        async with DeliveryCluster(clock, config, {"chat": service}) as cluster:
             cluster.post(*[{"i": f"group{number}"} for number in range(40)])
             await clock.sleep(290)
         return service

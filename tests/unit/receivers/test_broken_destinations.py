@@ -11,7 +11,7 @@ import yaml
 from tests.support.aws import environment
 from tests.support.every_kind import entry
 from tests.support.services import storm
-from tests.support.small_cluster import Cluster, Hook
+from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.virtual import VirtualClock, run_virtual
 
 KEYS = [
@@ -48,7 +48,9 @@ def test_the_fallback_is_notified_at_once_and_the_reason_names_the_key(
     async def main(clock: VirtualClock) -> Hook:
         sms, service = Hook(), storm.services(lambda: clock.elapsed_s).get(kind, Hook())
         services = {"sms": sms, "127.0.0.1": service, "api.pushover.net": service}
-        async with Cluster(clock, config, services, extra="receivers: {team: {fallback: sms}}") as cluster:
+        async with DeliveryCluster(
+            clock, config, services, extra="receivers: {team: {fallback: sms}}"
+        ) as cluster:
             cluster.post({"i": "a"})
             await clock.sleep(5)
         assert service.arrived == []

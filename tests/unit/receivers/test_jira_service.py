@@ -18,7 +18,7 @@ from tests.support.http import at_once, notification
 from tests.support.services.base import Rate, ServiceHttp, as_text
 from tests.support.services.jira import JiraService
 from tests.support.services.outage import pods, pods_omitted, pods_shown
-from tests.support.small_cluster import Cluster
+from tests.support.small_cluster import DeliveryCluster
 from tests.support.templates import renderer
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
 
@@ -121,7 +121,7 @@ def test_a_reload_after_a_gateway_timeout_opens_no_second_issue() -> None:
     async def main(clock: VirtualClock) -> None:
         jira = JiraService(lambda: clock.elapsed_s, lag_s=30)
         jira.after_creating = as_text(504)
-        async with Cluster(clock, JIRA, {"jira": jira}) as cluster:
+        async with DeliveryCluster(clock, JIRA, {"jira": jira}) as cluster:
             cluster.post({"alertname": "X"})
             for _ in range(3):
                 await clock.sleep(5)
@@ -136,7 +136,7 @@ def test_a_peer_opens_no_second_issue_after_a_gateway_timeout() -> None:
     async def main(clock: VirtualClock) -> None:
         jira = JiraService(lambda: clock.elapsed_s, lag_s=30)
         jira.after_creating = as_text(504)
-        async with Cluster(clock, JIRA, {"jira": jira}, 2) as cluster:
+        async with DeliveryCluster(clock, JIRA, {"jira": jira}, 2) as cluster:
             cluster.post({"alertname": "X"})
             await clock.sleep(200)
             assert jira.categories == {"OPS-1": "new"}
@@ -148,7 +148,7 @@ def test_a_second_issue_that_is_opened_because_the_search_lags_for_minutes_is_cl
     async def main(clock: VirtualClock) -> None:
         jira = JiraService(lambda: clock.elapsed_s, lag_s=150)
         jira.after_creating = as_text(504)
-        async with Cluster(clock, JIRA, {"jira": jira}, 2) as cluster:
+        async with DeliveryCluster(clock, JIRA, {"jira": jira}, 2) as cluster:
             cluster.post({"alertname": "X"})
             await clock.sleep(400)
             assert jira.categories == {"OPS-1": "new", "OPS-2": "new"}
@@ -172,7 +172,7 @@ def test_more_groups_than_jira_takes_in_a_second_get_one_issue_each() -> None:
     async def main(clock: VirtualClock) -> None:
         jira = JiraService(lambda: clock.elapsed_s)
         jira.rates = (Rate(10, 1.0),)
-        async with Cluster(
+        async with DeliveryCluster(
             clock, JIRA.replace("group_wait", "group_by: [i], group_wait"), {"jira": jira}
         ) as cluster:
             cluster.post(*[{"i": str(number)} for number in range(30)])

@@ -19,7 +19,7 @@ from tests.support.nodes import Nodes
 from tests.support.services.any_kind import KINDS, change, posted, receiver_of, seen_by_people
 from tests.support.services.base import as_text
 from tests.support.services.outage import pod, pods, pods_shown
-from tests.support.small_cluster import Cluster, Hook
+from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.virtual import VirtualClock, run_virtual
 
 WITH_ONE_INCIDENT = ("incidentio", "jira", "opsgenie", "pagerduty", "victorops")
@@ -140,7 +140,7 @@ def test_a_cluster_sends_all_then_the_changes_and_all_again_in_the_repeat() -> N
 
     async def main(clock: VirtualClock) -> None:
         extra = "receivers: {team: {only_changes: true}}"
-        async with Cluster(clock, CONFIG, {"team": hook}, 3, extra) as cluster:
+        async with DeliveryCluster(clock, CONFIG, {"team": hook}, 3, extra) as cluster:
             cluster.post({"i": "a"}, {"i": "b"})
             await clock.sleep(50)
             cluster.post({"i": "c"})
@@ -159,7 +159,7 @@ def test_a_fallback_gets_the_whole_group_first_and_a_receiver_that_is_back_all_t
 
     async def main(clock: VirtualClock) -> None:
         extra = "receivers: {team: {only_changes: true, fallback: spare}, spare: {only_changes: true}}"
-        async with Cluster(clock, CONFIG, {"team": team, "spare": spare}, 1, extra) as cluster:
+        async with DeliveryCluster(clock, CONFIG, {"team": team, "spare": spare}, 1, extra) as cluster:
             cluster.post({"i": "a"})
             await clock.sleep(50)
             team.outage = as_text(400)
@@ -227,7 +227,7 @@ def test_a_flapping_alert_does_not_suppress_the_reminders_even_over_restarts(nod
 
     async def main(clock: VirtualClock) -> None:
         extra = "receivers: {team: {only_changes: true}}"
-        async with Cluster(clock, CONFIG, {"team": hook}, nodes, extra) as cluster:
+        async with DeliveryCluster(clock, CONFIG, {"team": hook}, nodes, extra) as cluster:
             cluster.post({"i": "db"})
             await clock.sleep(50)
             for turn in range(8):
@@ -248,7 +248,7 @@ def test_a_message_about_a_change_does_not_put_off_the_repeat_of_the_others(node
 
     async def main(clock: VirtualClock) -> None:
         extra = "receivers: {team: {only_changes: true}}"
-        async with Cluster(clock, CONFIG, {"team": hook}, nodes, extra) as cluster:
+        async with DeliveryCluster(clock, CONFIG, {"team": hook}, nodes, extra) as cluster:
             cluster.post({"i": "db"})
             await clock.sleep(500)
             cluster.post({"i": "web"})
@@ -265,7 +265,7 @@ def test_a_receiver_that_gives_up_only_changes_gets_one_repeat_and_no_more() -> 
 
     async def main(clock: VirtualClock) -> None:
         extra = "receivers: {team: {only_changes: true}}"
-        async with Cluster(clock, CONFIG, {"team": hook}, 1, extra) as cluster:
+        async with DeliveryCluster(clock, CONFIG, {"team": hook}, 1, extra) as cluster:
             cluster.post({"i": "db"})
             await clock.sleep(500)
             cluster.post({"i": "web"})

@@ -25,7 +25,7 @@ from tests.support.http import GivenHttp, at_once, notification
 from tests.support.services.base import ServiceHttp, as_json, as_text
 from tests.support.services.outage import pod, pods, pods_omitted, pods_shown
 from tests.support.services.robots import GONE, SERVICES, UNSAFE_LINK, robot_url
-from tests.support.small_cluster import Cluster
+from tests.support.small_cluster import DeliveryCluster
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
 from tests.unit.notify.destinations import singles
 
@@ -428,7 +428,7 @@ def test_a_storm_through_two_receivers_arrives_once_and_is_refused_only_where_it
 
     async def main(clock: VirtualClock) -> None:
         service = SERVICES[kind](lambda: clock.elapsed_s)
-        async with Cluster(clock, first, {"chat": service}, nodes, extra) as cluster:
+        async with DeliveryCluster(clock, first, {"chat": service}, nodes, extra) as cluster:
             cluster.post(*({"i": f"g{number}g", "to": ("one", "two")[number % 2]} for number in range(110)))
             await clock.sleep(900)
         assert [refused for refused in service.refused if refused.at_s > 1 or kind != "feishu"] == []

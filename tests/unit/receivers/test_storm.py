@@ -16,7 +16,7 @@ from amfast.receivers.mail.client import Format, Mail
 from tests.support.aws import environment
 from tests.support.services import storm
 from tests.support.services.base import Service
-from tests.support.small_cluster import Cluster
+from tests.support.small_cluster import DeliveryCluster
 from tests.support.virtual import VirtualClock, run_virtual
 
 DAY_NS = 86_400 * 10**9
@@ -49,7 +49,9 @@ def test_every_group_arrives_once_in_every_kind(monkeypatch: pytest.MonkeyPatch,
 
     async def main(clock: VirtualClock) -> Mapping[str, Service]:
         services = storm.services(lambda: clock.elapsed_s)
-        cluster = Cluster(clock, config, {**services, "api.pushover.net": services["pushover"]}, 3, extra)
+        cluster = DeliveryCluster(
+            clock, config, {**services, "api.pushover.net": services["pushover"]}, 3, extra
+        )
         cluster.mail = mailbox
         async with cluster:
             for node in cluster.nodes:

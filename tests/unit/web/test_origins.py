@@ -24,7 +24,7 @@ WRITES = [
 ]
 
 
-class Node:
+class SiteOnSocket:
     """A site on a socket. Requests name the host ``x``."""
 
     def __init__(self, stack: ExitStack, *origins: str) -> None:
@@ -49,9 +49,9 @@ class Node:
 
 
 @pytest.fixture
-def start() -> Iterator[Callable[..., Node]]:
+def start() -> Iterator[Callable[..., SiteOnSocket]]:
     with ExitStack() as stack:
-        yield lambda *origins: Node(stack, *origins)
+        yield lambda *origins: SiteOnSocket(stack, *origins)
 
 
 def cors_of(answer: Answer) -> dict[str, str]:

@@ -14,7 +14,7 @@ from tests.support.alert_side import AlertSide
 from tests.support.virtual import VirtualClock, run_virtual
 
 
-class Node:
+class SilencesNode:
     def __init__(self, clock: VirtualClock) -> None:
         self.status: Literal["ready", "settling"] = "ready"
         self.silences = AlertSide(clock).silences
@@ -46,8 +46,8 @@ class Node:
         return json.loads(response.body)["silenceID"], dict(response.headers)["Amfast-Changed"]
 
 
-def pair(clock: VirtualClock, delay_s: float) -> tuple[Node, Node]:
-    first, second = Node(clock), Node(clock)
+def pair(clock: VirtualClock, delay_s: float) -> tuple[SilencesNode, SilencesNode]:
+    first, second = SilencesNode(clock), SilencesNode(clock)
     first.silences.on_change = lambda record: clock.call_later(delay_s, lambda: second.silences.merge(record))
     second.silences.on_change = lambda record: clock.call_later(delay_s, lambda: first.silences.merge(record))
     return first, second
@@ -96,7 +96,7 @@ def test_a_node_that_is_cut_off_or_has_just_started_answers_and_says_that_it_is_
 
 def test_versions_that_cannot_be_read_are_not_waited_for() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = SilencesNode(clock)
         silence_id, _ = await node.silence("a")
         assert state_in(await node.ask("GET", silence_id, f"@,{silence_id}@soon,x@1")) == "active"
 

@@ -22,7 +22,7 @@ from amfast.programs.tool.__main__ import main
 from amfast.web.ports import AlertFilter
 from tests.support.alert_side import post
 from tests.support.alerts import alert
-from tests.support.histories import CONFIG, Entry, Node, People, run_node
+from tests.support.histories import CONFIG, Entry, NodeWithHistory, People, run_node
 from tests.support.history_entries import HOUR_S, silence
 from tests.support.virtual import START_NS
 
@@ -39,7 +39,7 @@ Notified = tuple[str, tuple[str, ...], tuple[str, ...], float]
 """The receiver, the fingerprints of the firing and the resolved alerts, and the seconds since the start."""
 
 
-async def live(node: Node, seed: int) -> None:
+async def live(node: NodeWithHistory, seed: int) -> None:
     """Some hours with alerts that come and go."""
     draw = random.Random(seed)
     firing: dict[tuple[str, str, str], tuple[float, int]] = {}
@@ -94,7 +94,7 @@ def test_a_replay_yields_the_notifications_of_a_node_with_that_configuration(
     entries: list[Entry] = []
     notifications: list[Notified] = []
 
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         await live(node, seed)
         notifications.extend(took(node.people))
         entries.extend(await node.entries("limit=1000&alerts=1000"))
@@ -268,7 +268,7 @@ def test_a_replay_takes_an_acknowledgement_from_the_history_for_one(tmp_path: Pa
     entries: list[Entry] = []
     notifications: list[Notified] = []
 
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         post(
             node.app.store, alert(starts=0, ends=HOUR_S, alertname="Disk", instance="1", severity="critical")
         )

@@ -9,7 +9,7 @@ import pytest
 
 from amfast.model.version import API_VERSION
 from amfast.programs.tool.__main__ import main
-from tests.support.amtool import Node
+from tests.support.amtool import CannedNode
 
 OLDER = {"name": "01ARZ3NDEKTSV4RRFFQ69G5FAV", "address": "10.0.0.2:9094"}
 YOUNGER = {"name": "01BX5ZZKBKACTAV9WEVGEMMVRZ", "address": "10.0.0.1:9094"}
@@ -29,7 +29,7 @@ def printed(
     capsys: pytest.CaptureFixture[bytes], cluster: dict[str, Any], *words: str, health: object = None
 ) -> str:
     status = {"cluster": cluster, "versionInfo": {"version": API_VERSION if health else "0.34.0"}}
-    with Node({"status": status, "cluster": health}) as node:
+    with CannedNode({"status": status, "cluster": health}) as node:
         exit_status = main([f"--alertmanager.url={node.url}", "cluster", *words])
     assert exit_status == (3 if health else 0)
     return capsys.readouterr().out.decode()

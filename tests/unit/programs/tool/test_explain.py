@@ -36,7 +36,7 @@ ALERT: Final = {
 ANSWER: Final = {"alerts": [ALERT], "time": "2026-12-18T03:13:50.000Z", "total": 3}
 
 
-class Nodes:
+class AskedNodes:
     """Two nodes with one port, which keep what they are asked."""
 
     def __init__(self) -> None:
@@ -81,8 +81,8 @@ class Nodes:
 
 
 @pytest.fixture
-def nodes() -> Iterator[Nodes]:
-    nodes = Nodes()
+def nodes() -> Iterator[AskedNodes]:
+    nodes = AskedNodes()
     yield nodes
     nodes.close()
 
@@ -97,7 +97,7 @@ def _zone(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     time.tzset()
 
 
-def explain(nodes: Nodes, capsysbinary: Any, *words: str, user: str = "") -> tuple[int, str, str]:
+def explain(nodes: AskedNodes, capsysbinary: Any, *words: str, user: str = "") -> tuple[int, str, str]:
     url = f"--alertmanager.url=http://{user}127.0.0.1:{nodes.port}/am"
     status = main([url, "--no-version-check", "explain", *words])
     out, error = capsysbinary.readouterr()

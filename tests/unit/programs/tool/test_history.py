@@ -8,12 +8,12 @@ from pathlib import Path
 from amfast.programs.tool.history import _route, describe
 from tests.support.alert_side import post
 from tests.support.alerts import alert
-from tests.support.histories import Node, run_node
+from tests.support.histories import NodeWithHistory, run_node
 from tests.support.history_entries import HOUR_S, silence
 
 
 def test_each_entry_is_a_sentence(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         silence(node, "instance", "c")
         await node.clock.sleep(2)
         node.people.status = 503
@@ -51,7 +51,7 @@ def test_each_entry_is_a_sentence(tmp_path: Path) -> None:
 
 
 def test_a_notification_that_never_arrived_is_not_said_to_wait_for_a_flush(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         node.people.status = 503
         post(node.app.store, alert(ends=60, alertname="Down"))
         await node.clock.sleep(1000)
@@ -70,7 +70,7 @@ route:
 receivers: [{name: team, webhook_configs: [{url: 'http://team/'}]}]
 """
 
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         post(node.app.store, *(alert(ends=HOUR_S, a="x", b="x", c="x", d="x", e=last) for last in "12"))
         await node.clock.sleep(60)
         groups: dict[str, str] = {}

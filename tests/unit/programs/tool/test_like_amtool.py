@@ -11,15 +11,15 @@ from pathlib import Path
 import pytest
 
 from amfast.programs.tool.__main__ import main
-from tests.support.amtool import Call, Node, Outcome, calls, noted, prepare, words_for
+from tests.support.amtool import Call, CannedNode, Outcome, calls, noted, prepare, words_for
 
 ONLY_WE_TAKE = {"silence add High -c why -d 1.5h", "silence query --within 60000w"}
 """amtool refuses these calls (docs/reference/differences.md)."""
 
 
 @pytest.fixture(scope="module")
-def node() -> Iterator[Node]:
-    with Node() as node:
+def node() -> Iterator[CannedNode]:
+    with CannedNode() as node:
         yield node
 
 
@@ -34,7 +34,7 @@ def _folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.mark.parametrize(("call", "theirs"), noted(), ids=[" ".join(call.words) for call, _ in noted()])
 def test_a_call_prints_and_asks_what_amtools_does(
-    node: Node,
+    node: CannedNode,
     call: Call,
     theirs: Outcome,
     capsysbinary: pytest.CaptureFixture[bytes],

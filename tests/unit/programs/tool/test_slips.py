@@ -19,7 +19,7 @@ from amfast.model.silence import REPEAT, UNTIL
 from amfast.model.timestamp import parse_rfc3339
 from amfast.programs.tool.__main__ import main
 from amfast.programs.tool.api import Api, Direct
-from tests.support.amtool import NEW_ID, Node
+from tests.support.amtool import NEW_ID, CannedNode
 from tests.support.tool_page import NOW, SAYS
 
 Run = Callable[..., tuple[int, str, str]]
@@ -27,19 +27,19 @@ FORGED = "a\nforged\x1b[2J\rb\x9b\u202e\f\ud800"
 
 
 @pytest.fixture(scope="module")
-def served() -> Iterator[tuple[Node, dict[str, Any]]]:
+def served() -> Iterator[tuple[CannedNode, dict[str, Any]]]:
     says = dict(SAYS)
-    with Node(says) as node:
+    with CannedNode(says) as node:
         yield node, says
 
 
 @pytest.fixture
-def says(served: tuple[Node, dict[str, Any]]) -> dict[str, Any]:
+def says(served: tuple[CannedNode, dict[str, Any]]) -> dict[str, Any]:
     return served[1]
 
 
 @pytest.fixture
-def node(served: tuple[Node, dict[str, Any]]) -> Node:
+def node(served: tuple[CannedNode, dict[str, Any]]) -> CannedNode:
     served[1].update(deepcopy(SAYS))
     served[0].asked.clear()
     return served[0]
@@ -47,7 +47,10 @@ def node(served: tuple[Node, dict[str, Any]]) -> Node:
 
 @pytest.fixture
 def run(
-    node: Node, capsysbinary: pytest.CaptureFixture[bytes], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+    node: CannedNode,
+    capsysbinary: pytest.CaptureFixture[bytes],
+    monkeypatch: pytest.MonkeyPatch,
+    tmp_path: Path,
 ) -> Run:
     monkeypatch.setenv("HOME", str(tmp_path))
     monkeypatch.setattr("amfast.programs.tool.times.now", lambda: parse_rfc3339(NOW))
@@ -60,7 +63,7 @@ def run(
     return run
 
 
-def posted(node: Node) -> Any:
+def posted(node: CannedNode) -> Any:
     return next(body for method, _, _, body in node.asked if method == "POST")
 
 
@@ -75,7 +78,7 @@ def posted(node: Node) -> Any:
     ],
 )
 @pytest.mark.usefixtures("terminal")
-def test_one_argument_may_have_several_matchers(run: Run, node: Node, words: list[str]) -> None:
+def test_one_argument_may_have_several_matchers(run: Run, node: CannedNode, words: list[str]) -> None:
     assert run("silence", "add", "-c", "why", *words) == (0, f"{NEW_ID}\n", "")
     wanted = {"alertname": "HostDown", "instance": "db1"}
     assert {one["name"]: one["value"] for one in posted(node)["matchers"]} == wanted
@@ -88,14 +91,16 @@ def test_one_argument_may_have_several_matchers(run: Run, node: Node, words: lis
 
 
 @pytest.mark.parametrize("word", ['summary="a,b=c"', 'a=~"x{1,2}"', "summary=one, two"])
-def test_commas_and_braces_in_a_value_do_not_split_it(run: Run, node: Node, word: str) -> None:
+def test_commas_and_braces_in_a_value_do_not_split_it(run: Run, node: CannedNode, word: str) -> None:
     run("silence", "add", "-c", "why", word)
     assert [one["value"] for one in posted(node)["matchers"]] == [word.partition("=")[2].strip('~"')]
 
 
 @pytest.mark.parametrize("command", [("silence", "add", "-c", "why"), ("ack",), ("unack",), ("history",)])
 @pytest.mark.parametrize("word", ["{}", '{a="b"', '{a=~"("}', "{a}"])
-def test_a_broken_or_empty_list_is_no_alertname(run: Run, node: Node, command: tuple[str], word: str) -> None:
+def test_a_broken_or_empty_list_is_no_alertname(
+    run: Run, node: CannedNode, command: tuple[str], word: str
+) -> None:
     assert (run(*command, word)[0], node.asked) == (1, [])
 
 
@@ -148,7 +153,9 @@ def test_nothing_fails_a_command_that_has_made_its_silence(
 
 
 @pytest.mark.usefixtures("terminal")
-def test_a_later_silence_says_when_it_lasts_and_need_not_cover_anything_yet(run: Run, node: Node) -> None:
+def test_a_later_silence_says_when_it_lasts_and_need_not_cover_anything_yet(
+    run: Run, node: CannedNode
+) -> None:
     error = run("silence", "add", "-cwhy", "Unheard", "--start=sunday 03:00 UTC", "--end=05:00 UTC")[2]
     assert error.startswith("It lasts from ")
     assert "Warning" not in error
@@ -156,7 +163,7 @@ def test_a_later_silence_says_when_it_lasts_and_need_not_cover_anything_yet(run:
     assert posted(node)["endsAt"] == "2026-03-15T05:00:00.000Z"
 
 
-def test_history_asks_for_the_times_that_were_meant(run: Run, node: Node) -> None:
+def test_history_asks_for_the_times_that_were_meant(run: Run, node: CannedNode) -> None:
     run("history", "--since=yesterday 22:00 +01:00", "--until=1h")
     asked = dict(node.asked[0][2])
     assert (asked["since"], asked["until"]) == ("2026-03-13T22:00:00+01:00", "1h")
@@ -205,7 +212,7 @@ def test_history_gives_the_end_of_a_silence_the_date_that_its_heading_lacks(
     assert shown in run("history")[1]
 
 
-def test_history_until_more_than_a_day_ago_asks_for_the_day_before(run: Run, node: Node) -> None:
+def test_history_until_more_than_a_day_ago_asks_for_the_day_before(run: Run, node: CannedNode) -> None:
     run("history", "--until=2026-03-01T12:00:00Z")
     asked = dict(node.asked[0][2])
     assert (asked["since"], asked["until"]) == ("2026-02-28T12:00:00Z", "2026-03-01T12:00:00Z")
@@ -224,7 +231,7 @@ def test_history_until_more_than_a_day_ago_asks_for_the_day_before(run: Run, nod
     ],
 )
 def test_history_takes_each_word_that_it_prints(
-    run: Run, node: Node, says: dict[str, Any], word: str, kinds: list[str], count: int
+    run: Run, node: CannedNode, says: dict[str, Any], word: str, kinds: list[str], count: int
 ) -> None:
     by = {"createdBy": "ops", "comment": "", "endsAt": NOW}
     entries = [
@@ -247,14 +254,14 @@ def test_history_takes_each_word_that_it_prints(
 
 @pytest.mark.parametrize(("typed", "asked"), [("1.5h", "1h30m"), ("until 09:00 UTC", "5h40m")])
 def test_an_acknowledgement_ends_after_a_duration_or_at_a_time(
-    run: Run, node: Node, typed: str, asked: str
+    run: Run, node: CannedNode, typed: str, asked: str
 ) -> None:
     run("ack", "HostDown", f"--at-most={typed}")
     assert posted(node)["atMost"] == asked
 
 
 @pytest.mark.parametrize("what", ["alert", "silence"])
-def test_list_is_query(run: Run, node: Node, what: str) -> None:
+def test_list_is_query(run: Run, node: CannedNode, what: str) -> None:
     assert run(what, "list") == run(what, "query")
     assert node.asked[0] == node.asked[1]
 
@@ -279,7 +286,7 @@ def test_a_misspelt_command_or_flag_gets_a_suggestion(run: Run, words: list[str]
 
 
 def test_the_beginning_of_an_id_is_enough_if_only_one_has_it(
-    run: Run, node: Node, says: dict[str, Any]
+    run: Run, node: CannedNode, says: dict[str, Any]
 ) -> None:
     says["silences"].append({**says["silences"][0], "id": f"5d0f{'0' * 4}{NEW_ID[8:]}"})
     assert run("silence", "query", "-q", f"--id={NEW_ID[:8]}") == (0, f"{NEW_ID}\n", "")
@@ -293,7 +300,9 @@ def test_the_beginning_of_an_id_is_enough_if_only_one_has_it(
 
 
 @pytest.mark.usefixtures("terminal")
-def test_amtool_does_what_it_did_and_warns(run: Run, node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_amtool_does_what_it_did_and_warns(
+    run: Run, node: CannedNode, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(sys, "argv", ["amtool"])
     assert "Did you mean 'query'?" in run("silence", "list")[2]
     assert node.asked.pop()[2] == [["filter", 'alertname="list"']]

@@ -74,7 +74,7 @@ class Receiver:
             raise self.error
 
 
-class Node:
+class RecordingNode:
     """A node without a network that keeps the events that are recorded."""
 
     def __init__(self, clock: VirtualClock, *receivers: Receiver, is_recording: bool = True) -> None:
@@ -142,7 +142,7 @@ class Node:
 
 def test_a_new_alert_is_created_and_grouped_and_one_that_is_posted_again_is_grouped_only() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = RecordingNode(clock)
         node.post(alert(t="1", a="x", ends=100), alert(also="yes", ends=100))
         first, second, *grouped = node.recorded(AlertCreated, AlertGrouped)
         assert isinstance(first, AlertCreated)
@@ -168,7 +168,7 @@ def test_a_new_alert_is_created_and_grouped_and_one_that_is_posted_again_is_grou
 
 def test_an_alert_that_is_posted_twice_in_one_body_is_recorded_as_it_was_posted_each_time() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = RecordingNode(clock)
         node.post(alert(t="1", ends=100), alert(t="1", ends=200))
         recorded = node.recorded(AlertCreated, AlertGrouped)
         assert [(type(event), event.alert.ends_at) for event in recorded] == [
@@ -180,7 +180,7 @@ def test_an_alert_that_is_posted_twice_in_one_body_is_recorded_as_it_was_posted_
 
 def test_an_alert_that_was_forgotten_is_created_again() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = RecordingNode(clock)
         await node.dispatcher.run()
         node.post(alert(t="1", ends=1))
         await clock.sleep(6)  # An alert is kept until its group has been flushed.
@@ -193,7 +193,7 @@ def test_an_alert_that_was_forgotten_is_created_again() -> None:
 
 def test_a_notification_is_recorded_after_it_was_sent_with_all_that_its_group_knew() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock, Receiver(), Receiver(1, send_resolved=False))
+        node = RecordingNode(clock, Receiver(), Receiver(1, send_resolved=False))
         node.silence("i", "quiet")
         high, low = alert(t="1", s="high", ends=1000), alert(t="1", s="low", ends=1000)
         quiet, over = alert(t="1", i="quiet", ends=1000), alert(t="1", i="over", ends=3)
@@ -230,7 +230,7 @@ def test_a_notification_is_recorded_after_it_was_sent_with_all_that_its_group_kn
 
 def test_a_notification_after_a_peer_wait_is_recorded_with_what_is_muted_by_then() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock, Receiver())
+        node = RecordingNode(clock, Receiver())
         node.wait_s = 4
         loud, quiet = alert(t="1", ends=1000), alert(t="1", i="quiet", ends=1000)
         await node.dispatcher.run()
@@ -256,7 +256,7 @@ def test_a_notification_after_a_peer_wait_is_recorded_with_what_is_muted_by_then
 
 def test_a_group_counts_its_flushes() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock, Receiver())
+        node = RecordingNode(clock, Receiver())
         await node.dispatcher.run()
         node.post(alert(t="1", ends=1000))
         await clock.sleep(20)
@@ -272,7 +272,7 @@ def test_what_could_not_be_sent_is_neither_notified_nor_resolved() -> None:
     async def main(clock: VirtualClock) -> None:
         receiver = Receiver()
         receiver.error = NotifyError("no", retry=False)
-        node = Node(clock, receiver)
+        node = RecordingNode(clock, receiver)
         await node.dispatcher.run()
         node.post(alert(t="1", ends=1000), alert(t="1", i="2", ends=1))
         await clock.sleep(6)
@@ -287,7 +287,7 @@ def test_what_could_not_be_sent_is_neither_notified_nor_resolved() -> None:
 
 def test_a_group_without_receivers_records_resolutions_too() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = RecordingNode(clock)
         await node.dispatcher.run()
         node.post(alert(i="1", ends=1000), alert(i="2", ends=1))
         await clock.sleep(6)
@@ -303,7 +303,7 @@ def test_a_group_without_receivers_records_resolutions_too() -> None:
 
 def test_after_a_reload_all_that_is_stored_is_grouped_again() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = RecordingNode(clock)
         node.post(alert(t="1", ends=1000), alert(also="yes", ends=1000))
         node.recorded()
         await node.dispatcher.record_all()
@@ -319,7 +319,7 @@ def test_silences_that_are_made_or_changed_here_are_recorded_and_those_of_peers_
     None
 ):
     async def main(clock: VirtualClock) -> None:
-        node, peer = Node(clock), Node(clock)
+        node, peer = RecordingNode(clock), RecordingNode(clock)
         node.silences.on_change = peer.silences.merge  # type: ignore[assignment]
         silence_id = node.silence("a", "b", comment="1")
         await clock.sleep(1)
@@ -347,7 +347,7 @@ def test_silences_that_are_made_or_changed_here_are_recorded_and_those_of_peers_
 
 def test_questions_of_listings_are_not_recorded() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock)
+        node = RecordingNode(clock)
         node.silence("t", "1")
         node.post(alert(t="1", s="high", ends=1000), alert(t="1", s="low", ends=1000))
         assert silencing(node.silences, {"t": "1"}) == ("s",)
@@ -360,7 +360,7 @@ def test_questions_of_listings_are_not_recorded() -> None:
 @pytest.mark.parametrize("is_recording", [False, True])
 def test_the_table_keeps_posted_alerts_only_while_somebody_records(*, is_recording: bool) -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Node(clock, Receiver(), is_recording=is_recording)
+        node = RecordingNode(clock, Receiver(), is_recording=is_recording)
         await node.dispatcher.run()
         node.post(alert(t="1", ends=1000))
         await clock.sleep(6)
