@@ -6,7 +6,7 @@ A route with ``group_by: []`` has one group and inherits none. A time interval w
 from __future__ import annotations
 
 from collections.abc import Container, Iterator
-from dataclasses import replace
+from copy import replace
 from typing import Any, Final
 
 from amfast.config.types import Config, RouteConfig
