@@ -106,8 +106,11 @@ SAYS = {
             for position in (0, 1)
         ],
         "problems": [
-            {"text": "am3 (10.0.0.3:9094) has been lost since 2026-03-14T03:03:35.377Z"},
-            {"text": "am2 failed to reload and runs an earlier configuration; its log says why"},
+            {"kind": "lost", "text": "am3 (10.0.0.3:9094) has been lost since 2026-03-14T03:03:35.377Z"},
+            {
+                "kind": "reload",
+                "text": "am2 failed to reload and runs an earlier configuration; its log says why",
+            },
         ],
         "unknown": [],
     },
@@ -115,10 +118,12 @@ SAYS = {
 
 ACKNOWLEDGEMENT = {
     "alerts": 1,
-    "alsoCovers": {"combinations": 0, "examples": [], "firingAlerts": 0},
     "createdBy": "ops",
     "endsAt": "2026-03-14T05:20:00.000Z",
     "matchers": ['alertname="HostDown"', 'instance="db1"'],
+    "leftOut": {},
+    "notNotified": {"alerts": 0, "examples": [], "receivers": []},
+    "replaces": [],
 }
 
 

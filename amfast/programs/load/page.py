@@ -14,11 +14,6 @@ from amfast.programs.load.target import Target
 
 EVENTS: Final = "/api/v2/events"
 SCREEN: Final = "/api/v2/alerts/groups/summary?incidents=true&limit=50&fold=true&live=true"
-FORMER_SCREENS: Final = (
-    "/api/v2/alerts/groups/summary?limit=50&live=true",
-    "/api/v2/alerts/groups/summary?incidents=true&limit=50&live=true",
-)
-"""Scripts that were written for 0.3.0 look for the first screen under this name in the report."""
 AGAIN_S: Final = 5.0
 """Seconds until it listens again to a node that went away, or that has no events."""
 BUSY: Final = 503

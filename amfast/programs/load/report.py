@@ -12,9 +12,7 @@ from typing import Any
 
 from amfast import __version__
 from amfast.programs.load.measure import MeasuredRun
-from amfast.programs.load.page import FORMER_SCREENS, SCREEN
 from amfast.programs.load.plan import Plan
-from amfast.programs.load.run import POLL
 from amfast.programs.load.tally import PERCENTILES, Second, Tally
 from amfast.programs.svg import Curve, chart
 
@@ -48,7 +46,7 @@ def as_json(measured: MeasuredRun) -> dict[str, Any]:
 
 
 def _kinds(tally: Tally) -> dict[str, Any]:
-    kinds: dict[str, Any] = {
+    return {
         name: {
             "requests": kind.requests,
             "alerts": kind.alerts,
@@ -59,9 +57,6 @@ def _kinds(tally: Tally) -> dict[str, Any]:
         }
         for name, kind in tally.kinds.items()
     }
-    if (screen := f"{POLL} {SCREEN}") in kinds:
-        kinds |= {f"{POLL} {former}": {**kinds[screen], "same_as": screen} for former in FORMER_SCREENS}
-    return kinds
 
 
 def _rounded(value: float | None) -> float | None:

@@ -98,12 +98,12 @@ def explained(matchers: Sequence[str], receiver: str, call: Call) -> Iterator[No
             raise AmfastError(f"{error}:\n{_silence_instead(matchers, receiver, call)}") from None
         if str(error).startswith("createdBy"):  # In a pod, the user often has a number and no name.
             raise AmfastError("your user has no name here, so say who you are with --author") from None
-        # A node answers 404 for muted alerts, for no alerts, and, if it is older or Alertmanager, for the path itself.
+        # A node answers 404 for muted alerts, for no alerts, and, if it is Alertmanager, for the path itself.
         if error.status != _NOT_FOUND or error.code == ErrorCode.ONLY_MUTED:
             raise
         if error.code == ErrorCode.UNKNOWN_PATH:
             raise AmfastError(
-                f"this node has no acknowledgements: ask a newer amfast node, or use {call.program} silence add"
+                f"this node has no acknowledgements: ask an amfast node, or use {call.program} silence add"
             ) from None
         from amfast.programs.tool.uncovered import why_no_alert, why_no_receiver  # noqa: PLC0415 - slow to load
 
@@ -140,18 +140,14 @@ def _lines(silences: Any, call: Call) -> Iterator[str]:  # noqa: ANN401 - JSON
     for alerts, labels in subjects:
         headline = f"Acknowledged {alerts}, at most until {until}"
         yield f"{headline}: {labels}" if labels else headline
-    if any(
-        silence["alsoCovers"]["firingAlerts"] or silence["alsoCovers"]["combinations"] for silence in silences
-    ):
-        yield "  This node is of an earlier version, on which that covers all alerts that fulfil these matchers."
     yield from _remarks(silences[0])
 
 
 def _remarks(answer: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
-    """What the person may not expect of the whole request. An earlier version of the node says less."""
+    """What the person may not expect of the whole request."""
     for service in answer.get("stillRinging", ()):
         yield f"{service} goes on ringing until you acknowledge there too."
-    for state, count in answer.get("leftOut", {}).items():
+    for state, count in answer["leftOut"].items():
         if count:
             verb = "is" if count == 1 else "are"
             yield f"Left out {_alerts(count)} that {verb} {state}, and may page after that."
@@ -159,15 +155,15 @@ def _remarks(answer: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
         yield f"Left out {_alerts(count)} that you may not silence."
     if heartbeats := answer.get("heartbeats"):
         yield f"Left out as heartbeats, whose repeats go on: {', '.join(heartbeats)}."
-    if authors := answer.get("replaces"):
+    if authors := answer["replaces"]:
         yield (
             f"This replaces the acknowledgement of {', '.join(authors)}, "
             f"which holds again if you run unack within {UNDO_NS // NS} seconds."
         )
-    not_notified = answer.get("notNotified", {})
-    if receivers := not_notified.get("receivers"):
+    not_notified = answer["notNotified"]
+    if receivers := not_notified["receivers"]:
         yield f"Not notified so far, and not while this lasts: {', '.join(receivers)}."
-    if not_notified.get("alerts"):
+    if not_notified["alerts"]:
         yield f"Nobody has been notified of {_alerts(not_notified['alerts'])} among these, which unack would let page:"
         for labels in not_notified["examples"]:
             matchers = " ".join(written(MatchType.EQUAL, name, value) for name, value in labels.items())

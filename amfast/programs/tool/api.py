@@ -39,12 +39,6 @@ _ERROR_STATUS: Final = 400
 _SAME_TIME_NS: Final = 2 * NS
 _GET_AFTER: Final = (301, 302, 303)
 _SAME_AFTER: Final = (307, 308)
-_CODES_OF_OLD_404: Final = {
-    "path ": ErrorCode.UNKNOWN_PATH,
-    "no series ": ErrorCode.UNKNOWN_SERIES,
-    "no such alert is active ": ErrorCode.ONLY_MUTED,
-}
-"""Alertmanager and amfast up to 0.4.0 give no codes. Their errors begin with these words."""
 
 
 class ApiError(AmfastError):
@@ -54,7 +48,7 @@ class ApiError(AmfastError):
         super().__init__(text)
         self.status = status
         self.code = code
-        """An :class:`ErrorCode`, or one of a later version; empty if the error has none."""
+        """An :class:`ErrorCode`; empty if the error has none."""
 
 
 class Transport(Protocol):
@@ -396,9 +390,9 @@ def _why(error: Exception) -> str:
 
 
 def _code_of(answer: _Answer, message: str) -> str:
-    if answer.error_code or answer.status != HTTPStatus.NOT_FOUND:
-        return answer.error_code
-    return next((code for words, code in _CODES_OF_OLD_404.items() if message.startswith(words)), "")
+    """Alertmanager gives no codes, but says in words that it lacks a path."""
+    lacks_path = answer.status == HTTPStatus.NOT_FOUND and message.startswith("path ")
+    return answer.error_code or (ErrorCode.UNKNOWN_PATH if lacks_path else "")
 
 
 def _readable(content: bytes) -> str:

@@ -4,13 +4,11 @@ from __future__ import annotations
 
 import ipaddress
 from dataclasses import dataclass
-from http import HTTPStatus
 from operator import itemgetter
 from typing import Any, Final
 
 from amfast.model.members import shown_name
 from amfast.programs.tool import formats
-from amfast.programs.tool.api import ApiError
 from amfast.programs.tool.call import AMTOOL, Call
 from amfast.programs.tool.commands import command, group
 
@@ -67,17 +65,11 @@ def check(options: ClusterShowOptions, call: Call) -> int:
 
 
 def _health(call: Call) -> Any:  # noqa: ANN401 - JSON
-    """Return the answer of ``/cluster``; None from Alertmanager and from older versions of amfast."""
+    """Return the answer of ``/cluster``; None from Alertmanager."""
     with formats.expected():
         if "+amfast" not in call.api.status["versionInfo"]["version"]:
             return None
-    try:
-        return call.api.get("/cluster")
-    except ApiError as error:
-        if error.status != HTTPStatus.NOT_FOUND:
-            raise
-    call.warn("Warning: this version of amfast cannot say whether all is well in the cluster.\n")
-    return None
+    return call.api.get("/cluster")
 
 
 def _order_text(cluster: Any, call: Call) -> str:  # noqa: ANN401 - JSON
@@ -119,7 +111,7 @@ def _health_text(cluster: Any, health: Any, call: Call) -> str:  # noqa: ANN401 
         findings = [_named(finding, [*health["members"], *health["absent"]]) for finding in findings]
     if findings:
         text += "\n" + "".join(f"- {formats.printable(finding)}\n" for finding in findings)
-    if any(finding.get("kind") == "receiver" for finding in health["problems"]):
+    if any(finding["kind"] == "receiver" for finding in health["problems"]):
         text += _HOW_A_FAILURE_ENDS
     if call.common.output == "extended" and cluster["status"] != "disabled":
         rows = [["Address", "Name", "Position", "Peer Wait", "Version", "Configuration"]]

@@ -94,15 +94,11 @@ def run(options: ExplainOptions, call: Call) -> int:
 
 def _ask(api: Api, query: Sequence[tuple[str, str]]) -> Any:  # noqa: ANN401 - JSON
     try:
-        answer = api.get("/explain", query)
+        return api.get("/explain", query)
     except ApiError as error:
         if error.status == _NOT_FOUND:
             raise AmfastError("only amfast can explain, and this node is another Alertmanager") from None
         raise
-    with formats.expected():
-        if "at" in dict(query) and "at" not in answer:
-            raise AmfastError("this node is too old for --at, and would answer for now: upgrade it")
-    return answer
 
 
 def _others(options: ExplainOptions, call: Call) -> Iterator[tuple[str, Api]]:

@@ -194,7 +194,7 @@ def _export(options: HistoryOptions, coverage: CoverageWatch, call: Call) -> Non
 
 
 def _templates(call: Call) -> dict[str, str]:
-    """The digest of the node's template files. Earlier versions give none, and a proxy may refuse it."""
+    """The digest of the node's template files. A proxy may refuse it."""
     digest = {}
     with formats.optional():
         digest["templates"] = str(call.api.get("/status/digests")["templates"])
@@ -252,7 +252,6 @@ def entries(
         "receiver": options.receiver,
         "group": options.group,
         "alerts": str(alerts),
-        "allEvents": "true",
     }
     query = [(name, value) for name, value in parameters.items() if value]
     query += [("event", kind) for kind in _kinds_for(options.events)] + call.filters(options.matchers)

@@ -36,7 +36,7 @@ def warn_of_other_authors(call: Call, names: set[str]) -> None:
     """If the access rules replace these authors by the user, say so. Raises AmfastError."""
     user = _signed_in_user(call)
     if user and (replaced := sorted(names - {user, ""})):
-        # An earlier version has neither this path nor rules.
+        # The warning is a courtesy, and a proxy may refuse this path.
         with suppress(ApiError), formats.expected():
             if (
                 "name_author" not in (permissions := call.api.get("/user")["may"])

@@ -192,7 +192,7 @@ def _new_holes(old: Config, new: Config) -> list[str]:
 
 
 def _digests(call: Call) -> dict[str, str]:
-    """The digests of the node's secrets. Alertmanager and earlier versions give none, and a proxy may refuse them."""
+    """The digests of the node's secrets. Alertmanager gives none, and a proxy may refuse them."""
     call.api.restart_timeout()
     try:
         answer = call.api.get("/status/digests")

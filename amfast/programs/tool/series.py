@@ -183,11 +183,9 @@ def _change(action: str, done: str, any_id: str, call: Call) -> str:
     try:
         answer = call.api.post(f"/series/{action}", {"id": any_id})
     except ApiError as error:
-        # Alertmanager and older nodes answer 404 for the path.
+        # Alertmanager answers 404 for the path.
         if error.status == _NOT_FOUND and error.code != ErrorCode.UNKNOWN_SERIES:
-            raise AmfastError(
-                f"this node cannot {action} a window: ask an amfast node of this version"
-            ) from None
+            raise AmfastError(f"this node cannot {action} a window: ask an amfast node") from None
         raise AmfastError(f"cannot {action} {any_id}: {error}") from None
     with formats.optional():
         _warn_of_like_series(answer["seriesID"], answer["window"], call)

@@ -134,14 +134,3 @@ def test_bars_begin_at_one_and_show_range_and_mark():
     )
     assert dear_at + dear_width == pytest.approx(cheap_at, abs=0.2)
     assert cheap_width > dear_width > 0
-
-
-def test_the_json_has_the_first_screen_under_the_names_of_all_releases():
-    first, second, present = (
-        f"GET /api/v2/alerts/groups/summary?{query}&live=true"
-        for query in ("limit=50", "incidents=true&limit=50", "incidents=true&limit=50&fold=true")
-    )
-    run = run_of()
-    run.outcome.tally.add(present, LoadAnswer(200, 10, 5_000_000))
-    kinds = report.as_json(run)["kinds"]
-    assert kinds[first] == kinds[second] == kinds[present] | {"same_as": present}

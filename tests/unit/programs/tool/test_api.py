@@ -415,7 +415,6 @@ def test_a_call_loads_no_more_than_it_needs() -> None:
         ("silence skip x", "unknownSeries", "other words", "cannot skip x: other words"),
         ("ack Down", "", "path /api/v2/acknowledgements was not found", "this node has no acknowledgements"),
         ("silence skip x", "", "path /api/v2/series/skip was not found", "this node cannot skip"),
-        ("silence skip x", "", "no series has this ID", "cannot skip x: no series"),
     ],
 )
 def test_the_wording_of_an_error_counts_only_if_the_node_gives_no_code(

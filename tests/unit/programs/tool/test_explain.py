@@ -134,12 +134,9 @@ def test_no_alert_fires_since_a_time_in_the_future(nodes, capsysbinary):
     assert explain(nodes, capsysbinary, "X")[1].startswith('alertname="HostDown" instance="a" fires\n')
 
 
-def test_a_typed_time_is_sent_and_a_node_that_ignores_it_is_noticed(nodes, capsysbinary):
-    status, output, error = explain(nodes, capsysbinary, "X", "--at=2036-12-21 03:00")
+def test_a_typed_time_is_sent(nodes, capsysbinary):
+    explain(nodes, capsysbinary, "X", "--at=2036-12-21 03:00")
     assert parse_rfc3339(dict(nodes.asked[0][2])["at"]).ns == parse_rfc3339("2036-12-21T02:00:00Z").ns
-    assert status == 1
-    assert output == ""
-    assert "too old for --at" in error
     nodes.answer = ANSWER | {"at": "2036-12-21T02:00:00.000Z"}
     output = explain(nodes, capsysbinary, "X", "--at=sunday 03:00")[1]
     assert output.startswith('alertname="HostDown" instance="a"\n')
