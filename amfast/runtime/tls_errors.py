@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-import logging
 import ssl
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from amfast.runtime.clock import Clock
+
+if TYPE_CHECKING:
+    import logging
 
 _REPEAT_AFTER_US = 300 * 1_000_000
 _REMEMBERED_MAX = 256

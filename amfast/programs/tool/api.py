@@ -26,7 +26,6 @@ from amfast.programs.tool import wrong_server
 from amfast.programs.tool.formats import printable
 from amfast.programs.tool.list_parser import ListParser
 from amfast.runtime.host_names import ascii_if_international
-from amfast.runtime.tls import client_context, trust
 
 REQUESTS_MAX: Final = 10
 """The most requests of one call, redirects included."""
@@ -80,6 +79,8 @@ class Direct:
         """See :class:`Transport`."""
         if url.scheme == "http":
             return HTTPConnection(host_of(url), timeout=timeout_s), ""
+
+        from amfast.runtime.tls import client_context, trust  # noqa: PLC0415 - slow to load
 
         context = client_context()
         trust(context, None)

@@ -14,10 +14,10 @@ import click
 from amfast.cli.declare import DURATION, FILE, option, switch
 from amfast.model.errors import AmfastError
 from amfast.model.version import KNOWN_VERSIONS, REFERENCE_VERSION
-from amfast.programs.tool.api import Api, Direct, Transport, WithoutCredentials, WithToken
 from amfast.programs.tool.formats import printable
 
 if TYPE_CHECKING:
+    from amfast.programs.tool.api import Api, Transport
     from amfast.programs.tool.arguments import ArgumentParser
 
 _PROXIES: Final = ("HTTP_PROXY", "http_proxy", "HTTPS_PROXY", "https_proxy")
@@ -127,18 +127,21 @@ class Call:
         # A token may allow nothing but to send, and the node would log a look at its version as a refusal.
         checks_version = common.version_check and not self.token
         check_status = self._compare_versions if checks_version else None
-        transport = self._transport(common.alertmanager_url)
-        return Api(common.alertmanager_url, common.timeout_s, transport, check_status, self._note)
+        return self.api_at(common.alertmanager_url, is_foreign=False, check_status=check_status)
 
-    def api_at(self, url: str, *, is_foreign: bool) -> Api:
-        """The API of another node. ``is_foreign`` means one that the user has not named, which gets no password.
+    def api_at(self, url: str, *, is_foreign: bool, check_status: Callable[[Any], None] | None = None) -> Api:
+        """The API of any node. ``is_foreign`` means one that the user has not named, which gets no password.
 
         Raises AmfastError.
         """
-        transport = self._transport(url)
+        from amfast.programs.tool import api  # noqa: PLC0415 - slow to load, and some commands ask no node
+
+        transport: Transport = self._configured(url) or api.Direct()
+        if self.token:
+            transport = api.WithToken(transport, self.token)
         if is_foreign:
-            transport = WithoutCredentials(transport)
-        return Api(url, self.common.timeout_s, transport, note=self._note)
+            transport = api.WithoutCredentials(transport)
+        return api.Api(url, self.common.timeout_s, transport, check_status, self._note)
 
     @cached_property
     def token(self) -> str:
@@ -149,14 +152,10 @@ class Call:
 
         return client_token(self.common.token_file)
 
-    def _transport(self, url: str) -> Transport:
-        transport = self._transport_without_token(url)
-        return WithToken(transport, self.token) if self.token else transport
-
-    def _transport_without_token(self, url: str) -> Transport:
+    def _configured(self, url: str) -> Transport | None:
         common = self.common
         if not common.http_config_file and not any(os.environ.get(name) for name in _PROXIES):
-            return Direct()
+            return None
         from amfast.programs.tool.configured import Configured, load  # noqa: PLC0415 - slow to load
 
         return Configured(load(common.http_config_file), url, common.timeout_s)

@@ -1,6 +1,6 @@
 """The commands of ``amfast-tool``, each a module of its own that is loaded when it is called.
 
-To add one, write ``amfast/programs/tool/NAME.py``, and give it a line in :data:`MODULES`::
+To add one, write ``amfast/programs/tool/NAME.py``, and give it a line in :data:`SUMMARIES`::
 
     @dataclass(frozen=True, slots=True, kw_only=True)
     class ExplainOptions:
@@ -17,8 +17,8 @@ To add one, write ``amfast/programs/tool/NAME.py``, and give it a line in :data:
 
 ``run`` returns an exit status (None is 0), or raises AmfastError, whose text is printed. The common flags, such as
 ``--output``, are in ``call.common`` (``Common`` in ``call.py``); a command's own flags must have other names
-unless they mean the same. The help loads the modules of all commands, so ``run`` itself imports the large parts that it
-needs, such as the configuration or the templates.
+unless they mean the same. A command's help loads its module, so ``run`` itself imports the large parts that it needs,
+such as the configuration or the templates.
 """
 
 from __future__ import annotations
@@ -35,23 +35,25 @@ from amfast.cli.grammar import Command, Group
 from amfast.programs.tool import defaults
 from amfast.programs.tool.call import AMTOOL, Call, Common
 
-MODULES: Final = {
-    "alert": "alert",
-    "ack": "ack",
-    "unack": "unack",
-    "history": "history",
-    "replay": "replay",
-    "shadow": "shadow",
-    "test": "test",
-    "silence": "silence",
-    "explain": "explain",
-    "cluster": "cluster",
-    "template": "template",
-    "receivers": "receivers",
-    "check-config": "check",
-    "config": "config",
+SUMMARIES: Final = {
+    "alert": "See which alerts there are, or add one.",
+    "ack": "Acknowledge the alerts that fire now.",
+    "unack": "Take back the acknowledgement of alerts, which page again.",
+    "history": "List what fired, was notified, failed and was muted.",
+    "replay": "Say what another configuration would have notified.",
+    "shadow": "Watch a cluster, and say what amfast would have notified.",
+    "test": "Run tests for a configuration.",
+    "silence": "Add, change, end or list silences.",
+    "explain": "Say why somebody was notified of an alert, or was not.",
+    "cluster": "See the nodes of the cluster, and how they are.",
+    "template": "Try the templates of notifications.",
+    "receivers": "Try whether receivers can be reached.",
+    "check-config": "Say whether a node takes a configuration file.",
+    "config": "See the configuration of a node, and where it sends alerts.",
 }
-"""The module of each command, in the order of the help. The module has it as ``COMMAND``."""
+"""The commands as the help lists them, which thus loads none of them."""
+MODULES: Final = {name: name for name in SUMMARIES} | {"check-config": "check"}
+"""The module of each command, which has it as ``COMMAND``."""
 EXPAND_ENV: Final = (
     "Replace ${NAME} in secrets by that variable of the environment, as a node with this flag does."
 )
@@ -115,6 +117,11 @@ class _Tool(Group):
     @override
     def list_commands(self, ctx: click.Context) -> list[str]:
         return list(MODULES)
+
+    @override
+    def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        with formatter.section("Commands"):
+            formatter.write_dl(SUMMARIES.items())
 
     @override
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:

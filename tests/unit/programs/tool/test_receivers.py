@@ -155,7 +155,7 @@ def test_alerts_are_taken_as_people_have_them(
     [
         (["me"], "there is no receiver 'me'; there are 'chat', 'both', 'nobody'"),
         (["--label=x"], "--label x: expected name=value"),
-        (["--alert.file={tmp}/none"], "open {tmp}/none: no such file or directory"),
+        (["--alert.file={tmp}/none"], "'--alert.file': File '{tmp}/none' does not exist"),
         (["--alert.file={tmp}/empty"], "there is no alert"),
         (["--alert.file={tmp}/one", "--label=a=b"], "--label and --annotation are for the made-up alert"),
         (["--alert.file={tmp}/text"], "the alerts cannot be read"),

@@ -10,6 +10,7 @@ import shlex
 import shutil
 import subprocess
 import sys
+from importlib import import_module
 from pathlib import Path
 
 import pytest
@@ -19,7 +20,7 @@ from hypothesis import strategies as st
 from amfast.model.errors import AmfastError
 from amfast.programs.tool import config_check
 from amfast.programs.tool.__main__ import main
-from amfast.programs.tool.commands import MODULES
+from amfast.programs.tool.commands import MODULES, SUMMARIES
 from amfast.programs.tool.decode import decode
 
 RENDER = ("template", "render")
@@ -269,6 +270,11 @@ def test_the_help_describes_each_command_in_one_line_of_a_small_terminal(name, c
     assert [
         line for line in lines if not re.fullmatch(r" +[a-z-]+  +[A-Z].+\.", line) or len(line) > 80
     ] == []
+
+
+def test_the_list_of_commands_says_of_each_what_its_own_help_begins_with():
+    commands = {name: import_module(f"amfast.programs.tool.{MODULES[name]}").COMMAND for name in MODULES}
+    assert {name: command.short_help for name, command in commands.items()} == SUMMARIES
 
 
 def test_each_command_has_a_help_of_its_own(capsysbinary):
