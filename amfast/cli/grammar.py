@@ -147,7 +147,7 @@ class Command(click.Command):
         return args
 
 
-class Group(Command, click.Group):
+class CommandGroup(Command, click.Group):
     """Hands all options on to the command that is named, or else to its ``default``."""
 
     def __init__(self, name: str, about: str, default: str = "", **settings: Any) -> None:  # noqa: ANN401 - Click's

@@ -31,7 +31,7 @@ import click
 
 from amfast.cli import texts
 from amfast.cli.declare import given_to, parameters_of
-from amfast.cli.grammar import Command, Group
+from amfast.cli.grammar import Command, CommandGroup
 from amfast.programs.tool import defaults
 from amfast.programs.tool.call import AMTOOL, Call, Common
 
@@ -78,12 +78,12 @@ def command[Options](
 
 def group(
     name: str, about: str, *commands: click.Command, default: str = "", options: type | None = None
-) -> Group:
+) -> CommandGroup:
     """A command that has commands, of which one may be meant where none is named, and maybe flags for all of them."""
     return _Group(name, about, default, commands=commands, params=parameters_of(options) if options else [])
 
 
-def program(name: str) -> Group:
+def program(name: str) -> CommandGroup:
     """The tool under the name by which it was called. The object of its context makes a Call of the common flags."""
     about = "Shows what a node of amfast or Alertmanager does, or would do, and changes its silences."
     return _Tool(name, about, params=[*parameters_of(Common), *texts.options()])
@@ -103,7 +103,7 @@ class _Command(Command):
         }
 
 
-class _Group(Group):
+class _Group(CommandGroup):
     @override
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
         # To amtool, the word in "silence list" is an alertname.
@@ -111,7 +111,7 @@ class _Group(Group):
         return super().get_command(ctx, "query" if is_query else cmd_name)
 
 
-class _Tool(Group):
+class _Tool(CommandGroup):
     """Loads the module of a command when it is looked up."""
 
     @override

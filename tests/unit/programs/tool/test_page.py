@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 import click
 
-from amfast.cli.grammar import Group
+from amfast.cli.grammar import CommandGroup
 from amfast.programs.tool.commands import program
 from tests.support.manual import PAGES
 from tests.support.tool_page import PAGE, filled
@@ -27,13 +27,13 @@ def test_every_command_has_an_example() -> None:
     assert missing == []
 
 
-def commands(command: Group, name: str = "amfast-tool") -> Iterator[str]:
+def commands(command: CommandGroup, name: str = "amfast-tool") -> Iterator[str]:
     """How each command that does something is typed, without what is meant anyway."""
     ctx = click.Context(command)
     for word in command.list_commands(ctx):
         one = command.get_command(ctx, word)
         typed = name if word == command.default else f"{name} {word}"
-        if isinstance(one, Group):
+        if isinstance(one, CommandGroup):
             yield from commands(one, typed)
         else:
             yield typed
