@@ -63,13 +63,13 @@ def argument(metavar: str, *, nargs: int = -1, **settings: Any) -> Any:  # noqa:
 
 def parameters_of(options: type) -> list[click.Parameter]:
     """The options and arguments of a dataclass, named after its fields."""
-    return [one.metadata["parameter"](one.name) for one in fields(options) if one.metadata]
+    return [member.metadata["parameter"](member.name) for member in fields(options) if member.metadata]
 
 
 def given_to(options: type, ctx: click.Context) -> dict[str, Any]:
     """The values that somebody has given for the fields of a dataclass."""
     return {
-        one.name: ctx.params[one.name]
-        for one in fields(options)
-        if ctx.get_parameter_source(one.name) not in (None, click.ParameterSource.DEFAULT)
+        member.name: ctx.params[member.name]
+        for member in fields(options)
+        if ctx.get_parameter_source(member.name) not in (None, click.ParameterSource.DEFAULT)
     }

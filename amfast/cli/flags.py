@@ -416,15 +416,19 @@ class Options:
     @property
     def without_effect(self) -> tuple[str, ...]:
         """The flags without effect that were given another value than their default, as they are typed."""
-        changed = (one for one in fields(self) if getattr(self, one.name) != one.default)
+        changed = (member for member in fields(self) if getattr(self, member.name) != member.default)
         features = (name for name in self.features if name in FEATURES)
         return (
-            *(FLAGS[one.name].opts[0] for one in changed if not one.metadata.get("has_effect", True)),
+            *(
+                FLAGS[member.name].opts[0]
+                for member in changed
+                if not member.metadata.get("has_effect", True)
+            ),
             *(f"--enable-feature={name}" for name in features if not FEATURES[name].works),
         )
 
 
-FLAGS: Final = {one.name: one for one in parameters_of(Options)}
+FLAGS: Final = {flag.name: flag for flag in parameters_of(Options)}
 """The flags in the order of the help, by the name of their field in :class:`Options`."""
 _ABOUT: Final = """\
 A Prometheus Alertmanager node. It takes alerts from Prometheus, groups and routes them, and notifies your receivers. It

@@ -51,8 +51,10 @@ def invoke(program: click.Command, name: str, argv: Sequence[str], obj: object =
 
 def _message(error: click.UsageError) -> str:
     if isinstance(error, click.NoSuchOption) and error.ctx:
-        options = [one for one in error.ctx.command.get_params(error.ctx) if one.get_help_record(error.ctx)]
-        names = [name[2:] for one in options for name in one.opts if name.startswith("--")]
+        options = [
+            param for param in error.ctx.command.get_params(error.ctx) if param.get_help_record(error.ctx)
+        ]
+        names = [name[2:] for param in options for name in param.opts if name.startswith("--")]
         near = near_names(error.option_name.lstrip("-"), names)
         return error.message + "".join(f" Did you mean '--{name}'?" for name in near)
     if (
@@ -73,7 +75,7 @@ def _expanded(argv: Sequence[str]) -> list[str]:
     while waiting and waiting[-1] != "--":
         word = waiting.pop()
         if text_flag := _TEXT_FLAG.fullmatch(word):
-            return [*(one for one in words if one not in ("-h", "--help")), f"--{text_flag[1]}"]
+            return [*(earlier for earlier in words if earlier not in ("-h", "--help")), f"--{text_flag[1]}"]
         if word.startswith("@"):
             lines = _lines_of(word[1:])
             waiting += reversed(lines)
@@ -111,8 +113,8 @@ class Command(click.Command):
     @override
     def get_params(self, ctx: click.Context) -> list[click.Parameter]:
         above = ctx.parent.command.get_params(ctx.parent) if ctx.parent else []
-        own_names = {one.name for one in self.params}
-        return [*self.params, *(one for one in above if one.name not in own_names)]
+        own_names = {param.name for param in self.params}
+        return [*self.params, *(param for param in above if param.name not in own_names)]
 
     @override
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
@@ -122,10 +124,10 @@ class Command(click.Command):
         _, rest, given = self.make_parser(ctx).parse_args(list(args))
         if rest:
             ctx.fail(f"Got unexpected extra argument ({rest[0]})")
-        if not any(one.is_eager for one in given):
-            for one in given:
-                if not one.multiple and given.count(one) > 1:
-                    ctx.fail(f"Option {one.opts[0]!r} cannot be repeated.")
+        if not any(param.is_eager for param in given):
+            for param in given:
+                if not param.multiple and given.count(param) > 1:
+                    ctx.fail(f"Option {param.opts[0]!r} cannot be repeated.")
             ctx.default_map = self.defaults(ctx)
         return super().parse_args(ctx, args)
 
@@ -135,8 +137,8 @@ class Command(click.Command):
 
     def _with_values(self, ctx: click.Context, args: list[str]) -> list[str]:
         """Click would take the next flag for a forgotten value. One that begins with a dash needs ``=`` or ``--``."""
-        options = (one for one in self.get_params(ctx) if isinstance(one, click.Option))
-        names = {name: one.opts[0] for one in options if not one.is_flag for name in one.opts}
+        options = (param for param in self.get_params(ctx) if isinstance(param, click.Option))
+        names = {name: param.opts[0] for param in options if not param.is_flag for name in param.opts}
         for index, (word, value) in enumerate(pairwise(args)):
             if word == "--":
                 break
@@ -168,7 +170,7 @@ class CommandGroup(Command, click.Group):
             return [*default, *args]
         options = args[: len(args) - len(rest)]
         if not rest:
-            if ctx.resilient_parsing or any(one.is_eager for one in given):
+            if ctx.resilient_parsing or any(param.is_eager for param in given):
                 return args
             return [*default, *args] if ctx.parent else ["--help"]
         word = rest[0]

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
 import click
+from click.shell_completion import ShellComplete
 
 from amfast import __branch__, __date__, __revision__, __version__
 from amfast.model.version import API_VERSION
@@ -132,10 +133,8 @@ WRITERS: Final[dict[str, Callable[[click.Context], str]]] = {
 
 def completions(program: click.Command, name: str, typed: Sequence[str]) -> str:
     """The answer to ``--completion-bash``, by which amtool's own scripts ask too: what can stand for the last word."""
-    from click.shell_completion import ShellComplete  # noqa: PLC0415 - few calls need it
-
     *before, word = typed or [""]
-    before = [one for one in before if one != "="]  # bash passes ``=`` as a word of its own
+    before = [earlier for earlier in before if earlier != "="]  # bash passes ``=`` as a word of its own
     flag = word[: word.find("=") + 1] if word.startswith("-") else ""
-    found = ShellComplete(program, {}, name, "").get_completions(before, word)
-    return "".join(f"{flag}{item.value}\n" for item in found if item.type == "plain")
+    offers = ShellComplete(program, {}, name, "").get_completions(before, word)
+    return "".join(f"{flag}{offer.value}\n" for offer in offers if offer.type == "plain")

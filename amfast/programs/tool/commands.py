@@ -95,11 +95,11 @@ class _Command(Command):
         """As in amtool, the files count for the flags of the tool and of the command, and not of a group between."""
         in_files = defaults.read()
         return {
-            one.name: [text] if one.multiple else text
-            for one in (*ctx.find_root().command.params, *self.params)
-            if isinstance(one, click.Option)
-            and not one.is_eager
-            and (text := in_files.get(one.opts[0][2:])) is not None
+            param.name: [text] if param.multiple else text
+            for param in (*ctx.find_root().command.params, *self.params)
+            if isinstance(param, click.Option)
+            and not param.is_eager
+            and (text := in_files.get(param.opts[0][2:])) is not None
         }
 
 
