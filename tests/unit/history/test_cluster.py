@@ -12,7 +12,7 @@ import pytest
 from amfast.cluster.roster import LiveMember
 from amfast.history.sightings import Sightings
 from amfast.model.silence import REPEAT, UNTIL
-from amfast.model.wire import pack
+from amfast.model.wire import pack, unpack
 from tests.sim.contract.run import run
 from tests.support.nodes import Nodes
 from tests.unit.history.configs import CONFIG, DOWN
@@ -247,6 +247,29 @@ def test_a_member_whose_answers_make_no_sense_is_named_and_spoils_nothing(nodes:
     expected = [{"node": "node2", "reason": "its answer cannot be read", "lost": False}]
     assert history["cluster"]["unasked"] == nodes.get(EXPLAIN)["cluster"]["unasked"] == expected
     assert nodes.get("receivers")[0]["unasked"] == expected
+
+
+@pytest.mark.parametrize(
+    ("kind", "target"), [("ask.history", "history?event=fired"), ("ask.explain", EXPLAIN)]
+)
+def test_a_member_that_sends_what_json_cannot_hold_is_named(nodes: Nodes, kind: str, target: str) -> None:
+    requests = nodes.nodes[2].app.peer.requests
+    usual = requests._handlers[kind]
+
+    async def with_bytes(asker: LiveMember, body: bytes) -> bytes:
+        reply = unpack(await usual(asker, body), object)
+        if isinstance(reply, dict):
+            return pack(reply | {"alerts": [alert | {"turn": b"a"} for alert in reply["alerts"]]})
+        selection = unpack(reply, dict)
+        for entry in selection.get("entries", ()):
+            entry["fields"]["more"] = b"a"
+        return pack(pack(selection))
+
+    requests.handle(kind, with_bytes)
+    nodes.post(DOWN)
+    nodes.pass_s(15)
+    expected = [{"node": "node2", "reason": "its answer cannot be read", "lost": False}]
+    assert nodes.get(target)["cluster"]["unasked"] == expected
 
 
 def test_under_faults_the_history_is_what_receivers_got(tmp_path: Path) -> None:

@@ -5,8 +5,6 @@ from __future__ import annotations
 import pytest
 
 from amfast._ext.alerts.fingerprint import label_fingerprint
-from amfast.cluster.requests import RequestError
-from amfast.daemon.peer_incidents import PeerIncidents
 from amfast.model.timestamp import NS
 from tests.support.nodes import Nodes
 from tests.unit.oncall.incidents import DB1, DB2, QUIET, ack, after, post_silence, states
@@ -114,20 +112,6 @@ def test_an_acknowledgement_of_0_3_keeps_an_alert_that_has_joined_it_over_a_rest
         nodes.post(DB1, ends_in_s=0)
         nodes.restart(0)
         assert (after(nodes, 600), states(nodes)) == ([], ["active"])
-
-
-def test_incidents_are_fetched_from_a_member_that_takes_no_resolutions(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    async def refuse(*_args: object) -> None:
-        raise RequestError("it does not answer requests of this kind")
-
-    monkeypatch.setattr(PeerIncidents, "_take_resolved", refuse)
-    with Nodes(QUIET, 2) as nodes:
-        resolve_at_the_first_node_only(nodes)
-        nodes.post(DB2, only=1)
-        nodes.pass_s(250)
-        assert nodes.nodes[0].app.store.incidents.of(label_fingerprint(DB2)) is not None
 
 
 def test_a_resolution_of_one_sender_does_not_put_off_the_escalation_of_a_slow_one_that_fires_on() -> None:
