@@ -28,7 +28,6 @@ from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route, build_routes
 from amfast.dispatch.route_cache import RouteCache
 from amfast.events import NodeChanged
-from amfast.history.reload_errors import IS_SAFE
 from amfast.memory.groups import GroupCosts
 from amfast.memory.messages import MessageTurns
 from amfast.model.errors import AmfastError
@@ -301,7 +300,7 @@ class Coordinator:
     def _log_failure(self, user: str, reason: str, for_history: str = "") -> None:
         attrs = {"err": reason.partition("\n")[0]}
         self._parts.log.error("Reloading failed, the configuration stays as it was", extra={"attrs": attrs})
-        self._keep_reload(user, {"changed": False, "error": for_history or attrs["err"], IS_SAFE: True})
+        self._keep_reload(user, {"changed": False, "error": for_history or attrs["err"]})
 
     def _keep_reload(self, user: str, fields: Mapping[str, object]) -> None:
         if (to_history := self._parts.context.recording.to_history) is not None:

@@ -11,7 +11,7 @@ waits, events are dropped.
 **An entry is one event, and a row of the file holds many entries** (``rows.py``, ``schema.py``). An entry names its
 alerts by their hashes. Labels and annotations are stored once for each firing, in a second table. The oldest rows go
 when they leave the retention or room is short (``pruning.py``). A damaged file is set aside, and its whole rows are
-taken over (``salvage.py``).
+taken over (``salvage.py``). Only ``conversion.py`` knows the files of earlier releases.
 
 ``model/entry_kinds.py`` declares the kinds of entries, and says how to add one. Some are about nodes, such as
 "joined" and "lost", which ``read_side/answers/members.py`` reports.

@@ -18,7 +18,6 @@ from amfast.history.descriptions import Describe
 from amfast.history.extent import Extent, coverage_of
 from amfast.history.own_views import Trace, own_views
 from amfast.history.query import CLUSTER_ID_MIN, IDS_A_TIME, HistoryQuery, Position
-from amfast.history.reload_errors import IS_SAFE
 from amfast.history.selection import BYTES_PER_WEIGHT, WEIGHT_MAX, Selected
 from amfast.history.sent_annotations import SENT, as_sent
 from amfast.history.sightings import Sightings, Wanted, is_seen_by_many, reach_ns, wanted_for
@@ -286,7 +285,6 @@ class _Page:
             fields["by"] = fields["by"] | {"labels": self._labels.get(fields["by"]["fingerprint"], {})}
         if "fromLog" in fields:
             fields["annotationsOf"] = "start"
-        fields.pop(IS_SAFE, None)
         sent = fields.pop(SENT, None)
         listed = []
         for alert, state in zip(entry.alerts[: self._question.alerts], entry.states, strict=False):

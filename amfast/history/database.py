@@ -15,6 +15,7 @@ from typing import Final
 
 from amfast.history.batch import Batch, Changes, EventRow
 from amfast.history.chosen_alerts import AFTERMATH_NS
+from amfast.history.conversion import OLD_VERSIONS, convert
 from amfast.history.extent import Extent, Progress
 from amfast.history.extent_table import read_extent, store_extent
 from amfast.history.files import Files, Room
@@ -27,14 +28,13 @@ from amfast.history.reading import AlertsRow, EntriesRow, Reader, RowName
 from amfast.history.rows import FULL_BYTES, AlertsBlock, EntryBlock, ends_by_cause, group_json, parse_details
 from amfast.history.schema import (
     APPLICATION,
-    FROM_VERSION_2,
+    EXTENT_TABLE,
     STORE_ALERTS,
     STORE_ENTRIES,
     TABLES,
     VERSION,
     with_checksum,
 )
-from amfast.history.version1 import move_from_version_1
 from amfast.runtime.private_files import owner_advice, touch_private
 
 _DAMAGE: Final = ("SQLITE_CORRUPT", "SQLITE_NOTADB")
@@ -132,7 +132,7 @@ class Database:
             execute("PRAGMA auto_vacuum = INCREMENTAL")
         elif execute("PRAGMA application_id").fetchone()[0] != APPLICATION:
             raise Unusable("it is the database of another program")
-        elif not 1 <= version <= VERSION:
+        elif version not in (*OLD_VERSIONS, VERSION):
             raise Unusable(f"it has version {version}, and this program keeps version {VERSION}")
         # With NORMAL the emptying of the journal is not synced, so a power cut could take back a finished write.
         execute("PRAGMA synchronous = FULL")
@@ -141,16 +141,25 @@ class Database:
         if is_new or version < VERSION:
             self._use(self._files.room())
             with self._transaction():
-                is_version_1 = not is_new and version == 1
-                needs_tables = is_new or is_version_1
-                statements = TABLES if needs_tables else FROM_VERSION_2
-                for statement in statements:
-                    execute(statement)
-                if is_version_1:
-                    move_from_version_1(self.connection)
-                execute(f"PRAGMA application_id = {APPLICATION}")
-                execute(f"PRAGMA user_version = {VERSION}")
+                if is_new:
+                    self._create()
+                else:
+                    convert(self.connection, version, self._commit_if_much)
             self._give_back()
+
+    def _create(self) -> None:
+        for statement in (*TABLES, EXTENT_TABLE):
+            self.connection.execute(statement)
+        store_extent(self.connection, Extent())
+        self.connection.execute(f"PRAGMA application_id = {APPLICATION}")
+        self.connection.execute(f"PRAGMA user_version = {VERSION}")
+
+    def _commit_if_much(self, size: int) -> None:
+        """Count a row that was replaced. The journal cannot be measured, as on a full disk it is in memory."""
+        self._journal_spare -= size + _ROW_PAGES * self._page_size
+        if self._journal_spare < 0:
+            self._commit()
+            self._journal_spare = self._room.journal // _JOURNAL_SHARE
 
     def close(self) -> None:
         with translating_errors():
@@ -253,7 +262,6 @@ class Database:
         with translating_errors():
             self._use(self._files.room()._replace(is_disk_full=False))
             with self._transaction():
-                store_extent(self.connection, Extent())
                 for row in rows:
                     statement = STORE_ENTRIES if isinstance(row, EntriesRow) else STORE_ALERTS
                     self._store(statement, with_checksum(*row), 1)
@@ -400,7 +408,7 @@ class Database:
             self._make_room(size)
         self.connection.execute(statement, values)
         self._database_spare -= size
-        # The row may replace an earlier version, which was not full.
+        # The row may replace itself as it was before it was full.
         self._journal_spare -= size + FULL_BYTES
         if self._journal_spare < 0:
             self._commit_if_large()

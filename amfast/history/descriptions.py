@@ -153,7 +153,7 @@ def _labels(reader: Reader, fingerprints: Iterable[str]) -> tuple[dict[str, dict
 def _detail(line: bytes, *, with_annotations: bool = True) -> str:
     """Return the JSON in the line of an alert, or nothing if even its labels are too large."""
     text = line.split(b"\t", 1)[0].decode()
-    parsed = json.loads(text)  # This finds damage in a row from before there were checksums.
+    parsed = json.loads(text)  # A row whose line is no JSON then counts as damaged.
     if len(line) > DETAIL_BYTES_MAX or not with_annotations:
         text = json.dumps(parsed | {"annotations": {}}, separators=(",", ":"), ensure_ascii=False)
     return text if len(text) <= DETAIL_BYTES_MAX else ""

@@ -17,7 +17,7 @@ ROOM_MIN: Final = 384 << 10
 """With less room than this, the database cannot hold a few rows and the journal that changing them needs."""
 _JOURNAL_MAX: Final = 4 << 20
 _ENDINGS: Final = ("-wal", "-shm", "-journal", "")
-"""SQLite's files for one database. Earlier versions of amfast have left write-ahead logs."""
+"""SQLite's files for one database. A file of version 2 may come with a write-ahead log."""
 
 log = logging.getLogger("amfast.history")
 

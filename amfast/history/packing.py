@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
-import zlib
 from array import array
 from collections.abc import Iterable
 from compression import zstd
 from typing import Final
 
 _LEVEL: Final = 1
-_ZSTD_MAGIC: Final = b"\x28\xb5\x2f\xfd"
 _AS_IT_IS: Final = b"\0"
-"""This byte precedes uncompressed data. Neither zstd nor zlib begins with it."""
+"""This byte precedes uncompressed data. No frame of zstd begins with it."""
 _SMALL: Final = 1024
 """Compressing less than this is not worth the time."""
 _MATCH_BYTES_MIN: Final = 7
@@ -30,12 +28,12 @@ def pack(data: bytes, *, is_final: bool = True) -> bytes:
 
 
 def unpack(packed: bytes) -> bytes:
-    """Undo :func:`pack`. Stored rows may have zlib too. Raises ValueError for other bytes."""
+    """Undo :func:`pack`. Raises ValueError for other bytes."""
     if packed[:1] in (b"", _AS_IT_IS):
         return packed[1:]
     try:
-        return zstd.decompress(packed) if packed.startswith(_ZSTD_MAGIC) else zlib.decompress(packed)
-    except (zstd.ZstdError, zlib.error) as error:
+        return zstd.decompress(packed)
+    except zstd.ZstdError as error:
         raise ValueError(f"a row is damaged: {error}") from None
 
 

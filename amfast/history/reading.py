@@ -35,17 +35,9 @@ def verified(row: tuple[Any, ...] | None) -> tuple[Any, ...]:
     values = row[:-1]
     if [type(column) for column in values] != [int] * (len(values) - _BLOBS) + [bytes] * _BLOBS:
         raise ValueError("a row is damaged: its columns have other types")
-    if row[-1] is not None and row[-1] != checksum(values):
+    if row[-1] != checksum(values):
         raise ValueError("a row is damaged: its checksum is wrong")
     return values
-
-
-def _text(packed: bytes) -> bytes:
-    """Unpack the text of a row. Zeros give away damage from the time before rows had checksums."""
-    text = unpack(packed)
-    if b"\0" in text or text[-1:] != b"\n":
-        raise ValueError("a row is damaged: its text is not JSON")
-    return text
 
 
 class EntriesRow(NamedTuple):
@@ -66,7 +58,7 @@ class EntriesRow(NamedTuple):
         )
 
     def text(self) -> bytes:
-        return _text(self.packed)
+        return unpack(self.packed)
 
     def entries(self, text: bytes | None = None) -> list[HistoryEntry]:
         try:
@@ -88,7 +80,7 @@ class AlertsRow(NamedTuple):
         return numbers(self.packed_hashes)
 
     def text(self) -> bytes:
-        return _text(self.packed)
+        return unpack(self.packed)
 
     def alerts(self, text: bytes | None = None) -> Iterator[tuple[int, bytes]]:
         """Yield the hash and the line of each alert."""

@@ -205,11 +205,6 @@ def _integration_bytes(integration: str, number: int, reason: str, attempts: int
     return details_from(fields).encode("utf-8", "replace")
 
 
-def group_tag(group_id: str, receiver: str) -> bytes:
-    """Return the suffix that an alert's line has for each of its groups."""
-    return f"\t{group_id} {encode(receiver)}".encode("utf-8", "replace")
-
-
 def changes(packed: bytes) -> list[tuple[bool, array[int], array[int]]]:
     """Read the changes of a row: whether alerts began to fire, which ones, and when."""
     stream = numbers(unpack(packed))

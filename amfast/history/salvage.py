@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
+from amfast.history.conversion import OLD_VERSIONS, ConvertingReader
 from amfast.history.reading import AlertsRow, EntriesRow, Reader, RowName
 from amfast.history.schema import APPLICATION, VERSION
 
@@ -21,7 +22,7 @@ class Salvage:
         self._path = path
         self._blamed = blamed
         self.is_ours = False
-        """Whether the file has turned out to be a history of this version."""
+        """Whether the file has turned out to be a history that this version can read."""
         self.kept = 0
         """This many rows were whole."""
         self.gap: tuple[int, int | None] | None = None
@@ -35,30 +36,31 @@ class Salvage:
                 sqlite3.connect(f"{self._path.absolute().as_uri()}?immutable=1", uri=True)
             ) as connection,
         ):
-            marks = [
+            application, version = (
                 connection.execute(f"PRAGMA {name}").fetchone()[0]
                 for name in ("application_id", "user_version")
-            ]
-            self.is_ours = marks == [APPLICATION, VERSION]
+            )
+            self.is_ours = application == APPLICATION and version in (OLD_VERSIONS[-1], VERSION)
             if self.is_ours:
-                yield from self._alerts(connection)
-                yield from self._entries(connection)
+                reader = Reader(connection) if version == VERSION else ConvertingReader(connection)
+                yield from self._alerts(reader)
+                yield from self._entries(reader)
 
-    def _alerts(self, connection: sqlite3.Connection) -> Iterator[AlertsRow]:
-        for number in _numbers(connection, "alerts")[0]:
+    def _alerts(self, reader: Reader) -> Iterator[AlertsRow]:
+        for number in _numbers(reader.connection, "alerts")[0]:
             with contextlib.suppress(*_UNREADABLE):
-                row = Reader(connection).alerts_row(number)
+                row = reader.alerts_row(number)
                 if list(row.alerts()) and self._blamed != ("alerts", number):
                     self.kept += 1
                     yield row
 
-    def _entries(self, connection: sqlite3.Connection) -> Iterator[EntriesRow]:
-        row_numbers, is_complete = _numbers(connection, "entries")
+    def _entries(self, reader: Reader) -> Iterator[EntriesRow]:
+        row_numbers, is_complete = _numbers(reader.connection, "entries")
         before: EntriesRow | None = None
         is_missing = False
         for number in row_numbers:
             try:
-                row = Reader(connection).entries_row(number)
+                row = reader.entries_row(number)
                 is_whole = bool(row.entries()) and self._blamed != ("entries", number)
             except _UNREADABLE:
                 is_whole = False

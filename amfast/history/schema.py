@@ -8,8 +8,8 @@ from zlib import crc32
 
 APPLICATION: Final = 0x616D6673
 """These are the letters ``amfs``, which distinguish the file from other databases."""
-VERSION: Final = 3
-"""The version of the tables. A file with a later one is set aside."""
+VERSION: Final = 4
+"""The version of the file. An earlier one is converted (``conversion.py``), and a later one is set aside."""
 
 # The column ``said`` has the JSON details of entries and alerts. Its name is part of the file format.
 TABLES: Final = (
@@ -22,7 +22,7 @@ CREATE TABLE entries (         -- entries that follow each other
   changes BLOB NOT NULL,       -- packed numbers: alerts that began to fire or were resolved
   about BLOB NOT NULL,         -- packed numbers: alerts that the other entries concern
   said BLOB NOT NULL,          -- packed text: a line for each
-  checksum INTEGER             -- of the other columns; null in rows from version 2
+  checksum INTEGER             -- of the other columns
 )
 """,
     """
@@ -37,17 +37,14 @@ CREATE TABLE alerts (          -- labels, annotations and groups of alerts that 
 """,
 )
 EXTENT_TABLE: Final = """
-CREATE TABLE IF NOT EXISTS extent (  -- of which times the entries are all that happened
-  number INTEGER PRIMARY KEY,        -- always 1
-  said BLOB NOT NULL,                -- JSON
+CREATE TABLE extent (          -- of which times the entries are all that happened
+  number INTEGER PRIMARY KEY,  -- always 1
+  said BLOB NOT NULL,          -- JSON
   checksum INTEGER
 )
 """
 STORE_ENTRIES: Final = "INSERT OR REPLACE INTO entries VALUES (?, ?, ?, ?, ?, ?, ?, ?)"
 STORE_ALERTS: Final = "INSERT OR REPLACE INTO alerts VALUES (?, ?, ?, ?, ?, ?)"
-FROM_VERSION_2: Final = tuple(
-    f"ALTER TABLE {name} ADD COLUMN checksum INTEGER" for name in ("entries", "alerts")
-)
 OVER: Final = -(1 << 63)
 """An alert has this in ``since`` if the entry of its end is removed, while later entries still need its labels."""
 

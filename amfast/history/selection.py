@@ -18,7 +18,6 @@ from amfast._ext.containers.hash_table import HashTable
 from amfast.history.chosen_alerts import ChosenAlerts, among
 from amfast.history.query import LAST_NS, Cursor, HistoryQuery, Position
 from amfast.history.reading import EntriesRow, Reader
-from amfast.history.reload_errors import without_unsafe_error
 from amfast.history.rows import HistoryEntry, fields_of
 from amfast.history.sent_annotations import SENT, only_of
 from amfast.model.entry_kinds import (
@@ -127,7 +126,7 @@ class HistorySelection:
         self._chosen.read(len(entries))
         for entry in entries:
             if self._is_asked(entry):
-                fields = without_unsafe_error(entry.kind, fields_of(entry))
+                fields = fields_of(entry)
                 position = position_of(entry, fields, self._node)
                 if position < self._before and (selected := self._with_alerts(entry, fields, position)):
                     yield selected

@@ -218,8 +218,8 @@ class HistoryStore:
     def _shrink_elsewhere(self, room: Room) -> None:
         """Shrink a copy in the system's temporary folder, or else remove the database.
 
-        A full disk may take no change at all: if its file system copies on write, or an earlier version of amfast has
-        left a write-ahead log.
+        A full disk may take no change at all: if its file system copies on write, or the file has yet to be converted
+        and comes with a write-ahead log.
         """
         try:
             with tempfile.TemporaryDirectory(prefix="amfast-") as folder:

@@ -24,7 +24,7 @@ from amfast.model.silence import Silence
 from amfast.model.timestamp import NS, Time, format_nano, parse_rfc3339
 from amfast.read_side.explain.explanation import LastFiring
 from amfast.read_side.explain.past import Mention, past_of
-from amfast.read_side.explain.roles import Roles
+from amfast.read_side.explain.roles import receiver_of
 from amfast.runtime.slices import in_steps
 
 AskHistory = Callable[[HistoryQuery], Awaitable[bytes]]
@@ -107,12 +107,10 @@ class Inquiry:
         lack: str,
         matchers: Sequence[Matcher],
         find_silence: FindSilence,
-        roles: Roles,
         pause: Callable[[], Awaitable[None]],
     ) -> None:
         self._pause = pause
         self._find_silence = find_silence
-        self._roles = roles
         self._ask = ask
         self._lack = lack
         self._matchers = matchers
@@ -150,7 +148,7 @@ class Inquiry:
                 matchers, kinds=tuple(kinds), limit=size, alerts=size, page_alerts=_PAGE_ALERTS
             )
             page = json.loads(await self._ask(query))
-            return await in_steps(_evidence_in(page, self._find_silence, self._roles), self._pause)
+            return await in_steps(_evidence_in(page, self._find_silence), self._pause)
         except NoHistory as error:
             why = str(error)
         except TooMuch:
@@ -163,7 +161,6 @@ class Inquiry:
 def _evidence_in(
     page: Any,  # noqa: ANN401 - JSON
     find_silence: FindSilence,
-    roles: Roles,
 ) -> Generator[None, None, Evidence]:
     evidence = Evidence(coverage=Coverage.from_json(page["coverage"]))
     mentions: dict[str, list[Mention]] = defaultdict(list)
@@ -179,7 +176,7 @@ def _evidence_in(
             evidence.unread_ns = max(evidence.unread_ns, at_ns)
         is_silenced = entry["event"] == "silenced"
         silence = find_silence(entry["by"]["silence"]) if is_silenced else None
-        receiver = roles.receiver_of(entry)
+        receiver = receiver_of(entry)
         for alert in entry["alerts"]:
             mentions[alert["fingerprint"]].append(Mention(at_ns, entry, alert, silence, receiver=receiver))
         yield

@@ -59,7 +59,7 @@ from amfast.read_side.explain.explanation_json import as_json
 from amfast.read_side.explain.intervals import muting_intervals
 from amfast.read_side.explain.near import near_labels
 from amfast.read_side.explain.past import add_unrecorded_silences, may_have_fired_ns
-from amfast.read_side.explain.roles import Roles, as_fallback
+from amfast.read_side.explain.roles import as_fallback
 from amfast.read_side.explain.why_not import with_doubt_about_late_page, with_doubt_about_start
 from amfast.read_side.explain.wording import ARRIVAL_NS, UNANSWERED
 from amfast.runtime.clock import Clock
@@ -141,8 +141,7 @@ async def _explain(
         lack = "the history is switched off"
         if parts.has_history:
             lack = "this member has answered without the history"
-        roles = Roles(parts.routing.dispatcher)
-        inquiry = Inquiry(parts.history, lack, matchers, parts.silences.get, roles, parts.clock.pause)
+        inquiry = Inquiry(parts.history, lack, matchers, parts.silences.get, parts.clock.pause)
         gone = []
         if not alerts:
             gone = [past_labels for past_labels, _ in (await inquiry.of_all()).alerts.values()]

@@ -209,7 +209,7 @@ class PastRoute(NamedTuple):
 
 
 class PastMute(NamedTuple):
-    """When a flush has first found a mute, and when that began. Earlier versions have not recorded the latter."""
+    """When a flush has first found a mute, and when that began, if the record says so."""
 
     found_ns: int
     began_ns: int | None
@@ -292,9 +292,9 @@ class LastFiring(Struct):
     unanswered: set[tuple[str, str]] = field(default_factory=set)
     """The integrations that an attempt may have reached, although it got no answer."""
     routes: tuple[PastRoute, ...] = ()
-    """The routes that took it when it began. Earlier versions have not recorded them."""
+    """The routes that took it when it began, as far as they are recorded."""
     unannounced: dict[str, WhyUnannounced] = field(default_factory=dict)
-    """By receiver, the cause that its group has recorded. Earlier versions have recorded none."""
+    """By receiver, the cause that its group has recorded."""
     messages: list[PastMessage] = field(default_factory=list)
     """The notifications of its incident whose nodes are known, the earliest first."""
     unanswered_attempts: list[UnansweredAttempt] = field(default_factory=list)
@@ -307,8 +307,6 @@ class LastFiring(Struct):
     """By the id of a group, the time intervals that a flush has found to mute it while the alert fired."""
     first_muted: dict[str, tuple[int, tuple[str, ...]]] = field(default_factory=dict)
     """The same for the whole incident, with the time of the first such flush."""
-    ended_in_line: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
-    """The integrations that got only its resolution from 0.4.0, because it ended while the notification waited."""
     given_up: set[tuple[str, str]] = field(default_factory=set)
     """The integrations for which its page is recorded as lost."""
     told_of_end: dict[tuple[str, str], LastNotification] = field(default_factory=dict)

@@ -23,7 +23,7 @@ from amfast.read_side.explain.explanation import (
     PastRoute,
     UnansweredAttempt,
 )
-from amfast.read_side.explain.roles import is_fallback, recorded_owner
+from amfast.read_side.explain.roles import is_fallback
 
 _QUIET_NS: Final = QUIET_S * NS
 _INCIDENTS_MAX: Final = 20
@@ -32,8 +32,6 @@ _ECHO_NS: Final = 90 * NS
 """A sender repeats an alert within this time."""
 _BATCH_NS: Final = 6 * NS
 """The mutes of one write share an entry, whose time is that of the first and may be this much too early for others."""
-_SENT_AS_RESOLVED: Final = ", with alerts that ended while it waited"
-"""Version 0.4.0 had this in the reason of a notification whose resolved alerts were never sent as firing."""
 
 
 class Mention(NamedTuple):
@@ -66,7 +64,7 @@ def may_have_fired_ns(starts_ns: int, arrived_ns: int) -> int:
 def past_of(mentions: Sequence[Mention]) -> LastFiring:
     """Read the mentions of one alert, which come the latest first. Raises the errors of ``NONSENSE``."""
     course = [mention for mention in mentions if mention.kind != "unannounced"]
-    corrected = _with_late_pages(_without_echoes(_with_own_ends(_with_former_routes(course))))
+    corrected = _with_late_pages(_without_echoes(_with_own_ends(course)))
     past, older = _last_incident(corrected)
     _note_causes(past, [mention for mention in mentions if mention.kind == "unannounced"])
     for _ in range(_INCIDENTS_MAX):
@@ -83,24 +81,6 @@ def past_of(mentions: Sequence[Mention]) -> LastFiring:
     else:
         past.has_unread_incidents = bool(older)
     return past
-
-
-def _with_former_routes(mentions: Sequence[Mention]) -> list[Mention]:
-    """Take back the role of a receiver that is a group's fallback now, but had its route when the alert fired."""
-    routed = {
-        (route["group"], route["receiver"])
-        for mention in mentions
-        for route in mention.alert.get("routes", ())
-    }
-
-    def was_routed(entry: Any) -> bool:  # noqa: ANN401 - JSON
-        group = entry["group"]
-        return (group["id"], group["receiver"]["name"]) in routed and not recorded_owner(entry)
-
-    return [
-        mention._replace(receiver="") if mention.receiver and was_routed(mention.entry) else mention
-        for mention in mentions
-    ]
 
 
 def _with_own_ends(mentions: Sequence[Mention]) -> list[Mention]:
@@ -297,9 +277,7 @@ def _note_resolution(past: LastFiring, mention: Mention) -> None:
         past.resolved[_integration(mention)] = _notification(mention)
     elif mention.kind == "failed":
         past.resolution_errors.setdefault(_integration(mention), _error(mention))
-    if _SENT_AS_RESOLVED in mention.entry.get("reason", ""):
-        past.ended_in_line[_integration(mention)] = _notification(mention)
-    elif mention.kind == "notified" and is_fallback(_integration(mention)):
+    if mention.kind == "notified" and is_fallback(_integration(mention)):
         past.told_of_end.setdefault(_integration(mention), _notification(mention))
 
 
@@ -346,11 +324,10 @@ def _note_mutes(past: LastFiring, mutes: Sequence[Mention]) -> None:
         return
     for mention in mutes:
         by = mention.entry["by"]
-        # Earlier versions have not recorded when a mute began.
-        starts_ns = _ns(by["startsAt"]) if "startsAt" in by else mention.at_ns
-        began_ns = max(mention.at_ns, starts_ns)
-        # Earlier versions give an inhibition the start of its source, which may be older than the rule.
-        has_held_throughout = "silence" in by and "startsAt" in by and _ns(by["startsAt"]) <= past.arrived_ns
+        # The start of an inhibition may be that of its source, which can be older than the rule.
+        starts_ns = _ns(by["startsAt"]) if "startsAt" in by else None
+        began_ns = max(mention.at_ns, starts_ns or 0)
+        has_held_throughout = "silence" in by and starts_ns is not None and starts_ns <= past.arrived_ns
         is_too_late = past.ends_at_ns is not None and began_ns >= past.ends_at_ns and not has_held_throughout
         ends_ns = _ns(by["endsAt"]) if "endsAt" in by else None
         if mention.silence is not None:
@@ -470,8 +447,7 @@ def _route(route: Any) -> PastRoute:  # noqa: ANN401 - JSON
 
 def _integration(mention: Mention) -> tuple[str, str]:
     integration = mention.entry["integration"]
-    receiver = mention.receiver or mention.entry["group"]["receiver"]["name"]
-    return receiver, f"{integration['name']}[{integration['index']}]"
+    return mention.receiver, f"{integration['name']}[{integration['index']}]"
 
 
 def _mute(kind: str, by: Any) -> str:  # noqa: ANN401 - JSON

@@ -87,7 +87,7 @@ def past_sentences(about: Explanation, ending: Iterable[str]) -> Iterator[str]:
         yield _not_notified(None, unrecorded.popitem()[1])
     else:
         yield from (_not_notified(as_object(name), lack) for name, lack in unrecorded.items())
-    yield from _other_messages(about, past)
+    yield from _other_messages(past)
     yield from _failed_fallbacks(past)
     was_muted_earlier = bool(unnamed_mutes) and past.since_ns is not None
     if was_muted_earlier:
@@ -108,17 +108,11 @@ def past_sentences(about: Explanation, ending: Iterable[str]) -> Iterator[str]:
     yield from _later_gap(about, past)
 
 
-def _other_messages(about: Explanation, past: LastFiring) -> Iterator[str]:
+def _other_messages(past: LastFiring) -> Iterator[str]:
     """The messages that are neither a page nor the resolution of one."""
     for name, error in past.partly_notified.items():
         if name not in past.notified:
             yield f"{as_subject(name)} was notified only in part ({error})."
-    for group in about.groups:
-        for integration in group.integrations:
-            if not integration.send_resolved and (
-                late := past.ended_in_line.get((group.receiver, integration.name))
-            ):
-                yield f"{group.receiver}/{integration.name} got it as resolved at {moment(late.at_ns or 0)}."
 
 
 def _later_gap(about: Explanation, past: LastFiring) -> Iterator[str]:

@@ -167,9 +167,8 @@ def _of_last_firing(
         is_changed = about.firing_ns is not None and about.firing_ns[1] < integration.changed_ns
         when = " before it was changed or replaced" if is_changed else ""
         return _joined(failure_of(integration.name, error) + when, _mutes(past))
-    if (late := past.ended_in_line.get(name)) or integration.has_waited:
-        is_in_line = integration.is_waiting or (late and late.waited_ns)
-        how = "in line" if is_in_line else "for its turn, or for the service to take messages"
+    if integration.has_waited:
+        how = "in line" if integration.is_waiting else "for its turn, or for the service to take messages"
         return f"it ended while its notification waited {how}"
     is_recorded_no_news = group.receiver in past.no_news and not integration.send_resolved
     if is_recorded_no_news or was_no_news(about, past, group, integration):

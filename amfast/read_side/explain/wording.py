@@ -9,13 +9,6 @@ from amfast.model.outcome_words import WAITED_FOR_PERMIT
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.read_side.explain.explanation import LastNotification
 
-_MERE_WAITS = (
-    WAITED_FOR_PERMIT,
-    "the node waited for its peers, and none of them notified",
-    "the node no longer knows why it waited",
-)
-"""What the history has in place of an error for an alert that was lost without one. Only 0.4.0 wrote the last two."""
-
 ARRIVAL_NS: Final = 60 * NS
 """An alert may take this long to arrive. An incident that began this close to its start needs no mention."""
 ON_TIME_NS: Final = 20 * NS
@@ -74,7 +67,7 @@ def moment(time_ns: int) -> str:
 
 def is_only_a_wait(error: str) -> bool:
     """Whether the history's error for a lost alert says nothing against the service."""
-    return error in _MERE_WAITS
+    return error == WAITED_FOR_PERMIT
 
 
 def failure_of(integration: str, error: str) -> str:

@@ -18,7 +18,7 @@ from amfast.web.params import Params
 from tests.support.histories import answer_of
 
 VECTORS: Final = Path(__file__).parents[2] / "vectors" / "history"
-ANSWERS: Final[dict[str, Any]] = json.loads((VECTORS / "version1.json").read_text())
+ANSWERS: Final[dict[str, Any]] = json.loads((VECTORS / "version2.json").read_text())
 ROOM: Final = 100_000_000
 GROUP: Final = GroupInfo('{}:{alertname="A"}', {"alertname": "A"}, "team", name=("{}", ("A",)))
 

@@ -248,9 +248,10 @@ def test_a_file_from_before_the_checksums_is_read_and_its_damage_is_found(tmp_pa
         old.executescript(
             "ALTER TABLE entries DROP checksum; ALTER TABLE alerts DROP checksum; PRAGMA user_version = 2;"
         )
+    unconverted = file.read_bytes()
     with contextlib.closing(HistoryStore(file, ROOM)) as store:
         assert everything(store) == whole
-    file.write_bytes(file.read_bytes().replace(b"x" * 1200, b"x" * 688 + bytes(512)))
+    file.write_bytes(unconverted.replace(b"x" * 1200, b"x" * 688 + bytes(512)))
     with contextlib.closing(HistoryStore(file, ROOM)) as store:
         with pytest.raises(DamageError):
             everything(store)

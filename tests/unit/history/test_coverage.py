@@ -86,7 +86,7 @@ def test_downtime_is_a_gap_and_no_damage_also_in_the_file_of_an_earlier_version(
         single.pass_s(100)
         if is_earlier:
             connection = sqlite3.connect(tmp_path / "0" / "history.db")
-            connection.execute("DROP TABLE extent")
+            connection.executescript("DROP TABLE extent; PRAGMA user_version = 3")
             connection.close()
         single.start(0)
         single.pass_s(30)

@@ -1,14 +1,9 @@
-"""The file of the history: what older ones say, what goes and what stays when the oldest goes."""
+"""The file of the history: what goes and what stays when the oldest goes."""
 
 from __future__ import annotations
 
-import signal
-import sqlite3
-import subprocess
-import sys
 from collections.abc import Iterable
 from pathlib import Path
-from typing import Final
 
 import pytest
 
@@ -18,62 +13,7 @@ from amfast.history.query import HistoryQuery
 from amfast.history.reading import Reader
 from amfast.history.store import HistoryStore
 from tests.support.histories import answer_of
-from tests.unit.history.records import ANSWERS, ROOM, VECTORS, ask, ended, fired, known, notified
-
-
-@pytest.fixture
-def old_file(tmp_path: Path) -> Path:
-    """A history as version 1 has left it."""
-    file = tmp_path / "history.db"
-    connection = sqlite3.connect(file)
-    connection.executescript((VECTORS / "version1.sql").read_text())
-    connection.executescript("PRAGMA application_id = 0x616D6673; PRAGMA user_version = 1;")
-    connection.close()
-    return file
-
-
-# Files of older versions
-
-
-def test_a_file_of_version_1_answers_as_it_did(old_file: Path) -> None:
-    for _ in range(2):  # the second time it has been moved already
-        store = HistoryStore(old_file, ROOM)
-        for query, answered in ANSWERS.items():
-            if query != "now_ns":
-                found = ask(store, query)
-                if query.startswith(
-                    ("filter", "receiver", "group")
-                ):  # These had no changes of silences then.
-                    found["entries"] = [entry for entry in found["entries"] if entry["event"] != "silence"]
-                if "filter" in query:  # That version left out the time intervals that had muted the alerts.
-                    found["entries"] = [entry for entry in found["entries"] if entry["event"] != "muted"]
-                assert found["entries"] == answered["entries"], query
-                assert (found["next"] is None) == (answered["next"] is None), query
-                if found["next"]:  # The cursors of that version were the ids of entries.
-                    following = ask(store, f"{query}&after={found['next']}")
-                    assert following == ask(store, f"{query}&after={answered['next']}")
-        store.close()
-
-
-KILLED: Final = """
-import os, signal, sys
-from pathlib import Path
-from amfast.history import version1
-from amfast.history.database import Database
-
-version1._move_entries = lambda _: os.kill(os.getpid(), signal.SIGKILL)
-Database(Path(sys.argv[1]), 100_000_000)
-"""
-
-
-def test_a_process_that_is_killed_while_it_moves_a_file_loses_nothing(old_file: Path) -> None:
-    killed = subprocess.run([sys.executable, "-c", KILLED, str(old_file)], check=False)
-    assert killed.returncode == -signal.SIGKILL
-    store = HistoryStore(old_file, ROOM)
-    answer = ask(store)
-    assert not answer.pop("coverage")["complete"]
-    assert answer == ANSWERS[""]
-    store.close()
+from tests.unit.history.records import ROOM, ask, ended, fired, known, notified
 
 
 def test_the_end_of_a_write_is_synced_so_that_a_power_cut_does_not_take_it_back(database: Database) -> None:

@@ -7,7 +7,6 @@ from pathlib import Path
 
 import pytest
 
-from amfast.notify.sending import delivery
 from tests.support.nodes import Nodes
 from tests.unit.read_side.explain.questions import HOST_A
 
@@ -56,12 +55,7 @@ def test_a_page_that_finds_the_alert_firing_anew_is_of_that_firing(waiting: Node
     assert "ended by then" not in text(waiting)
 
 
-@pytest.mark.parametrize("is_old_record", [False, True])
-def test_only_in_a_record_of_0_4_0_does_a_resolution_stand_for_a_page_that_waited(
-    is_old_record: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    if is_old_record:
-        monkeypatch.setattr(delivery, "ENDED_IN_LINE", ", with alerts that ended while it waited")
+def test_a_resolution_does_not_stand_for_a_page_that_waited(tmp_path: Path) -> None:
     with Nodes(CONFIG % "true", extra=PACE).with_histories(tmp_path) as nodes:
         nodes.post({"alertname": "First"})
         nodes.pass_s(1)
@@ -69,7 +63,7 @@ def test_only_in_a_record_of_0_4_0_does_a_resolution_stand_for_a_page_that_waite
         nodes.post({**HOST_A, "instance": "blip"}, ends_in_s=10)
         nodes.until(4000)
         assert "Nobody was notified that it fired" in text(nodes, "blip")
-        assert ("it ended while its notification waited" in text(nodes, "blip")) == is_old_record
+        assert "it ended while its notification waited" not in text(nodes, "blip")
 
 
 def test_a_gap_long_after_the_end_may_hide_the_page(tmp_path: Path) -> None:

@@ -13,14 +13,6 @@ EXTRA = "receivers: {pager: {fallback: lead, fallback_after: 2m}}"
 WITH_MIN_AGE = "receivers: {pager: {fallback: lead, fallback_after: 2m}, lead: {min_age: 30m}}"
 
 
-@pytest.fixture(params=["present", "0.6.0"])
-def either_format(request, monkeypatch):
-    """The entries of 0.6.0 lack ``fallbackFor``."""
-    if request.param == "0.6.0":
-        for module in ("health.attempt_report", "health.losses", "reading.peer_notifications"):
-            monkeypatch.setattr(f"amfast.notify.{module}.fallback_details", lambda _owner: b"")
-
-
 def cluster(folder, count=1, config=CONFIG, extra=EXTRA):
     return Nodes(config, count, "pager lead sms", extra).with_histories(folder)
 
@@ -62,7 +54,6 @@ def test_both_roles_are_told_apart_the_next_morning(tmp_path):
         ]
 
 
-@pytest.mark.usefixtures("either_format")
 def test_a_fallback_that_has_failed_too_is_named_although_it_has_a_route(tmp_path):
     with cluster(tmp_path, extra=WITH_MIN_AGE) as nodes:
         nodes.receivers["pager"].mode = nodes.receivers["lead"].mode = "fails"
@@ -72,7 +63,6 @@ def test_a_fallback_that_has_failed_too_is_named_although_it_has_a_route(tmp_pat
         assert about(nodes, "failed as well") == [failed]
 
 
-@pytest.mark.usefixtures("either_format")
 def test_what_a_dead_node_has_sent_to_a_fallback_is_reported_as_that(tmp_path):
     with cluster(tmp_path, 2, extra=WITH_MIN_AGE) as nodes:
         nodes.receivers["pager"].mode = "refuses"
