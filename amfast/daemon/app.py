@@ -258,8 +258,8 @@ class App:
         self._maintenance.trust_clock()  # The times of restored alerts and groups are judged by it.
         restored = await self._restoring.restore(self._folder, config, self._tasks)
         if restored.alerts and not restored.has_incidents:
-            # An earlier version has not logged for how long its alerts were muted. Unless the present mutes count
-            # for that time too, an alert that was muted all along would escalate as soon as it pages.
+            # Nothing says for how long these alerts were muted. Unless the present mutes count for the past
+            # too, an alert that was muted all along would escalate as soon as it pages.
             self._muting.in_force.note(config, 0)
         self._coordinator = Coordinator(
             replace(self._coordinator_parts(url, restored), prepare_access=self._web.prepare)

@@ -24,7 +24,7 @@ class Subject(Enum):
     """An integration was given firing and resolved alerts."""
     MUTED_ALERTS = auto()
     MUTED_GROUP = auto()
-    """A group was muted. Earlier versions, and receivers without integrations, do not list its alerts."""
+    """A group was muted. An entry need not list its alerts, as for a receiver without integrations."""
     DEPARTURE = auto()
     """Alerts have left a group."""
     SILENCE = auto()

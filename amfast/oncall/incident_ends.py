@@ -92,9 +92,9 @@ class IncidentEnds:
         return bool(ended or self._unmatched_since_us)
 
     async def _end_unmatched(self) -> None:
-        """End the acknowledgements of an earlier version whose alerts were over before this process began.
+        """End the acknowledgements that name no alerts, and have matched none for as long as ends an incident.
 
-        They name no alerts, so no member can be asked about them, and they would cover the next outage.
+        No member can be asked about them, and they would cover the next outage.
         """
         due_us = self._clock.monotonic_us() - LINGER_S * 1_000_000
         for silence_id, since_us in self._unmatched_since_us.items():
@@ -183,7 +183,7 @@ class IncidentEnds:
         """The incidents of an acknowledgement that have ended, and can be released."""
         if (named := silence.named_alerts) is not None:
             return self._ended_of(named, watched, silence)
-        # An earlier version has made it. It covers whatever fulfils its matchers while one of its incidents goes on.
+        # As after an edit of its matchers, it covers whatever fulfils them while one of its incidents goes on.
         fingerprints = set(watched)
         matching = [
             label_fingerprint(labels)

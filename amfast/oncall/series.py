@@ -135,7 +135,7 @@ class Series:
             elif (
                 not chain.is_over and latest.state(self._clock.now_ns()) == "pending" and is_scheduled(latest)
             ):
-                # A double keeps the times that a person chose. Its expired successor stops it on earlier versions too.
+                # A double keeps the times that a person chose. Its expired successor ends its chain.
                 self._silences.expire(latest.id, is_automatic=True)
         if series.current is None:
             self._close(series)

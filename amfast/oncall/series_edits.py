@@ -1,7 +1,7 @@
 """Does what people ask of a series of maintenance windows, and keeps it one series whatever client they use.
 
-Every change is written in a form that Alertmanager and earlier versions understand: a finished window has an earlier
-end, a skipped one has the times of the window after it, and an ended series has no pending window.
+Every change is written in a form that Alertmanager understands: a finished window has an earlier end, a skipped one
+has the times of the window after it, and an ended series has no pending window.
 """
 
 from __future__ import annotations

@@ -2,7 +2,7 @@
 
 A *window* is a silence with a schedule in its annotations. A *chain* is a first window and the successors that nodes
 have made of it, whose ids are derived from its id and their day. A chain is over once one of its windows was expired.
-Nodes of earlier versions know only chains, so nothing about them may change.
+Stored windows have these ids, so the derivation may not change.
 
 A *series* is what people plan, and it may outlive a chain. Alertmanager cannot give a silence other matchers: it
 expires the silence and stores a copy with a new id, which begins a new chain. The annotation ``amfast_origin``, which

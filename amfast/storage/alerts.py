@@ -110,7 +110,7 @@ class Restored(Struct):
     notified: dict[_StoredKey, list[int]] = field(default_factory=dict)
     doubted_ns: dict[int, int] = field(default_factory=dict)
     has_incidents: bool = False
-    """The files of earlier versions have none."""
+    """Whether the file says when incidents began, which the file of recent alerts does not."""
     is_complete: bool = False
     skipped_frames: int = 0
     """So many found no room in memory."""

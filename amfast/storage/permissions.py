@@ -1,4 +1,4 @@
-"""Closes a data folder that Alertmanager, a backup or an earlier version has left readable by all."""
+"""Closes a data folder that Alertmanager, a backup or anything else has left readable by all."""
 
 from __future__ import annotations
 

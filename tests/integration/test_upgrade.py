@@ -1,4 +1,4 @@
-"""A node takes over the folder of another version of amfast: what a release has written, and what it makes of ours.
+"""A node takes over the folder that a release has written.
 
 ``python -m tests.integration.test_upgrade VERSION`` keeps the folders that this version writes.
 """
@@ -22,7 +22,7 @@ import pytest
 from tests.e2e.api import in_seconds
 from tests.e2e.settings import config_text
 from tests.support.node_process import NodeProcess
-from tests.support.programs import AMFAST, released_command
+from tests.support.programs import AMFAST
 from tests.support.sink import Sink
 from tests.support.waiting import wait_until
 from tests.support.web import ask
@@ -97,22 +97,6 @@ def test_what_a_release_has_written_is_all_there(release: str, end: str, tmp_pat
             found = history(port)
             assert found[-len(entries) :] == entries
             assert "fired" in [event for _, event, _ in found[: -len(entries)]]
-
-
-@pytest.mark.parametrize("end", [signal.SIGTERM, signal.SIGKILL])
-def test_a_release_takes_over_what_we_have_written(end: signal.Signals, tmp_path: Path) -> None:
-    old = released_command("amfast")
-    with node(AMFAST, tmp_path / "data", end) as port:
-        assert ask(port, "POST", "/api/v2/silences", json.dumps(SILENCE).encode()).status == 200
-        assert ask(port, "POST", "/api/v2/alerts", json.dumps([ALERT]).encode()).status == 200
-        before = contents(port)
-        time.sleep(1.5)  # what is killed loses the alerts of the last second
-    assert len(before["silences"]) == len(before["alerts"]) == 1
-    with node(old, tmp_path / "data") as port:
-        after = contents(port)
-    assert after == before
-    with node(AMFAST, tmp_path / "data") as port:
-        assert contents(port) == after
 
 
 def keep_folder(target: Path, end: signal.Signals) -> None:

@@ -60,7 +60,7 @@ _SET_ASIDE: Final = {why.value: why for why in SetAside}
 
 
 class LoggedOutage(NamedTuple):
-    """The entry of an outage. That of an earlier version may lack the error and the settings."""
+    """The entry of an outage."""
 
     since_ns: int
     down_ns: int
@@ -101,19 +101,18 @@ def _texts_of_outage(data: bytes) -> Mapping[str, str]:
 def logged_outage(nflog: NotificationLog, key: Key) -> LoggedOutage | None:
     """The outage of an integration; None if it has none."""
     entry = nflog.peek(key_of_outage(key))
-    # Every notification asks, and the entry of an outage that is over stays for weeks. It has neither of the times.
-    if entry is None or not (b"failing" in entry.receiver_data or b"since" in entry.receiver_data):
+    # Every notification asks, and the entry of an outage that is over stays for weeks.
+    if entry is None or b"failing" not in entry.receiver_data:
         return None
     texts = _texts_of_outage(entry.receiver_data)
-    down_ns = _since_ns(texts) or 0
-    if not (since_ns := _since_ns(texts, "failing") or down_ns):
+    if not (since_ns := _since_ns(texts, "failing")):
         return None
     set_aside = None
     if "aside" in texts:
         set_aside = _SET_ASIDE.get(texts["aside"], SetAside.CHANGED)
     return LoggedOutage(
         since_ns,
-        down_ns,
+        down_ns=_since_ns(texts) or 0,
         send_resolved=texts.get("send_resolved") == "true",
         error=texts.get("error", "")[:_ERROR_CHARS_MAX],
         settings=texts.get("settings", ""),
@@ -218,7 +217,7 @@ def error_before_end(nflog: NotificationLog, key: Key, after_ns: int) -> str:
 
 
 def end_outage_by_entry(nflog: NotificationLog, entry: EntryFields) -> None:
-    """End an outage if a peer's entry shows a later success. Alertmanager and older versions do not end it."""
+    """End an outage if a peer's entry shows a later success. Alertmanager does not end it."""
     outage = logged_outage(nflog, entry[:4])
     # Without send_resolved, the end of a group is logged although nothing is sent.
     if (

@@ -48,7 +48,7 @@ class Duty(IntEnum):
 
 
 class Stamp(NamedTuple):
-    """For whom an entry was written. Other releases read its bytes too, so they may not change."""
+    """For whom an entry was written. Stored entries have its bytes, so they may not change."""
 
     audience: bytes
     """See :func:`amfast.config.integration_digests.audience_digest`."""

@@ -1,4 +1,4 @@
-"""Reads and writes the notes of a record. Other releases read these formats too, so none may change.
+"""Reads and writes the notes of a record. Stored entries have these formats, so none may change.
 
 A *side entry* is an entry of the log with a suffix behind the name of its receiver. It is on disk and with the peers,
 and Alertmanager carries it along. A *row* stands in the node's own file of alerts.
@@ -6,7 +6,7 @@ and Alertmanager carries it along. A *row* stands in the node's own file of aler
 =================  ===================================================================================================
 ``ended_ns``       the side entry ``pager (recovered)``, as readings. An acknowledgement may outlast all nodes
 ``corrected_ns``   the side entry ``pager (corrected)``, as readings
-``named_ns``       the side entry ``team (named as over)``, as readings. To 0.5.0 the alerts are still owed
+``named_ns``       the side entry ``team (named as over)``, as readings
 ``lost``           the side entry ``pager (never arrived)``, as its resolved alerts
 ``last_partial``   the side entry ``team (some recipients)``
 ``pending``        the row ``pager``; and at a stop the side entry ``pager (owed)``, which is one for all groups

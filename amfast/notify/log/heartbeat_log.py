@@ -1,7 +1,7 @@
 """Keeps a time of a heartbeat in the notification log, so that restarts and peers go on counting from there.
 
 The entry has a receiver name that no integration uses. So it is on disk and gossiped like any other, and Alertmanager
-and older versions carry it along without looking at it.
+carries it along without looking at it.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 """Builds the keys of the notification log.
 
 A notification is logged under its group and its integration. Whatever else has to survive a restart and reach the
-peers is an entry too, under a name that no receiver has, such as ``pager (outage)``. These names are on disk and are
-read by other releases, so none may change. ``formats.py`` has those of a record.
+peers is an entry too, under a name that no receiver has, such as ``pager (outage)``. These names are on disk and with
+the peers, so none may change. ``formats.py`` has those of a record.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 """Tells all members that a group has firing alerts which a node has refused for lack of memory.
 
 Such a group is not over when the alerts that it holds have ended. The members have to know that too, because a sender
-may post to one node only, and any of them may be the first to notify. Alertmanager and older versions carry the entry
-along without looking at it.
+may post to one node only, and any of them may be the first to notify. Alertmanager carries the entry along
+without looking at it.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Tells peers, and the next process, when a channel last got the notice of a storm, and what that notice has said.
 
 The cluster keeps one entry for each channel of a destination. The entry is among those of ``queue/rate_log.py``, but
-its key is not hexadecimal. So 0.5.0 passes over it, and Alertmanager carries it along without reading it.
+its key is not hexadecimal. So it counts against no rate, and Alertmanager carries it along without reading it.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ that are not remembered as named, so each later notice names them again.
 _DIGEST_RANGE: Final = (1 << 35) - 31
 """A digest lies below this number, so that it takes five bytes of an entry."""
 _RESOLVED: Final = 3
-"""This is added to the digest of a resolved alert, to tell it from the firing one. It has to stay as in 0.6.0."""
+"""This is added to the digest of a resolved alert, to tell it from the firing one. Stored entries rely on it."""
 
 
 def news_digest(alert_hash: int, entry: EntryFields | None, is_resolved: bool) -> int:

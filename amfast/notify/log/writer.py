@@ -22,7 +22,7 @@ _DIGITS_MAX: Final = 19
 
 
 class Writer(NamedTuple):
-    """Who wrote an entry and when. The name is empty for an entry of Alertmanager or of an older amfast."""
+    """Who wrote an entry and when. The name is empty for an entry of Alertmanager."""
 
     name: str
     at_ns: int

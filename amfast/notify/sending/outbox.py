@@ -421,8 +421,7 @@ class Outbox:
     def _count_delivery(self, destination: Destination, entry: EntryFields) -> None:
         """Tell a destination's queue that a peer has delivered there, which shows that the service works.
 
-        Alertmanager and older versions of amfast do not report their use of a rate. So for such a peer, the delivery is
-        also counted against the rate here.
+        Alertmanager does not report its use of a rate, so its delivery is also counted against the rate here.
         """
         queue = self.queue(destination)
         queue.on_working()

@@ -11,7 +11,6 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 
-from amfast.config.kinds import SECRET_TEXT, Secret
 from amfast.config.secret_digests import FIRST_FILE, VARIABLES_OF, digest, secrets_by_file, variables_digest
 from amfast.config.types import Config
 from amfast.programs.replay.compare import Difference
@@ -190,15 +189,6 @@ def _doubts(old: Config, new: Config, past: Past, *, is_alike: bool) -> Iterator
         yield "whether the reload would succeed, as amfast refuses this file"
 
 
-def _printed_alike(before: Mapping[str, Secret], after: Mapping[str, Secret]) -> list[str]:
-    """The unchanged secrets that a node of an earlier version prints, and so does not have in its digest."""
-    return [
-        path
-        for path, secret in before.items()
-        if ".endpoint_params." in path and secret.reveal() != SECRET_TEXT and secret == after.get(path)
-    ]
-
-
 def _secrets(
     old: Config,
     new: Config,
@@ -220,8 +210,6 @@ def _secrets(
         guesses = [after[file]]
         if file == FIRST_FILE and (has_moves or moved_back != after[file]):
             guesses = [moved_back] if has_moves else [moved_back, after[file]]
-        shown = _printed_alike(before[file], after[file])
-        guesses = [{path: secret for path, secret in guess.items() if path not in shown} for guess in guesses]
         if any(digest(guess, digests["salt"]) == digests[file] for guess in guesses):
             files.remove(file)
         elif before[file].keys() == after[file].keys():

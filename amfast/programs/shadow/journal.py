@@ -90,10 +90,18 @@ def _locked(path: Path) -> Iterator[BinaryIO]:
 def _taken_lines(path: Path, file: BinaryIO, take: Callable[[ShadowEvent], None]) -> Iterator[bytes]:
     for number, line in enumerate(_lines(path, file), 2):
         try:
-            take(json.loads(line))
+            take(_in_present_form(json.loads(line)))
         except ValueError, KeyError, TypeError, AttributeError:
             raise AmfastError(f"{path}: line {number} is damaged. Name another --file") from None
         yield line
+
+
+def _in_present_form(event: ShadowEvent) -> ShadowEvent:
+    """A watch that began with the older header has not noted the labels of the group of an unseen alert."""
+    match event:
+        case ["unseen", _, _, _]:
+            return [*event, {}]
+    return event
 
 
 def _lines(path: Path, file: BinaryIO) -> Iterator[bytes]:

@@ -222,8 +222,7 @@ class Observed:
             case ["repeated", whom, at_ns, hashed]:
                 if (repeated := self.firing_at(hashed, Told.FIRING, at_ns)) is not None:
                     self.repeats[repeated, sys.intern(whom)].append(at_ns)
-            case ["unseen", whom, at_ns, hashes, *group_labels]:
-                labels: Labels = dict(*group_labels)  # A watch of format 1 lacks them.
+            case ["unseen", whom, at_ns, hashes, labels]:
                 self.unseen |= {(whom, hashed, at_ns): labels for hashed in hashes}
             case _:
                 raise ValueError("an event is of an unknown kind")

@@ -217,7 +217,7 @@ def test_a_node_that_lacks_the_alert_ends_none(has_had_it: bool) -> None:
         assert states(nodes, 1) == ["active"]
 
 
-def test_one_of_an_earlier_version_covers_what_it_matches_until_the_last_incident_has_ended() -> None:
+def test_one_that_names_no_alerts_covers_what_it_matches_until_the_last_incident_has_ended() -> None:
     with Nodes(SELDOM) as nodes:
         nodes.post(DB1)
         post_silence(nodes, annotations={"amfast_acknowledged": "2027-01-15T08:00:30.000Z"})
@@ -233,7 +233,7 @@ def test_one_of_an_earlier_version_covers_what_it_matches_until_the_last_inciden
 
 
 @pytest.mark.parametrize(("fires_again", "state"), [(False, "expired"), (True, "active")])
-def test_one_of_an_earlier_version_ends_also_if_its_alerts_resolved_before_the_upgrade(
+def test_one_that_names_no_alerts_ends_also_if_they_resolved_before_a_restart(
     fires_again: bool, state: str
 ) -> None:
     with Nodes(SELDOM) as nodes:

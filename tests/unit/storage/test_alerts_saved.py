@@ -1,4 +1,4 @@
-"""What the file of alerts is made of: whatever is taken is written so that it can be read, by older versions too."""
+"""What the file of alerts is made of: whatever is taken is written so that it can be read."""
 
 from __future__ import annotations
 

@@ -263,16 +263,8 @@ WITH_TOKEN = FIRST.replace(
         ("${TOKEN}", ReplayOutcome.UNKNOWN),
     ],
 )
-@pytest.mark.parametrize("is_node_older", [False, True])
-def test_a_refresh_token_is_compared_and_not_shown(
-    token: str, outcome: ReplayOutcome, is_node_older: bool
-) -> None:
+def test_a_refresh_token_is_compared_and_not_shown(token: str, outcome: ReplayOutcome) -> None:
     printed, answer = at_node(WITH_TOKEN)
-    if is_node_older:  # It prints the token, and leaves it out of its digest.
-        printed = loads(
-            printed.original.replace("refresh_token: <secret>", "refresh_token: hunter6"), "", extra=EXTRA
-        )
-        answer = at_node()[1]
     new = loads(WITH_TOKEN.replace("hunter6", token), "", extra=EXTRA, keeps_variables=True)
     verdict = judge(printed, new, NO_PAST, (), is_chosen=lambda _: True, digests=lambda: answer)
     assert verdict.outcome is outcome
