@@ -472,8 +472,6 @@ def _silence(entry: Mapping[str, Any], *, folds: bool) -> str:
         else:
             how = "ended"
         return f"{heading} was {how}; it was made by {_who(silence)}"
-    if entry.get("automatic") and is_ack:  # Only earlier versions have recorded this.
-        return f"{heading} has released alerts whose episodes are over; it was made by {_who(silence)}"
     if entry.get("automatic"):
         return f"{heading} {_period(silence, entry)}, which the node made for the recurring silence of {_who(silence)}"
     set_by = f", set by {user}" if user not in ("", silence["createdBy"]) else ""

@@ -128,13 +128,6 @@ def test_an_edit_between_two_releases_is_shown_once_even_by_a_node_that_came_lat
         assert comments == ["On my way", "Found it"]
 
 
-def test_a_release_that_an_earlier_version_has_recorded_is_not_called_a_window(nodes: Nodes) -> None:
-    nodes.post(DOWN)
-    nodes.request("POST", ACKNOWLEDGEMENTS, {"createdBy": "ada"})
-    (made,) = entries(nodes, "event=silence")
-    assert "has released alerts whose episodes are over" in describe(made | {"automatic": True})
-
-
 def test_a_window_that_nodes_make_is_shown_once_at_its_time_and_as_theirs(nodes: Nodes) -> None:
     annotations = {REPEAT: "daily 08:05-08:10 UTC", UNTIL: "2027-06-30"}
     wish = {"matchers": MATCHERS, "createdBy": "ada", "comment": "Backup", "annotations": annotations}
