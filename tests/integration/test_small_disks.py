@@ -18,6 +18,7 @@ from urllib.parse import quote
 import pytest
 
 from tests.e2e.api import in_seconds, matcher, silence
+from tests.support.histories import AS_VERSION, make_old
 from tests.support.reference import OurAlertmanager
 from tests.support.seclusion import seclude
 from tests.support.sink import Sink
@@ -139,6 +140,24 @@ def test_the_history_of_an_earlier_run_gives_room_from_the_first_moment(disk: Sm
     disk.fill()
     with disk.node(f"--history.size={size}", end=signal.SIGKILL) as node:
         made = make_silences(node)
+    with disk.node() as node:
+        assert silence_ids(node) == made
+
+
+@pytest.mark.parametrize("version", AS_VERSION)
+def test_a_history_that_is_converted_on_a_full_disk_gives_room_and_keeps_its_newest_entries(
+    disk: SmallDisk, tmp_path: Path, version: int
+) -> None:
+    with disk.node("--no-storage.alerts") as node:
+        fire(node, "Old", 4)
+        fire(node, "New", 1)
+    shutil.copy(disk.files / "history.db", tmp_path)
+    make_old(tmp_path / "history.db", version)
+    shutil.copy(tmp_path / "history.db", disk.files)
+    disk.fill()
+    with disk.node("--no-storage.alerts", end=signal.SIGKILL) as node:
+        made = make_silences(node)
+        assert newest_entry(node)["alerts"][0]["labels"]["alertname"] == "New"
     with disk.node() as node:
         assert silence_ids(node) == made
 

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import json
 import random
+import sqlite3
 from collections.abc import Callable, Coroutine
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
@@ -23,6 +25,11 @@ from tests.support.alert_restarts import at_once
 from tests.support.virtual import VirtualClock, run_virtual
 
 Entry = dict[str, Any]
+
+AS_VERSION = {
+    2: "DROP TABLE extent; ALTER TABLE entries DROP checksum; ALTER TABLE alerts DROP checksum",
+    3: "",
+}
 
 CONFIG = """
 route:
@@ -93,6 +100,12 @@ class NodeWithHistory:
         assert history is not None
         families = {family.name: family for family in history.metrics()}
         return float(next(iter(families[f"amfast_history_{name}"].samples))[1])  # type: ignore[arg-type]
+
+
+def make_old(file: Path, version: int) -> None:
+    """Give a history the tables of an earlier version."""
+    with closing(sqlite3.connect(file)) as connection:
+        connection.executescript(f"{AS_VERSION[version]}; PRAGMA user_version = {version}")
 
 
 def answer_of(serve: Callable[[lookups.Lookup], bytes], question: HistoryQuery) -> Any:

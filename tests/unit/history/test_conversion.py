@@ -19,16 +19,13 @@ from amfast.history.files import ROOM_MIN, Files
 from amfast.history.rows import details_from, group_json
 from amfast.history.store import HistoryStore
 from amfast.model.outcome_words import NEVER_ARRIVED, WAITED_FOR_PERMIT
+from tests.support.histories import AS_VERSION, make_old
 from tests.unit.history.records import ANSWERS, GROUP, ROOM, VECTORS, ask, fired, notified
 
 UNSAFE: Final = {"changed": False, "error": "am.yml:2:23: the tag !hunter2 is not supported"}
 SAFE: Final = {"changed": False, "error": "am.yml:2:23: this tag is not supported", "errorIsSafe": True}
 WITHHELD: Final = "the reason is not shown, as an earlier version may have quoted a secret in it; see the log"
 OF_FALLBACK: Final = GroupInfo(GROUP.key, GROUP.labels, "lead", name=GROUP.name)
-AS_VERSION: Final = {
-    2: "DROP TABLE extent; ALTER TABLE entries DROP checksum; ALTER TABLE alerts DROP checksum",
-    3: "",
-}
 
 
 def entry(at_ns: int, kind: str, fields: dict[str, Any], group: GroupInfo | None = None) -> EventRow:
@@ -39,8 +36,7 @@ def old_file(folder: Path, batch: Batch, version: int = 3) -> Path:
     file = folder / "history.db"
     with closing(HistoryStore(file, ROOM)) as store:
         store.write(batch, 0)
-    with closing(sqlite3.connect(file)) as connection:
-        connection.executescript(f"{AS_VERSION[version]}; PRAGMA user_version = {version}")
+    make_old(file, version)
     return file
 
 
@@ -89,7 +85,7 @@ def test_a_file_of_version_2_answers_as_it_did(tmp_path: Path) -> None:
         store.close()
 
 
-@pytest.mark.parametrize("version", [2, 3])
+@pytest.mark.parametrize("version", AS_VERSION)
 def test_the_error_of_a_reload_is_withheld_unless_its_entry_calls_it_safe(
     version: int, tmp_path: Path
 ) -> None:
@@ -169,7 +165,7 @@ for number in itertools.count():
 """This converts copies of a file, and kills the process of each one statement later, until one comes through."""
 
 
-@pytest.mark.parametrize("version", [2, 3])
+@pytest.mark.parametrize("version", AS_VERSION)
 def test_a_kill_before_any_statement_of_the_conversion_loses_nothing(version: int, tmp_path: Path) -> None:
     file = old_file(tmp_path, [fired(1, 1), *reloads_in_rows(5)], version)
     (copies := tmp_path / "copies").mkdir()
@@ -182,7 +178,7 @@ def test_a_kill_before_any_statement_of_the_conversion_loses_nothing(version: in
         assert entries_in(copy) == whole, copy
 
 
-@pytest.mark.parametrize("version", [2, 3])
+@pytest.mark.parametrize("version", AS_VERSION)
 def test_a_conversion_keeps_within_the_size_of_the_history(
     version: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -203,7 +199,7 @@ def test_a_conversion_keeps_within_the_size_of_the_history(
     assert errors_in(file) == [SAFE["error"], WITHHELD] * 60
 
 
-@pytest.mark.parametrize("version", [2, 3])
+@pytest.mark.parametrize("version", AS_VERSION)
 def test_damage_costs_its_row_and_the_others_are_converted(version: int, tmp_path: Path) -> None:
     file = old_file(tmp_path, [*reloads_in_rows(3), entry(100, "reloaded", UNSAFE)], version)
     with closing(sqlite3.connect(file)) as connection, connection:
