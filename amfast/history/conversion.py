@@ -17,6 +17,7 @@ import json
 import sqlite3
 import zlib
 from collections.abc import Callable
+from contextlib import suppress
 from copy import replace
 from functools import lru_cache
 from typing import Any, Final
@@ -59,20 +60,18 @@ def convert(connection: sqlite3.Connection, version: int, on_stored: Callable[[i
         execute("PRAGMA user_version = 3")
         execute("COMMIT")  # A damaged file is then salvaged as one of version 3.
         execute("BEGIN")
-    tables = {name for (name,) in execute("SELECT name FROM sqlite_master")}
-    done = set(execute("SELECT checksum FROM rewritten")) if "rewritten" in tables else set()
     reader = ConvertingReader(connection)
     for number, stored in execute("SELECT number, checksum FROM alerts ORDER BY number").fetchall():
         if (alerts := with_checksum(*reader.alerts_row(number)))[-1] != stored:
             execute(STORE_ALERTS, alerts)
             on_stored(_size(alerts))
     for number, stored in execute("SELECT number, checksum FROM entries ORDER BY number").fetchall():
-        if (entries := with_checksum(*reader.entries_row(number)))[-1] != stored and (stored,) not in done:
+        if (entries := with_checksum(*reader.entries_row(number)))[-1] != stored:
             execute(STORE_ENTRIES, entries)
             execute(_REWRITTEN_TABLE)
             execute("INSERT INTO rewritten VALUES (?)", entries[-1:])
             on_stored(_size(entries))
-    if "extent" not in tables:
+    if not execute("SELECT 1 FROM sqlite_master WHERE name = 'extent'").fetchall():
         execute(EXTENT_TABLE)
         store_extent(connection, _extent_of_entries(Reader(connection)))
     execute("DROP TABLE IF EXISTS rewritten")
@@ -85,6 +84,9 @@ class ConvertingReader(Reader):
     def __init__(self, connection: sqlite3.Connection) -> None:
         super().__init__(connection)
         self._entries = _Entries()
+        self._done: set[int] = set()
+        with suppress(sqlite3.DatabaseError):  # The table exists only after a conversion was interrupted.
+            self._done = {total for (total,) in self._execute("SELECT checksum FROM rewritten")}
 
     def alerts_row(self, number: int) -> AlertsRow:
         row = AlertsRow(*self._values("alerts", number, packed=1))
@@ -95,9 +97,10 @@ class ConvertingReader(Reader):
     def entries_row(self, number: int) -> EntriesRow:
         row = EntriesRow(*self._values("entries", number, packed=3))
         try:
-            return self._entries.converted(row)
+            converted = self._entries.converted(row)
         except NONSENSE as error:
             raise ValueError(f"a row is damaged: {type(error).__name__} in its entries") from None
+        return row if self._done and checksum(row) in self._done else converted
 
     def _values(self, table: str, number: int, packed: int) -> list[Any]:
         """Return the verified values of a row, whose last ``packed`` columns may have zlib."""
