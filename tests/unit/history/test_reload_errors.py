@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.histories import Node, run_node
+from tests.support.histories import NodeWithHistory, run_node
 
 
 def test_the_error_names_the_place_and_does_not_quote_it(tmp_path: Path) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         (tmp_path / "am.yml").write_text("route: !hunter2")
         node.app.reload_soon()
         await node.clock.sleep(10)
@@ -24,7 +24,7 @@ def test_the_error_names_the_place_and_does_not_quote_it(tmp_path: Path) -> None
 def test_of_an_unexpected_failure_only_the_type_is_recorded(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async def main(node: Node) -> None:
+    async def main(node: NodeWithHistory) -> None:
         monkeypatch.setattr("amfast.config.load.read_file", lambda _: int("hunter2"))
         node.app.reload_soon()
         await node.clock.sleep(10)
