@@ -96,7 +96,7 @@ soak: build
 guest: build/guest/disk bytecode
 	AMFAST_STRICT_SKIPS=1 $(PYTEST) -n 2 --verbose -rP --timeout=3600 $(or $(ARGS),tests/guest)
 
-build/guest/disk: scripts/build-guest scripts/install-last-release $(shell find tests/guest/root -type f) dist/sha256sums.txt
+build/guest/disk: scripts/build-guest $(shell find tests/guest/root -type f) dist/sha256sums.txt
 	scripts/build-guest
 
 PACKED := $(shell find amfast packaging -type f -not -name '*.pyc' -not -name '*.so' -not -name _version.py)

@@ -45,7 +45,6 @@ class Container:
             config=config,
             alone=peers is None,
             data=data,
-            python=program.python,
         )
         self.kills = 0
         """How often the node has died, also by itself."""

@@ -98,7 +98,7 @@ def config_for(shape: Shape, url: str, flood_wait: str = "5s", flood_interval: s
 async def data_after_flood(machine: Machine, program: Program, shape: Shape, url: str) -> dict[str, bytes]:
     """The files that a node leaves which has taken the whole flood, and is stopped before it notifies."""
     config = config_for(shape, url, flood_wait="1h")
-    node = machine.node(program.kind, config=config, alone=True, python=program.python)
+    node = machine.node(program.kind, config=config, alone=True)
     wait_for(lambda: bool(get(node, "/-/ready")), READY_TIMEOUT_S)
     if await shape.flood.send(node):
         raise RuntimeError(f"{program.title} has not taken the flood, although it had no limit")

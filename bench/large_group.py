@@ -77,9 +77,7 @@ async def measure(program: Program, case: Case, alerts: int, wait_s: int, down_s
     has_come = asyncio.Event()
     async with receiver(lambda _: has_come.set()) as url:
         with Machine() as machine:
-            node = machine.node(
-                program.kind, config=case.config(url, wait_s), alone=True, python=program.python
-            )
+            node = machine.node(program.kind, config=case.config(url, wait_s), alone=True)
             try:
                 wait_for(lambda: bool(get(node, "/-/ready")), READY_TIMEOUT_S)
                 read_at_s = time.monotonic() + wait_s - MARGIN_S

@@ -43,11 +43,10 @@ class MeasuredNode:
 
 @dataclass(frozen=True, slots=True)
 class Program:
-    """What is measured under a title: a kind of node, and for another amfast than this tree its Python."""
+    """A kind of node, and the title under which it is measured."""
 
     title: str
     kind: str
-    python: str | None = None
 
 
 class Machine:
@@ -121,13 +120,12 @@ class Machine:
         config: str = CONFIG,
         alone: bool = False,
         data: Mapping[str, bytes] | None = None,
-        python: str | None = None,
     ) -> MeasuredNode:
         """Start a node; ``peers`` are gossip addresses. One that is ``alone`` does not gossip.
 
-        ``data`` are files that are in its data folder already. For ``python`` see :data:`PYTHON`.
+        ``data`` are files that are in its data folder already.
         """
-        program, module_path = _command_of(kind, python)
+        program, module_path = _command_of(kind)
         http_port, gossip_port = free_port(), free_port()
         folder = self.folder / str(http_port)
         (folder / "data").mkdir(parents=True)
@@ -154,7 +152,7 @@ class Machine:
         return MeasuredNode(kind, pid, http_port, gossip_port)
 
     def has_flag(self, program: Program, flag: str) -> bool:
-        command, module_path = _command_of(program.kind, program.python)
+        command, module_path = _command_of(program.kind)
         shown = subprocess.run(
             [*command, "--help"],
             capture_output=True,
@@ -165,11 +163,10 @@ class Machine:
         return flag.encode() in shown.stdout + shown.stderr
 
 
-def _command_of(kind: str, python: str | None) -> tuple[list[str], dict[str, str]]:
+def _command_of(kind: str) -> tuple[list[str], dict[str, str]]:
     """The command of a node, and the environment in which it finds the right amfast."""
-    python = python or PYTHON
-    command = [python or sys.executable, "-m", "amfast"] if kind == "amfast" else [str(GO_ALERTMANAGER)]
-    return command, {"PYTHONPATH": "" if python else str(Path(__file__).parents[1])}
+    command = [PYTHON or sys.executable, "-m", "amfast"] if kind == "amfast" else [str(GO_ALERTMANAGER)]
+    return command, {"PYTHONPATH": "" if PYTHON else str(Path(__file__).parents[1])}
 
 
 def free_port() -> int:
@@ -270,12 +267,5 @@ def kinds() -> Iterator[str]:
 
 
 def programs() -> dict[str, Program]:
-    """A program of each kind, and as ``last`` the release in the environment that ``AMFAST_LAST_RELEASE`` names."""
-    found = {kind: Program(NAMES[kind], kind) for kind in kinds()}
-    if last_release := os.environ.get("AMFAST_LAST_RELEASE"):
-        python = f"{last_release}/bin/python"
-        # The title has the version, because a table may outlast the next release.
-        shown = subprocess.check_output([python, "-I", "-m", "amfast", "--version"], text=True)
-        version = shown.split()[2].partition(".dev")[0]
-        found["last"] = Program(f"amfast {version}", "amfast", python)
-    return found
+    """A program of each kind."""
+    return {kind: Program(NAMES[kind], kind) for kind in kinds()}

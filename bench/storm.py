@@ -1,7 +1,6 @@
 """A storm of 500 groups on three nodes with default timers, to chats that keep their documented rates and sizes.
 
 The node that notifies first is killed ten seconds after the first flush, and the storm ends after four minutes.
-``AMFAST_LAST_RELEASE`` may name the virtual environment of an earlier release, which then runs beside this tree.
 """
 
 from __future__ import annotations
@@ -131,7 +130,7 @@ def start_cluster(machine: Machine, program: Program, url: str) -> list[Measured
     nodes: list[MeasuredNode] = []
     for _ in range(3):
         peers = [node.gossip_address for node in nodes]
-        nodes.append(machine.node(program.kind, peers, config=config_for(url), python=program.python))
+        nodes.append(machine.node(program.kind, peers, config=config_for(url)))
     wait_for_members(nodes, 3)
     wait_for(lambda: all(status(node)["status"] == "ready" for node in nodes), 60)
     return sorted(nodes, key=lambda node: status(node)["name"])

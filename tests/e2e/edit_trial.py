@@ -4,7 +4,7 @@
 
 The edit rolls through the cluster by two reloads and a restart. Then the node that notifies first is killed, and the
 outage ends. The table says what PagerDuty and Slack got from each program. A trial takes about two minutes.
-``go`` is the Alertmanager that AMFAST_ALERTMANAGER names, and ``old`` the release in AMFAST_LAST_RELEASE.
+``go`` is the Alertmanager that AMFAST_ALERTMANAGER names.
 """
 
 from __future__ import annotations
@@ -171,7 +171,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
-    parser.add_argument("kinds", nargs="+", choices=("amfast", "go", "old"), metavar="PROGRAM")
+    parser.add_argument("kinds", nargs="+", choices=("amfast", "go"), metavar="PROGRAM")
     outcomes = {}
     for kind in parser.parse_args().kinds:
         with (

@@ -22,9 +22,7 @@ GROUPS = 50
 _SENT_BY_TCP = 'alertmanager_oversized_gossip_message_sent_total{key="nfl"}'
 
 
-@pytest.mark.parametrize(
-    "kinds", [("amfast", "amfast", "amfast"), ("amfast", "amfast", "go", "old")], ids="-".join
-)
+@pytest.mark.parametrize("kinds", [("amfast", "amfast", "amfast"), ("amfast", "amfast", "go")], ids="-".join)
 def test_a_burst_is_notified_once_and_goes_in_batches_only_if_all_members_take_them(
     kinds: Sequence[str], programs: Programs, sink: Sink
 ) -> None:

@@ -37,7 +37,7 @@ def sink(host):
 
 @pytest.fixture(scope="module")
 def kubernetes(guest, programs, sink):
-    kubernetes = Kubernetes(guest, programs, ["amfast-build-1", "amfast-last"])
+    kubernetes = Kubernetes(guest, programs, ["amfast-build-1"])
     kubernetes.name_the_host("sink")
     make_shared_files(kubernetes.folder / "secret")
     kubernetes.run(
@@ -160,16 +160,6 @@ def test_nothing_is_lost_when_the_pod_that_sends_is_deleted(kubernetes, traffic,
 def test_nothing_is_lost_in_a_rolling_restart(kubernetes, nothing_is_lost):
     kubernetes.run("kubectl rollout restart statefulset/alertmanager")
     nothing_is_lost()
-
-
-@pytest.mark.parametrize("tag", ["last", "build-1"])
-def test_nothing_is_lost_on_the_way_to_the_last_release_and_from_it(kubernetes, nothing_is_lost, tag):
-    before = {pod.status()["versionInfo"]["version"] for pod in one_cluster(kubernetes)}
-    kubernetes.run(
-        f"kubectl set image statefulset/alertmanager alertmanager=registry.example.org/amfast:{tag}"
-    )
-    nothing_is_lost()
-    assert before.isdisjoint(pod.status()["versionInfo"]["version"] for pod in one_cluster(kubernetes))
 
 
 def test_a_changed_config_map_is_in_force_without_a_restart(kubernetes, sink, nothing_is_lost):

@@ -33,23 +33,8 @@ def real_program(name: str, debian_package: str) -> str:
     return path
 
 
-def last_release() -> Path:
-    """The folder that ``scripts/install-last-release`` has filled; skips the test if none is named."""
-    return Path(os.environ.get("AMFAST_LAST_RELEASE") or pytest.skip("needs AMFAST_LAST_RELEASE"))
-
-
-def released_command(module: str) -> list[str]:
-    """How to run a program of the last release, which must not find this tree's modules."""
-    return [str(last_release() / "bin" / "python"), "-I", "-m", module]
-
-
 def alertmanager_command(kind: str) -> list[str]:
-    """How to start a node of a kind: `amfast`, `go`, or `old`, which is the last release of amfast.
-
-    AMFAST_E2E and AMFAST_ALERTMANAGER may name other programs for the first two.
-    """
-    if kind == "old":
-        return released_command("amfast")
+    """How to start a node of a kind: `amfast` or `go`. AMFAST_E2E and AMFAST_ALERTMANAGER may name other programs."""
     if kind == "amfast":
         packed = os.environ.get("AMFAST_E2E")
         return [packed] if packed else list(AMFAST)

@@ -100,7 +100,7 @@ SAYS = {
                 "report": {
                     "configHash": 90210593731541,
                     "peerWaitSeconds": 15 * position,
-                    "version": "0.5.0",
+                    "version": "0.8.0",
                 },
             }
             for position in (0, 1)
