@@ -148,11 +148,13 @@ def test_a_login_that_runs_out_in_a_quiet_night_is_noticed_and_can_be_renewed(
 
 
 @pytest.mark.parametrize("fault", ["login_here", "login_page", "nothing"])
+@pytest.mark.parametrize("end", ["4 h", "until"], ids=["an end that the node reads", "a known end"])
 def test_a_silence_that_a_proxy_has_swallowed_does_not_look_made(
-    proxy: Proxy, visitor: Visitor, fault: str
+    proxy: Proxy, visitor: Visitor, fault: str, end: str
 ) -> None:
     page = open_live(visitor, f"{proxy.url}/on/call/#/silences/new?filter=a%3Db")
     page.get_by_label("Your name").fill("mara")
+    page.get_by_role("button", name=end).click()
     (proxy.folder / fault).touch()
     page.get_by_role("button", name="Silence", exact=True).click()
     expect(page.locator("form .problem:visible")).to_contain_text("Nothing was changed.")

@@ -254,7 +254,7 @@ def test_a_duration_that_is_changed_while_the_node_reads_it_is_not_saved(
     page.get_by_label("Duration").fill("3h")
     for route in held:
         route.continue_()
-    expect(page.get_by_text("changed meanwhile")).to_be_visible()
+    expect(page.get_by_text("edited while it was being read")).to_be_visible()
     assert silences(node) == []
     send(page)
     starts, ends = times_of(made(node, page))
@@ -270,11 +270,11 @@ def test_without_a_node_the_form_shows_no_time_and_saves_once_one_is_back(
     expect(in_utc).to_contain_text("UTC")
     page.route("**/api/v2/time?*", lambda route: route.abort())
     page.get_by_label(label, exact=True).fill(text)
-    failure = page.get_by_text("The time cannot be read. The server cannot be reached.")
-    expect(failure).to_be_visible()
-    expect(in_utc).to_have_count(0)
+    failure = "The time cannot be read. The server cannot be reached."
+    expect(in_utc).to_have_text(failure)
+    expect(page.get_by_label("End" if label == "Duration" else "Duration", exact=True)).to_have_value("")
     send(page)
-    expect(failure).to_have_count(2)
+    expect(page.locator("form .problem:visible")).to_have_text(f"{failure} Nothing was changed.")
     assert silences(node) == []
     page.unroute_all()
     expect(in_utc).to_contain_text("UTC")

@@ -34,7 +34,6 @@ export function silenceEnd(old, start) {
   let leadingField = end;
   /** Counts the previews, of which only the latest may be shown. */
   let turn = 0;
-  let hasPreviewFailed = false;
 
   duration.addEventListener("input", () => {
     leadingField = duration;
@@ -94,12 +93,12 @@ export function silenceEnd(old, start) {
       const ends = await read(starts);
       if (ownTurn === turn) {
         showPreview(ends instanceof Date ? { starts, ends } : undefined);
-        noteFailure("");
       }
     } catch (error) {
       if (ownTurn === turn) {
         showPreview(undefined);
-        noteFailure(/** @type {Error} */ (error).message);
+        inUtc.textContent = /** @type {Error} */ (error).message;
+        inUtc.style.visibility = "";
       }
     }
   }
@@ -122,16 +121,6 @@ export function silenceEnd(old, start) {
     inUtc.textContent = times ? utc(times.ends) : inUtc.textContent;
   }
 
-  /** @param {string} failure empty if a node has answered */
-  function noteFailure(failure) {
-    if (failure) {
-      message.show(failure, leadingField);
-    } else if (hasPreviewFailed) {
-      message.clear();
-    }
-    hasPreviewFailed = Boolean(failure);
-  }
-
   /** Show a time that counts in another time zone. */
   async function showInZone() {
     if (leadingField === end) {
@@ -146,7 +135,6 @@ export function silenceEnd(old, start) {
       button.ariaPressed = String(button === chosen);
     }
     message.clear();
-    hasPreviewFailed = false;
     followAnew();
   }
 

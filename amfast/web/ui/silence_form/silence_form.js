@@ -216,7 +216,7 @@ export async function open(container, address) {
       return await timeFields.take();
     } catch (error) {
       problem.hidden = false;
-      problem.textContent = /** @type {Error} */ (error).message;
+      problem.textContent = `${/** @type {Error} */ (error).message} Nothing was changed.`;
       return undefined;
     } finally {
       send.disabled = false;

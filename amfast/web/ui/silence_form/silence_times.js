@@ -109,7 +109,7 @@ export function silenceTimes(old, isPlanned) {
     const starts = await startsAt();
     const ends = await end.read(starts);
     if (typed() !== typedBefore) {
-      throw new Error("The time was changed meanwhile, so nothing is saved. Check it, and send the form again.");
+      throw new Error("The time was edited while it was being read. Check it, and send the form again.");
     }
     // A silence may have begun while its form was open.
     const keepsStart = old && (hasBegun || (time instanceof Date && time.getTime() === Date.parse(old.startsAt)));
