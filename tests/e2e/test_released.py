@@ -24,7 +24,7 @@ from tests.support.sink import Sink
 from tests.support.waiting import stays_quiet
 
 from .api import alert, call, matcher, silence
-from .cluster import Cluster
+from .cluster import ProcessCluster
 from .settings import config_text, quiet_s
 
 NAMES = ROOT / "tests" / "vectors" / "public_names.json"
@@ -62,7 +62,7 @@ def public_names(programs, sink):
         name: set(re.findall(r"--(?:\[no-\])?([\w.-]*\w)", output(command, "--help", programs.folder)))
         for name, command in COMMANDS.items()
     }
-    cluster = Cluster(programs, ["amfast", "amfast"], config_text(sink.url()))
+    cluster = ProcessCluster(programs, ["amfast", "amfast"], config_text(sink.url()))
     cluster.start()
     cluster.post_alert(alert("fields"))
     node, peer = cluster.by_position()
