@@ -24,7 +24,6 @@ from amfast.programs.tool.formats import printable
 from amfast.programs.tool.merged_incidents import merging_notes
 from amfast.programs.tool.retired_services import retirement_notes
 from amfast.programs.tool.time_traps import TimeTraps
-from amfast.programs.tool.unmarked_fallbacks import fallback_notes
 from amfast.receivers.template_warnings import typos
 from amfast.runtime.extras import way_to
 from amfast.template import gotime
@@ -87,7 +86,10 @@ def _passes(path: str, extra: str, call: Call, *, expand_env: bool, strict: bool
     notes += merging_notes(config, root)
     if templates is not None:
         warnings += typos(config, templates)
-        notes += fallback_notes(config, root, templates)
+        if any(receiver.extra.fallback for receiver in config.receivers):
+            from amfast.programs.tool import unmarked_fallbacks  # noqa: PLC0415 - it loads all kinds of receivers
+
+            notes += unmarked_fallbacks.fallback_notes(config, root, templates)
     warnings += findings.warnings
     # Without --strict, the words are amtool's, which says SUCCESS of a file whose templates then fail.
     is_refused = strict and bool(warnings or fault)

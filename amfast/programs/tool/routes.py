@@ -12,7 +12,6 @@ from amfast.model.errors import AmfastError
 from amfast.model.labels import Labels
 from amfast.programs.tool.call import Call
 from amfast.programs.tool.formats import expected, lines
-from amfast.template.rendering import problem
 
 _BELOW: Final = "│   "
 """The indentation below a node that has further siblings."""
@@ -31,13 +30,19 @@ def root(config_file: str, call: Call, *, expand_env: bool = False) -> Route:
     if config_file:
         if call.common.alertmanager_url:
             call.warn("Warning: --config.file flag overrides the --alertmanager.url.\n")
-        return build_routes(load(config_file, mode, problem, expand_env=expand_env).route)
+        return build_routes(load(config_file, mode, _template_problem, expand_env=expand_env).route)
     if not call.common.alertmanager_url:
         raise AmfastError("You have to specify one of --config.file or --alertmanager.url flags.")
     status = call.api.status
     with expected():
         text = status["config"]["original"]
-    return build_routes(loads(text, call.common.alertmanager_url, mode, problem).route)
+    return build_routes(loads(text, call.common.alertmanager_url, mode, _template_problem).route)
+
+
+def _template_problem(text: str) -> str:
+    from amfast.template.rendering import problem  # noqa: PLC0415 - slow to load, and few files need it
+
+    return problem(text)
 
 
 def tree(route: Route) -> str:
