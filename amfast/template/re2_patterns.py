@@ -65,5 +65,5 @@ def compiled(text: str) -> tuple[re2._Regexp, int]:
     repeated = max(program.size - len(text), 0)
     return (
         regexp,
-        steps + _STEPS_PER_INSTRUCTION * regexp.programsize + repeated** 2 // _SQUARED_PARTS_PER_STEP,
+        steps + _STEPS_PER_INSTRUCTION * regexp.programsize + repeated**2 // _SQUARED_PARTS_PER_STEP,
     )

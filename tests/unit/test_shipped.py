@@ -22,9 +22,10 @@ LOADED_BY_NAME = {
 CALLED_BY_LIBRARIES = {
     *("data_received", "eof_received"),
     *("on_message_begin", "on_url", "on_header", "on_headers_complete", "on_body", "on_message_complete"),
+    "format_commands",
     *("writable", "cert_verify", "_get_ssl_context", "_setup_proxy_ssl_context", "_setup_ssl_cert"),
 }
-"""These are the methods that asyncio, httptools, io, requests and botocore call."""
+"""These are the methods that asyncio, Click, httptools, io, requests and botocore call."""
 KEPT = {
     "amfast.receivers.sender.Messenger",  # The manual offers it to those who write a kind of receiver.
     "amfast.programs.load.shape.TWELFTH",  # The benchmarks use it, and it has to change with the labels beside it.

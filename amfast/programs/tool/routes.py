@@ -39,7 +39,7 @@ def root(config_file: str, call: Call, *, expand_env: bool = False) -> Route:
     return build_routes(loads(text, call.common.alertmanager_url, mode, _template_problem).route)
 
 
-def _template_problem(text: str) -> str:
+def _template_problem(text: str) -> str | None:
     from amfast.template.rendering import problem  # noqa: PLC0415 - slow to load, and few files need it
 
     return problem(text)

@@ -46,7 +46,7 @@ class _AlikeRows(NamedTuple):
     rows: list[IncidentRow]
 
 
-class Fold(Struct, eq=False):
+class Fold(Struct, eq=False, dict=True):
     """The alerts of one name and severity, and the rows that have some of them."""
 
     kind: int
