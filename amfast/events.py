@@ -127,7 +127,7 @@ class NotNotified(Struct, frozen=True):
 
 
 class NoticeAttempted(Struct, frozen=True):
-    """A chat has got a notice, or an attempt at that has failed. Only the history records this."""
+    """A channel has got a notice, or an attempt at that has failed. Only the history records this."""
 
     receiver: str
     integration: str

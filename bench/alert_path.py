@@ -20,7 +20,7 @@ from cells import ratio
 from pinned import SENDER_CORE, SERVER_CORE, start
 from processes import Machine, MeasuredNode, cpu_ns, free_port, kinds, say, wait_for
 
-from amfast.history.history import LOOK_S, WRITE_S
+from amfast.history.history import POLL_S, WRITE_S
 
 BARE = "system calls"
 """A server that only reads requests and answers them. No server can cost less."""
@@ -74,14 +74,14 @@ def listens(port: int) -> bool:
 
 async def _fill(clients: list[Client], feed: Feed, table: Table) -> None:
     """Post new alerts. The count goes on until the history has written them."""
-    await asyncio.sleep(2 * LOOK_S)  # The history opens its file a second after the start.
+    await asyncio.sleep(2 * POLL_S)  # The history opens its file a second after the start.
     for client in clients:
         node = client.node
         await quiet(node)
         before_ns = cpu_ns(node.pid)
         before_bytes = rss_bytes(node)
         await client.send(feed)
-        await asyncio.sleep(WRITE_S + LOOK_S)
+        await asyncio.sleep(WRITE_S + POLL_S)
         await quiet(node)
         spent_us = (cpu_ns(node.pid) - before_ns) / 1000
         grown = rss_bytes(node) - before_bytes

@@ -1,7 +1,7 @@
 """How much later than Go's Alertmanager a node sends first notifications to services that accept everything.
 
 For each kind, both servers get the same groups at the same moment. The figure is the largest difference between the
-arrivals of the first, the second and each further message. Where amfast keeps a window in advance, only as many groups
+arrivals of the first, the second and each further message. Where amfast keeps a rate in advance, only as many groups
 fire as have room in it.
 """
 
@@ -129,9 +129,9 @@ def main() -> None:
         parser.error("there is no Alertmanager: install prometheus-alertmanager, or set GO_ALERTMANAGER")
     later_by_kind_s = {}
     for kind in arguments.kinds:
-        # The chat of Telegram is a person here, and only groups have a window.
-        windows = () if kind == "telegram" else COSTLY.get(kind, ())
-        groups = min([arguments.groups, *(window.shared for window in windows)])
+        # The chat of Telegram is a person here, and only groups have a rate.
+        periods = () if kind == "telegram" else COSTLY.get(kind, ())
+        groups = min([arguments.groups, *(period.shared for period in periods)])
         delays = delays_s(kind, groups)
         if "go" not in delays:
             say(f"this Alertmanager does not know {kind}")

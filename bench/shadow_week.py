@@ -1,4 +1,4 @@
-"""What a week of `amfast-tool shadow` takes on disk and in memory, with a watch that is made up.
+"""What a week of `amfast-tool shadow` takes on disk and in memory, with a run that is made up.
 
 10,000 alerts fire at any time in 600 groups, and each is replaced once a day. A webhook and Slack get them.
 """
@@ -27,8 +27,8 @@ receivers:
   slack_configs: [{api_url: "http://slack.invalid/", channel: "{{ .GroupLabels.cluster }}"}]
 """
 INTEGRATIONS = {"team/webhook[0]": True, "team/slack[0]": False}
-LOOK_NS = 15 * NS
-LOOKS_A_DAY = 5760
+POLL_NS = 15 * NS
+POLLS_A_DAY = 5760
 
 
 def labels_of(number: int) -> dict[str, str]:
@@ -40,17 +40,17 @@ def labels_of(number: int) -> dict[str, str]:
 
 
 def write(journal: ShadowJournal, alerts: int, days: int) -> None:
-    begin_ns = time.time_ns() - days * LOOKS_A_DAY * LOOK_NS
+    begin_ns = time.time_ns() - days * POLLS_A_DAY * POLL_NS
     journal.add(["watch", "http://am-0:9093", begin_ns])
     journal.add(["config", "digest", {"receiver": "team"}, {"team": INTEGRATIONS}])
     journal.add(["node", begin_ns, "0.33.1", 0, ["am-0"], 0, "digest", 0])
     begun = 0
-    for look in range(days * LOOKS_A_DAY):
-        at_ns = begin_ns + look * LOOK_NS
-        while begun < alerts + look * alerts // LOOKS_A_DAY:
+    for poll in range(days * POLLS_A_DAY):
+        at_ns = begin_ns + poll * POLL_NS
+        while begun < alerts + poll * alerts // POLLS_A_DAY:
             if begun >= alerts:
                 ended = alert_hash(labels_of(begun - alerts))
-                journal.add(["ended", ended, at_ns - LOOK_NS, at_ns])
+                journal.add(["ended", ended, at_ns - POLL_NS, at_ns])
                 journal.add(["told", "team/webhook[0]", "resolved", at_ns + 150 * NS, [ended]])
             labels = labels_of(begun)
             annotations = {
@@ -64,7 +64,7 @@ def write(journal: ShadowJournal, alerts: int, days: int) -> None:
             for whom in INTEGRATIONS:
                 journal.add(["told", whom, "firing", at_ns + 150 * NS, [alert_hash(labels)]])
             begun += 1
-        journal.add(["look", at_ns, NS // 2, LOOK_NS, True])
+        journal.add(["look", at_ns, NS // 2, POLL_NS, True])
         journal.flush()
 
 
@@ -74,7 +74,7 @@ def main() -> None:
     parser.add_argument("--days", type=int, default=7)
     flags = parser.parse_args()
     with tempfile.TemporaryDirectory() as folder:
-        file, config = Path(folder, "watch.gz"), Path(folder, "alertmanager.yml")
+        file, config = Path(folder, "run.gz"), Path(folder, "alertmanager.yml")
         config.write_text(CONFIG)
         with continued(file, bool) as journal:
             write(journal, flags.alerts, flags.days)

@@ -24,7 +24,7 @@ from amfast.programs.load.batch import stamp
 from amfast.programs.load.target import POST_TAIL
 
 BATCH = 64
-LOOK_S = 0.05
+POLL_S = 0.05
 SHARED_WITHIN_S = 300.0
 _ACTIVE = re.compile(r'^alertmanager_alerts\{state="active"\} (\d+)$', re.MULTILINE)
 OFF = "--no-cluster.share-alerts"
@@ -56,7 +56,7 @@ def cpu_s(nodes: Sequence[MeasuredNode]) -> float:
 async def until_taken(nodes: Sequence[MeasuredNode], alerts: int) -> None:
     async with asyncio.timeout(SHARED_WITHIN_S):
         while min(await asyncio.to_thread(list, map(taken, nodes))) < alerts:  # noqa: ASYNC110 - it watches processes
-            await asyncio.sleep(LOOK_S)
+            await asyncio.sleep(POLL_S)
 
 
 def system_calls_s(size: int, exchanges: int) -> float:
@@ -145,7 +145,7 @@ async def repeat(feed: Feed, clients: Sequence[Client], period_s: float, rounds:
     head = clients[0].connection.target.post_head()
     began_s = time.monotonic()
     for number, batch in enumerate(feed.batches * rounds):
-        if (early_s := began_s + number * period_s / len(feed.batches) - time.monotonic()) > LOOK_S:
+        if (early_s := began_s + number * period_s / len(feed.batches) - time.monotonic()) > POLL_S:
             await asyncio.sleep(early_s)
         body = batch.body(stamp(time.time_ns() + int(3 * period_s * 1e9)))
         await asyncio.gather(

@@ -12,7 +12,7 @@ from datetime import UTC, datetime, timedelta
 
 from processes import NAMES, Machine, MeasuredNode, kinds, status, wait_for, wait_for_members
 
-LOOK_EVERY_S = 0.002
+POLL_EVERY_S = 0.002
 TIMEOUT_S = 10.0
 
 
@@ -52,7 +52,7 @@ def seconds_until_seen(setter: Api, peers: list[Api], number: int) -> float:
         if time.monotonic() - set_at_s > TIMEOUT_S:
             raise TimeoutError(f"silence {number} was not seen everywhere within {TIMEOUT_S} seconds")
         if unseen:
-            time.sleep(LOOK_EVERY_S)
+            time.sleep(POLL_EVERY_S)
     return time.monotonic() - set_at_s
 
 

@@ -1,4 +1,4 @@
-"""A storm of 500 groups on three nodes with default timers, to chats that keep their documented rates and sizes.
+"""A storm of 500 groups on three nodes with default timers, to channels that keep their documented rates and sizes.
 
 The node that notifies first is killed ten seconds after the first flush, and the storm ends after four minutes.
 """
@@ -45,8 +45,8 @@ SERVICES = {
 
 
 @dataclass
-class Chat:
-    """What the people in one chat have read."""
+class Channel:
+    """What the people in one channel have read."""
 
     service: Service
     taken_s: list[float] = field(default_factory=list)
@@ -76,13 +76,15 @@ class Chat:
         return f"{named} | {len(self.taken_s)} | {max(self.taken_s, default=began_s) - began_s:.0f} s"
 
 
-def serve(chats: dict[str, Chat]) -> str:
-    """Serve the chats, each under its name, and return the address."""
+def serve(channels: dict[str, Channel]) -> str:
+    """Serve the channels, each under its name, and return the address."""
 
     class Handler(BaseHTTPRequestHandler):
         def do_POST(self) -> None:
             name = self.path.split("/")[1]
-            answer, pause_s = chats[name].take(self.rfile.read(int(self.headers["Content-Length"])).decode())
+            answer, pause_s = channels[name].take(
+                self.rfile.read(int(self.headers["Content-Length"])).decode()
+            )
             reply: dict[str, Any] = {"ok": True, "result": {"message_id": 1, "chat": {"id": -100}}}
             if answer != HTTPStatus.OK:
                 reply = {"ok": False, "error_code": answer, "description": answer.phrase}
@@ -137,12 +139,12 @@ def start_cluster(machine: Machine, program: Program, url: str) -> list[Measured
 
 
 def main() -> None:
-    chats = {
-        program: {name: Chat(service) for name, service in SERVICES.items()}
+    channels = {
+        program: {name: Channel(service) for name, service in SERVICES.items()}
         for program in programs().values()
     }
     with Machine() as machine:
-        clusters = [start_cluster(machine, program, serve(chats[program])) for program in chats]
+        clusters = [start_cluster(machine, program, serve(channels[program])) for program in channels]
         began_s, starts = time.monotonic(), datetime.now(UTC)
         for at_s in sorted([KILLED_S, *range(0, WATCHED_S + 1, REPEATED_S)]):
             time.sleep(max(began_s + at_s - time.monotonic(), 0))
@@ -156,8 +158,8 @@ def main() -> None:
         print("| channel | | all alerts are named | messages | the last after |")
         print("| --- | --- | ---: | ---: | ---: |")
         for name, service in SERVICES.items():
-            for program in chats:
-                print(f"| {service.title} | {program.title} | {chats[program][name].cells(began_s)} |")
+            for program in channels:
+                print(f"| {service.title} | {program.title} | {channels[program][name].cells(began_s)} |")
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Notices the senders whose alerts are refused or whose clocks are wrong, for the log, the health and explain.
+"""Notices the senders whose alerts are refused or whose clocks are wrong, for the log, the health check and explain.
 
 A report does not say when it was sent. One from a clock that is far behind has ended when it arrives, like a
 resolution. But Prometheus repeats a resolution with the same end, and a firing alert with a later end each time.
@@ -11,7 +11,7 @@ import re
 from typing import Final, NamedTuple
 
 from amfast._ext.alerts.table import StoredAlert
-from amfast.model.cluster_health import CLOCKS_APART_MAX_S
+from amfast.model.health_check import CLOCKS_APART_MAX_S
 from amfast.model.timestamp import NS
 from amfast.runtime.clock import Clock
 

@@ -220,7 +220,7 @@ class AlertStore:
         return posted
 
     def note_invalid(self, address: str, reason: str) -> None:
-        """Have the log and the health say that posted alerts were refused."""
+        """Have the log and the health check say that posted alerts were refused."""
         self.senders.note_invalid(address, reason)
 
     def post_copies(self, body: bytes | bytearray) -> int:

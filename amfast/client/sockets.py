@@ -117,7 +117,7 @@ class SlowReaderWatch:
         self._socket = transport.get_extra_info("socket") if hasattr(socket, "TCP_USER_TIMEOUT") else None
         self._transport = transport
         self._is_suspended = False
-        self._look_later()
+        self._poll_later()
 
     def close(self) -> None:
         """End the watch, and have the limit hold again."""
@@ -125,10 +125,10 @@ class SlowReaderWatch:
         if self._is_suspended:
             self._suspend(is_suspended=False)
 
-    def _look_later(self) -> None:
-        self._timer = asyncio.get_running_loop().call_later(UNACKNOWLEDGED_S / 3, self._look)
+    def _poll_later(self) -> None:
+        self._timer = asyncio.get_running_loop().call_later(UNACKNOWLEDGED_S / 3, self._poll)
 
-    def _look(self) -> None:
+    def _poll(self) -> None:
         if self._socket is None or self._transport.is_closing():
             return
         with contextlib.suppress(OSError):
@@ -137,7 +137,7 @@ class SlowReaderWatch:
             )
             # The system backs off without resending anything while it asks a server for room.
             self._suspend(is_suspended=back_off > 0 and not resent and unanswered_probes <= 1)
-        self._look_later()
+        self._poll_later()
 
     def _suspend(self, *, is_suspended: bool) -> None:
         self._is_suspended = is_suspended

@@ -326,7 +326,7 @@ class Peer:
         return self._options.tls is not None and self._options.tls.server.keeps_strangers_out
 
     def wrong_files(self) -> Iterator[str]:
-        """Yield a sentence for the health if the port cannot open at its address, or the files of TLS are unusable."""
+        """Yield a sentence for the health check if the port cannot open at its address, or TLS has unusable files."""
         if self._why_closed:
             if not why_alone(self._options, self._interfaces):
                 yield f"the {_PORT_IS_CLOSED}, although the node has an address now: {self._why_closed}"
@@ -335,14 +335,14 @@ class Peer:
             yield f"gossip goes on with its old certificates, and a start fails: {fault}"
 
     def warnings(self) -> Iterator[str]:
-        """Yield a sentence for the health if the port waits for an address, or some members answer by TCP only."""
+        """Yield a sentence for the health check if the port waits for an address, or members answer by TCP only."""
         if self._why_closed:
             yield f"the {_PORT_IS_CLOSED}: {self._why_closed}"
         if names := self._detours.blocked():
             yield f"UDP is blocked, so updates go by TCP; open the gossip port for UDP to and from {', '.join(names)}"
 
     def wrong_addresses(self) -> list[str]:
-        """Return a sentence for the health about each member that runs, but not at the address that it advertises."""
+        """Return a sentence for the health check about each member that runs, but not at its advertised address."""
         return self._wrong_addresses.sentences()
 
     def reached(self) -> list[str]:

@@ -5,7 +5,7 @@ For example::
     class Uptime(Struct):
         seconds: Natural
 
-    UPTIME = Question("ask.uptime", 3.0, Nothing, Uptime, Topic.HEALTH)
+    UPTIME = Question("ask.uptime", 3.0, Nothing, Uptime, Topic.HEALTH_CHECK)
     questions.serve(UPTIME, tell_uptime)
     for name, answer in (await questions.ask_all(UPTIME, Nothing())).items():
         if isinstance(answer, Unanswered): ...
@@ -38,7 +38,7 @@ class Topic(Enum):
     RECORDS = auto()
     """The history, explanations, and the attempts to notify."""
     HEARTBEATS = auto()
-    HEALTH = auto()
+    HEALTH_CHECK = auto()
     """The state of the node, and digests of its settings."""
     INCIDENTS = auto()
     CLOCK = auto()

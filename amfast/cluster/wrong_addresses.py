@@ -50,7 +50,7 @@ class WrongAddresses:
         node.on_rejoin = lambda name, ip, port: self._suspect(name, (ip, port), None)
 
     def sentences(self) -> list[str]:
-        """Return a sentence for the health about each such member."""
+        """Return a sentence for the health check about each such member."""
         return [f"{self._fault(*key)}; {_HINT}" for key in self._findings()]
 
     def look_behind(self, ip: bytes, port: int, listed: Iterable[Member]) -> None:

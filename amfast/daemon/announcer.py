@@ -1,7 +1,7 @@
-"""Tells the chats that were notified of some alerts who has acknowledged them (``announce_acknowledgements``).
+"""Tells the channels that were notified of some alerts who has acknowledged them (``announce_acknowledgements``).
 
 Only the node that has taken the request does that, so the nodes need not agree on anything. The notification log says
-which chats were told, whichever node has told them.
+which channels were told, whichever node has told them.
 """
 
 from __future__ import annotations
@@ -99,21 +99,21 @@ class Announcer:
     async def _lines(
         self, announcement: Announcement, dispatcher: Dispatcher, held: ExitStack
     ) -> AsyncIterator[Reply]:
-        """One notice for each chat, with an integration that reaches it. It is valid until ``held`` is closed."""
+        """One notice for each channel, with an integration that reaches it. It is valid until ``held`` is closed."""
         alerts: dict[int, tuple[Labels, Silence]] = {}
         for silence, covered in announcement.acknowledgements:
             for labels in await self._alerts_of(silence) if covered is None else covered:
                 alerts[alert_hash(labels)] = labels, silence
                 await self._clock.pause()
-        by_chat: dict[bytes, list[_Told]] = defaultdict(list)
+        by_channel: dict[bytes, list[_Told]] = defaultdict(list)
         async for told in self._told(alerts, dispatcher):
-            chat = told.delivery.chat
-            if callable(chat):
+            channel = told.delivery.announcing_channel
+            if callable(channel):
                 with ExitStack() as briefly:
-                    chat = chat(await self._notification(told, dispatcher, briefly))
-            if chat is not None:
-                by_chat[chat].append(told)
-        for chat, groups in by_chat.items():
+                    channel = channel(await self._notification(told, dispatcher, briefly))
+            if channel is not None:
+                by_channel[channel].append(told)
+        for channel, groups in by_channel.items():
             hashes = frozenset[int]().union(*[told.hashes for told in groups])
             # The line goes into a thread only if that is about all its alerts. Otherwise most would miss it there.
             threads = [told for told in groups if told.hashes == hashes and told.kept]
@@ -122,7 +122,7 @@ class Announcer:
             notification = await self._notification(told, dispatcher, held)
             notification = replace(notification, notice=notice, kept=told.kept if threads else {})
             yield Reply(
-                told.delivery, chat, notification, any(is_critical(alerts[each][0]) for each in hashes)
+                told.delivery, channel, notification, any(is_critical(alerts[each][0]) for each in hashes)
             )
 
     async def _told(self, alerts: _Acknowledged, dispatcher: Dispatcher) -> AsyncIterator[_Told]:
@@ -140,7 +140,7 @@ class Announcer:
             if not isinstance(pipeline := pipelines[route.options.receiver], Pipeline):
                 continue
             for delivery in pipeline.all_deliveries:
-                if delivery.chat is None:
+                if delivery.announcing_channel is None:
                     continue
                 key = delivery.key_of(route.group_key(route.group_labels(values)), route.options.receiver)
                 receipts = receipts_of(delivery, key, hashes)

@@ -72,7 +72,7 @@ from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.queue.traffic import files_for_attempts
 from amfast.notify.view.unconfirmed import RunOut
 from amfast.read_side.answers.fate import Fates
-from amfast.read_side.answers.health import Health
+from amfast.read_side.answers.health_check import HealthCheck
 from amfast.read_side.answers.status import StatusQueries
 from amfast.read_side.explain import explainer
 from amfast.read_side.queries.alert_queries import AlertQueries
@@ -166,7 +166,7 @@ class App:
         self._site: Site | None = None
         self._environment = environment
         self._coordinator: Coordinator | None = None
-        self.health: Health
+        self.health_check: HealthCheck
         """This exists once the node has started."""
         self._is_up = False
         self._maintenance = Maintenance(
@@ -264,14 +264,14 @@ class App:
         self._coordinator = Coordinator(
             replace(self._coordinator_parts(url, restored), prepare_access=self._web.prepare)
         )
-        self.health = self._build_health(self._coordinator)
+        self.health_check = self._build_health_check(self._coordinator)
         self._site = self._build_site(self._coordinator, url)
         self._environment.protect_loop()
         await self._coordinator.start(config, restored.timers, restored.config_hash)
         self._restoring.is_routed.set()
         await self._answers.note_restored()
         await self._follow_failures(self._coordinator)
-        self._watch_health(self.health, self._coordinator)
+        self._start_health_check(self.health_check, self._coordinator)
         self._queue.add(self._answers.begin(self._coordinator))
         if self._installation is not None:
             self._installation.begin(self._tasks, self._coordinator, self._folder, joined_us)
@@ -297,10 +297,10 @@ class App:
         if self._peer is not None:
             await self._peer.first_round.wait()
 
-    def _watch_health(self, health: Health, coordinator: Coordinator) -> None:
+    def _start_health_check(self, health_check: HealthCheck, coordinator: Coordinator) -> None:
         self._excluding.begin(self._tasks)
-        health.serve(self._tasks, self._store.clock_was_set)
-        self._tasks.keep(partial(health.missing_files.watch, coordinator.applied))
+        health_check.serve(self._tasks, self._store.clock_was_set)
+        self._tasks.keep(partial(health_check.missing_files.watch, coordinator.applied))
 
     def _open_folder(self, config: Config) -> None:
         self._nflog.audiences = audiences_of(config)
@@ -441,7 +441,7 @@ class App:
             history=None if history is None else history.answer,
             has_history=self._answers.history is not None,
             loaded_ns=lambda: 0 if self._coordinator is None else self._coordinator.loaded_ns,
-            floods=None if self._site is None else self.health.floods,
+            floods=None if self._site is None else self.health_check.floods,
             delay=Span(started_ns, started_ns + int(self._options.dispatch_start_delay_s * NS)),
         )
         return await explainer.answer(explainer_parts, matchers, limit, at_ns)
@@ -514,8 +514,8 @@ class App:
             message_turns=self._memory.message_turns,
         )
 
-    def _build_health(self, coordinator: Coordinator) -> Health:
-        return Health(
+    def _build_health_check(self, coordinator: Coordinator) -> HealthCheck:
+        return HealthCheck(
             coordinator,
             self._peer,
             disks=[self._folder] if self._history is None else [self._folder, self._history],
@@ -557,7 +557,7 @@ class App:
             status=status,
             reload=coordinator.reload,
             is_ready=lambda: self._peer is None or self._peer.first_round.is_set(),
-            health=self.health.of_cluster,
+            health_check=self.health_check.of_cluster,
             explain=self.explain,
             decisions=self.on_call,
             history=self._answers.history,
@@ -576,7 +576,7 @@ class App:
             self._nflog,
             self._dials,
             self._folder,
-            self.health.missing_files,
+            self.health_check.missing_files,
         ]
         optional = self._peer, self.sharing, self._history, self._recorder
         measured += [part for part in optional if part is not None]

@@ -1,4 +1,4 @@
-"""Finds what is valid in a configuration and yet cannot do its job, for ``check-config``, the log and the health."""
+"""Finds what is valid in a configuration but cannot work, for ``check-config``, the log and the health check."""
 
 from __future__ import annotations
 

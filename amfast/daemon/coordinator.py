@@ -545,7 +545,7 @@ class Coordinator:
         store.on_news = inhibitor.observe
 
     def _warn(self, new: PreparedConfig, findings: Findings) -> None:
-        """Log what cannot work in a configuration, beyond what reading it has logged, and keep it for the health."""
+        """Log what cannot work in a configuration, beyond what reading it logged, and keep it for the health check."""
         log = self._parts.log
         broken_texts = list(typos(new.config, new.templates))
         self.warnings = (*new.config.warnings, *broken_texts, *findings.warnings)

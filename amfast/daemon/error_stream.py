@@ -25,7 +25,7 @@ QUEUE_BYTES_MAX: Final = 1 << 20
 STALL_S: Final = 2.0
 """At the exit, the process waits for its last lines until the reader has taken nothing for this long."""
 EXIT_WAIT_MAX_S: Final = 10.0
-_LOOK_S: Final = 0.005
+_POLL_S: Final = 0.005
 
 _Line = tuple[bytes, LockType | None]
 """The writer of a line may wait for its lock, which is released when the line is out."""
@@ -86,7 +86,7 @@ class ErrorStream(io.TextIOBase):
         """Wait until all lines are out, or the reader seems to have stopped."""
         began_s = moved_s = time.monotonic()
         while (written := self._written_bytes) != self._added_bytes:
-            time.sleep(_LOOK_S)
+            time.sleep(_POLL_S)
             now_s = time.monotonic()
             if self._written_bytes != written:
                 moved_s = now_s

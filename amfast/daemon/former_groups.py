@@ -338,7 +338,7 @@ class FormerGroups:
         return False
 
     def _hears_elsewhere(self, group: FormerGroup) -> bool:
-        """Whether a chat hears of the alerts in their present groups. It has no incident, and wants one resolution."""
+        """Whether a channel hears of the alerts in their new groups. It has no incident and wants one resolution."""
         names = self._audiences.with_audience_of(group.key[1:])
         for stored in group.rows.stored()[:STEP_ITEMS]:
             hashed = alert_hash(stored.labels)

@@ -66,7 +66,7 @@ class LeakGuard:
         self._needed: int | None = None
         """The memory that the node is known to need."""
 
-    async def look(self) -> None:
+    async def poll(self) -> None:
         """Collect if memory has grown by half. The node calls this every :data:`GUARD_INTERVAL_S`."""
         in_use = self._memory()
         if self._needed is None or in_use < self._needed:

@@ -36,7 +36,7 @@ class _File(Struct, frozen=True):
     content: bytes
 
 
-_QUESTION: Final = Question("ask.integrations", TIMEOUT_S, Nothing, _File, Topic.HEALTH)
+_QUESTION: Final = Question("ask.integrations", TIMEOUT_S, Nothing, _File, Topic.HEALTH_CHECK)
 """A node without the file asks its members for their lines, which matter most when its configuration is new to them."""
 
 

@@ -108,4 +108,4 @@ class Maintenance:
 
     async def _watch_web_settings(self, settings: WebSettings) -> None:
         """Check the web configuration on behalf of open connections. New connections check it themselves."""
-        settings.look()
+        settings.poll()

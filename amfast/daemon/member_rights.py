@@ -8,7 +8,7 @@ from amfast.cli.flags import Options
 from amfast.cluster.peer import Peer
 from amfast.cluster.questions import Refusal, Topic
 from amfast.cluster.roster import LiveMember
-from amfast.model.cluster_health import SHARING_IS_OFF
+from amfast.model.health_check import SHARING_IS_OFF
 from amfast.sharing.policy import FIELD, Policy
 
 
@@ -33,7 +33,7 @@ class MemberRights:
                 # Escalations depend on incidents, and the notification log gives every member fingerprints and times.
                 # A member may also end an incident, which is less than it can do by gossiping a silence.
                 return ""
-            case Topic.HEALTH:
+            case Topic.HEALTH_CHECK:
                 return self._exposure()
             case Topic.RECORDS:
                 return self._exposure() or self._distrust(member)

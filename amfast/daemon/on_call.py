@@ -1,4 +1,4 @@
-"""Connects acknowledgements and series with the alerts, the API and the periodic work."""
+"""Connects acknowledgements and recurring silences with the alerts, the API and the periodic work."""
 
 from __future__ import annotations
 
@@ -18,9 +18,9 @@ from amfast.daemon.parts import logger
 from amfast.daemon.peer_incidents import PeerIncidents
 from amfast.dispatch.flush import TIMER_RESOLUTION_US
 from amfast.matching.matcher import Matcher
-from amfast.model.cluster_health import Finding
 from amfast.model.duration import format_duration
 from amfast.model.group_name import id_of
+from amfast.model.health_check import Finding
 from amfast.model.labels import Labels, label_key
 from amfast.model.own_alerts import HEARTBEAT_MISSING, USUAL_HEARTBEATS
 from amfast.model.permission import ALL_GRANTS, Grants
@@ -38,8 +38,8 @@ from amfast.oncall.acknowledgements import (
 )
 from amfast.oncall.announcements import Announcement
 from amfast.oncall.incident_ends import IncidentEnds, no_peers
-from amfast.oncall.series import Planned, Series
-from amfast.oncall.series_edits import SeriesEdits
+from amfast.oncall.recurring_edits import RecurringEdits
+from amfast.oncall.recurring_silences import Planned, RecurringSilences
 from amfast.read_side.queries.alert_queries import AlertQueries
 from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import Rounds, Signal
@@ -87,15 +87,15 @@ class OnCall:
         self._incident_ends = IncidentEnds(silences, incidents, self._matching, ask_peers, clock)
         self.release_ended = self._incident_ends.check_alerts
         self.heard = HeardAlerts(queries, incidents, clock)
-        self._series = Series(silences, clock, logger("silences"))
-        self.series_edits = SeriesEdits(silences, self._series, clock)
+        self._recurring_silences = RecurringSilences(silences, clock, logger("silences"))
+        self.recurring_edits = RecurringEdits(silences, self._recurring_silences, clock)
 
     async def begin(self, tasks: Tasks, cluster: SettlingCluster | None, alerts_changed: Signal) -> None:
         """Begin the periodic work, after the saved alerts are read and before others are taken."""
         self._tasks = tasks
         if self._peers is not None and cluster is not None:
             self._peers.begin(tasks, cluster, self._on_older_incidents)
-        await self._incident_ends.look()  # The first report may already begin another incident.
+        await self._incident_ends.poll()  # The first report may already begin another incident.
         silences = self._queries.mutes.silences
         rounds = Rounds(self._clock, CHECK_INTERVAL_S, silences.changed)
         alerts_changed.listen(lambda: rounds.wake() if self._incident_ends.is_watching else None)
@@ -112,12 +112,12 @@ class OnCall:
             await self._clock.pause()
 
     async def _check(self) -> float:
-        """Continue the series, and release the acknowledged alerts whose incidents are over.
+        """Continue the recurring silences, and release the acknowledged alerts whose incidents are over.
 
         If an incident ends before the next check, this waits for it, as the alert may fail again a moment later.
         """
         while True:
-            await in_steps(self._series.check(), self._clock.pause)
+            await in_steps(self._recurring_silences.check(), self._clock.pause)
             is_undecided = await self._incident_ends.check()
             if (until_end_s := self._incident_ends.next_end_s()) >= CHECK_INTERVAL_S:
                 return 0.0 if is_undecided else self._rest_s(until_end_s)
@@ -128,7 +128,7 @@ class OnCall:
         silences = self._queries.mutes.silences
         now_ns = self._clock.now_ns()
         changes_ns = (
-            self._series.next_start_ns,
+            self._recurring_silences.next_start_ns,
             silences.next_change_ns(silences.kinds.acknowledgements, now_ns),
         )
         rest_s = (min(filter(None, changes_ns), default=now_ns) - now_ns) / NS
@@ -160,7 +160,7 @@ class OnCall:
         silences, earlier = await self._acknowledgements.make(
             alerts, author, comment, self._allowed_ns(at_most_ns), user, grants
         )
-        await self._incident_ends.look()
+        await self._incident_ends.poll()
         ringing = await self.heard.still_ringing(alerts)
         other_authors = sorted({silence.created_by for silence in earlier} - {author})
         recovered = len({*map(id, in_gaps)} & {*map(id, alerts)})
@@ -183,7 +183,7 @@ class OnCall:
         rules.check(self._extra().silences, silence, old, self._clock.now_ns())
 
     def warnings(self) -> Iterator[Finding]:
-        """Yield a warning for the health if an Alertmanager has joined while acknowledgements hold."""
+        """Yield a warning for the health check if an Alertmanager has joined while acknowledgements hold."""
         if not (presence := self._alertmanagers.presence()):
             return
         silences = self._queries.mutes.silences
@@ -266,7 +266,7 @@ class OnCall:
         return any(dispatcher.pipeline_of(route).min_age_ns for route in dispatcher.root.match(labels))
 
     async def planned(self, count: int) -> Sequence[Planned]:
-        return await in_steps(self._series.planned(count), self._clock.pause)
+        return await in_steps(self._recurring_silences.planned(count), self._clock.pause)
 
     async def _selected(self, selection: AlertFilter) -> Sequence[Labels]:
         alerts = await self._queries.label_sets(selection, ALERTS_MAX + 1)

@@ -23,7 +23,7 @@ from amfast.notify.sending.delivery import DeliveryTarget
 from amfast.notify.sending.fallback import FallbackSettings, notified_and_owner
 from amfast.notify.traced import TracedPipeline
 from amfast.notify.view.stages import Stage
-from amfast.receivers.destinations import address_of, announcing_chat_of, chat_of, destination_of
+from amfast.receivers.destinations import address_of, announcing_channel_of, channel_of, destination_of
 from amfast.receivers.factory import build
 from amfast.receivers.mail.client import MailClient
 from amfast.template.rendering import Renderer
@@ -122,8 +122,8 @@ class PipelineBuilder:
                 failed_addresses=self._failed_addresses(
                     address_of(integration_config, self._templates), receiver.name
                 ),
-                chat=announcing_chat_of(integration_config, self._templates, receiver),
-                channel=chat_of(integration_config, self._templates),
+                announcing_channel=announcing_channel_of(integration_config, self._templates, receiver),
+                channel=channel_of(integration_config, self._templates),
             ).with_keys(receiver.extra, integration_config)
             for integration, (integration_config, attempts) in zip(
                 integrations, self._known[receiver.name], strict=True

@@ -95,7 +95,7 @@ async def _run(options: Options) -> int:
         if starting.done():
             starting.result()
             garbage.freeze_after_start()
-            tasks.every(garbage.GUARD_INTERVAL_S, garbage.LeakGuard().look)
+            tasks.every(garbage.GUARD_INTERVAL_S, garbage.LeakGuard().poll)
             tasks.begin(_tell_when_ready(app, systemd))
             await signalled
         log.info("Received shutdown signal, exiting gracefully...")

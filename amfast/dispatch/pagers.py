@@ -32,7 +32,7 @@ class Pagers(Struct, frozen=True):
     def group_wait_ns(self) -> int:
         """The lead's own ``group_wait``, kept between the shortest and the longest of the routes on duty.
 
-        The node cannot know which of those routes pages and which only writes to a chat.
+        The node cannot know which of those routes pages and which only writes to a channel.
         """
         now_ns = self.now_ns()
         on_duty = [

@@ -35,14 +35,14 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.json_text import encode_in_parts
 from amfast.model.members import NONSENSE
 from amfast.model.metric import Family, Kind, single
-from amfast.model.silence import SERIES, Silence
+from amfast.model.silence import CHAIN, Silence
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import Rounds
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, RunInThread, batches, emptying, in_steps
 
 FILE: Final = "history.db"
-LOOK_S: Final = 1.0
+POLL_S: Final = 1.0
 """While alerts are reported or run out, they are scanned for changes at this interval."""
 WRITE_S: Final = 5.0
 """Events wait this long for the database, as a row costs a third in a large batch. A query writes them at once."""
@@ -112,13 +112,13 @@ class History:
         self._waiting_changes: list[Changes] = []
         """These changes of alerts wait for the database too."""
         self._looking = asyncio.Lock()
-        self.rounds = Rounds(clock, LOOK_S)
+        self.rounds = Rounds(clock, POLL_S)
         self._written_us = clock.monotonic_us()
         self._run: RunInThread | None = None
         self._room_due_us = 0
         self._begun = asyncio.Event()
         self._finder: ChangeFinder | None = None
-        self._looked_ns = clock.now_ns()
+        self._polled_ns = clock.now_ns()
         """The last complete scan of the alerts ended at this time."""
         self._may_be_known = False
         """The database may already have some of the alerts that are found to begin firing."""
@@ -145,7 +145,7 @@ class History:
         """Take events from now on. What the node has read from its files before is no news."""
         self._recording.to_history = self.keep
         self._recording.annotations_sent = self._annotations_sent
-        self._stored_ns = self._looked_ns = self._now_ns()
+        self._stored_ns = self._polled_ns = self._now_ns()
 
     async def note_restored(self) -> None:
         """Scan the restored alerts before others come in, or a resolution could end an alert that never began."""
@@ -200,13 +200,13 @@ class History:
         return Progress(self._stored_ns, until_ns, "", self._is_stopping)
 
     def _is_copy_of_window(self, event: SilenceChanged) -> bool:
-        """Return whether a peer sends a window that it has made for a series, which that peer records itself.
+        """Return whether a peer sends a window that it has made for a recurring silence, and so records itself.
 
         Such a window has the time of the last edit by a person, under which it would read as that person's act.
         """
         silence = event.silence
         now_ns = self._now_ns()
-        is_window = not event.is_own and SERIES in silence.annotations
+        is_window = not event.is_own and CHAIN in silence.annotations
         return is_window and silence.updated_at_ns < min(now_ns - GOSSIP_NS, silence.ends_at_ns - NS)
 
     def _time_of(self, event_ns: int) -> int:
@@ -219,7 +219,7 @@ class History:
 
     async def run(self) -> None:
         """Record what happens, until cancelled."""
-        await self._clock.sleep(LOOK_S)
+        await self._clock.sleep(POLL_S)
         if self._run is None:
             self._run = self._make_run()
         if self._finder is None:
@@ -228,7 +228,7 @@ class History:
         while True:
             if self._has_work(self._finder):
                 async with self._looking:
-                    while not await self._look(self._run, self._finder):
+                    while not await self._poll(self._run, self._finder):
                         pass
                 if self._handed_over >= MUCH_BYTES:
                     self._handed_over = 0
@@ -358,10 +358,10 @@ class History:
         """Write everything that has happened by now."""
         async with self._looking:
             if self._run is not None and self._finder is not None:
-                while not await self._look(self._run, self._finder, at_once=True):
+                while not await self._poll(self._run, self._finder, at_once=True):
                     pass
 
-    async def _look(self, run: RunInThread, finder: ChangeFinder, *, at_once: bool = False) -> bool:
+    async def _poll(self, run: RunInThread, finder: ChangeFinder, *, at_once: bool = False) -> bool:
         """Write what is due, and return False if there is more. Only one caller at a time may do this."""
         scanned, is_complete = await self._changes(finder)
         self._waiting_changes += scanned
@@ -373,7 +373,7 @@ class History:
         keep_from_ns = self._keep_from_ns()
         if self._is_failing:
             self._lose(0, _DISK_FAILED)  # Alerts may have come and gone since the last scan.
-        progress = self._progress(self._looked_ns)
+        progress = self._progress(self._polled_ns)
         events, self._waiting = self._waiting, []
         notified, self._notified = self._notified, []
         self._sent_bytes = 0
@@ -469,7 +469,7 @@ class History:
             )
             if began or ended:
                 size += len(details)
-                at_ns = max(first_ns, self._looked_ns)
+                at_ns = max(first_ns, self._polled_ns)
                 ended_at, reported_at = times[: len(ended)], times[len(ended) :]
                 changes = Changes(
                     at_ns, details, began, since, ended, ended_at, self._may_be_known, reported_at
@@ -478,7 +478,7 @@ class History:
             if not is_complete:
                 await self._clock.pause()
         if is_complete:
-            self._looked_ns = self._now_ns()
+            self._polled_ns = self._now_ns()
             self._may_be_known = self._is_first_scan = False
         return scanned, is_complete
 

@@ -1,4 +1,4 @@
-"""Remembers whose alerts were refused for lack of memory, and words that for the log, the health and explain."""
+"""Remembers whose alerts were refused for lack of memory, and words that for the log, the health check and explain."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from msgspec import Struct
 
 from amfast.memory.budget import MemoryBudget
 from amfast.memory.shares import Level
-from amfast.model.cluster_health import FLOOD_CHARS_MAX, FLOOD_LASTS_MS, Flood
 from amfast.model.goquote import quote
+from amfast.model.health_check import FLOOD_CHARS_MAX, FLOOD_LASTS_MS, Flood
 from amfast.model.labels import Labels
 from amfast.model.metric import Family
 from amfast.runtime.clock import Clock
@@ -91,7 +91,7 @@ class Floods:
         return {text: each for text, each in self._by_description.items() if each.last_us > since_us}
 
     def reported(self) -> tuple[Flood, ...]:
-        """The floods as the health and explain show them."""
+        """The floods as the health check and explain show them."""
         now_us = self._clock.monotonic_us()
         return tuple(
             Flood(refusals.alertname, description, self._remedy(), (now_us - refusals.last_us) // 1000)

@@ -16,7 +16,7 @@ from amfast.memory.flush_gate import FlushGate
 from amfast.memory.groups import GroupCosts
 from amfast.memory.messages import MessageTurns
 from amfast.memory.own_groups import OwnGroups
-from amfast.model.cluster_health import Flood
+from amfast.model.health_check import Flood
 from amfast.model.metric import Family, single
 from amfast.notify.log.nflog import NotificationLog
 from amfast.read_side.queries.alert_queries import AlertQueries

@@ -11,7 +11,7 @@ class ErrorCode(StrEnum):
     """The values never change, while the wording of an error may."""
 
     UNKNOWN_PATH = "unknownPath"
-    UNKNOWN_SERIES = "unknownSeries"
+    UNKNOWN_RECURRING_SILENCE = "unknownSeries"
     NO_ALERT = "noAlert"
     ONLY_MUTED = "onlyMuted"
     ALERTMANAGER_MEMBER = "alertmanagerMember"

@@ -1,4 +1,4 @@
-"""A notice: a short text of amfast's own to a chat, which uses none of the team's templates."""
+"""A notice: a short text of amfast's own to a channel, which uses none of the team's templates."""
 
 from __future__ import annotations
 

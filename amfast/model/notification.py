@@ -198,7 +198,7 @@ class Integration(Protocol):
         ...
 
     def shown_text(self, notification: Notification) -> str:
-        """Return the texts and links that readers of a chat would see of this message, or "" if they are unknown.
+        """Return the texts and links that readers of a channel would see of this message, or "" if they are unknown.
 
         Nothing is sent, and the notification stays as it is.
         """

@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 from amfast.model.notification import Notification
 from amfast.model.rate import Rate
 
-__all__ = ["UNPACED", "ChatOf", "Destination", "DestinationOf", "Pace", "Rate", "TemplatedAddress"]
+__all__ = ["UNPACED", "ChannelOf", "Destination", "DestinationOf", "Pace", "Rate", "TemplatedAddress"]
 
 
 class Pace(NamedTuple):
@@ -70,7 +70,7 @@ class Destination(NamedTuple):
 
 DestinationOf = Destination | Callable[[Notification], Destination]
 """The destination of an integration. It is a function if templates choose it."""
-ChatOf = bytes | Callable[[Notification], bytes]
+ChannelOf = bytes | Callable[[Notification], bytes]
 """A digest of the channel in which people read an integration's messages. One destination may serve several."""
 
 

@@ -24,7 +24,7 @@ class Permission(StrEnum):
     """Posting alerts is powerful, as an alert can page people, and inhibit or resolve others."""
     READ = "read"
     SILENCE = "silence"
-    """This covers acknowledgements and series too, which are silences."""
+    """This covers acknowledgements and recurring silences too."""
     RELOAD = "reload"
     NAME_AUTHOR = "name_author"
     """No route needs this. It lets a program such as karma make silences in the names of people."""

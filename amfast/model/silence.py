@@ -28,15 +28,15 @@ NO_COMMENT: Final = "Acknowledged"
 """An acknowledgement has this comment if the person has given none."""
 REPEAT: Final = "amfast_repeat"
 UNTIL: Final = "amfast_until"
-"""These two annotations make a silence a window of a series: its schedule, and its last day."""
-SERIES: Final = "amfast_series"
+"""These two annotations make a silence recur: its schedule, and its last day."""
+CHAIN: Final = "amfast_series"
 WINDOW: Final = "amfast_window"
 """The windows that nodes make have these two annotations: the id of the first window, and their own day."""
 ORIGIN: Final = "amfast_origin"
-"""The id of the series, which stays the same when an edit gives a window a new id."""
+"""The id of the recurring silence, which stays the same when an edit gives a window a new id."""
 DAY: Final = "amfast_day"
 """The day of the schedule that a window stands for, wherever it is moved. Its successors inherit it unchanged."""
-OF_SERIES: Final = (REPEAT, UNTIL, SERIES, WINDOW, ORIGIN, DAY)
+OF_RECURRING: Final = (REPEAT, UNTIL, CHAIN, WINDOW, ORIGIN, DAY)
 CHANGED_BY: Final = "amfast_changed_by"
 """Under access rules this annotation names who has last changed a silence, if that was not its author."""
 KARMA_PREFIX: Final = "ACK!"
@@ -172,8 +172,8 @@ class Silence(Struct, frozen=True):
 
     @property
     def origin(self) -> str:
-        """The id of the series that a window, or the copy of one, says it belongs to."""
-        return self.annotations.get(ORIGIN) or self.annotations.get(SERIES) or self.id
+        """The id of the recurring silence that a window, or the copy of one, says it belongs to."""
+        return self.annotations.get(ORIGIN) or self.annotations.get(CHAIN) or self.id
 
     def state(self, now_ns: int) -> SilenceState:
         """The state of the silence at a time.

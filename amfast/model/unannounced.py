@@ -22,7 +22,7 @@ class Hindrance(StrEnum):
     NO_NEWS = "no_news"
     """An integration without ``send_resolved`` still had an earlier firing as open."""
     NAMED_AS_OVER = "named_as_over"
-    """It was over for a ``group_interval`` and still waited for a chat's rate, so a notice has named it."""
+    """It was over for a ``group_interval`` and still waited for a channel's rate, so a notice has named it."""
 
 
 class WhyUnannounced(NamedTuple):

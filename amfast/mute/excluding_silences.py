@@ -1,4 +1,4 @@
-"""Names the silences that only exclude, such as ``instance!="db1"``, in the log and in the health.
+"""Names the silences that only exclude, such as ``instance!="db1"``, in the log and in the health check.
 
 Alertmanager takes them, and they mute nearly every alert. Some clients post them where they mean ``=``.
 Every node has all silences, so each judges them itself, and the reports of the members say nothing of them.
@@ -15,7 +15,7 @@ from typing import Final
 
 from amfast._ext.codec.silence_records import SilenceRecord
 from amfast.matching.matcher import Matcher, MatchType, written
-from amfast.model.cluster_health import Finding
+from amfast.model.health_check import Finding
 from amfast.model.silence import ANY_VALUES, Silence
 from amfast.mute.large_silences import is_large, read
 from amfast.mute.silences import Silences
@@ -26,7 +26,7 @@ from amfast.runtime.slices import RunInThread
 from amfast.runtime.tasks import Tasks
 
 NAMED_MAX: Final = 5
-"""The health names this many, and counts the others."""
+"""The health check names this many, and counts the others."""
 LOGGED_MAX: Final = 10
 """The log names this many in a minute, and counts the others at its end."""
 _MINUTE_US: Final = 60_000_000
@@ -52,7 +52,7 @@ class ExcludingSilences:
 
     def begin(self, tasks: Tasks) -> None:
         """Look at the silences that are here, and again after each change."""
-        tasks.watch(Rounds(self._clock, _INTERVAL_S, self._silences.changed), self._look)
+        tasks.watch(Rounds(self._clock, _INTERVAL_S, self._silences.changed), self._poll)
 
     def warnings(self) -> Iterator[Finding]:
         """Yield a finding for each of those that start first, and one for all others."""
@@ -71,7 +71,7 @@ class ExcludingSilences:
         if len(current) > NAMED_MAX:
             yield Finding("silence", (), f"further silences that only exclude: {len(current) - NAMED_MAX}")
 
-    async def _look(self) -> float:
+    async def _poll(self) -> float:
         self._end_minute()
         judged, excluding = {}, {}
         for batch in sized_batches(list(self._silences.kinds.maybe_negative.values())):

@@ -20,7 +20,7 @@ _NOT_REGEXP: Final = b"\x08\x03"
 
 
 def may_have_kinds(data: bytes) -> bool:
-    """Whether encoded silences may contain an acknowledgement, a window of a series or a negative matcher."""
+    """Whether encoded silences may contain an acknowledgement, a maintenance window or a negative matcher."""
     return _OURS in data or _KARMAS in data or _NOT_EQUAL in data or _NOT_REGEXP in data
 
 

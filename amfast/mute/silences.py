@@ -393,7 +393,7 @@ class Silences:
             self._forget_matchers([old.id])
         self._put(record)
         is_by_person = user is not None and not automatic_ns
-        is_note = old is not None and not is_by_person and _is_note_of_series(old, record)
+        is_note = old is not None and not is_by_person and _is_note_on_window(old, record)
         if old is None or not (is_note or self._is_mere_release(old, record)):
             self._keep(record, user, automatic_ns)
         if needs_indexing:
@@ -747,8 +747,8 @@ class Silences:
         yield "gc_errors_total", "counter", "Always 0: removing a silence cannot fail.", 0
 
 
-def _is_note_of_series(old: SilenceRecord, new: SilenceRecord) -> bool:
-    """Whether a node has only changed the annotations of a window, as when its series has ended.
+def _is_note_on_window(old: SilenceRecord, new: SilenceRecord) -> bool:
+    """Whether a node has only changed the annotations of a window, as when its recurring silence has ended.
 
     That change has the time of the last edit by a person, beside which the history would show it.
     """

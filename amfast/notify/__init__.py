@@ -21,8 +21,8 @@ attempt and nothing else. ``sending/progress.py`` has the states of a message th
 place in line (``sending/outbox.py``). Resolved alerts stay in the group until every integration has got them. A message
 that waits has no task, and in a long line no body, so that it takes a few kilobytes.
 
-**A storm is named at once** (``sending/storm.py``). If more messages wait for a chat than its rate allows in a window,
-one permit goes to a notice that counts the channel's alerts by name. It may replace messages that are long over.
+**A storm is named at once** (``sending/storm.py``). If more messages wait for a channel than one period of its rate
+takes, one permit goes to a notice that counts its alerts by name. It may replace messages that are long over.
 
 **An alert can end before anybody was notified of it.** It is then sent last, as firing. If the service stays down for
 longer than Alertmanager would retry, the alert goes to the history and the fallback (``sending/fallback.py``).

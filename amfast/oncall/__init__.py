@@ -4,7 +4,7 @@ Each decision is stored as an ordinary silence with annotations, so it reaches t
 and no node leads. There are four subjects:
 
 * acknowledgements, which are explained below: begin with ``acknowledgements.py``;
-* series of maintenance windows: begin with ``windows.py``;
+* recurring silences, which make maintenance windows: begin with ``windows.py``;
 * the node's own alerts: ``heartbeats.py`` and ``reminders.py``;
 * limits on the silences that people make: ``rules.py``.
 
@@ -24,8 +24,8 @@ may have had reports that it has missed. The acknowledgement ends with its last 
 **An acknowledgement also ends at its deadline**, by default after four hours, or when somebody takes it back. Nobody
 works on the alerts that still fire then, so they page again. Only one that is undone within 30 s does not count.
 
-**The node that takes a person's request announces it** to the chats that ask for that. ``announcements.py`` has the
-words, and ``daemon/announcer.py`` finds the chats.
+**The node that takes a person's request announces it** to the channels that ask for that. ``announcements.py`` has the
+words, and ``daemon/announcer.py`` finds the channels.
 
 An example. The pager has ``send_resolved``, and a lead has a ``min_age`` of 15 minutes. Each message leaves with the
 group's next flush.

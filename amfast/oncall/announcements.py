@@ -1,4 +1,4 @@
-"""The line by which a chat hears that somebody has acknowledged alerts, or has taken that back."""
+"""The line by which a channel hears that somebody has acknowledged alerts, or has taken that back."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ def is_renewal(earlier: Silence, later: Silence) -> bool:
 
 
 def notice_of(announcement: Announcement, told: Sequence[tuple[Labels, Silence]], now_ns: int) -> Notice:
-    """The line for a chat that was told of these alerts. Each is given with its acknowledgement."""
+    """The line for a channel that was told of these alerts. Each is given with its acknowledgement."""
     what = _alerts_text([labels for labels, _ in told])
     if (by := announcement.taken_back_by) is None:
         _, silence = told[0]
@@ -110,7 +110,7 @@ def _listed(names: Iterable[str], others: int) -> str:
 
 
 def _time_text(silence: Silence, now_ns: int) -> str:
-    """The end of an acknowledgement. The readers of a chat need not share a time zone, so it is in UTC."""
+    """The end of an acknowledgement. The readers of a channel need not share a time zone, so it is in UTC."""
     day, _, time = format_ms(Time(silence.ends_at_ns)).partition("T")
     is_today = format_ms(Time(now_ns)).startswith(day)
     return f"{time[:5]} UTC" if is_today else f"{day} {time[:5]} UTC"

@@ -78,7 +78,7 @@ class IncidentEnds:
 
     @property
     def is_watching(self) -> bool:
-        """Whether an acknowledgement was active at the last look."""
+        """Whether an acknowledgement was active at the last poll."""
         return bool(self._watched)
 
     async def check(self) -> bool:
@@ -86,7 +86,7 @@ class IncidentEnds:
 
         Returns whether the next check may decide otherwise although nothing changes here, as when members answer again.
         """
-        if ended := await self.look():
+        if ended := await self.poll():
             await self._release_certain(ended)
         await self._end_unmatched()
         return bool(ended or self._unmatched_since_us)
@@ -154,7 +154,7 @@ class IncidentEnds:
         )
         return min((remaining_ns for remaining_ns in left_ns if remaining_ns > 0), default=LINGER_S * NS) / NS
 
-    async def look(self) -> dict[str, dict[int, Incident]]:
+    async def poll(self) -> dict[str, dict[int, Incident]]:
         """Note the incidents of acknowledged alerts, and return those that have ended for all this node knows."""
         silences = self._silences
         active = silences.active(tuple(silences.kinds.acknowledgements))

@@ -48,7 +48,7 @@ def check(rules: SilenceRules, silence: Silence, old: Silence | None, now_ns: in
 
 
 def mutes_no_more(silence: Silence, old: Silence) -> bool:
-    """Whether a change only shortens a silence or its series, or skips a window."""
+    """Whether a change only shortens a silence or its recurring silence, or skips a window."""
     if REPEAT in silence.annotations:
         if silence.annotations[REPEAT] != old.annotations.get(REPEAT):
             return False
@@ -62,7 +62,7 @@ def mutes_no_more(silence: Silence, old: Silence) -> bool:
 
 
 def _check_windows(max_duration_ns: int, silence: Silence, now_ns: int) -> None:
-    """Count the windows of a series that follow each other without a gap as one silence. Raises SilenceRefused."""
+    """Count maintenance windows that follow each other without a gap as one silence. Raises SilenceRefused."""
     starts_ns = max(silence.starts_at_ns, now_ns)
     ends_ns = silence.ends_at_ns
     horizon_ns = ends_ns + max_duration_ns + _LOOKED_AHEAD_NS

@@ -1,16 +1,16 @@
-"""Sorts the stored maintenance windows into their series (docs/reference/commands.md, Maintenance windows).
+"""Sorts the stored maintenance windows into their recurring silences (docs/reference/commands.md, Maintenance windows).
 
 A *window* is a silence with a schedule in its annotations. A *chain* is a first window and the successors that nodes
 have made of it, whose ids are derived from its id and their day. A chain is over once one of its windows was expired.
 Stored windows have these ids, so the derivation may not change.
 
-A *series* is what people plan, and it may outlive a chain. Alertmanager cannot give a silence other matchers: it
-expires the silence and stores a copy with a new id, which begins a new chain. The annotation ``amfast_origin``, which
-copies and successors inherit, says that both chains are one series.
+A *recurring silence* is what people plan, and it may outlive a chain. Alertmanager cannot give a silence other
+matchers: it expires the silence and stores a copy with a new id, which begins a new chain. The annotation
+``amfast_origin``, which copies and successors inherit, says that both chains are one recurring silence.
 
 For example, A is planned for Tuesdays and has the successor B. Somebody gives B other matchers, which expires B and
-makes C. A week later C has the successor D. The chains are A, B and C, D. The series is A, and each of the four ids
-names it.
+makes C. A week later C has the successor D. The chains are A, B and C, D. The recurring silence is A, and each of the
+four ids names it.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from typing import Final
 from msgspec import Struct, field
 
 from amfast.model.schedule import Schedule, ScheduleError, Window, schedule_of
-from amfast.model.silence import DAY, OF_SERIES, ORIGIN, REPEAT, SERIES, UNTIL, WINDOW, Silence
+from amfast.model.silence import CHAIN, DAY, OF_RECURRING, ORIGIN, REPEAT, UNTIL, WINDOW, Silence
 from amfast.model.timestamp import NS
 
 _NAMESPACE: Final = uuid.UUID("7d0c5a4e-52b1-4c0e-9d7b-6f0a3c1e8b42")
@@ -42,7 +42,7 @@ _cached_window_id: Final = lru_cache(16_384)(window_id)
 
 def chain_and_day(silence: Silence) -> tuple[str, str]:
     """The chain of a window, and its day, which is empty for the first. A copy begins a chain of its own."""
-    chain_id, day = silence.annotations.get(SERIES, ""), silence.annotations.get(WINDOW, "")
+    chain_id, day = silence.annotations.get(CHAIN, ""), silence.annotations.get(WINDOW, "")
     could_be_ours = 0 < len(chain_id) <= len(silence.id) and len(day) <= len(silence.id)
     if could_be_ours and _cached_window_id(chain_id, day) == silence.id:
         return chain_id, day
@@ -100,7 +100,7 @@ def day_of(silence: Silence) -> str:
 
 
 def is_past_last_day(silence: Silence) -> bool:
-    """Whether a window stands for a day after the last of its series."""
+    """Whether a window stands for a day after the last of its recurring silence."""
     try:
         return day_of(silence) > schedule_of(silence.annotations).until.isoformat()
     except ScheduleError:
@@ -139,7 +139,7 @@ def is_plain_successor(later: Silence, window: Silence) -> bool:
 def _passed_on(window: Silence) -> tuple[str, str, dict[str, str]]:
     """What a window gives its successor beside the matchers and the repetition."""
     annotations = {
-        name: text for name, text in window.annotations.items() if name == UNTIL or name not in OF_SERIES
+        name: text for name, text in window.annotations.items() if name == UNTIL or name not in OF_RECURRING
     }
     return window.created_by, window.comment, annotations
 
@@ -187,13 +187,13 @@ class WindowChain(Struct):
 
     @property
     def origin(self) -> str:
-        """The id of the series that the chain says it belongs to."""
+        """The id of the recurring silence that the chain says it belongs to."""
         stamps = (window.annotations.get(ORIGIN) for window in reversed(self.windows))
         return next(filter(None, stamps), self.windows[0].origin)
 
 
-class StoredSeries(Struct):
-    """All stored chains of a series."""
+class StoredRecurring(Struct):
+    """All stored chains of a recurring silence."""
 
     id: str
     chains: list[WindowChain] = field(default_factory=list)
@@ -205,7 +205,7 @@ class StoredSeries(Struct):
             yield from chain.windows
 
     def coming(self, now_ns: int) -> list[Silence]:
-        """The running and the pending windows, the earliest first. A series that has ended has none."""
+        """The running and the pending windows, the earliest first. A recurring silence that has ended has none."""
         if self.current is None:
             return []
         of_other_chains = (
@@ -235,24 +235,24 @@ class StoredSeries(Struct):
         )
 
 
-def series_of(origin: str, chains: Iterable[WindowChain]) -> list[StoredSeries]:
-    """Make series of the chains that have one origin, in the same way on every node.
+def recurring_silences_of(origin: str, chains: Iterable[WindowChain]) -> list[StoredRecurring]:
+    """Make recurring silences of the chains that have one origin, in the same way on every node.
 
     The oldest chain that is not over goes on. A later one that mutes something else was copied as a pattern while
-    its original went on, so it is a series of its own.
+    its original went on, so it is a recurring silence of its own.
     """
 
     def rank(chain: WindowChain) -> tuple[bool, bool, int, str]:
         return chain.has_run_out, chain.id != origin, chain.windows[0].starts_at_ns, chain.id
 
-    series = StoredSeries(origin)
+    recurring = StoredRecurring(origin)
     copies = []
     for chain in sorted(chains, key=rank):
         if not chain.is_over:
-            series.current = series.current or chain
-            is_alike = any(mute_alike(chain.windows[-1], window) for window in series.current.windows)
+            recurring.current = recurring.current or chain
+            is_alike = any(mute_alike(chain.windows[-1], window) for window in recurring.current.windows)
             if not (is_alike or chain.has_run_out):
-                copies.append(StoredSeries(chain.id, [chain], chain))
+                copies.append(StoredRecurring(chain.id, [chain], chain))
                 continue
-        series.chains.append(chain)
-    return [series, *copies]
+        recurring.chains.append(chain)
+    return [recurring, *copies]

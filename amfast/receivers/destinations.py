@@ -22,7 +22,7 @@ from amfast.config.types import IntegrationConfig, Receiver
 from amfast.config.url import Url
 from amfast.model.news import MessageListing
 from amfast.model.notification import Notification, NotifyError
-from amfast.model.pace import ChatOf, Destination, DestinationOf, Pace, Rate, TemplatedAddress
+from amfast.model.pace import ChannelOf, Destination, DestinationOf, Pace, Rate, TemplatedAddress
 from amfast.receivers.notifier import secrets_of, text_in_file
 from amfast.receivers.services import login_at_gateway, service_behind
 from amfast.receivers.slack import is_edit
@@ -71,16 +71,18 @@ def destination_of(
     return partial(_rendered, make, texts, templates)
 
 
-def announcing_chat_of(config: IntegrationConfig, templates: Renderer, receiver: Receiver) -> ChatOf | None:
-    """Return the chat of an integration; None unless it hears of acknowledgements."""
+def announcing_channel_of(
+    config: IntegrationConfig, templates: Renderer, receiver: Receiver
+) -> ChannelOf | None:
+    """Return the channel of an integration; None unless it hears of acknowledgements."""
     is_told = receiver.extra.announce_acknowledgements and config.takes_notices()
-    return chat_of(config, templates) if is_told else None
+    return channel_of(config, templates) if is_told else None
 
 
-def chat_of(config: IntegrationConfig, templates: Renderer) -> ChatOf | None:
+def channel_of(config: IntegrationConfig, templates: Renderer) -> ChannelOf | None:
     """Return where people read an integration's messages, whichever receiver has it; None unless that is a chat.
 
-    One notice serves all integrations of a chat. A gateway may choose the readers by the credentials, so those count.
+    One notice serves all integrations of a channel. A gateway may choose the readers by credentials, so those count.
     """
     if not config.is_chat:
         return None

@@ -69,7 +69,7 @@ def build(
 
 
 def shown_text(config: IntegrationConfig, templates: Renderer, notification: Notification) -> str:
-    """Return what readers of a chat would see of a message, for a stand-in that has no client to send with."""
+    """Return what readers of a channel would see of a message, for a stand-in that has no client to send with."""
     return _INTEGRATIONS[config.kind](config, 0, None, templates, _no_pause).shown_text(notification)
 
 

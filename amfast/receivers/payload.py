@@ -26,8 +26,8 @@ Pause = Callable[[], Awaitable[None]]
 _TOO_MANY: Final = 429
 _SECONDS: Final = re.compile(r"[0-9]+(\.[0-9]+)?")
 _SECONDS_MAX: Final = 999_999_999.0
-_DISCORD_WINDOW_S: Final = 60
-"""The longest window of a webhook's rate."""
+_DISCORD_PERIOD_S: Final = 60
+"""The longest period of a webhook's rate."""
 _DETAIL_CHARS: Final = 256
 _HALF_A_WORD: Final = re.compile(r"""[^\s"'<>(){}\[\],;]*\Z""")
 
@@ -124,7 +124,7 @@ def _are_milliseconds(number: float, headers: Mapping[str, str]) -> bool:
     if headers.get("x-ratelimit-remaining") == "0":
         times.append(headers.get("x-ratelimit-reset-after", ""))
     names_a_second = any(_SECONDS.fullmatch(time) and float(time) <= 1 for time in times)
-    return number > _DISCORD_WINDOW_S or (number > 1 and names_a_second)
+    return number > _DISCORD_PERIOD_S or (number > 1 and names_a_second)
 
 
 def server_time_s(answer: Answer) -> float:

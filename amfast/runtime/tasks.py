@@ -62,14 +62,14 @@ class Tasks:
 
         return self.keep(repeat)
 
-    def watch(self, rounds: Rounds, look: Callable[[], Awaitable[float]]) -> asyncio.Task[None]:
-        """Repeat ``look`` for ever. It returns for how many seconds it may rest."""
+    def watch(self, rounds: Rounds, poll: Callable[[], Awaitable[float]]) -> asyncio.Task[None]:
+        """Repeat ``poll`` for ever. It returns for how many seconds it may rest."""
 
         async def repeat() -> None:
             rest_s = 0.0
             while True:
                 await rounds.wait(rest_s)
-                rest_s = await look()
+                rest_s = await poll()
 
         return self.keep(repeat)
 

@@ -43,7 +43,7 @@ LIMIT_FIELD: Final = "limit"
 _US: Final = 1_000_000
 _ANY_DOWNTIME_S: Final = 1 << 32
 _FRAME_ENTRIES: Final = 8192
-_LOOK_S: Final = 0.05
+_POLL_S: Final = 0.05
 _SLEEP_MAX_S: Final = 3600.0
 
 
@@ -150,7 +150,7 @@ class Sharing:
             self._note_news()
         until_us = self._clock.monotonic_us() + HAND_OVER_S * _US
         while (now_us := self._clock.monotonic_us()) < until_us and self._is_being_read(now_us):
-            await self._clock.sleep(_LOOK_S)
+            await self._clock.sleep(_POLL_S)
         self._reports.on_news = self._reports.on_due = None
         if self._sweep_timer is not None:
             self._sweep_timer.cancel()
@@ -159,7 +159,7 @@ class Sharing:
     def _is_being_read(self, now_us: int) -> bool:
         links = [link for link in self._links() if link.is_listening and not link.error]
         return bool(links) and (
-            any(link.will_pull for link in links) or now_us - self._answered_us < 2 * _LOOK_S * _US
+            any(link.will_pull for link in links) or now_us - self._answered_us < 2 * _POLL_S * _US
         )
 
     # The file of alerts

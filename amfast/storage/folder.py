@@ -22,7 +22,7 @@ from amfast.storage.alerts import AlertsFile, Restored
 from amfast.storage.atomic_files import used_by
 from amfast.storage.snapshot import SnapshotFile
 
-LOOK_S: Final = 1.0
+POLL_S: Final = 1.0
 """The node checks at this interval whether the other process has ended."""
 
 
@@ -99,7 +99,7 @@ class DataFolder:
 
     async def _wait(self, tasks: Tasks, interval_s: float) -> None:
         while (lock := await self._run(partial(self._take, self._path))) is None:
-            await self._clock.sleep(LOOK_S)
+            await self._clock.sleep(POLL_S)
         self._lock = lock
         for file in self._files:
             await file.take_over()

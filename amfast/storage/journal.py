@@ -196,15 +196,15 @@ class Journal:
 
     # Called in threads
 
-    def look(self) -> None:
+    def poll(self) -> None:
         """Check that the file is still there and complete.
 
         If not, call ``on_failure`` and begin a new one. Raises OSError.
         """
         with self._lock:
-            self._look()
+            self._poll()
 
-    def _look(self) -> None:
+    def _poll(self) -> None:
         if (size_of(self._path, self._disk) or 0) < self.size:
             self._close()
             self.size = 0
@@ -213,7 +213,7 @@ class Journal:
 
     def _append(self, records: list[bytes]) -> None:
         with self._lock:
-            self._look()
+            self._poll()
             self._open()
             size = self.size
             try:

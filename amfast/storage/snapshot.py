@@ -24,7 +24,7 @@ from amfast.storage.recovery import salvage
 
 JOURNAL_BYTES_MAX: Final = 64 << 20
 """A snapshot is written early when the journal reaches this length."""
-LOOK_S: Final = 10.0
+POLL_S: Final = 10.0
 """The node checks at this interval whether a snapshot is needed early."""
 
 
@@ -222,18 +222,18 @@ class SnapshotFile:
         while True:
             waited_s = 0.0
             while waited_s < seconds:
-                pause_s = min(LOOK_S, seconds - waited_s)
+                pause_s = min(POLL_S, seconds - waited_s)
                 await self._clock.sleep(pause_s)
                 waited_s += pause_s
-                await self._run(self._look)
+                await self._run(self._poll)
                 if self._failed_at is not None or self.journal.size > JOURNAL_BYTES_MAX:
                     break
             await self._run(partial(self._write, *await in_steps(self._preparing(), self._clock.pause)))
 
-    def _look(self) -> None:
+    def _poll(self) -> None:
         """Check that the files are still there. This runs in a thread."""
         try:
-            self.journal.look()
+            self.journal.poll()
             if not self._is_there or size_of(self._path, self._disk) is not None:
                 return
             why = "somebody has removed it"

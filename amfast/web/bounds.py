@@ -14,7 +14,7 @@ BODY_BYTES_MAX: Final = 32 << 20
 UPLOAD_BYTES_MAX: Final = 2 << 30
 """A post of alerts may be this long, which is a million alerts of 2 KiB."""
 SHORT_BODY_BYTES_MAX: Final = 256 << 10
-"""The body for an acknowledgement or a series has a few short texts, and is read without a pause."""
+"""The body for an acknowledgement or a recurring silence has a few short texts, and is read without a pause."""
 BODIES_BYTES_MAX: Final = 96 << 20
 """All connections of a server together hold at most this much of request bodies."""
 LARGE_BODY_BYTES: Final = 1 << 20

@@ -11,15 +11,15 @@ from amfast._ext.alerts.alert_parser import PostedAlerts
 from amfast.history.query import Counting, HistoryQuery
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher
-from amfast.model.cluster_health import ClusterHealth
+from amfast.model.health_check import HealthCheckResult
 from amfast.model.labels import Labels
 from amfast.model.members import Unasked
 from amfast.model.permission import Grants
 from amfast.model.silence import Silence
 from amfast.model.timestamp import Time
 from amfast.oncall.acknowledgements import NewAcknowledgement, TakenBack
-from amfast.oncall.series import Planned
-from amfast.oncall.series_edits import SeriesEdits
+from amfast.oncall.recurring_edits import RecurringEdits
+from amfast.oncall.recurring_silences import Planned
 from amfast.web.message import Part
 
 
@@ -52,7 +52,7 @@ class AlertSink(Protocol):
         ...
 
     def note_invalid(self, address: str, reason: str) -> None:
-        """Have the log and the health say that alerts from an IP address were refused."""
+        """Have the log and the health check say that alerts from an IP address were refused."""
         ...
 
     async def post_in_parts(
@@ -226,7 +226,7 @@ class SilenceStore(Protocol):
 
 
 class Decisions(Protocol):
-    """Acknowledges alerts, and knows the series of maintenance windows. ``user`` is whom the history names.
+    """Acknowledges alerts, and knows the recurring silences. ``user`` is whom the history names.
 
     Only the alerts within the scopes of ``grants`` are taken. If there are only others, OutOfScopeError is raised.
     """
@@ -270,12 +270,12 @@ class Decisions(Protocol):
         ...
 
     @property
-    def series_edits(self) -> SeriesEdits:
-        """This changes the series."""
+    def recurring_edits(self) -> RecurringEdits:
+        """This changes the recurring silences."""
         ...
 
     async def planned(self, count: int, /) -> Sequence[Planned]:
-        """List each series that goes on, with the times of up to so many windows."""
+        """List each recurring silence that goes on, with the times of up to so many windows."""
         ...
 
 
@@ -435,7 +435,7 @@ class Ports(Struct, frozen=True):
     reload: Callable[[str], Awaitable[None]]
     """It takes the user whom the history names."""
     explain: Explain
-    health: Callable[[], Awaitable[ClusterHealth]]
+    health_check: Callable[[], Awaitable[HealthCheckResult]]
     history: HistoryReader | None = None
     decisions: Decisions | None = None
     members: ClusterReader | None = None

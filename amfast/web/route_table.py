@@ -26,7 +26,7 @@ from amfast.web.api.history import HistoryApi
 from amfast.web.api.large_queries import LargeQueries
 from amfast.web.api.on_call import OnCallApi
 from amfast.web.api.own_changes import OwnChanges
-from amfast.web.api.series import SeriesApi
+from amfast.web.api.recurring_silences import RecurringSilencesApi
 from amfast.web.api.silences import SilencesApi
 from amfast.web.api.status import StatusApi, retest_receiver, version_1_gone
 from amfast.web.api.typed_time import get_time
@@ -100,10 +100,10 @@ class RouteTable(Struct, frozen=True):
         on_call = OnCallApi(decisions, store, self.alerts.read_filter, self.large_queries)
         yield WebRoute("POST", "/api/v2/acknowledgements", on_call.post, SILENCE)
         yield WebRoute("DELETE", "/api/v2/acknowledgements", on_call.delete, SILENCE)
-        series = SeriesApi(decisions, store, self.large_queries, self.clock)
-        yield WebRoute("GET", "/api/v2/series", series.get_series, READ)
-        yield WebRoute("POST", "/api/v2/series/finish", series.finish, SILENCE)
-        yield WebRoute("POST", "/api/v2/series/skip", series.skip, SILENCE)
+        recurring = RecurringSilencesApi(decisions, store, self.large_queries, self.clock)
+        yield WebRoute("GET", "/api/v2/series", recurring.get_recurring_silences, READ)
+        yield WebRoute("POST", "/api/v2/series/finish", recurring.finish, SILENCE)
+        yield WebRoute("POST", "/api/v2/series/skip", recurring.skip, SILENCE)
 
     def _of_status(self) -> Iterator[WebRoute]:
         ports = self.ports
@@ -127,7 +127,7 @@ class RouteTable(Struct, frozen=True):
     def _of_cluster(self) -> Iterator[WebRoute]:
         ports = self.ports
         options = self.options
-        cluster = ClusterApi(ports.health, options.page_title, self.clock)
+        cluster = ClusterApi(ports.health_check, options.page_title, self.clock)
         explain = ExplainApi(ports.explain, ports.members, self.clock, options.mode)
         history = HistoryApi(ports.history, self.clock, options.mode)
         yield WebRoute("GET", "/api/v2/cluster", cluster.get, READ, slots=Slots.CLUSTER)

@@ -283,7 +283,7 @@ class _Account:
         holds_back = (
             server.is_strict
             or server.answer_s >= NEWS_S
-            or destination.windows
+            or destination.periods
             or touches(destination.down, born_s, flush.at_s)
             or any(touches(facts.silenced[alert], born_s, flush.at_s) for alert in facts.members[self._group])
         )

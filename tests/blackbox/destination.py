@@ -10,7 +10,7 @@ from typing import Final
 
 from tests.blackbox.facts import NEWS_S, Facts
 from tests.blackbox.incidents import Incidents
-from tests.blackbox.kinds import Window, windows_kept
+from tests.blackbox.kinds import Period, periods_kept
 from tests.blackbox.plan import Alert, Outage, Outlet, Receiver
 from tests.blackbox.record import Notice, Request
 from tests.blackbox.spans import Span, around, covers, crowded, joined, touches, within, without
@@ -18,7 +18,7 @@ from tests.blackbox.spans import Span, around, covers, crowded, joined, touches,
 PATIENCE_S: Final = 5.0
 """A service that has room may go without a message for this long. Those with short rates take one a second."""
 _BACKOFF_MAX_S: Final = 90.0
-_WINDOW_MARGIN_S: Final = 2.0
+_PERIOD_MARGIN_S: Final = 2.0
 _ANSWER_GRACE_S: Final = 1.0
 """A reload waits this long for answers. Alertmanager waits for none."""
 _ANSWER_MAX_S: Final = 300.0
@@ -33,7 +33,7 @@ class Destination:
         self.receiver = receiver
         self.outlet = outlet
         self.incidents = {alert: Incidents(facts, alert) for alert in facts.firing}
-        self.windows = windows_kept(receiver, outlet)
+        self.periods = periods_kept(receiver, outlet)
         self.requests = [request for request in facts.record.requests if request.outlet == outlet]
         self.messages = [request for request in self.requests if request.outcome == "accepted"]
         self.notice_requests = [notice for notice in facts.record.notices if notice.outlet == outlet]
@@ -46,15 +46,15 @@ class Destination:
         self.down = joined(outage.span for outage in outages)
         self.troubled = joined(Span(outage.span.begin_s, self._retried_s(outage)) for outage in outages)
         """These are the outages, each with the time that a sender may need to notice its end."""
-        self._full = {reserves: list(self._full_windows(reserves)) for reserves in (0, 1, 1.5, 2)}
+        self._full = {reserves: list(self._full_periods(reserves)) for reserves in (0, 1, 1.5, 2)}
         self._busy = [Span(message.at_s, message.ended_s) for message in (*self.messages, *self.notices)]
 
     @property
-    def notice_window(self) -> Window:
-        """The manual has a notice once in a window of 30 s and two messages at least, and otherwise once a minute."""
-        scaled = [(max(ceil(30 / one.length_s), 1 + (one.count == 1)), one) for one in self.windows]
-        windows = (Window(times * one.count, times * one.length_s) for times, one in scaled)
-        return min(windows, default=Window(60, 60))
+    def notice_period(self) -> Period:
+        """The manual has a notice once in a period of 30 s and two messages at least, and otherwise once a minute."""
+        scaled = [(max(ceil(30 / one.length_s), 1 + (one.count == 1)), one) for one in self.periods]
+        periods = (Period(times * one.count, times * one.length_s) for times, one in scaled)
+        return min(periods, default=Period(60, 60))
 
     def is_long_over(self, alert: Alert, at_s: float) -> bool:
         """Return whether the sender of an alert has resolved it a ``group_interval`` ago."""
@@ -66,14 +66,14 @@ class Destination:
         )
 
     def left_to_notice_s(self, alert: Alert, ended_s: float) -> float:
-        """Return from when an alert needs no turn, as it is over and the notice that comes within a window says so."""
+        """Return from when an alert needs no turn, as it is over and the notice that comes within a period says so."""
         named_s = self.named_as_over_s(alert, ended_s)
         if named_s == inf and self.notices:
             # The run may end before the next notice can come.
-            next_s = self.notices[-1].at_s + self.notice_window.length_s + PATIENCE_S
+            next_s = self.notices[-1].at_s + self.notice_period.length_s + PATIENCE_S
             named_s = next_s if next_s > self.facts.record.end_s else inf
         over_s = ended_s + self.facts.setup.group_interval_s
-        return max(over_s, named_s - self.notice_window.length_s - PATIENCE_S)
+        return max(over_s, named_s - self.notice_period.length_s - PATIENCE_S)
 
     def named_as_over_s(self, alert: Alert, ended_s: float) -> float:
         """Return when a notice may first have replaced the messages of an alert after its end."""
@@ -216,8 +216,8 @@ class Destination:
             for message in self.by_group[alert.group]
         )
 
-    def counted(self, window_s: float) -> list[tuple[Request, Span]]:
-        """Return each request that may be counted, with the time for which it has a place in a window.
+    def counted(self, period_s: float) -> list[tuple[Request, Span]]:
+        """Return each request that may be counted, with the time for which it has a place in a period.
 
         One without an answer leaves its place to the next request of its group and node that is counted.
         """
@@ -225,7 +225,7 @@ class Destination:
         next_s: dict[tuple[str, int], float] = {}
         for request in sorted([*self.requests, *self.notice_requests], key=lambda request: -request.at_s):
             if request.outcome in ("accepted", "unanswered"):
-                end_s = request.ended_s + window_s + _WINDOW_MARGIN_S
+                end_s = request.ended_s + period_s + _PERIOD_MARGIN_S
                 if request.outcome == "unanswered" and request.group:
                     end_s = min(end_s, next_s.get((request.group, request.node), inf))
                 next_s[request.group, request.node] = request.at_s
@@ -248,10 +248,10 @@ class Destination:
         )
         return PATIENCE_S + (setup.nodes * setup.peer_timeout_s if is_handed_over else 0)
 
-    def _full_windows(self, reserves: float) -> Iterator[Span]:
-        for window in self.windows:
-            places = [span for _, span in self.counted(window.length_s)]
-            yield from crowded(places, window.room(reserves))
+    def _full_periods(self, reserves: float) -> Iterator[Span]:
+        for period in self.periods:
+            places = [span for _, span in self.counted(period.length_s)]
+            yield from crowded(places, period.room(reserves))
 
     def _retried_s(self, outage: Outage) -> float:
         """Return by when a sender that backs off as Alertmanager does has tried again after an outage."""

@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 from tests.blackbox.plan import Outlet, Receiver
 
 
-class Window(NamedTuple):
+class Period(NamedTuple):
     count: int
     length_s: float
 
@@ -23,17 +23,17 @@ class Window(NamedTuple):
         return self.count * (5 - int(whole)) // 5 - int(self.count * part / 5)
 
 
-COSTLY: Final[Mapping[str, tuple[Window, ...]]] = {
-    "dingtalk": (Window(20, 60),),
-    "discord": (Window(30, 60),),
-    "feishu": (Window(100, 60),),
-    "msteams": (Window(60, 30),),
-    "msteamsv2": (Window(25, 300),),
-    "telegram": (Window(20, 60),),
-    "wechat": (Window(30, 60), Window(1000, 3600)),
-    "wecom": (Window(20, 60),),
+COSTLY: Final[Mapping[str, tuple[Period, ...]]] = {
+    "dingtalk": (Period(20, 60),),
+    "discord": (Period(30, 60),),
+    "feishu": (Period(100, 60),),
+    "msteams": (Period(60, 30),),
+    "msteamsv2": (Period(25, 300),),
+    "telegram": (Period(20, 60),),
+    "wechat": (Period(30, 60), Period(1000, 3600)),
+    "wecom": (Period(20, 60),),
 }
-"""To exceed one of these windows costs a ban, a silent loss or a long pause."""
+"""To exceed the count of one of these periods costs a ban, a silent loss or a long pause."""
 PAUSING: Final = frozenset({*COSTLY, "slack", "rocketchat", "email", "webex"})
 """A refusal of these kinds is meant for all messages. The mock of mail refuses only connections."""
 CHATS: Final = frozenset({*COSTLY, "slack", "rocketchat", "mattermost", "webex"})
@@ -41,24 +41,24 @@ CHATS: Final = frozenset({*COSTLY, "slack", "rocketchat", "mattermost", "webex"}
 WITH_INCIDENTS: Final = frozenset({"pagerduty", "opsgenie", "victorops", "incidentio", "jira"})
 """These kinds keep an incident for each group, which is closed even while its alerts are muted."""
 REFUSING: Final = frozenset({"discord", "msteams", "rocketchat", "telegram"})
-"""These only refuse what exceeds a window, so only a backlog has to leave its reserve."""
+"""These only refuse what exceeds their rate, so only a backlog has to leave its reserve."""
 AT_ONCE: Final[Mapping[str, int]] = {"pushover": 2, "rocketchat": 2, "email": 100}
 """These kinds get only so many requests at the same time."""
-_WITH_MARGIN: Final[Mapping[str, tuple[Window, ...]]] = {"dingtalk": (Window(18, 60),)}
-_ANNOUNCED: Final[Mapping[str, tuple[Window, ...]]] = {"rocketchat": (Window(10, 60),)}
-"""A server that enforces one of these windows says so in its answers."""
+_WITH_MARGIN: Final[Mapping[str, tuple[Period, ...]]] = {"dingtalk": (Period(18, 60),)}
+_ANNOUNCED: Final[Mapping[str, tuple[Period, ...]]] = {"rocketchat": (Period(10, 60),)}
+"""A server that enforces one of these rates says so in its answers."""
 
 
-def windows_kept(receiver: Receiver, outlet: Outlet) -> tuple[Window, ...]:
-    """Return the windows for which a notification may wait although the service has refused nothing."""
+def periods_kept(receiver: Receiver, outlet: Outlet) -> tuple[Period, ...]:
+    """Return the periods for which a notification may wait although the service has refused nothing."""
     kind = outlet.server.kind
     of_service = _WITH_MARGIN.get(kind) or COSTLY.get(kind, ())
     if receiver.pace == "off":
         return ()
     if receiver.pace is not None:
-        own = Window(*receiver.pace)
+        own = Period(*receiver.pace)
         per_second = own.count / own.length_s
-        return own, *(window for window in of_service if per_second < 1.2 * window.count / window.length_s)
+        return own, *(period for period in of_service if per_second < 1.2 * period.count / period.length_s)
     if outlet.server.is_strict and kind in _ANNOUNCED:
         return _ANNOUNCED[kind]
     return of_service

@@ -1,4 +1,4 @@
-"""Reads the notice of a storm out of a request, as a person would see it in the chat.
+"""Reads the notice of a storm out of a request, as a person would see it in the channel.
 
 ::
 

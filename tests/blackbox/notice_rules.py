@@ -18,12 +18,12 @@ from tests.blackbox.spans import Span, covers, touches
 
 
 def named(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint]:
-    """Every alert that waits for a chat's rate is named there within one window, unless the queue is short."""
+    """Every alert that waits for a channel's rate is named there within one period, unless the queue is short."""
     if destination.outlet.server.kind not in CHATS or "name" in destination.outlet.withheld:
         return
-    window = destination.notice_window
+    period = destination.notice_period
     for debt in debts:
-        due_s = debt.since_s + window.length_s
+        due_s = debt.since_s + period.length_s
         due_s += destination.patience_s(debt.span._replace(end_s=due_s))
         # A notice can be sent only with a turn, and takes as long as any message.
         due_s += destination.outlet.server.answer_s
@@ -37,7 +37,7 @@ def named(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint
             for other in debts
             if other.since_s <= debt.since_s and lined_up_s < other.until_s
         }
-        if len(waiting) <= window.count:
+        if len(waiting) <= period.count:
             continue
         last_word = destination.last_word(debt.alert, debt.since_s)
         since_s = 0.0 if last_word is None else last_word.at_s
@@ -45,23 +45,23 @@ def named(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint
             since_s <= notice.at_s <= due_s and (notice.is_cut or notice.counts_for(debt.alert))
             for notice in destination.notices
         ):
-            yield Complaint(due_s, debt.alert, f"{debt} has waited for a whole window without being named")
+            yield Complaint(due_s, debt.alert, f"{debt} has waited for a whole period without being named")
 
 
 def noticed(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
-    """Only a chat gets notices, one in a window at most."""
+    """Only a chat gets notices, one in a period at most."""
     for notice in destination.notices if destination.outlet.server.kind not in CHATS else ():
         yield _about(destination, notice, "what is no chat has got a notice")
     for earlier, notice in pairwise(destination.notices):
-        is_early = notice.at_s < earlier.at_s + destination.notice_window.length_s
+        is_early = notice.at_s < earlier.at_s + destination.notice_period.length_s
         if is_early and not touches(destination.facts.unsteady, earlier.at_s, notice.at_s):
             yield _about(
-                destination, notice, f"a notice has followed that of {earlier.at_s:.1f} within a window"
+                destination, notice, f"a notice has followed that of {earlier.at_s:.1f} within a period"
             )
 
 
 def counted(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint]:
-    """A notice says of each name how many of the chat's alerts fire, and how many ends the chat has yet to hear."""
+    """A notice says of each name how many of the channel's alerts fire, and how many ends it has yet to hear."""
     shows_severity = "severity" not in destination.outlet.withheld
     by_name: dict[tuple[str, str], list[Alert]] = defaultdict(list)
     for alert in destination.routed:
@@ -127,7 +127,7 @@ def _dropped(destination: Destination, debts: Sequence[Debt]) -> list[Debt]:
 
 
 def _was_dropped(destination: Destination, debt: Debt) -> bool:
-    """Return whether only a notice explains that an ended alert has got no message, although the chat had room."""
+    """Return whether only a notice explains that an ended alert has got no message, although the channel had room."""
     facts = destination.facts
     if debt.until_s != destination.named_as_over_s(debt.alert, debt.since_s):
         return False
@@ -140,7 +140,7 @@ def _was_dropped(destination: Destination, debt: Debt) -> bool:
 
 
 def replaced(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complaint]:
-    """A notice replaces messages only if more are long over than a window takes, and leaves the oldest that fit."""
+    """A notice replaces messages only if more are long over than a period takes, and leaves the oldest that fit."""
     capacity = _capacity(destination)
     was_overfull = False
     for truth in Truth.of_notices(destination, debts):
@@ -159,10 +159,10 @@ def replaced(destination: Destination, debts: Sequence[Debt]) -> Iterator[Compla
         # The notice counts alerts, and the fewest messages that have so many are those of the largest groups.
         totals = accumulate(sorted(over.values(), reverse=True))
         left = len(waiting) - 1 - sum(total < notice.replaced for total in totals)
-        text = f"a notice replaces {notice.replaced} alerts although a window takes {capacity} messages"
+        text = f"a notice replaces {notice.replaced} alerts although a period takes {capacity} messages"
         if len(over) <= capacity:
             yield _about(destination, notice, f"{text}, and only {len(over)} are long over")
-        # The notice itself takes one place in the window.
+        # The notice itself takes one place in the period.
         elif left < capacity - 1:
             yield _about(destination, notice, f"{text}, and only {left} are left waiting")
         yield from _out_of_age(destination, debts, notice)
@@ -196,14 +196,14 @@ def _out_of_age(destination: Destination, debts: Sequence[Debt], notice: Notice)
 
 
 def _capacity(destination: Destination) -> int:
-    """Return how many messages a window takes at the service's full rate, without any margin of the node."""
-    if destination.receiver.pace is None and (windows := COSTLY.get(destination.outlet.server.kind)):
-        return min(windows).count
-    return destination.notice_window.count
+    """Return how many messages a period takes at the service's full rate, without any margin of the node."""
+    if destination.receiver.pace is None and (periods := COSTLY.get(destination.outlet.server.kind)):
+        return min(periods).count
+    return destination.notice_period.count
 
 
 def discreet(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
-    """A notice shows nothing that the chat's own messages withhold. A chat that sees no names gets none."""
+    """A notice shows nothing that the channel's own messages withhold. A channel that sees no names gets none."""
     facts = destination.facts
     words_of: Mapping[Detail, set[str]] = {
         "name": {alert.alertname for alert in facts.firing},

@@ -1,4 +1,4 @@
-"""Works out how a chat's alerts stood when it got a notice.
+"""Works out how a channel's alerts stood when it got a notice.
 
 From outside, some of that is open. An alert may have ended while the notice was written, or its message may be under
 way. So most questions have two forms: ``is_firing`` holds for the alerts that the notice has to count, and
@@ -24,7 +24,7 @@ Firing = tuple[Alert, Span]
 
 
 class Replacements(NamedTuple):
-    """What the notices to a chat have replaced, up to and including ``notice``."""
+    """What the notices to a channel have replaced, up to and including ``notice``."""
 
     notice: Notice
     candidates: frozenset[Firing]
@@ -48,7 +48,7 @@ def replacements(destination: Destination) -> Iterator[Replacements]:
 
 
 class Truth:
-    """The state of a chat's alerts at the time of one notice."""
+    """The state of a channel's alerts at the time of one notice."""
 
     def __init__(
         self, destination: Destination, debts: Sequence[Debt], notice: Notice, replaced: Collection[Firing]
@@ -65,7 +65,7 @@ class Truth:
 
     @classmethod
     def of_notices(cls, destination: Destination, debts: Sequence[Debt]) -> Iterator[Truth]:
-        """Yield the truth for each notice that a chat has accepted."""
+        """Yield the truth for each notice that a channel has accepted."""
         replaced: frozenset[Firing] = frozenset()
         for notice, candidates, promised_count in replacements(destination):
             yield cls(destination, debts, notice, replaced)
@@ -73,7 +73,7 @@ class Truth:
                 replaced = candidates
 
     def must_be_listed(self, alert: Alert) -> bool:
-        """Return whether an alert counts and is not muted, and the chat has got it or waits for it."""
+        """Return whether an alert counts and is not muted, and the channel has got it or waits for it."""
         is_known = self._is_told(alert) or "firing" in self._owed[alert]
         return (self.is_firing(alert) and is_known and not self._may_be_muted(alert)) or self.is_resolved(
             alert
@@ -95,8 +95,8 @@ class Truth:
         ):
             return True
         # A lead and a fallback count only what they have got or wait for.
-        is_for_chat = (receiver.team and not receiver.min_age_s) or "firing" in self._owed[alert]
-        return bool(is_for_chat) and not self._may_be_muted(alert)
+        is_for_channel = (receiver.team and not receiver.min_age_s) or "firing" in self._owed[alert]
+        return bool(is_for_channel) and not self._may_be_muted(alert)
 
     def may_fire_at_all(self, alert: Alert) -> bool:
         facts = self._facts
@@ -106,7 +106,7 @@ class Truth:
     def may_be_firing(self, alert: Alert) -> bool:
         if not self.may_fire_at_all(alert):
             return False
-        return self._may_be_told(alert) or (self._may_be_for_chat(alert) and not self._is_muted(alert))
+        return self._may_be_told(alert) or (self._may_be_for_channel(alert) and not self._is_muted(alert))
 
     def is_resolved(self, alert: Alert) -> bool:
         if not covers(self._facts.quiet(alert), *self._moment) or self._is_under_way(alert):
@@ -134,7 +134,7 @@ class Truth:
         is_repeated = told_s + self._facts.setup.repeat_interval_s <= self.notice.at_s
         return is_repeated or not covers(self.destination.unmuted(alert), told_s, self.notice.at_s)
 
-    def _may_be_for_chat(self, alert: Alert) -> bool:
+    def _may_be_for_channel(self, alert: Alert) -> bool:
         """Return whether an alert may be old enough for a lead, or missing where a fallback stands in."""
         receiver = self.destination.receiver
         if receiver.min_age_s:
@@ -149,7 +149,7 @@ class Truth:
         return self.destination.last_word(alert, self._moment.begin_s)
 
     def _is_told(self, alert: Alert) -> bool:
-        """Return whether the nodes know that the chat's last word of an alert is that it fires."""
+        """Return whether the nodes know that the channel's last word of an alert is that it fires."""
         message = self._last_word(alert)
         return (
             message is not None
@@ -164,7 +164,7 @@ class Truth:
         return is_open or self._is_under_way(alert)
 
     def _is_under_way(self, alert: Alert) -> bool:
-        """Return whether a request with an alert has met the notice, or has left in doubt what the chat knows."""
+        """Return whether a request with an alert has met the notice, or has left in doubt what the channel knows."""
         last_word = self._last_word(alert)
         known_s = -inf if last_word is None else last_word.at_s
         return any(
@@ -175,7 +175,7 @@ class Truth:
         )
 
     def _may_be_unannounced(self, alert: Alert) -> bool:
-        """Return whether an alert has fired since the chat's last word of it, and no notice has replaced that."""
+        """Return whether an alert has fired since the channel's last word of it, and no notice has replaced that."""
         message = self._last_word(alert)
         if self._is_under_way(alert) or (message is not None and self.destination.was_abandoned(message)):
             return True

@@ -22,7 +22,7 @@ def heard(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complain
     """An alert that fires is muted by a person's choice, or its receiver or fallback was last told that it fires."""
     facts, spare = destination.facts, destination.spare()
     # How long an alert may wait for the pace of a service is the matter of ``flows`` and ``fallback``.
-    if destination.windows or destination.outlet.server.is_strict:
+    if destination.periods or destination.outlet.server.is_strict:
         return
     excuses = [*facts.deserted, *(spare or destination).troubled, Span(facts.record.end_s)]
     for alert in facts.firing:
@@ -146,8 +146,10 @@ def spaced(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
                 covers(destination.unmuted(alert), earlier.at_s, message.at_s) for alert in earlier.firing
             )
             # Nodes whose groups are out of step each have their own interval, for a pager too.
-            is_same_series = goes_on and message.node == earlier.node
-            is_soon = is_after_call and is_same_series and further and gap_s < interval_s - NEWS_S and is_calm
+            is_same_sequence = goes_on and message.node == earlier.node
+            is_soon = (
+                is_after_call and is_same_sequence and further and gap_s < interval_s - NEWS_S and is_calm
+            )
             if not is_soon or _cannot_wait(destination, earlier, message, interval_s):
                 continue
             # The regular flushes cannot be seen from outside, but no two are closer than ``group_interval``.

@@ -26,7 +26,7 @@ def answering(answer: Acknowledgement | Undo) -> ApiCall:
 
 
 def planning(maintenance: Maintenance, epoch_s: float) -> ApiCall:
-    """Return the request that begins a series. ``epoch_s`` is the wall time at which the run began."""
+    """Return the request that begins a recurring silence. ``epoch_s`` is the wall time at which the run began."""
     begin, end = (datetime.fromtimestamp(epoch_s + at_s, UTC) for at_s in maintenance.span)
     body = {
         "matchers": [{"name": LABELS[maintenance.attribute], "value": maintenance.value, "isRegex": False}],

@@ -190,7 +190,7 @@ class Silence(Choice):
 
 @dataclass(frozen=True)
 class Maintenance(Choice):
-    """A daily series, whose first window is ``span``. That begins and ends on whole minutes."""
+    """A daily recurring silence, whose first window is ``span``. That begins and ends on whole minutes."""
 
     span: Span
     node: int

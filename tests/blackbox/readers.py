@@ -21,7 +21,7 @@ class Group(NamedTuple):
     labels: frozenset[tuple[str, str]]
 
 
-class Period(NamedTuple):
+class SetupSpan(NamedTuple):
     """A time in which a node had the files of one setup."""
 
     node: int
@@ -35,11 +35,11 @@ class Reader:
     A gateway chooses by the receiver's name whom it tells, so a webhook is another reader in each receiver.
     """
 
-    def __init__(self, facts: Facts, periods: list[Period], outlet: Outlet, lineage: str) -> None:
+    def __init__(self, facts: Facts, setup_spans: list[SetupSpan], outlet: Outlet, lineage: str) -> None:
         self.facts = facts
         self.outlet = outlet
         self._lineage = lineage
-        self._periods = periods
+        self._setup_spans = setup_spans
         self.messages = [
             request
             for request in facts.record.requests
@@ -49,7 +49,7 @@ class Reader:
         """In these times the file of each node has the destination."""
         self.routed: dict[tuple[Group, Alert], dict[int, list[Span]]] = defaultdict(lambda: defaultdict(list))
         """In these times each node routes an alert to the destination, in a group."""
-        for node, span, setup in periods:
+        for node, span, setup in setup_spans:
             names = {
                 one.name for one in setup.receivers if any(self._is(own, one.name) for own in one.outlets)
             }
@@ -95,26 +95,26 @@ class Reader:
         return _routing(self._setup(message.node, message.at_s), (message.firing or message.resolved)[0])[1]
 
     def _setup(self, node: int, at_s: float) -> Setup:
-        return [one.setup for one in self._periods if one.node == node and one.span.begin_s <= at_s][-1]
+        return [one.setup for one in self._setup_spans if one.node == node and one.span.begin_s <= at_s][-1]
 
 
 def readers(facts: Facts) -> list[Reader]:
     """Return each destination that any file of a run has had."""
-    periods = []
+    setup_spans = []
     for node in range(facts.setup.nodes):
         begin_s, setup = 0.0, facts.setup
         for edit in facts.record.edits:
             if edit.node == node:
-                periods.append(Period(node, Span(begin_s, edit.at_s), setup))
+                setup_spans.append(SetupSpan(node, Span(begin_s, edit.at_s), setup))
                 begin_s, setup = edit.at_s, edit.setup
-        periods.append(Period(node, Span(begin_s, facts.record.end_s), setup))
+        setup_spans.append(SetupSpan(node, Span(begin_s, facts.record.end_s), setup))
     found = {
         (outlet, _lineage(outlet, receiver.name)): None
-        for period in periods
-        for receiver in period.setup.receivers
+        for setup_span in setup_spans
+        for receiver in setup_span.setup.receivers
         for outlet in receiver.outlets
     }
-    return [Reader(facts, periods, outlet, lineage) for outlet, lineage in found]
+    return [Reader(facts, setup_spans, outlet, lineage) for outlet, lineage in found]
 
 
 def _lineage(outlet: Outlet, receiver: str) -> str:

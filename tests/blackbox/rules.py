@@ -12,7 +12,7 @@ from tests.blackbox.debts import ORDER, Debt, News, debts_of
 from tests.blackbox.destination import PATIENCE_S, Destination
 from tests.blackbox.edit_rules import EDIT_RULES
 from tests.blackbox.facts import ALWAYS, NEWS_S, Facts
-from tests.blackbox.kinds import AT_ONCE, COSTLY, PAUSING, REFUSING, WITH_INCIDENTS, Window
+from tests.blackbox.kinds import AT_ONCE, COSTLY, PAUSING, REFUSING, WITH_INCIDENTS, Period
 from tests.blackbox.notice_rules import counted, discreet, named, noticed, promised, replaced
 from tests.blackbox.on_call_rules import acknowledged, early, handed, heard, marked, spaced
 from tests.blackbox.plan import Alert, Outlet
@@ -29,7 +29,7 @@ _TIMER_S: Final = 0.002
 _CROSSED_S: Final = 2.0
 _SEVERITIES: Final = ("critical", "error", "warning", "info", "none")
 _RESERVES: Final[Mapping[News, float]] = {"firing": 1, "resolved": 1.5, "repeated": 1.5, "over": 2}
-"""The manual has each kind of news leave so many fifths of a window to what matters more."""
+"""The manual has each kind of news leave so many fifths of a period to what matters more."""
 _URGENT_MAX: Final = 10
 """A service that takes one message a second has room for this many critical alerts in their time."""
 
@@ -118,9 +118,9 @@ def _has_room(destination: Destination, debt: Debt) -> bool:
     moment = debt.since_s, debt.since_s + PROMPT_S
     if touches(destination.down, *moment):
         return False
-    for window in destination.windows:
-        taken = sum(touches([span], *moment) for _, span in destination.counted(window.length_s))
-        if taken >= (window.count if debt.is_urgent else window.shared):
+    for period in destination.periods:
+        taken = sum(touches([span], *moment) for _, span in destination.counted(period.length_s))
+        if taken >= (period.count if debt.is_urgent else period.shared):
             return False
     requests = *destination.requests, *destination.notice_requests
     earlier = [request for request in requests if request.at_s <= moment[1]]
@@ -150,7 +150,7 @@ def urgent(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complain
             continue
         if _has_lent_reserve(destination, debts, moment):
             continue
-        reserves = [(window.count - window.shared, window.length_s) for window in destination.windows]
+        reserves = [(period.count - period.shared, period.length_s) for period in destination.periods]
         if all(
             _urgent_count(destination, length_s, moment) < reserve
             for reserve, length_s in (*reserves, (_URGENT_MAX, 0.0))
@@ -159,30 +159,30 @@ def urgent(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complain
 
 
 def _has_lent_reserve(destination: Destination, debts: Sequence[Debt], moment: tuple[float, float]) -> bool:
-    """Whether a window is full, and its last ordinary message has not left a backlog from an earlier window."""
+    """Whether a period is full, and its last ordinary message has not left a backlog from an earlier period."""
     if destination.outlet.server.kind not in REFUSING or destination.receiver.pace is not None:
         return False
-    for window in destination.windows:
+    for period in destination.periods:
         taken = [
-            request for request, span in destination.counted(window.length_s) if touches([span], *moment)
+            request for request, span in destination.counted(period.length_s) if touches([span], *moment)
         ]
         ordinary = (request for request in taken if not _may_use_reserve(destination, request))
         last_s = max((request.at_s for request in ordinary), default=0)
         has_left_some = any(
             debt.news == "firing"
-            and debt.since_s < last_s - window.length_s / 2
+            and debt.since_s < last_s - period.length_s / 2
             and debt.until_s > last_s + URGENT_S
             for debt in debts
         )
-        if len(taken) >= window.count and not has_left_some:
+        if len(taken) >= period.count and not has_left_some:
             return True
     return False
 
 
-def _urgent_count(destination: Destination, window_s: float, moment: tuple[float, float]) -> int:
+def _urgent_count(destination: Destination, period_s: float, moment: tuple[float, float]) -> int:
     return sum(
         touches([span], *moment) and _may_use_reserve(destination, request)
-        for request, span in destination.counted(window_s)
+        for request, span in destination.counted(period_s)
     )
 
 
@@ -312,7 +312,7 @@ def _waited_s(destination: Destination, message: Request) -> float:
 
 
 def rate(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
-    """No window is exceeded where that costs a ban, a loss or a long pause, nor one that ``pace`` sets."""
+    """No rate is exceeded where that costs a ban, a loss or a long pause, nor one that ``pace`` sets."""
     pace, server = destination.receiver.pace, destination.outlet.server
     accepted = *destination.messages, *destination.notices
     for request in (*destination.requests, *destination.notice_requests):
@@ -320,12 +320,12 @@ def rate(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint
         if request.outcome == "invalid":
             yield Complaint(request.at_s, alert, "the service has refused or cut a message for its content")
         if pace is None:
-            windows = COSTLY.get(server.kind, ()) if request.outcome == "too often" else ()
+            periods = COSTLY.get(server.kind, ()) if request.outcome == "too often" else ()
         else:
-            windows = (Window(*pace),) if pace != "off" and request.outcome == "accepted" else ()
+            periods = (Period(*pace),) if pace != "off" and request.outcome == "accepted" else ()
         # The mock has counted each message at some moment before its answer.
         unsure_s = server.answer_s if pace is None else -0.001
-        for count, length_s in windows:
+        for count, length_s in periods:
             begin_s, end_s = request.at_s - length_s - unsure_s, request.at_s + max(unsure_s, 0)
             if sum(begin_s <= other.at_s <= end_s and other is not request for other in accepted) >= count:
                 yield Complaint(

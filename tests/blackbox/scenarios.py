@@ -41,8 +41,8 @@ _KINDS: Final = (*_LIMITED, "mattermost", "pagerduty", "webhook", "webhook")
 
 def calm(random: Random) -> Plan:
     """Alerts flap, people silence and reload, and the services accept everything."""
-    chat = Outlet(Server("chat", random.choice(_KINDS)), send_resolved=random.random() < 0.6)
-    receiver = Receiver("ops", "ops", (PAGER, chat))
+    channel = Outlet(Server("chat", random.choice(_KINDS)), send_resolved=random.random() < 0.6)
+    receiver = Receiver("ops", "ops", (PAGER, channel))
     plan = Plan(setup(random, receiver, repeat_interval_s=random.choice((300, 14_400))), end_s=1000)
     add_flapping(plan, random, 6, 650)
     add_burst(

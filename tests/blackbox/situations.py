@@ -65,7 +65,7 @@ def repeats(random: Random) -> Plan:
 
 
 def relapse(random: Random) -> Plan:
-    """A receiver has a pager and a chat. The chat's resolutions wait, and an alert fires again."""
+    """A receiver has a pager and a channel. The channel's resolutions wait, and an alert fires again."""
     receiver = Receiver("ops", "ops", (PAGER, Outlet(_WORKFLOW)))
     plan = Plan(replace(setup(random, receiver), group_interval_s=120), end_s=800)
     add_burst(plan, random, ["critical"] * 25, Span(BEGIN_S, BEGIN_S + 40))

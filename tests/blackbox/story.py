@@ -63,7 +63,7 @@ class Story:
         self.record.requests.append(Request(at_s, 0, outlet, firing, resolved, outcome, at_s + 0.05))
 
     def reads(self, at_s: float, *lines: str) -> None:
-        """Have the chat accept a notice with these lines below its headline."""
+        """Have the channel accept a notice with these lines below its headline."""
         text = "\n".join(["30 messages are waiting for this channel's rate limit.", *lines])
         notice = notice_reader.read(Request(at_s, 0, self.outlet, (), ()), json.dumps({"text": text}))
         notice.outcome, notice.ended_s = "accepted", at_s + 0.05

@@ -8,7 +8,7 @@ from random import Random
 import pytest
 
 from tests.blackbox.draws import BEGIN_S, add_burst
-from tests.blackbox.kinds import AT_ONCE, COSTLY, windows_kept
+from tests.blackbox.kinds import AT_ONCE, COSTLY, periods_kept
 from tests.blackbox.plan import Downtime, Outlet, Plan, Receiver, Server, Setup
 from tests.blackbox.play import play
 from tests.blackbox.record import Record
@@ -52,28 +52,28 @@ def test_a_critical_alert_behind_a_hundred_warnings_arrives_within_15_s_and_nobo
     kind: str, nodes: int
 ) -> None:
     server = Server("chat", kind, is_strict=True, answer_s=2.0 if kind == "email" else 0.2)
-    windows = windows_kept(Receiver("ops", "ops", ()), Outlet(server))
-    drained_s = max((100 // window.shared * (window.length_s + 5) for window in windows), default=0)
+    periods = periods_kept(Receiver("ops", "ops", ()), Outlet(server))
+    drained_s = max((100 // period.shared * (period.length_s + 5) for period in periods), default=0)
     plan = hundred_warnings(server, nodes, end_s=FLUSH_S + drained_s + 130)
     (critical,) = add_burst(plan, Random(1), ["critical"], Span(BEGIN_S + 5))
     record = play(plan, seed=1)
     arrived_s = arrivals_s(record)
     if kind == "rocketchat":
-        # As with Alertmanager, the warnings have filled its one window by then. The alert opens the next.
+        # As with Alertmanager, the warnings have filled its one period by then. The alert opens the next.
         noticed = sum(notice.at_s < arrived_s[critical.group] for notice in record.notices)
-        assert sorted(arrived_s, key=arrived_s.get).index(critical.group) + noticed == windows[0].count
+        assert sorted(arrived_s, key=arrived_s.get).index(critical.group) + noticed == periods[0].count
     else:
         assert arrived_s[critical.group] - (FLUSH_S + 5) <= 15
     assert len(arrived_s) == 101
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_a_service_that_accepts_everything_gets_all_within_a_second_that_its_window_has_room_for(
+def test_a_service_that_accepts_everything_gets_all_within_a_second_that_its_period_has_room_for(
     kind: str,
 ) -> None:
     plan = hundred_warnings(Server("chat", kind, answer_s=0.01 if kind in AT_ONCE else 0.2), 1, FLUSH_S + 5)
     (receiver,) = plan.setup.receivers
-    room = min((window.shared for window in windows_kept(receiver, *receiver.outlets)), default=100)
+    room = min((period.shared for period in periods_kept(receiver, *receiver.outlets)), default=100)
     assert room == 100 or kind in COSTLY
     arrived_s = arrivals_s(record := play(plan, seed=1))
     assert sum(at_s <= FLUSH_S + 1 for at_s in arrived_s.values()) + len(record.notices) >= room

@@ -76,7 +76,7 @@ def test_only_other_critical_alerts_may_keep_a_critical_one_from_its_room(
 
 
 @pytest.mark.parametrize(("taken", "rules"), [(20, set()), (19, {"prompt", "flows"})])
-def test_a_warning_waits_only_for_a_window_that_is_full(taken: int, rules: set[str]) -> None:
+def test_a_warning_waits_only_for_a_period_that_is_full(taken: int, rules: set[str]) -> None:
     story = Story("msteamsv2")
     story.fill(105, taken)
     story.gets(406, story.fires())
@@ -310,14 +310,14 @@ def test_the_checker_imports_nothing_of_the_node() -> None:
 
 
 @pytest.mark.parametrize(("noticed_s", "is_named"), [(111, True), (410, True), (420, False)])
-def test_a_long_queue_has_to_be_named_within_a_window(noticed_s: float, is_named: bool) -> None:
+def test_a_long_queue_has_to_be_named_within_a_period(noticed_s: float, is_named: bool) -> None:
     story = Story("msteamsv2")
     story.reads(noticed_s, f"warning: {', '.join(story.fires().group for _ in range(26))} 1 firing each")
     assert ("named" not in story.broken()) == is_named
 
 
 @pytest.mark.parametrize(("withheld", "is_broken"), [((), True), (("name",), False)])
-def test_a_chat_that_sees_no_names_needs_no_notice(withheld: tuple[Detail, ...], is_broken: bool) -> None:
+def test_a_channel_that_sees_no_names_needs_no_notice(withheld: tuple[Detail, ...], is_broken: bool) -> None:
     story = Story("msteamsv2", withheld=withheld)
     for _ in range(26):
         story.fires()
@@ -328,7 +328,7 @@ def test_a_chat_that_sees_no_names_needs_no_notice(withheld: tuple[Detail, ...],
     ("kind", "second_s", "is_right"),
     [("msteamsv2", 411, True), ("msteamsv2", 400, False), ("webhook", 411, False)],
 )
-def test_only_a_chat_gets_notices_and_one_in_a_window(kind: str, second_s: float, is_right: bool) -> None:
+def test_only_a_chat_gets_notices_and_one_in_a_period(kind: str, second_s: float, is_right: bool) -> None:
     story = Story(kind)
     story.fires(rule="Down")
     for at_s in (111, second_s):
@@ -355,7 +355,7 @@ def test_only_a_chat_gets_notices_and_one_in_a_window(kind: str, second_s: float
         (["DatabaseDown 3 firing, 1 resolved; DiskFull 1 firing"], False),
     ],
 )
-def test_a_notice_counts_all_alerts_of_its_chat_and_no_others(lines: list[str], is_true: bool) -> None:
+def test_a_notice_counts_all_alerts_of_its_channel_and_no_others(lines: list[str], is_true: bool) -> None:
     story = Story("msteamsv2")
     heard, recovered, closed = (
         story.fires("critical", end_s=end_s, rule="DatabaseDown") for end_s in (9000, 200, 150)
@@ -394,7 +394,9 @@ def test_without_send_resolved_only_an_unannounced_alert_counts_as_resolved(
         ("Down 2 firing; Quiet 1 firing", False),
     ],
 )
-def test_a_muted_alert_counts_only_if_the_chat_has_got_it_and_lists_no_name(line: str, is_true: bool) -> None:
+def test_a_muted_alert_counts_only_if_the_channel_has_got_it_and_lists_no_name(
+    line: str, is_true: bool
+) -> None:
     story = Story("msteamsv2")
     story.fires(rule="Down")
     for rule in ("Down", "Quiet"):
@@ -406,7 +408,7 @@ def test_a_muted_alert_counts_only_if_the_chat_has_got_it_and_lists_no_name(line
 
 
 def storm_that_is_over(over: int, replaced: int, sent: int, noticed_s: float = 406) -> Story:
-    """So many alerts end at 200 s while they wait. A notice replaces some, and the chat then gets some."""
+    """So many alerts end at 200 s while they wait. A notice replaces some, and the channel then gets some."""
     story = Story("msteamsv2", send_resolved=False)
     alerts = [story.fires(end_s=200, rule="Down") for _ in range(over)]
     last_line = f"{replaced} of the resolved alerts get no messages of their own."
@@ -429,7 +431,7 @@ def test_as_many_long_ended_alerts_go_without_messages_as_a_notice_says(
 @pytest.mark.parametrize(
     ("over", "replaced", "is_needed"), [(26, 2, True), (25, 1, False), (40, 16, True), (40, 17, False)]
 )
-def test_a_notice_replaces_only_what_would_not_fit_into_a_window(
+def test_a_notice_replaces_only_what_would_not_fit_into_a_period(
     over: int, replaced: int, is_needed: bool
 ) -> None:
     assert ("replaced" not in storm_that_is_over(over, replaced, over - replaced).broken()) == is_needed

@@ -1,6 +1,6 @@
 """An hour of `amfast-tool shadow` beside three Alertmanagers and a Prometheus: `python -m tests.e2e.shadow_hour`.
 
-A twin cluster gets the same alerts and no shadow. The hour has alerts from before the watch, repeats, silences, a
+A twin cluster gets the same alerts and no shadow. The hour has alerts from before the run, repeats, silences, a
 reload, a receiver that fails, a restart of the watched node and one of the shadow. Timers are the defaults, unless
 `--minute` makes all of it shorter.
 """
@@ -122,7 +122,7 @@ class Hour:
         start_prometheus(self.programs, self.target, addresses, round(self.minute_s), settings)
 
     def steps(self, seed: int):
-        """What happens in which minute. The watch begins at 0."""
+        """What happens in which minute. The run begins at 0."""
         draw = Random(seed)
         for name in SEVERITIES:
             for team in TEAMS:
@@ -148,7 +148,7 @@ class Hour:
         return [
             *(*TOOL, "shadow", "--json", f"--config.file={config_file}"),
             f"--alertmanager.url=http://{self.watched.address}",
-            f"--file={self.folder / 'watch.gz'}",
+            f"--file={self.folder / 'run.gz'}",
             f"--interval={self.span(0.25)}",
             f"--cluster.peer-timeout={self.span(0.25)}",
             *more,
@@ -231,7 +231,9 @@ def _told(sink: Sink) -> set[tuple[str, ...]]:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("folder", type=Path, help="an empty one, which keeps the logs and the watch")
+    parser.add_argument(
+        "folder", type=Path, help="an empty one, which keeps the logs and the file of the run"
+    )
     parser.add_argument("--minute", type=float, default=60, metavar="SECONDS")
     parser.add_argument("--seed", type=int, default=1)
     flags = parser.parse_args()

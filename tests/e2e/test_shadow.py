@@ -34,7 +34,7 @@ def shadow_command(folder: Path, url: str, *flags: str) -> list[str]:
     usual = (
         f"--alertmanager.url={url}",
         f"--config.file={folder / 'tried.yml'}",
-        f"--file={folder / 'watch.gz'}",
+        f"--file={folder / 'run.gz'}",
     )
     return [*TOOL, "shadow", *usual, "--interval=200ms", "--no-version-check", *flags]
 
@@ -46,8 +46,8 @@ def shadow(folder: Path, url: str, *flags: str) -> subprocess.CompletedProcess[s
 
 
 def has_noted(folder: Path, words: bytes) -> bool:
-    """The file of a running watch lacks its end."""
-    with suppress(EOFError, FileNotFoundError), gzip.open(folder / "watch.gz") as file:
+    """The file lacks its end while the run goes on."""
+    with suppress(EOFError, FileNotFoundError), gzip.open(folder / "run.gz") as file:
         return any(words in line for line in file)
     return False
 
@@ -63,7 +63,7 @@ def test_a_shadow_that_is_killed_goes_on_reports_at_ctrl_c_and_leaves_no_trace(
     cluster[0].api.add_silence(silence(matcher("case", "muted")))
     command = shadow_command(tmp_path, f"http://{cluster[0].address}", "--json")
     running = programs.start("shadow", command)
-    eventually(lambda: has_noted(tmp_path, b'"look"'), "the shadow looks")
+    eventually(lambda: has_noted(tmp_path, b'"look"'), "the shadow polls")
     paged = alert("paged")
     for posted in paged, alert("muted"):
         cluster.post_alert(posted)
@@ -78,7 +78,7 @@ def test_a_shadow_that_is_killed_goes_on_reports_at_ctrl_c_and_leaves_no_trace(
     status = running.wait()
     report = json.loads(running.log.splitlines()[-1])
     assert status == {"unchanged": 0, "unknown": 3}[report["outcome"]]
-    # The watch may end before the rehearsal's flush for the resolution.
+    # The run may end before the rehearsal's flush for the resolution.
     assert {news["status"] for news in report["news"]} <= {"resolved"}
     assert (report["alerts"], report["counts"]["same"] + report["counts"]["notKnown"]) == (2, 2)
     assert [(node.api.members(), node.position(), node.complaints()) for node in cluster] == before
@@ -151,7 +151,7 @@ def test_a_label_works_and_its_lack_is_said_at_once(programs: Programs, sink: Si
     without = shadow(tmp_path, f"http://{node.address}", "--duration=1ms")
     assert (without.returncode, "Nothing was compared" in without.stdout) == (3, True)
     assert "as if it needed another --cluster.label" in without.stderr
-    (tmp_path / "watch.gz").unlink()
+    (tmp_path / "run.gz").unlink()
     done = shadow(tmp_path, f"http://{node.address}", "--duration=1ms", "--cluster.label=prod", "--json")
     assert json.loads(done.stdout)["compared"]
 

@@ -29,7 +29,9 @@ def node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCapt
     return GuardedNode(tmp_path, monkeypatch, caplog)
 
 
-@pytest.mark.parametrize("more", [{}, {"comment": "long " * 4000}, NIGHTLY], ids=["plain", "large", "series"])
+@pytest.mark.parametrize(
+    "more", [{}, {"comment": "long " * 4000}, NIGHTLY], ids=["plain", "large", "recurring"]
+)
 def test_a_team_makes_changes_and_ends_only_its_own_silences(node: GuardedNode, more: dict[str, Any]) -> None:
     @node.with_rules(TEAMS)
     async def _() -> None:
@@ -136,7 +138,7 @@ def test_a_team_ends_its_rest_of_an_acknowledgement_by_the_first_id(node: Guarde
 
 
 @pytest.mark.parametrize("is_here", [True, False], ids=["stored", "yet to be imported"])
-def test_the_copy_of_a_series_of_another_team_is_a_series_of_its_own(
+def test_the_copy_of_a_recurring_silence_of_another_team_is_one_of_its_own(
     node: GuardedNode, is_here: bool
 ) -> None:
     @node.with_rules(TEAMS)

@@ -11,7 +11,7 @@ import pytest
 
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS
-from amfast.web.api.events import LOOK_S
+from amfast.web.api.events import POLL_S
 from amfast.web.site_options import SiteOptions
 from tests.support.alert_side import body_of
 from tests.support.alerts import alert
@@ -68,8 +68,8 @@ class Served:
         assert ask(self.thread.port, "POST", "/api/v2/alerts", body).status == 200
 
     def let_pass(self, seconds: float) -> None:
-        for _ in range(int(seconds / LOOK_S)):
-            self.thread.call(self.clock.let_pass(LOOK_S))
+        for _ in range(int(seconds / POLL_S)):
+            self.thread.call(self.clock.let_pass(POLL_S))
 
 
 @pytest.fixture
@@ -101,7 +101,7 @@ def test_an_alert_that_is_posted_again_is_no_news(served: Served) -> None:
     with EventSource(served.thread.port) as events:
         assert events.changes(3) == EVERYTHING
         served.post("a", ends=FAR_S + 60)
-        served.let_pass(2 * LOOK_S)
+        served.let_pass(2 * POLL_S)
         assert next(iter(events))[0] == "alive"
 
 

@@ -110,7 +110,7 @@ class Play:
 
 @pytest.fixture
 def plays(request: pytest.FixtureRequest) -> list[Play]:
-    """The tests of a file. Heartbeats, reminders and series are left out, as a node checks them only every 15 s."""
+    """The tests of a file. Heartbeats, reminders and recurring silences are left out: a node checks them every 15 s."""
     config, tests = file.read_tests(str(FOLDER / request.param))
     if config.extra.expect:
         tests = tuple(one for one in tests if not one.silences and "Watchdog" not in str(one.alerts))

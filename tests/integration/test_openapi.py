@@ -97,8 +97,8 @@ def client(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Client]:
         client = Client(nodes[0])
         times = {"startsAt": "2020-01-01T00:00:00Z", "endsAt": "2100-01-01T00:00:00Z"}
         client.ask("POST", "silences", body=silence("Silenced", **times))
-        series = {"amfast_repeat": "daily 08:00-09:00 UTC", "amfast_until": "2100-01-01"}
-        client.ask("POST", "silences", body=silence("Backup", annotations=series))
+        recurring = {"amfast_repeat": "daily 08:00-09:00 UTC", "amfast_until": "2100-01-01"}
+        client.ask("POST", "silences", body=silence("Backup", annotations=recurring))
         alert = {"annotations": {"summary": "it is down"}, "generatorURL": "http://prometheus.invalid/"}
         alerts = [
             {"labels": {"alertname": name, "instance": host}, **alert} for name in NAMES for host in "ab"
@@ -154,8 +154,8 @@ def test_answers_about_alerts_in_every_state_fit_the_document(client: Client) ->
         assert "integrations" in client.ask("POST", "receivers/retest", query={"receiver": receiver["name"]})
     assert client.ask("DELETE", "acknowledgements", query=chosen)
     client.ask("DELETE", "acknowledgements", 404, query=chosen)
-    (series, *_) = client.ask("GET", "series")
-    assert client.ask("POST", "series/skip", body={"id": series["id"]})["next"]
+    (recurring, *_) = client.ask("GET", "series")
+    assert client.ask("POST", "series/skip", body={"id": recurring["id"]})["next"]
     client.ask("GET", "status", 304, headers={"If-None-Match": "*"})
 
 

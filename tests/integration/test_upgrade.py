@@ -101,7 +101,7 @@ def test_what_a_release_has_written_is_all_there(release: str, end: str, tmp_pat
 
 def keep_folder(target: Path, end: signal.Signals) -> None:
     """Write a data folder with something of every kind, and beside it what the node has answered."""
-    series = SILENCE | {
+    recurring = SILENCE | {
         "startsAt": "2098-01-07T01:00:00Z",
         "endsAt": "2098-01-07T03:00:00Z",
         "annotations": {"amfast_repeat": "tue 02:00-04:00 Europe/Berlin", "amfast_until": "2099-01-01"},
@@ -109,7 +109,7 @@ def keep_folder(target: Path, end: signal.Signals) -> None:
     with tempfile.TemporaryDirectory() as folder, closing(Sink()) as sink:
         with node(AMFAST, Path(folder, "data"), end, config_text(sink.url())) as port:
             alerts = [ALERT | {"startsAt": in_seconds(0)}, ALERT | {"labels": {"alertname": "Muted"}}]
-            for path, body in (("silences", SILENCE), ("silences", series), ("alerts", alerts)):
+            for path, body in (("silences", SILENCE), ("silences", recurring), ("alerts", alerts)):
                 assert ask(port, "POST", f"/api/v2/{path}", json.dumps(body).encode()).status == 200
             wait_until(lambda: any(event == "notified" for _, event, _ in history(port)), "no notification")
             tool = [

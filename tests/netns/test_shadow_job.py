@@ -94,7 +94,7 @@ class Job:
         return subprocess.run(command, capture_output=True, text=True, check=False, timeout=PATIENCE_S)
 
     def events(self, kind: str) -> list[list[object]]:
-        """The file of a running watch lacks its end."""
+        """The file lacks its end while the run goes on."""
         events = []
         with suppress(EOFError, FileNotFoundError), gzip.open(self._volume / "amfast-shadow.gz") as file:
             events.extend(map(json.loads, file))
@@ -108,7 +108,7 @@ def evict(pod: Program) -> int:
     return pod.wait()
 
 
-def test_the_watch_reads_the_gossip_outlives_an_eviction_and_is_reported_at_any_time(
+def test_the_run_reads_the_gossip_outlives_an_eviction_and_is_reported_at_any_time(
     network: Network, programs: Programs
 ) -> None:
     pods = Pods("kube-prometheus-stack", network, programs)
@@ -121,14 +121,14 @@ def test_the_watch_reads_the_gossip_outlives_an_eviction_and_is_reported_at_any_
     )
     first = job.start_pod("7d")
     try:
-        eventually(lambda: job.events("look") or not first.is_running, "the shadow looks")
+        eventually(lambda: job.events("look") or not first.is_running, "the shadow polls")
         meanwhile = job.execute(shlex.split(asked))
     finally:
         assert first.is_running
         assert evict(first) in JOB["podFailurePolicy"]["rules"][1]["onExitCodes"]["values"]
     assert "Warning" not in first.log
     assert (meanwhile.returncode in (0, 3), meanwhile.stderr) == (True, "")
-    looks = job.events("look")
+    polls = job.events("look")
     assert job.start_pod("1ms").wait() == 0
-    assert job.events("look") == looks
-    assert all(has_log for *_, has_log in looks)
+    assert job.events("look") == polls
+    assert all(has_log for *_, has_log in polls)

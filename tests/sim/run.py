@@ -16,7 +16,7 @@ _POLL_US = 1_000_000
 _UPDATE_BYTES = 40
 _OVERSIZE_BYTES = 1_000
 _OVERSIZE_EVERY = 10
-_LOOKS_A_SECOND = 50_000
+_POLLS_A_SECOND = 50_000
 """How many entries of members are compared in a virtual second. Tables of large clusters are compared less often."""
 
 
@@ -66,13 +66,13 @@ def run(
     deaths = Deaths(world)
     updates = Updates(world)
     _begin(world, scenario)
-    look_every = max(1, scenario.nodes**2 // _LOOKS_A_SECOND)
+    poll_every = max(1, scenario.nodes**2 // _POLLS_A_SECOND)
     while not settling.over:
         world.run_for(_POLL_US)
         false_deaths.poll()
         refutations.poll()
         settling.poll()
-        if settling.over or world.now_us // _POLL_US % look_every == 0:
+        if settling.over or world.now_us // _POLL_US % poll_every == 0:
             membership.poll()
         if progress is not None:
             progress(world)

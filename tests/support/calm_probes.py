@@ -9,13 +9,13 @@ from amfast.programs.virtual.loop import VirtualLoop
 from tests.sim.contract.node import ContractNode
 from tests.sim.network import SimNetwork
 
-_LOOK_US: Final = 10_000_000
+_POLL_US: Final = 10_000_000
 _HEALED_US: Final = 60_000_000
 """After a fault the nodes probe for this long, in which suspicions end and they find that UDP works again."""
 
 
 class CalmProbes:
-    """Call :meth:`look` after each fault, or the nodes notice it up to ten seconds later than they would."""
+    """Call :meth:`poll` after each fault, or the nodes notice it up to ten seconds later than they would."""
 
     def __init__(self, loop: VirtualLoop, network: SimNetwork, nodes: Sequence[ContractNode]) -> None:
         self._loop, self._network, self._nodes = loop, network, nodes
@@ -24,13 +24,13 @@ class CalmProbes:
         self._calm_from_us = 0
         self._are_paused = False
         self._processes: list[object] = []
-        loop.after(_LOOK_US, self._look_again)
+        loop.after(_POLL_US, self._poll_again)
 
-    def _look_again(self) -> None:
-        self.look()
-        self._loop.after(_LOOK_US, self._look_again)
+    def _poll_again(self) -> None:
+        self.poll()
+        self._loop.after(_POLL_US, self._poll_again)
 
-    def look(self) -> None:
+    def poll(self) -> None:
         """Pause the probes or resume them."""
         if self._are_paused and not self.minds_faults:
             return

@@ -29,8 +29,8 @@ from tests.support.api_calls import get
 from tests.support.calm_probes import CalmProbes
 
 SETTLED_S: Final = 30
-_DISK_POLLS: Final = "amfast.history.history.ROOM_S", "amfast.storage.snapshot.LOOK_S"
-"""Nobody fills these disks or removes their files, so the nodes look only once a minute."""
+_DISK_POLLS: Final = "amfast.history.history.ROOM_S", "amfast.storage.snapshot.POLL_S"
+"""Nobody fills these disks or removes their files, so the nodes poll only once a minute."""
 
 
 class _Ticking(WallClock):
@@ -165,7 +165,7 @@ class Nodes:
 
     def until(self, time_s: float) -> None:
         """Let time pass until so long after the start."""
-        self.loop.after(0, self._probes.look)
+        self.loop.after(0, self._probes.poll)
         self.loop.call_at(time_s, self.loop.stop)
         self.loop.run_forever()
 

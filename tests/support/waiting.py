@@ -7,13 +7,13 @@ import time
 from collections.abc import Callable
 
 PATIENCE_S = 60.0
-_LOOK_S = 0.005
+_POLL_S = 0.005
 _PAUSE_MAX_S = 0.1
 
 
 def _pause(began_s: float) -> None:
-    """Look less often the longer it takes, as each look takes the processor from what is waited for."""
-    time.sleep(min(max(time.monotonic() - began_s, _LOOK_S), _PAUSE_MAX_S))
+    """Poll less often the longer it takes, as each poll takes the processor from what is waited for."""
+    time.sleep(min(max(time.monotonic() - began_s, _POLL_S), _PAUSE_MAX_S))
 
 
 def wait_until(is_so: Callable[[], object], what: str = "it did not come about") -> None:
@@ -29,19 +29,19 @@ async def until(is_so: Callable[[], object], what: str = "it did not come about"
     deadline = time.monotonic() + PATIENCE_S
     while not is_so():
         assert time.monotonic() < deadline, what
-        await asyncio.sleep(_LOOK_S)
+        await asyncio.sleep(_POLL_S)
 
 
-def eventually[T](look: Callable[[], T], what: str, within_s: float = PATIENCE_S) -> T:
-    """The first true value `look` returns; AssertionError naming `what` when `within_s` seconds pass first.
+def eventually[T](poll: Callable[[], T], what: str, within_s: float = PATIENCE_S) -> T:
+    """The first true value `poll` returns; AssertionError naming `what` when `within_s` seconds pass first.
 
-    A `look` that raises OSError (connection refused, reset) or an AssertionError counts as not yet.
+    A `poll` that raises OSError (connection refused, reset) or an AssertionError counts as not yet.
     """
     deadline = time.monotonic() + within_s
     last: object = None
     while True:
         try:
-            seen = look()
+            seen = poll()
         except (OSError, AssertionError) as error:
             last = error
         else:

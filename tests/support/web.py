@@ -15,7 +15,7 @@ from typing import NamedTuple, Self
 from amfast.config.load import loads
 from amfast.config.secret_digests import digests
 from amfast.matching.matcher import Matcher
-from amfast.model.cluster_health import ClusterHealth
+from amfast.model.health_check import HealthCheckResult
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS, Time
 from amfast.web.message import Handler
@@ -142,11 +142,17 @@ class StandIns:
 
     def ports(self) -> Ports:
         return Ports(
-            self.side.store, self.side.queries, self.silences, self, self.reload, self.explain, self.health
+            self.side.store,
+            self.side.queries,
+            self.silences,
+            self,
+            self.reload,
+            self.explain,
+            self.health_check,
         )
 
-    async def health(self) -> ClusterHealth:
-        return ClusterHealth("", 0, (), (), (), ())
+    async def health_check(self) -> HealthCheckResult:
+        return HealthCheckResult("", 0, (), (), (), ())
 
     async def explain(
         self, matchers: Sequence[Matcher], limit: int, **_: object

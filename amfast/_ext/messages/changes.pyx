@@ -24,7 +24,7 @@ cdef enum:
     ENDED_MAX = 2000  # alerts in one entry, whose row has to fit into the smallest history
     FRAME_BYTES = 160  # of an alert's JSON, without its pairs
     GROUP_BYTES = 18  # of what is written of a group, without its receiver
-    REPEATED_S = 900  # for so long after the first look, history/last_process.py leaves out starts that the file has
+    REPEATED_S = 900  # for so long after the first poll, history/last_process.py leaves out starts that the file has
     NOT_KNOWN = 0  # stands for the digest of annotations that an earlier process may have recorded
 
 cdef int64_t NEAR_S = 9000000000  # centuries, of which nanoseconds fit 64 bits
@@ -41,10 +41,10 @@ cdef class ChangeFinder:
     cdef uint32_t at
     cdef Text details, began, since, ended, ended_at, reported_at
     cdef Text digests  # four bytes for each row: of the annotations with which its alert began to fire
-    cdef Instant looked  # when the last look at all rows began
-    cdef Instant first_look  # unset before there was one
-    cdef Instant next_end  # the earliest end of the alerts that fired at the last look; unset if none ends
-    cdef uint64_t turns, seen_turns  # of the table: when this look began, and the last whole one
+    cdef Instant polled  # when the last poll of all rows began
+    cdef Instant first_poll  # unset before there was one
+    cdef Instant next_end  # the earliest end of the alerts that fired at the last poll; unset if none ends
+    cdef uint64_t turns, seen_turns  # of the table: when this poll began, and the last whole one
     cdef bint has_seen
     cdef dict revived  # by row, the fingerprints of the alerts of watch_revived that nobody has reported yet
 
@@ -53,7 +53,7 @@ cdef class ChangeFinder:
         self.table = places.table
         self.table.short_firings = {}
         self.revived = {}
-        self.first_look = Instant(ZERO_S, 0, 0)
+        self.first_poll = Instant(ZERO_S, 0, 0)
 
     def __dealloc__(self):
         self._free_texts()
@@ -74,7 +74,7 @@ cdef class ChangeFinder:
             or self.at != 0
             or len(self.revived) != 0
             or self.seen_turns != self.table.turns
-            or is_before(&now, &self.looked)
+            or is_before(&now, &self.polled)
             or not (is_unset(&self.next_end) or is_before(&now, &self.next_end))
         )
 
@@ -91,9 +91,9 @@ cdef class ChangeFinder:
         self.reported_at.size = 0
         if self.at == 0:
             self.turns = table.turns
-            self.looked = now
-            if is_unset(&self.first_look):
-                self.first_look = now
+            self.polled = now
+            if is_unset(&self.first_poll):
+                self.first_poll = now
             self.next_end = Instant(ZERO_S, 0, 0)
             self._write_relapses(&now, &first, identify)
         while table.short_firings and self.details.size < size and ended < ENDED_MAX:
@@ -281,14 +281,14 @@ cdef class ChangeFinder:
     cdef bint _may_be_recorded(self, uint32_t id) noexcept:
         """Whether the history may have the start of an alert already, with annotations that are not known here."""
         return not self.has_seen or (
-            is_before(&self.table.rows[id].starts, &self.first_look) and self.looked.s < self.first_look.s + REPEATED_S
+            is_before(&self.table.rows[id].starts, &self.first_poll) and self.polled.s < self.first_poll.s + REPEATED_S
         )
 
     cdef bint _is_revised(self, uint32_t id, Seen* seen, const uint32_t* notes) noexcept:
         if id >= self.table.rows_size or self.table.rows[id].fingerprint != seen.fingerprint:
             return True
         cdef Instant* ends = &self.table.rows[id].ends
-        cdef bint has_ended = seen.has_ended or not (is_unset(ends) or is_before(&self.looked, ends))
+        cdef bint has_ended = seen.has_ended or not (is_unset(ends) or is_before(&self.polled, ends))
         if not (has_ended or self.table.states[id] & NOTED):
             return self._may_be_recorded(id)  # Otherwise the next scan records the alert as it is now.
         if <size_t>id * sizeof(uint32_t) >= self.digests.size:

@@ -661,7 +661,7 @@ def _owe_new_alerts(record: Record, due: Due) -> Record:
 
 
 def _may_have_opened(record: Record, due: Due) -> Record:
-    """An incident may be open, which has to be closed. People in a chat want no backlog of such resolutions."""
+    """An incident may be open, which has to be closed. People in a channel want no backlog of such resolutions."""
     role, block = due.case.role, block_of(due.case.role.kind)
     if not (role.send_resolved and (block.may_keep_incidents or block.kept_for_a_group)):
         return record

@@ -1,9 +1,9 @@
 """The rule for a storm that is over: a notice names its alerts, which then need no messages of their own.
 
-Say a chat takes 25 messages in five minutes, 100 alerts fire at 10:00, and all resolve at 10:10. Without this rule,
+Say a channel takes 25 messages in five minutes, 100 alerts fire at 10:00, and all resolve at 10:10. Without this rule,
 those that still wait would be sent as firing, and then as resolved, until 10:50. With it, a notice at 10:15 counts them
-as resolved, and the record notes that (``named_ns``). Nothing is noted before the chat has the notice, so none is lost.
-``sending/storm.py`` chooses which of these messages a notice replaces.
+as resolved, and the record notes that (``named_ns``). Nothing is noted before the channel has the notice, so none is
+lost. ``sending/storm.py`` chooses which of these messages a notice replaces.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ def is_long_over(due: Due, now_ns: int) -> bool:
     """Whether a notice may stand in for all missed alerts of a waiting message. Its flush must not have ended.
 
     Their sender must have resolved them a ``group_interval`` ago. An event that is posted once only expires, and its
-    message is all that anybody will learn of it. An alert that the chat has got as firing keeps its resolution.
+    message is all that anybody will learn of it. An alert that the channel has got as firing keeps its resolution.
     """
     case = due.case
     if not (case.missed and case.role.has_storm_notices) or case.role.is_fallback:

@@ -75,7 +75,7 @@ class Attempt(Struct, eq=False):
 
 
 class Doubt(NamedTuple):
-    """An outage that has ended without proof that this node can page again. ``words`` say why, for the health."""
+    """An outage that has ended without proof that this node can page again. ``words`` say why, for the health check."""
 
     words: str
     outage: LoggedOutage

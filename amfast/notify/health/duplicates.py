@@ -14,8 +14,8 @@ from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
-from amfast.model.cluster_health import CLOCKS_APART_MAX_S
 from amfast.model.duplication import COPY_NS, DuplicateCause, Duplication
+from amfast.model.health_check import CLOCKS_APART_MAX_S
 from amfast.model.metric import Family
 from amfast.model.timestamp import NS
 from amfast.notify.log.log_keys import Key

@@ -2,7 +2,7 @@
 
 Say that Slack has ``channel: '#{{ .CommonLabels.team }}'``, and ``#db`` was archived. The next message to ``#web`` ends
 the integration's outage, but shows nothing of ``#db``. So that address stays in an entry of the notification log, and
-the health warns of it. The entry is named by a digest of the templates, so it needs no care when the integration moves.
+the health check warns of it. A digest of the templates names the entry, so it needs no care if the integration moves.
 """
 
 from __future__ import annotations

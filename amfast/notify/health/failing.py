@@ -1,7 +1,7 @@
 """When an integration is failing: from the moment a notification is overdue until one is delivered.
 
-A notification is overdue when an attempt has failed, or has had no answer for ten seconds. The health, the summary,
-``/api/v2/receivers``, the metrics and the fallback all go by this. The fallback has one exception, which
+A notification is overdue when an attempt has failed, or has had no answer for ten seconds. The health check, the
+summary, ``/api/v2/receivers``, the metrics and the fallback all go by this. The fallback has one exception, which
 :attr:`amfast.notify.health.failure_log.LoggedOutage.down_ns` explains.
 
 An example. The pager answers 401 at 03:00, and the alert resolves at 03:02. Nothing is left to send, but the pager is

@@ -1,4 +1,4 @@
-"""Tells the log, the history and the health of alerts that were given up, as they have ended without arriving."""
+"""Tells the log, the history and the health check of alerts that were given up, as they ended without arriving."""
 
 from __future__ import annotations
 

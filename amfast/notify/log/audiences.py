@@ -4,10 +4,11 @@ An *audience* is whoever reads an integration's messages, such as a channel or t
 of the log are Alertmanager's, and name an integration by its receiver and position, which an edit may change. So each
 entry also has a *stamp* that names its audience, and every node files it by its own configuration.
 
-Say ``team`` has a chat at position 0, and a pager is written above it. The chat's entries move to position 1, so the
-chat is not told again. Position 0 has no entry, so the pager is notified. A member that still has the old file moves
-the chat's entries back to 0 as they arrive. It has no place for those of the pager, and *parks* them under a name such
-as ``(to 3fa9…) team``, where they count for nobody. At its own reload they move to position 0, and it sends nothing.
+Say ``team`` has a channel at position 0, and a pager is written above it. The channel's entries move to position 1, so
+the channel is not told again. Position 0 has no entry, so the pager is notified. A member that still has the old file
+moves the channel's entries back to 0 as they arrive. It has no place for those of the pager, and *parks* them under a
+name such as ``(to 3fa9…) team``, where they count for nobody. At its own reload they move to position 0, and it sends
+nothing.
 
 Alertmanager passes a stamp on with the entry, and writes none itself. An entry without one counts for the audience that
 had its position when it was written.

@@ -25,15 +25,15 @@ and 4 for less. Add 5 for a resolution, 10 for a repeat, and 15 for alerts that 
 1. **New critical alerts go first**, the oldest first. Their tickets are called *urgent*. But after
    ``URGENT_RUN_MAX`` = 10 in a row, one permit goes to the next message by rule 3 if its order time has passed, or it
    could starve. That message may use the reserve.
-   ``test_a_critical_alert_passes_a_warning_that_waits_for_the_next_window``
+   ``test_a_critical_alert_passes_a_warning_that_waits_for_the_next_period``
    ``test_after_ten_critical_alerts_in_a_row_one_permit_goes_to_a_warning_that_has_waited``
 2. **Notices are next**, or nobody would learn what waits, or who has acknowledged a critical alert. A notice has rank 1
    and an order time a day ago, so rule 3 puts it first, but for a critical alert whose acknowledgement has ended. It
-   leaves one reserve. The notice of a storm joins the line half a window late if critical alerts wait for a rate, so it
-   takes no permit from their first window. A *reply*, which tells of an acknowledgement, never borrows the reserve, and
+   leaves one reserve. The notice of a storm joins the line half a period late if critical alerts wait for a rate, so it
+   takes no permit from their first period. A *reply*, which tells of an acknowledgement, never borrows the reserve, and
    does no peer wait, as no peer has it. On any node but the first it leaves ``REPLY_HEAD_START_US`` = 2 s before the
    rate frees a permit, or the first node would take them all.
-   ``test_behind_critical_alerts_a_notice_takes_no_permit_of_this_window_and_one_of_the_next``
+   ``test_behind_critical_alerts_a_notice_takes_no_permit_of_this_period_and_one_of_the_next``
 3. **The other permits alternate** between the best rank and the earliest *order time*. After a permit for the message
    with the best rank, the next goes by order time. Any other goes by rank. The order time is when the first flush with
    this message began, plus ``AGEING_US`` = 60 s for each rank, and it also breaks ties. By rank alone a resolution
@@ -100,7 +100,7 @@ else as soon as the whole line fits into N.
 **Messages leave a permit for the notice of a storm**, which may use the reserve only where the service lends it. For
 each notice that is due, the capacity of 20 in the table is one less. Before any is due, and unless the service lends, a
 message leaves the last of those 20 permits free for 0.5 s, in which a storm shows. It does so for
-``NOTICE_COMES_US`` = 5 s if more than a window's messages wait.
+``NOTICE_COMES_US`` = 5 s if more than a period's messages wait.
 ``test_a_storm_is_named_at_once_although_the_node_is_too_busy_to_see_it_for_seconds``
 
 **A receiver with its own pace keeps the rate of its service too**, or several such receivers would be banned together.

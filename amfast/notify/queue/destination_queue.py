@@ -20,7 +20,7 @@ from amfast.model.pace import Pace, Rate
 from amfast.notify.queue import limits
 from amfast.notify.queue.line import Line, Ticket
 from amfast.notify.queue.outage import OUTAGE_DETECTION_US, Outage
-from amfast.notify.queue.rate_window import Process, RateWindow, capacity_beside
+from amfast.notify.queue.rate_period import Process, RatePeriod, capacity_beside
 from amfast.notify.queue.traffic import DEAD_AFTER, DEAD_SPACING_US, UNDER_WAY_MAX, UNDER_WAY_MIN, Traffic
 from amfast.notify.queue.urgency import RESERVES_OF_OLD_NEWS
 from amfast.runtime.clock import Timer
@@ -64,7 +64,7 @@ class DestinationQueue:
         self.is_emptied_by_reload = False
         """Whether a reload has taken the tickets out for a moment. Their messages still wait, and will be back."""
 
-        self.window = RateWindow()
+        self.period = RatePeriod()
         # Whether any attempt has counted against a rate. Most destinations have no rate, and skip that work.
         self._counts_arrivals = False
         self.shared: list[DestinationQueue] = []
@@ -154,11 +154,11 @@ class DestinationQueue:
         Attempts that hang are left out. They may be stuck in this node's own proxy, and must not keep healthy nodes
         from notifying.
         """
-        own_us = self.window.own_us
+        own_us = self.period.own_us
         if is_hanging:
             return own_us[: bisect_right(own_us, self._unanswered_since_us)]
         since_us = self._clock.monotonic_us() - limits.HUNG_US
-        return sorted(own_us + [spent_us for spent_us in self.window.unanswered_us if spent_us > since_us])
+        return sorted(own_us + [spent_us for spent_us in self.period.unanswered_us if spent_us > since_us])
 
     def rates(self, pace: Pace) -> tuple[Rate, ...]:
         """The rates that always apply to this queue: those of the pace, and the one that the service has announced."""
@@ -347,9 +347,9 @@ class DestinationQueue:
         if pace.after_refusal is not None:
             # The rate ``after_refusal`` is kept only after a 429, but the messages from before the 429 count against it
             # too. So their times are always remembered.
-            self.window.keep_for(pace.after_refusal)
+            self.period.keep_for(pace.after_refusal)
             if self._tolerated_at_once:
-                ready_us = max(ready_us, self.window.free_us(pace.after_refusal))
+                ready_us = max(ready_us, self.period.free_us(pace.after_refusal))
         if ready_us and not (ticket.claim.is_reply or self._is_working_node(ready_us, peer_us, reserves)):
             # The limits above end at the same moment on all nodes. So that the nodes do not then send the same
             # message together, each does its peer wait again from that moment.
@@ -362,29 +362,29 @@ class DestinationQueue:
     def _rate_capacity_us(self, ticket: Ticket, now_us: int, reserves: float) -> int:
         """The time from which every rate has capacity for a ticket, with ``reserves`` fifths of the rate left free."""
         pace = ticket.pace
-        windows = [(self.window, rate) for rate in self.rates(pace)]
-        windows += [(queue.window, rate) for queue in self.shared for rate in pace.of_service]
+        periods = [(self.period, rate) for rate in self.rates(pace)]
+        periods += [(queue.period, rate) for queue in self.shared for rate in pace.of_service]
         latest_us = 0
-        for window, rate in windows:
-            free_us = window.free_us(rate, reserves)
+        for period, rate in periods:
+            free_us = period.free_us(rate, reserves)
             if reserves >= 1 and ticket.claim.has_notices:
-                free_us = max(free_us, self._beside_notices_us(ticket, window, rate, max(free_us, now_us)))
+                free_us = max(free_us, self._beside_notices_us(ticket, period, rate, max(free_us, now_us)))
             if ticket.claim.is_reply and self._traffic.peer_wait_s():
-                free_us = max(free_us - limits.REPLY_HEAD_START_US, window.free_us(rate))
+                free_us = max(free_us - limits.REPLY_HEAD_START_US, period.free_us(rate))
             elif self._has_spent_permit(ticket, now_us):
-                free_us = window.free_for_retry_us(rate)
+                free_us = period.free_for_retry_us(rate)
             elif pace.lends_reserve and reserves != RESERVES_OF_OLD_NEWS and self.in_line:
                 # Exceeding this service's rate causes no ban, so lesser messages may borrow the permits that are
                 # reserved for critical alerts. A ticket borrows one shortly after its message became due, if one was
                 # free by then. Otherwise it waits until all tickets in line fit into the rate together.
                 shown_us = max(ticket.claim.queued_us, ticket.claim.news_us) + limits.STORM_SHOWS_US
-                if window.free_us(rate) <= shown_us:
+                if period.free_us(rate) <= shown_us:
                     free_us = min(free_us, shown_us)
                 elif self.in_line <= rate.messages:
                     # The line may fit into the rate only because a ticket has just left it, on all nodes at once. So
                     # a ticket borrows no earlier than the queue's latest activity, and the peer wait counts from then.
                     # From an earlier time the peer wait could be over already, and all nodes would send together.
-                    free_us = min(free_us, max(window.fits_us(rate, self.in_line), self._active_us))
+                    free_us = min(free_us, max(period.fits_us(rate, self.in_line), self._active_us))
             latest_us = max(latest_us, free_us)
         return latest_us
 
@@ -395,19 +395,19 @@ class DestinationQueue:
             for rate in (*self.rates(ticket.pace), *ticket.pace.of_service)
         )
 
-    def _beside_notices_us(self, ticket: Ticket, window: RateWindow, rate: Rate, at_us: int) -> int:
+    def _beside_notices_us(self, ticket: Ticket, period: RatePeriod, rate: Rate, at_us: int) -> int:
         """When a rate has capacity for a ticket, with one permit kept for each storm notice that is due at ``at_us``.
 
-        Such a notice tells a chat what waits in a long line. Unless the service lends its reserve, the notice may not
-        use the permits that are reserved for critical alerts, so messages must leave it an unreserved one. A storm is
-        seen only after its first messages have left, so one permit is briefly kept even if no notice is due yet.
+        Such a notice tells a channel what waits in a long line. Unless the service lends its reserve, the notice may
+        not use the permits that are reserved for critical alerts, so messages must leave it an unreserved one. A storm
+        is seen only after its first messages have left, so one permit is briefly kept even if no notice is due yet.
         """
         due = sum(due_us <= at_us for due_us in self.notices_due_us.values())
         if not due and ticket.pace.lends_reserve:
             # This service lends notices the permits reserved for critical alerts, so none is kept in advance.
             return 0
         capacity = max(capacity_beside(rate, 1) - (due or 1), 1)
-        free_us = window.fits_us(rate, rate.messages - capacity + 1)
+        free_us = period.fits_us(rate, rate.messages - capacity + 1)
         is_unseen_storm = self.in_line > capacity and not self.notices_due_us
         kept_us = limits.NOTICE_COMES_US if is_unseen_storm else limits.STORM_SHOWS_US
         return free_us if due else min(free_us, ticket.claim.queued_us + kept_us)
@@ -419,7 +419,7 @@ class DestinationQueue:
         works off a backlog of repeats, and this node delivers one new warning. That does not make this node take over
         the repeats: a success does not count for tickets that are less urgent than the delivered message.
         """
-        has_only_passed = 0 < self._success_reserves < reserves and ready_us < peer_us + self.window.period_us
+        has_only_passed = 0 < self._success_reserves < reserves and ready_us < peer_us + self.period.length_us
         goes_on_soon = ready_us < self._success_ended_us + limits.WORKING_NODE_US
         return peer_us < self._success_began_us and goes_on_soon and not has_only_passed
 
@@ -476,7 +476,7 @@ class DestinationQueue:
             self.take_back(ticket.spent_us)
             if not self._has_spent_permit(ticket, now_us):
                 ticket.spent_us = 0
-        if self.window.period_us or self.shared or ticket.pace.is_announced:
+        if self.period.length_us or self.shared or ticket.pace.is_announced:
             self._counts_arrivals = True
             self._count(ticket, now_us + limits.ARRIVAL_US)
         if self._takes_nothing:
@@ -484,15 +484,15 @@ class DestinationQueue:
             self._dead_attempt_us = traffic.next_dead_attempt_us
 
     def _count(self, ticket: Ticket, arrival_us: int, *, is_unanswered: bool = False) -> None:
-        if self.window.period_us or ticket.pace.is_announced:
-            self.window.add(arrival_us, is_unanswered=is_unanswered)
+        if self.period.length_us or ticket.pace.is_announced:
+            self.period.add(arrival_us, is_unanswered=is_unanswered)
         for queue in self.shared:
-            queue.window.add(arrival_us, is_unanswered=is_unanswered)
+            queue.period.add(arrival_us, is_unanswered=is_unanswered)
 
     def take_back(self, arrival_us: int, *, is_unanswered: bool = True) -> None:
         """Stop counting one arrival against the rates. By default, the arrival is that of an unanswered attempt."""
         for queue in (self, *self.shared):
-            queue.window.remove(arrival_us, is_unanswered=is_unanswered)
+            queue.period.remove(arrival_us, is_unanswered=is_unanswered)
             if queue.in_line:
                 queue.reconsider()
 
@@ -587,7 +587,7 @@ class DestinationQueue:
                 is_held = not self.is_in_line(ticket) and self.outage.spans(ticket)
                 if ticket.has_outlasted_outage or is_held:
                     self._take_out(ticket, has_permit=False)
-                    if self.window.period_us:
+                    if self.period.length_us:
                         self.await_refill(after_s=(1 + STAGGER) * self._traffic.peer_wait_s())
             self._counted_drops = 0
             self.reconsider()

@@ -9,8 +9,8 @@ from typing import Final
 ARRIVAL_US: Final = 500_000
 """Until a request is answered, the queue assumes that it reaches the service this long after the attempt began.
 
-A service counts requests when they arrive, so counting them from their start would let the next window begin too
-early. Raising the time delays the next window after attempts that got no answer.
+A service counts requests when they arrive, so counting them from their start would let the next period begin too
+early. Raising the time delays the next period after attempts that got no answer.
 """
 DROPS_COUNTED: Final = 2
 """If a service drops connection after connection, only this many of those attempts count against its rates.

@@ -53,11 +53,11 @@ class LineClaim(NamedTuple):
     may_probe: bool = False
     """Whether the queue may cut the message's back-off short, to learn whether the destination works again."""
     has_notices: bool = False
-    """Whether the message's chat gets a notice when its line is long. The queue then keeps a permit for the notice."""
+    """Whether the message's channel gets a notice when its line is long. The queue then keeps a permit for that."""
     reader: bytes = b""
     """Who reads the message, such as one thread of a webhook. It is empty if the ticket takes no turns."""
     is_reply: bool = False
-    """Whether the ticket is for a reply, which tells a chat who has acknowledged an alert.
+    """Whether the ticket is for a reply, which tells a channel who has acknowledged an alert.
 
     Only this node has that reply to send, so it need not wait for its peers.
     """
@@ -252,7 +252,7 @@ class Line:
 
         Urgent tickets go first. The other permits alternate between the best rank and the earliest ``order_us``. By
         ``order_us`` alone, the many messages of a storm would age together, and keep a later message that matters more
-        waiting for many windows.
+        waiting for many periods.
 
         A ticket that goes before a better one may use as much of the rate as the better one could. Otherwise it would
         block the line while the rate has capacity for the ticket behind it.

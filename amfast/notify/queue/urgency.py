@@ -22,7 +22,7 @@ otherwise delay. Raising the number makes that backlog slower.
 RESERVES_OF_LAST: Final = 2
 """Messages about non-critical alerts that ended before anybody was told leave this many fifths of a rate free.
 
-Their backlog would otherwise fill every window, and delay each new alert. Raising the number makes that backlog slower.
+Their backlog would otherwise fill every period, and delay each new alert. Raising the number makes that backlog slower.
 """
 AGEING_US: Final = 60_000_000
 """A message that has waited this much longer than another makes up for being one rank worse.

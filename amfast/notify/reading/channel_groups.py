@@ -1,4 +1,4 @@
-"""Finds the alerts of one chat channel among all groups, for the notice of a storm (``sending/storm_draft.py``)."""
+"""Finds the alerts of one channel among all groups, for the notice of a storm (``sending/storm_draft.py``)."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ async def supposed_notification(
 
 
 class GroupsByChannel:
-    """Visits the groups that notify a chat channel.
+    """Visits the groups that notify a channel.
 
     ``dispatcher`` is a function that gives the current dispatcher, because each reload makes a new one.
     """
@@ -74,13 +74,13 @@ class GroupsByChannel:
         if (dispatcher := self._dispatcher()) is None:
             return False
         clock = self._clock
-        chats = {
+        deliveries = {
             receiver: [each for each in pipeline.all_deliveries if _may_notify(each, channel)]
             for receiver, pipeline in dispatcher.pipelines().items()
             if isinstance(pipeline, Pipeline)
         }
         for group in dispatcher.groups():
-            for delivery in chats.get(group.rows.receiver, ()):
+            for delivery in deliveries.get(group.rows.receiver, ()):
                 key = delivery.key_of(group.key, group.rows.receiver)
                 if group.rows.is_closed or (key not in waiting and self._chosen.get(key, channel) != channel):
                     continue

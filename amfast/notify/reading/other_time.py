@@ -1,7 +1,8 @@
 """Finds when an alert would be notified that begins to fire at a later time, in a group of its own.
 
 The alert gets a store, a group and a pipeline that the node does not know of. They are made of the node's own classes
-and stages, so the usual forecast answers. Only the mutes differ: nothing inhibits, and series have all their windows.
+and stages, so the usual forecast answers. Only the mutes differ: nothing inhibits, and recurring silences have all
+their windows.
 """
 
 from __future__ import annotations
@@ -37,7 +38,7 @@ _FLUSHES_MAX: Final = 800
 
 
 def as_of(silences: Sequence[Silence], at_ns: int, now_ns: int) -> Iterator[Silence]:
-    """The silences that have not ended at a later time. A series has the window that runs or is next by then."""
+    """The silences that have not ended at a later time. A recurring one has the window that runs or is next by then."""
     continued = {window.origin for window in silences if window.starts_at_ns > now_ns}
     for silence in silences:
         has_just_begun = (

@@ -16,8 +16,8 @@ sends there, in one attempt or in many. Read ``progress.py`` first, then ``deliv
 ``fallback.py``         notifies another receiver when a message does not arrive
 ``fallback_clock.py``   says when that fallback is due
 ``fallback_debts.py``   keeps for the fallback the alerts that have ended before they arrived
-``notices.py``          makes an attempt for a notice, which is a text of amfast's own to a chat
-``storm.py``            sends a notice when many messages wait for a chat's rate
+``notices.py``          makes an attempt for a notice, which is a text of amfast's own to a channel
+``storm.py``            sends a notice when many messages wait for a channel's rate
 ``storm_draft.py``      decides what that notice says; ``storm_text.py`` has its words
 ``replies.py``          sends the notice that says who has acknowledged an alert
 ======================  ==============================================================================================

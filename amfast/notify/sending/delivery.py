@@ -23,7 +23,7 @@ from amfast.events import Delivered, GroupInfo, Notified, wait_details, warning_
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, Notification
 from amfast.model.outcome_words import AS_FALLBACK, CUT, ENDED_IN_LINE
-from amfast.model.pace import ChatOf, Destination, DestinationOf
+from amfast.model.pace import ChannelOf, Destination, DestinationOf
 from amfast.notify.decision.case import Case, Delay, IntegrationRole, Partner
 from amfast.notify.decision.due import Due
 from amfast.notify.decision.plain import predict
@@ -83,9 +83,9 @@ class DeliveryTarget(NamedTuple):
     failed_addresses: FailedAddresses | None = None
     storm_notices: bool = False
     resolve_while_muted: bool = False
-    chat: ChatOf | None = None
+    announcing_channel: ChannelOf | None = None
     """The channel in which acknowledgements are announced; None if the integration announces none."""
-    channel: ChatOf | None = None
+    channel: ChannelOf | None = None
     """The channel in which people read the messages of a chat. A storm notice names only its own channel's alerts."""
 
     def with_keys(self, settings: ReceiverExtra, config: IntegrationConfig) -> DeliveryTarget:
@@ -155,7 +155,7 @@ class Delivery(DeliveryRecords):
         """A separate view of this delivery's records, which other deliveries can hold without forming a cycle."""
         self.destination = target.destination or Destination(self.role.kind, b"%d" % id(self))
         self.failed_addresses = target.failed_addresses
-        self.chat = target.chat
+        self.announcing_channel = target.announcing_channel
         self.channel = target.channel or b""
         self.stand_ins: Sequence[DeliveryRecords] = ()
         """The integrations of the receiver's fallback; empty if the receiver has none."""
@@ -383,7 +383,7 @@ class Delivery(DeliveryRecords):
         return self._to_keep(key)
 
     def _abandon(self, key: Key, flush: Flush, failed: Attempt) -> None:
-        """Tell the health checks that a failed message is given up, because nothing is due any more."""
+        """Tell the health check that a failed message is given up, because nothing is due any more."""
         context = self.context
         name = flush.receiver, self.integration.kind, self.integration.index
         note_abandoned(context.nflog, name, self.attempts, self.destination, key, failed, context.clock)

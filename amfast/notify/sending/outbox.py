@@ -200,7 +200,7 @@ class Outbox:
             queue.shared = [self.queue(shared) for shared in destination.shared]
             for shared, shared_queue in zip(destination.shared, queue.shared, strict=True):
                 for rate in shared.pace.rates:
-                    shared_queue.window.keep_for(rate)
+                    shared_queue.period.keep_for(rate)
         return queue
 
     def _state_of(self, kind: str, digest: bytes) -> _DestinationState:
@@ -225,7 +225,7 @@ class Outbox:
         return record is not before
 
     def settle_named(self, due: Due, hashes: Collection[int]) -> None:
-        """Record that a storm notice has told the chat that some alerts of a waiting message are resolved.
+        """Record that a storm notice has told the channel that some alerts of a waiting message are resolved.
 
         The message is then refreshed, because those alerts may need no message any more (``decision/storms.py``).
         """
@@ -312,7 +312,7 @@ class Outbox:
             for digest, state in self._destinations.items()
             if state.queue.tickets
             or state.queue.under_way_us
-            or now_us - state.used_us < max(state.queue.window.period_us, DAY_US // 24)
+            or now_us - state.used_us < max(state.queue.period.length_us, DAY_US // 24)
         }
         self.waiting = {
             key: waiting
@@ -386,7 +386,7 @@ class Outbox:
             is_hanging = self._watch_for_hanging(destination, state)
             arrivals_us = queue.arrivals_for_peers(is_hanging=is_hanging)
         use = rate_log.RateUse(arrivals_us, state.busy_us, state.urgent_us, queue.announced, is_hanging)
-        rate_log.record_use(self._nflog, self._clock, destination, self._process, use, queue.window.period_us)
+        rate_log.record_use(self._nflog, self._clock, destination, self._process, use, queue.period.length_us)
         state.quiet_until_us = self._clock.monotonic_us() + _REPORT_SPACING_US
 
     def _watch_for_hanging(self, destination: Destination, state: _DestinationState) -> bool:
@@ -432,13 +432,13 @@ class Outbox:
         if not destination.pace.rates:
             return
         name = writer_of(entry).name
-        window = queue.window
-        if not any(peer == name and process for peer, process in window.peers_us):
+        period = queue.period
+        if not any(peer == name and process for peer, process in period.peers_us):
             now_us = self._clock.monotonic_us()
             arrival_us = now_us - max(self._clock.now_ns() - entry.timestamp_ns, 0) // 1000
             messages_max = max(rate.messages for rate in destination.pace.rates)
-            arrivals_us = sorted([*window.peers_us.get((name, 0), ()), arrival_us])[-messages_max:]
-            window.set_peer((name, 0), arrivals_us, now_us - DAY_US)
+            arrivals_us = sorted([*period.peers_us.get((name, 0), ()), arrival_us])[-messages_max:]
+            period.set_peer((name, 0), arrivals_us, now_us - DAY_US)
 
     def _take_rate_use(self, entry: EntryFields) -> None:
         """Tell a destination's queue how much of the rate a peer, or an earlier process of this node, has used."""
@@ -448,8 +448,8 @@ class Outbox:
             is_news = self._clock.monotonic_us() - self._started_us > _JOINED_US
             use = rate_log.read_use(entry, self._clock, is_news=is_news)
             name = writer_of(entry).name
-            queue.window.peers_us.pop((name, 0), None)
-            withdrawn = len(queue.window.peers_us.get((name, entry.idx), ())) - len(use.arrivals_us)
+            queue.period.peers_us.pop((name, 0), None)
+            withdrawn = len(queue.period.peers_us.get((name, entry.idx), ())) - len(use.arrivals_us)
             if not use.is_hanging:
                 queue.hanging_peers.discard((name, entry.idx))
             # The peer's attempts hang, so it no longer lists them as its use of the rate. The service may have counted
@@ -461,7 +461,7 @@ class Outbox:
                     # All other nodes see the peer's capacity come free at the same moment. Each starts a new peer wait
                     # now, or they would send together.
                     queue.peer_busy_us = queue.peer_urgent_us = self._clock.monotonic_us()
-            queue.window.set_peer((name, entry.idx), use.arrivals_us, self._clock.monotonic_us() - DAY_US)
+            queue.period.set_peer((name, entry.idx), use.arrivals_us, self._clock.monotonic_us() - DAY_US)
             queue.on_peer_backlog(use.busy_us, use.urgent_us)
             queue.announced = queue.announced or use.announced
             queue.reconsider()

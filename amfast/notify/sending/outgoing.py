@@ -460,7 +460,7 @@ class Outgoing(OutgoingState):
     # What the storm watcher (``storm.py``) needs of the message
 
     def _enter_watcher(self, channel: bytes) -> int:
-        """Register the message with the watcher that sends its chat a notice if many messages wait.
+        """Register the message with the watcher that sends its channel a notice if many messages wait.
 
         Returns 0, or, if a notice is going to replace the message, the time until which it has to stay out of the line.
         An edit is not registered, because edits have a rate of their own and get no notice.

@@ -10,7 +10,7 @@ from typing import Final
 
 from amfast.dispatch.flush import TIMER_RESOLUTION_US, Flush
 from amfast.model.notification import Integration, Notification, NotifyError
-from amfast.model.pace import ChatOf, Destination
+from amfast.model.pace import ChannelOf, Destination
 from amfast.notify.decision.due import Due
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.attempt_report import BACKLOG_US, AttemptReport
@@ -77,7 +77,7 @@ class OutgoingState:
         self,
         integration: Integration,
         destination: Destination,
-        channel: ChatOf,
+        channel: ChannelOf,
         context: DeliveryContext,
         report: AttemptReport,
         due: Due,
@@ -120,7 +120,7 @@ class OutgoingState:
         """
         self._takeover: Takeover | None = None
         self._watcher: StormWatcher | None = None
-        """The object that sends the chat a notice if many messages wait; None unless this message is waiting."""
+        """The object that sends the channel a notice if many messages wait; None unless this message is waiting."""
 
     @property
     def flush(self) -> Flush:
@@ -168,7 +168,7 @@ class OutgoingState:
             return True
         return error.reason == "authError" and self._report.attempt.number >= _AUTH_FAILURES
 
-    # What the fallback and the health checks ask about the message
+    # What the fallback and the health check ask about the message
 
     @property
     def is_in_line(self) -> bool:
@@ -226,7 +226,7 @@ class OutgoingState:
     def note_if_hanging(self, *, is_down: bool = True) -> None:
         """If the present attempt hangs, record the integration's outage now, and not only when the attempt is cut off.
 
-        With ``is_down=False`` the outage shows in the health checks, but does not start the clock of
+        With ``is_down=False`` the outage shows in the health check, but does not start the clock of
         ``fallback_after``.
         """
         if self._report.is_unanswered and self.failed_attempt_us == self._report.attempt.began_us:

@@ -205,7 +205,7 @@ class Waiting(Struct, eq=False):
     was_owed_before: bool = False
     """Whether the log already listed alerts as yet to be sent when this object was made, as after a restart."""
     paced_us: int = 0
-    """When ``storm.py`` first saw the message wait for a chat's rate; 0 if never. A long wait causes a notice."""
+    """When ``storm.py`` first saw the message wait for a channel's rate; 0 if never. A long wait causes a notice."""
 
     def next_ticket(
         self, due: Due, rank: int, pace: Pace, wait: FlushWait, began_us: int, reader: bytes

@@ -1,14 +1,14 @@
 """Decides when a channel gets the notice of a storm, and which messages that notice replaces.
 
-Each channel for which messages wait has a watcher. If more messages wait than one window of the rate takes, and they
+Each channel for which messages wait has a watcher. If more messages wait than one period of the rate takes, and they
 have news that no notice of any node has told (``log/storm_log.py``), the watcher asks the queue for a permit. With the
 permit it finds out how the channel's alerts stand (``storm_draft.py``), and sends the notice.
 
 A notice replaces the messages whose alerts are long over (``decision/storms.py``), but only those that would not fit
-into the next window. Say a Teams workflow takes 25 messages in five minutes. 5 messages about firing alerts wait, and
+into the next period. Say a Teams workflow takes 25 messages in five minutes. 5 messages about firing alerts wait, and
 100 about alerts that are long over. The oldest 20 of the 100 fit, and the notice replaces the other 80. These 80 are
 *set aside*: they take no permit while the notice is on its way. If the notice fails, they are sent after all. This
-count ignores the permits reserved for more urgent messages, so some of the 20 may have to wait for a later window.
+count ignores the permits reserved for more urgent messages, so some of the 20 may have to wait for a later period.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.storm_log import news_digest
 from amfast.notify.queue.destination_queue import DestinationQueue
 from amfast.notify.queue.line import Ticket
-from amfast.notify.queue.rate_window import RESERVED_PART, capacity_beside
+from amfast.notify.queue.rate_period import RESERVED_PART, capacity_beside
 from amfast.notify.queue.urgency import News, news_of
 from amfast.notify.sending.outbox import DAY_US, Outbox
 from amfast.notify.sending.progress import claim_of_notice
@@ -63,9 +63,9 @@ _CALM_US: Final = 300_000
 """A storm is taken to have arrived in full once no further message has joined the line for this long."""
 _GATHERING_US: Final = 2_000_000
 """A notice that has its permit waits for further messages of the storm, so as to cover them, but at most this long."""
-_WINDOW_MIN_S: Final = 30.0
+_PERIOD_MIN_S: Final = 30.0
 """A channel gets at most one notice in this time, however short the period of its rate is."""
-_THROTTLED_WINDOW_S: Final = 60.0
+_THROTTLED_PERIOD_S: Final = 60.0
 """The least time between two notices to a channel that has no fixed rate and is slowed only by 429s, as at Slack."""
 _UNKNOWN_RATE: Final = Rate(1, 1)
 """A service that throttles, and has no known rate, is taken to have this one."""
@@ -319,8 +319,8 @@ class StormWatcher:
         if self._groups is None or queue.outage.is_of_several or hangs or not queue.is_limited(pace):
             return None
         if not (rates := (*queue.rates(pace), *pace.of_service)):
-            return _lengthened(pace.after_refusal or _UNKNOWN_RATE, _THROTTLED_WINDOW_S)
-        return min((_lengthened(rate, _WINDOW_MIN_S) for rate in rates), key=lambda rate: rate.messages)
+            return _lengthened(pace.after_refusal or _UNKNOWN_RATE, _THROTTLED_PERIOD_S)
+        return min((_lengthened(rate, _PERIOD_MIN_S) for rate in rates), key=lambda rate: rate.messages)
 
     def _read_log(self) -> None:
         entry = storm_log.last_notice(self._nflog, self._destination, self._channel)

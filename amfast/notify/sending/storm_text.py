@@ -6,7 +6,7 @@
     critical: DatabaseDown 1 firing, 1 resolved
     warning: KubePodCrashLooping 28 firing; CPUThrottlingHigh 26 resolved
 
-A long notice is packed, because each name that does not fit has to wait for the next window: the names that the channel
+A long notice is packed, because each name that does not fit has to wait for the next period: the names that the channel
 has not heard come first, and equal counts are written once, as in ``warning: DiskFull, NodeDown 1 firing each``.
 """
 

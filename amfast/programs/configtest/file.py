@@ -199,7 +199,7 @@ class AlertBlock(_Span):
 
 @dataclass(frozen=True, slots=True)
 class SilenceBlock(_Span):
-    """A silence, or with `repeat` a series of maintenance windows that is made at `from`."""
+    """A silence, or with `repeat` a recurring one that is made at `from`."""
 
     matchers: tuple[Matcher, ...] = key(MATCHERS, (), "What it mutes.", required=True)
     repeat: str = key(TEXT, "", "The windows, such as `tue 02:00-04:00 Europe/Berlin`.", excludes=("to",))

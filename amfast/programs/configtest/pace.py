@@ -15,7 +15,7 @@ from amfast.config.types import IntegrationConfig, Receiver
 from amfast.model.duration import format_duration
 from amfast.model.pace import UNPACED, Destination, DestinationOf, Pace, Rate
 from amfast.model.timestamp import NS
-from amfast.notify.queue.rate_window import RESERVED_PART
+from amfast.notify.queue.rate_period import RESERVED_PART
 from amfast.programs.configtest.verdict import SentNotification
 from amfast.receivers.destinations import destination_of
 from amfast.template.rendering import Renderer

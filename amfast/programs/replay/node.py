@@ -38,7 +38,7 @@ from amfast.programs.replay.skipping import FAR_NS, Skipping
 from amfast.programs.virtual.defects import listening
 from amfast.programs.virtual.disk import VirtualDisk, VirtualFiles
 from amfast.programs.virtual.loop import START_NS, ProcessClock, VirtualLoop, VirtualProcess, WallClock
-from amfast.receivers.destinations import chat_of
+from amfast.receivers.destinations import channel_of
 from amfast.receivers.factory import shown_text
 from amfast.receivers.only_changes import OnlyChanges
 from amfast.runtime.slices import in_steps
@@ -269,7 +269,7 @@ class DryNode:
                 integration = OnlyChanges(integration)
             destination = self._find_destination(whom, config, receiver)
             target = DeliveryTarget(
-                integration, destination=destination, channel=chat_of(config, self.templates)
+                integration, destination=destination, channel=channel_of(config, self.templates)
             )
             targets.append(target.with_keys(receiver.extra, config))
         return targets
@@ -337,7 +337,7 @@ class DryNode:
     async def _take_silences(self, past: Past) -> None:
         """Store each silence as if it had been written before it began, and expire it when somebody did.
 
-        To be expired is not the same as to run out: it ends a series, and can undo an acknowledgement.
+        To be expired is not the same as to run out: it ends a recurring silence, and can undo an acknowledgement.
         This needs the event loop, as a large silence is read by a task.
         """
         silences = self.app.silences

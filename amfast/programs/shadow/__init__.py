@@ -1,6 +1,6 @@
 """Watches a running cluster from outside, and says what amfast would have notified in its place.
 
-``watch.py`` looks at one node again and again, and ``gossip.py`` reads the notification log without joining. What has
+``run.py`` polls one node again and again, and ``gossip.py`` reads the notification log without joining. What has
 changed goes as events into ``observed.py`` and into a file (``journal.py``). In the end ``rehearsal.py`` plays the
 alerts on a node that has no sockets, and ``compare.py`` holds the two sides against each other, and
 ``repeats.py`` their repeats. ``files.py`` says how the tried file differs from the cluster's, and ``advice.py`` whether

@@ -1,4 +1,4 @@
-"""Says what a watch lacks before anybody should replace a member on its word."""
+"""Says what a run lacks before anybody should replace a member on its word."""
 
 from __future__ import annotations
 
@@ -14,20 +14,20 @@ from amfast.programs.shadow.rules import NewsOutcome
 from amfast.programs.shadow.verdict import Page, ShadowVerdict
 
 _FLUSHES_NEEDED: Final = 10
-"""A watch has to last for so many of the longest ``group_interval`` of its alerts, within these bounds."""
+"""A run has to last for so many of the longest ``group_interval`` of its alerts, within these bounds."""
 _NEEDED_MIN_NS: Final = 60 * NS
 _NEEDED_MAX_NS: Final = 86_400 * NS
 
 
 def lacking(verdict: ShadowVerdict) -> Iterator[str]:
-    """One line for each thing that is missing. Only a watch without any, and without a difference, advises the move."""
+    """One line for each thing that is missing. Only a run without any, and without a difference, advises the move."""
     yield from _of_file(verdict.file)
     for receiver in verdict.held_back:
         yield f"an amfast.yml without min_age for {receiver}, which the cluster notifies at once. Add it after the move"
     if not verdict.is_compared:
         yield "the notification log"
         return
-    yield from _of_watch(verdict)
+    yield from _of_run(verdict)
     yield from _patterns(verdict)
     proved = {page.whom for page in verdict.pages if page.is_same}
     proved |= {repeats.whom for repeats in verdict.repeats if repeats.amfast and not repeats.are_missing}
@@ -46,7 +46,7 @@ def _of_file(file: TriedFile) -> Iterator[str]:
         yield f"a file that amfast takes: {setting}"
 
 
-def _of_watch(verdict: ShadowVerdict) -> Iterator[str]:
+def _of_run(verdict: ShadowVerdict) -> Iterator[str]:
     observed = verdict.observed
     tried_ns = max(observed.end_ns, observed.tried_ns) - observed.begin_ns
     watched_ns = max(tried_ns - observed.gaps_ns, 0)

@@ -89,11 +89,11 @@ def compare(
         _judge_into(verdict, case, pairing, paced)
     verdict.findings += pairing.across_edits.values()
     verdict.longest_interval_ns = pairing.longest_interval_ns
-    between_looks = Judgement(NewsOutcome.NOT_KNOWN, "the alert came and went between two polls")
+    between_polls = Judgement(NewsOutcome.NOT_KNOWN, "the alert came and went between two polls")
     for (whom, hashed, at_ns), group_labels in observed.unseen.items():
         if not observed.was_seen_firing(hashed, at_ns):
             labels = observed.latest[hashed].labels if hashed in observed.latest else group_labels
-            verdict.findings.append(NewsFinding(whom, Told.FIRING, labels, at_ns, None, between_looks))
+            verdict.findings.append(NewsFinding(whom, Told.FIRING, labels, at_ns, None, between_polls))
             verdict.pages.add(
                 Page(whom, labels.get("alertname", ""), at_ns, by_cluster=True, by_amfast=False)
             )
@@ -116,7 +116,7 @@ def _probes(cases: Sequence[NewsCase]) -> Iterator[Probe]:
 def _agrees(case: NewsCase, flush_within_ns: int = 0) -> bool:
     """Whether both sides have told the news, with the first flush that they had."""
     change = case.firing.ended if case.what is Told.RESOLVED else case.firing.arrived
-    # The arrival of an alert from before the watch does not matter, as both sides begin with it.
+    # The arrival of an alert from before the run does not matter, as both sides begin with it.
     unsure_ns = min(change.until_ns - change.since_ns, case.flush_within_ns)
     return abs(case.amfast_ns - case.cluster_ns) <= (flush_within_ns or case.flush_within_ns) + unsure_ns
 
@@ -187,7 +187,7 @@ def _delays(
 
 
 class _Pairing:
-    """Knows both configurations, and what else has happened in a watch."""
+    """Knows both configurations, and what else has happened in a run."""
 
     def __init__(self, observed: Observed, config: Config, file: TriedFile, peer_timeout_ns: int) -> None:
         self._observed = observed
@@ -315,7 +315,7 @@ class _Pairing:
         return False
 
     def unused(self, rehearsed: Rehearsed) -> list[str]:
-        """The integrations of the file to which neither side has sent anything in the watch."""
+        """The integrations of the file to which neither side has sent anything in the run."""
         return sorted(
             self._send_resolved.keys() - rehearsed.flaws.keys() - self.called(self._observed.begin_ns)
         )
@@ -333,7 +333,7 @@ class _Pairing:
         )
 
     def called(self, since_ns: int) -> set[str]:
-        """The integrations to which the watch has seen a message go since a time."""
+        """The integrations to which the run has seen a message go since a time."""
         observed = self._observed
         told = (
             whom
@@ -381,7 +381,7 @@ class _Pairing:
             if span.since_ns <= until_ns and since_ns <= span.until_ns
         )
         case.disturbance = next(near, "")
-        case.is_near_end_of_watch = until_ns > observed.end_ns
+        case.is_near_end_of_run = until_ns > observed.end_ns
         kind = case.whom.rpartition("/")[2].partition("[")[0]
         first = bisect_left(observed.failures, since_ns, key=itemgetter(0))
         last = bisect_right(observed.failures, until_ns + case.flush_within_ns, key=itemgetter(0))

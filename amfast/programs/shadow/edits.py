@@ -121,7 +121,7 @@ def _of_edit(
         return
     change = _Change(_Printed(old), _Printed(new), edit.span, observed.end_ns)
     for firing, finding in change.findings(firings):
-        # A node of amfast may know its destinations, but the watch keeps only the first message to each position.
+        # A node of amfast may know its destinations, but the run keeps only the first message to each position.
         if "+amfast" in edit.after.version and finding.judgement.outcome is NewsOutcome.ON_PURPOSE:
             yield firing, _in_doubt(firing, finding.whom, _UNSETTLED, finding.what)
         else:

@@ -30,7 +30,7 @@ _ENDED_SOURCE_NS: Final = 1800 * NS
 
 
 class RememberedSources:
-    """Knows the inhibition rules and all firings of a watch."""
+    """Knows the inhibition rules and all firings of a run."""
 
     def __init__(self, rules: Sequence[InhibitRule], firings: Sequence[WatchedFiring]) -> None:
         self._rules = rules

@@ -1,4 +1,4 @@
-"""The file of a watch: its events as lines of JSON, compressed with gzip, so that ``zcat`` shows them."""
+"""The file of a run: its events as lines of JSON, compressed with gzip, so that ``zcat`` shows them."""
 
 from __future__ import annotations
 
@@ -97,7 +97,7 @@ def _taken_lines(path: Path, file: BinaryIO, take: Callable[[ShadowEvent], None]
 
 
 def _in_present_form(event: ShadowEvent) -> ShadowEvent:
-    """A watch that began with the older header has not noted the labels of the group of an unseen alert."""
+    """A run that began with the older header has not noted the labels of the group of an unseen alert."""
     match event:
         case ["unseen", _, _, _]:
             return [*event, {}]

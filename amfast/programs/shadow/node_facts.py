@@ -1,6 +1,6 @@
 """Reads what the watched node says of itself: its configuration, and its metrics.
 
-A watch needs only a few keys of the configuration, so any version's text will do. All of it is kept if it can be read.
+A run needs only a few keys of the configuration, so any version's text will do. All of it is kept if it can be read.
 """
 
 from __future__ import annotations

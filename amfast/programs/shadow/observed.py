@@ -1,4 +1,4 @@
-"""All that a watch has seen. It is built from events, so a file of these brings it back. Times are the cluster's."""
+"""All that a run has seen. It is built from events, so a file of these brings it back. Times are the cluster's."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ ShadowEvent = Sequence[Any]
 """A list of JSON whose first item is its kind. :meth:`Observed.take` has all kinds."""
 NEVER_NS: Final = 1 << 62
 _SPACING_HOLDS_NS: Final = 600 * NS
-"""A slow look bears on the flushes that follow within this time."""
+"""A slow poll bears on the flushes that follow within this time."""
 _LOGGED_LATE_NS: Final = 60 * NS
 """The log dates a message by the service's answer, so it may name an alert as firing that has ended this long ago."""
 WITHOUT_GOSSIP: Final = "a node without gossip"
@@ -47,7 +47,7 @@ TimesTold = dict[tuple[str, Told], int]
 
 
 class ListedMute(NamedTuple):
-    """From the first look to the last at which the node listed an alert as ``silenced`` or ``inhibited``."""
+    """From the first poll to the last at which the node listed an alert as ``silenced`` or ``inhibited``."""
 
     kind: str
     span: Span
@@ -76,10 +76,10 @@ class WatchedFiring:
         """How the node has last listed it as muted; empty if it has not."""
         return self.mutes[-1].kind if self.mutes and self.mutes[-1].span.until_ns == NEVER_NS else ""
 
-    def note_mute(self, kind: str, last_look_ns: int, at_ns: int) -> None:
-        """The node lists it otherwise than at the last look. ``kind`` is empty if it is no longer muted."""
+    def note_mute(self, kind: str, last_poll_ns: int, at_ns: int) -> None:
+        """The node lists it otherwise than at the last poll. ``kind`` is empty if it is no longer muted."""
         if last_kind := self.mute_now:
-            span = self.mutes[-1].span._replace(until_ns=last_look_ns)
+            span = self.mutes[-1].span._replace(until_ns=last_poll_ns)
             self.mutes = (*self.mutes[:-1], ListedMute(last_kind, span))
         if kind:
             self.mutes += (ListedMute(kind, Span(at_ns, NEVER_NS)),)
@@ -107,7 +107,7 @@ class NodeState(NamedTuple):
 
 
 class WatchedEdit(NamedTuple):
-    """The node has loaded another file between two looks, if only with another secret."""
+    """The node has loaded another file between two polls, if only with another secret."""
 
     span: Span
     before: NodeState
@@ -115,22 +115,22 @@ class WatchedEdit(NamedTuple):
 
 
 class Observed:
-    """The alerts, silences and notifications of a watch, and what has disturbed it."""
+    """The alerts, silences and notifications of a run, and what has disturbed it."""
 
     def __init__(self) -> None:
         self.url = ""
         self.begin_ns = self.end_ns = 0
-        """When the first and the latest look began."""
+        """When the first and the latest poll began."""
         self.firings: list[WatchedFiring] = []
         self.latest: dict[int, WatchedFiring] = {}
         """By the hash of its labels, the last firing of each alert."""
         self.firing_now: dict[int, WatchedFiring] = {}
         self.silences: dict[str, Silence] = {}
         self.first_log = b""
-        """The entries that the notification log had at the first look."""
+        """The entries that the notification log had at the first poll."""
         self.log_since_ns = NEVER_NS
         self.unseen: dict[tuple[str, int, int], Labels] = {}
-        """By integration, hash and time, the pages of alerts that no look has shown, with their groups' labels."""
+        """By integration, hash and time, the pages of alerts that no poll has shown, with their groups' labels."""
         self.repeats: dict[tuple[WatchedFiring, str], array[int]] = defaultdict(lambda: array("q"))
         """When an integration has got a message without news. The oldest firing in it stands for its group."""
         self.states: list[tuple[int, NodeState]] = []
@@ -140,32 +140,32 @@ class Observed:
         self.packed_configs: dict[str, bytes] = {}
         """The same as whole texts, compressed, as an operator may reload a large one hundreds of times."""
         self.restart = Span(0, 0)
-        """The looks before and after the node's last restart."""
+        """The polls before and after the node's last restart."""
         self.disturbances: list[tuple[Span, str]] = []
         self.gaps_ns = self.tried_ns = 0
         """For how long the API or the log was not read, and when the last such time has ended."""
         self.failures: list[tuple[int, str, int]] = []
         """When the node's counter of failed attempts has risen, for which kind of integration, and by how much."""
-        self.looks = self.answered_ns = 0
-        """The number of looks, and what they have taken together."""
+        self.polls = self.answered_ns = 0
+        """The number of polls, and what they have taken together."""
         self._spacings: list[tuple[int, int]] = []
-        """From which look on the time between looks was how long, roughly. It grows while the node is slow."""
+        """From which poll on the time between polls was how long, roughly. It grows while the node is slow."""
 
     def spacing_at_ns(self, at_ns: int = NEVER_NS) -> int:
-        """The planned time between looks around a time, or else at present."""
+        """The planned time between polls around a time, or else at present."""
         last = bisect_right(self._spacings, at_ns, key=itemgetter(0))
         since_ns = at_ns - _SPACING_HOLDS_NS
         first = max(bisect_right(self._spacings, since_ns, key=itemgetter(0)) - 1, 0)
         return max((spacing_ns for _, spacing_ns in self._spacings[first : max(last, 1)]), default=0)
 
     def take(self, event: ShadowEvent) -> None:
-        """Raises ValueError, KeyError or TypeError for an event that no watch writes."""
+        """Raises ValueError, KeyError or TypeError for an event that no run writes."""
         match event:
             case ["watch", url, begin_ns]:
                 self.url, self.begin_ns = url, begin_ns
             case ["look", began_ns, took_ns, spacing_ns, has_log]:
                 self.end_ns = began_ns
-                self.looks += 1
+                self.polls += 1
                 self.answered_ns += took_ns
                 self._take_spacing(began_ns, spacing_ns)
                 self.log_since_ns = min(self.log_since_ns, began_ns if has_log else NEVER_NS)
@@ -255,11 +255,11 @@ class Observed:
         self.disturbances.append((span, what))
 
     def printed_config(self, digest: str) -> str:
-        """A configuration with masks for its secrets. It is empty if the watch does not have all of it."""
+        """A configuration with masks for its secrets. It is empty if the run does not have all of it."""
         return zlib.decompress(packed).decode() if (packed := self.packed_configs.get(digest)) else ""
 
     def was_seen_firing(self, hashed: int, at_ns: int) -> bool:
-        """Whether a look has shown the firing of which a message has spoken at a time."""
+        """Whether a poll has shown the firing of which a message has spoken at a time."""
         firing = self.latest.get(hashed)
         while firing is not None and min(firing.starts_ns, firing.arrived.since_ns) > at_ns:
             firing = firing.previous

@@ -1,4 +1,4 @@
-"""Plays the alerts of a watch on a node that sends nothing, and keeps what that would have told whom."""
+"""Plays the alerts of a run on a node that sends nothing, and keeps what that would have told whom."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ class Rehearsed:
 
 
 class Rehearsal:
-    """Plays a watch with one configuration. ``on_progress`` gets the part of a play that is done."""
+    """Plays a run with one configuration. ``on_progress`` gets the part of a play that is done."""
 
     def __init__(
         self, observed: Observed, config: Config, messages: Messages, on_progress: Callable[[float], object]

@@ -2,7 +2,7 @@
 
 **Phases need room.** With ``repeat_interval: 4m`` and ``group_interval: 1m``, members whose flushes are out of step
 repeat every four minutes between them, while one node may take five. So amfast has to make four of five repeats, less
-one at the end of the watch. The timers are the cluster's, so that a mistake in the file cannot excuse itself.
+one at the end of the run. The timers are the cluster's, so that a mistake in the file cannot excuse itself.
 """
 
 from __future__ import annotations

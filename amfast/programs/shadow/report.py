@@ -157,7 +157,7 @@ def _circumstances(verdict: ShadowVerdict) -> Iterator[str]:
         f"to {_time(observed.end_ns)}. {_many(len(observed.firings), 'alert')} fired."
     )
     yield (
-        f"The node has answered {_many(observed.looks, 'poll')} in {observed.answered_ns / NS:.1f} s, "
+        f"The node has answered {_many(observed.polls, 'poll')} in {observed.answered_ns / NS:.1f} s, "
         f"which is {_load(observed):.1%} of that time."
     )
     for what, count in Counter(what for _, what in observed.disturbances).items():
@@ -324,7 +324,7 @@ def as_json(verdict: ShadowVerdict) -> object:
         "gapSeconds": observed.gaps_ns // NS,
         "notifiedBefore": verdict.standing,
         "failedAttempts": _failures(observed),
-        "load": {"looks": observed.looks, "partOfTime": round(_load(observed), 4)},
+        "load": {"looks": observed.polls, "partOfTime": round(_load(observed), 4)},
         "unused": verdict.unused,
         "notProved": list(_not_proved(verdict)),
         "lacking": list(lacking(verdict)),

@@ -1,12 +1,12 @@
-"""Judges a disagreement between the two sides of a watch: the real cluster, and amfast's rehearsal of the same alerts.
+"""Judges a disagreement between the two sides of a run: the real cluster, and amfast's rehearsal of the same alerts.
 
 The sides are compared by their *news*: that one integration was notified that one firing of an alert has begun, or has
 ended. They disagree if only one side has sent that news, or if the other has sent it more than one flush later. The
 side that has sent nothing, or has sent later, is *behind*.
 
 Each rule tests one explanation for a disagreement, and returns None if that explanation does not fit. :data:`RULES` at
-the end lists the rules, and the first that fits decides. Several explanations come from polling: the watch reads the
-cluster only every few seconds, and so misses what happens between two polls. The code calls a poll a "look".
+the end lists the rules, and the first that fits decides. Several explanations come from polling: the shadow reads the
+cluster only every few seconds, and so misses what happens between two polls.
 
 For example, the cluster pages for db1 at 10:00, and amfast never does. If amfast routes db1 to another receiver, or has
 it silenced all the while, the outcome is ``DIFFERENT``. If db1 fired for only a minute, the outcome is ``NOT_KNOWN``,
@@ -113,7 +113,7 @@ class NewsCase:
 
     # ``compare.py`` fills in the following fields only if the sides disagree.
     disturbance: str = ""
-    """What disturbed the watch near the time of the news, such as "a reload"; empty if nothing did."""
+    """What disturbed the run near the time of the news, such as "a reload"; empty if nothing did."""
     has_other_config: bool = False
     """Whether the cluster then ran another configuration than the one with which amfast's file is compared."""
     does_routing_agree: bool = True
@@ -125,8 +125,8 @@ class NewsCase:
     changed_setting: str = ""
     """A setting for this alert and receiver in which amfast's file differs from the cluster's, such as ``group_wait``.
     """
-    is_near_end_of_watch: bool = False
-    """Whether the watch ended before the side that is behind was sure to have flushed."""
+    is_near_end_of_run: bool = False
+    """Whether the run ended before the side that is behind was sure to have flushed."""
     failures: int = 0
     """How many attempts of this kind of integration failed in the cluster near the time of the news."""
     may_have_lost_source: bool = False
@@ -188,9 +188,9 @@ def unless_settings_differ(case: NewsCase, judgement: Judgement) -> Judgement:
     """Return the judgement, or ``DIFFERENT`` if amfast's file has other settings for the alert than the cluster's.
 
     ``ON_PURPOSE`` and ``NOT_KNOWN`` excuse a disagreement, and so could hide a mistake in the file. ``NOT_KNOWN`` stays
-    only if the watch itself was unreliable then: it was disturbed, was about to end, or saw another configuration.
+    only if the run itself was unreliable then: it was disturbed, was about to end, or saw another configuration.
     """
-    is_unsettled = case.has_other_config or case.disturbance or case.is_near_end_of_watch
+    is_unsettled = case.has_other_config or case.disturbance or case.is_near_end_of_run
     is_excused = judgement.outcome is NewsOutcome.ON_PURPOSE or (
         judgement.outcome is NewsOutcome.NOT_KNOWN and not is_unsettled
     )
@@ -251,15 +251,13 @@ def _integration_differs(case: NewsCase) -> Judgement | None:
 
 
 def _disturbed(case: NewsCase) -> Judgement | None:
-    """A restart, a reload or a gap in the watch may have moved or hidden the cluster's flushes."""
+    """A restart, a reload or a gap in the run may have moved or hidden the cluster's flushes."""
     return _not_known(f"it came near {case.disturbance}") if case.disturbance else None
 
 
-def _near_end_of_watch(case: NewsCase) -> Judgement | None:
-    """The side that is behind might still have sent the news, had the watch gone on."""
-    return (
-        _not_known("the run ended before the other side's next flush") if case.is_near_end_of_watch else None
-    )
+def _near_end_of_run(case: NewsCase) -> Judgement | None:
+    """The side that is behind might still have sent the news, had the run gone on."""
+    return _not_known("the run ended before the other side's next flush") if case.is_near_end_of_run else None
 
 
 def _muted_in_amfast(case: NewsCase) -> Judgement | None:
@@ -397,7 +395,7 @@ RULES: Final[Sequence[Callable[[NewsCase], Judgement | None]]] = (
     _other_config,
     _integration_differs,
     _disturbed,
-    _near_end_of_watch,
+    _near_end_of_run,
     _muted_in_amfast,
     _muted_in_cluster,
     _closed_under_mute,

@@ -34,7 +34,7 @@ class NewsFinding(NamedTuple):
 
     @property
     def is_doubtful_page(self) -> bool:
-        """Whether the cluster has paged and amfast would not, or later, for a reason that the watch cannot settle."""
+        """Whether the cluster has paged and amfast would not, or later, for a reason that the run cannot settle."""
         return self._is_first_from_cluster and self.judgement.outcome is NewsOutcome.NOT_KNOWN
 
     @property
@@ -73,9 +73,9 @@ class ShadowVerdict:
     """Those that are the same, and those that are not known."""
     repeats: Sequence[Repeats] = ()
     notified: frozenset[str] = frozenset()
-    """The integrations of the file that the cluster has notified, in the watch or as far back as its log goes."""
+    """The integrations of the file that the cluster has notified, in the run or as far back as its log goes."""
     called: frozenset[str] = frozenset()
-    """The integrations that the cluster has notified within the watch."""
+    """The integrations that the cluster has notified within the run."""
     held_back: Sequence[str] = ()
     """The receivers that would wait for a ``min_age``, while Alertmanager notifies them at once."""
     longest_interval_ns: int = 0
@@ -95,7 +95,7 @@ class ShadowVerdict:
 
     @property
     def standing(self) -> int:
-        """So many alerts had been notified before the watch, and have only their routes and their ends compared."""
+        """So many alerts had been notified before the run, and have only their routes and their ends compared."""
         since_ns = self.observed.log_since_ns
         return sum(
             any(what is Told.FIRING and at_ns < since_ns for (_, what), at_ns in firing.told.items())

@@ -428,8 +428,8 @@ def _muted(entry: Mapping[str, Any]) -> str:
 def _unannounced(entry: Mapping[str, Any]) -> str:
     receiver = entry["group"]["receiver"]["name"]
     if entry["cause"] == "named_as_over":
-        chat = f"{receiver}/{entry['integration']['name']}[{entry['integration']['index']}]"
-        return f"named      as over in a notice to {chat}: {_alerts(entry)}"
+        channel = f"{receiver}/{entry['integration']['name']}[{entry['integration']['index']}]"
+        return f"named      as over in a notice to {channel}: {_alerts(entry)}"
     return f"not sent   to {receiver} ({entry['cause']}, {entry['setting']}): {_alerts(entry)}"
 
 

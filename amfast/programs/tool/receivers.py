@@ -146,7 +146,7 @@ def _to_retest(options: RetestOptions, call: Call) -> list[str]:
         if name in receivers:
             names.append(name)
         else:
-            # People copy the name of an integration from the health of the cluster, as in pager/webhook[0].
+            # People copy the name of an integration from the cluster's health check, as in pager/webhook[0].
             names.append(name.rpartition("/")[0] or name)
     if unknown := [name for name in names if name not in receivers]:
         raise AmfastError(f"there is no receiver {', '.join(map(repr, unknown))}")

@@ -149,7 +149,7 @@ def _doubts_about_node(new: Config, call: Call) -> Iterator[str]:
     if (names := file_names_digest(new)) and _digests(call).get(FILE_NAMES, names) != names:
         yield "whether all file names lead to the same files, as one is written otherwise. --present shows which"
     call.api.restart_timeout()
-    with suppress(AmfastError), formats.expected():  # Alertmanager has no health, and a proxy may refuse it.
+    with suppress(AmfastError), formats.expected():  # A proxy may refuse it, and Alertmanager has none.
         for problem in call.api.get("/cluster")["problems"]:
             if problem["kind"] == "configuration":
                 yield f"whether anything changes for the other members, as {problem['text']}"
@@ -183,7 +183,7 @@ def _templates(
 
 
 def _new_holes(old: Config, new: Config) -> list[str]:
-    """The safety nets that would catch nothing after the reload, by which the health of the cluster would fail."""
+    """The safety nets that would catch nothing after the reload, by which the health check would fail."""
     from amfast.daemon.config_warnings import examine  # noqa: PLC0415 - slow to load
     from amfast.dispatch.route import build_routes  # noqa: PLC0415
 

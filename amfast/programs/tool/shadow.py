@@ -25,9 +25,9 @@ def run(options: ShadowOptions, call: Call) -> int:
         raise AmfastError("required flag --config.file not provided")
     if options.interval_s <= 0 or min(options.duration_s, options.cluster_peer_timeout_s) < 0:
         raise AmfastError("--interval must be above 0, and no duration may be negative")
-    from amfast.programs.tool.shadow_run import watch_and_report  # noqa: PLC0415 - slow to load
+    from amfast.programs.tool.shadow_run import run_and_report  # noqa: PLC0415 - slow to load
 
-    return watch_and_report(options, call)
+    return run_and_report(options, call)
 
 
 COMMAND: Final = command("shadow", _ABOUT, ShadowOptions, run)

@@ -1,4 +1,4 @@
-"""Runs ``shadow``: the looks with their pauses and signals, and then the report."""
+"""Does the run of ``shadow``: the polls with their pauses and signals, and then the report."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ from amfast.programs.shadow.files import TriedFile
 from amfast.programs.shadow.gossip import GossipPort
 from amfast.programs.shadow.journal import ShadowJournal, continued, read_journal
 from amfast.programs.shadow.observed import Observed
-from amfast.programs.shadow.watch import FIRINGS_MAX, Watch
+from amfast.programs.shadow.run import FIRINGS_MAX, ShadowRun
 from amfast.programs.tool import formats
 from amfast.programs.tool.call import Call
 from amfast.programs.tool.operator_secret import unpacked
@@ -41,7 +41,7 @@ _LOG_LINE_S: Final = 600
 """Without a terminal, the progress is printed this often."""
 
 
-def watch_and_report(options: ShadowOptions, call: Call) -> int:
+def run_and_report(options: ShadowOptions, call: Call) -> int:
     """Raises AmfastError."""
     config, as_written = _load(options, call)
     observed, path = Observed(), Path(options.file)
@@ -50,13 +50,13 @@ def watch_and_report(options: ShadowOptions, call: Call) -> int:
     if options.duration_s:
         with continued(path, observed.take) as journal:
             watched_ns = observed.end_ns + observed.spacing_at_ns() - observed.begin_ns
-            if observed.looks and watched_ns >= options.duration_s * NS:
+            if observed.polls and watched_ns >= options.duration_s * NS:
                 call.warn(f"The run in {options.file} is over. A longer --duration goes on with it.\n")
             else:
-                _watch(options, call, observed, journal)
+                _run(options, call, observed, journal)
     else:
         read_journal(path, observed.take)
-    if not observed.looks:
+    if not observed.polls:
         raise AmfastError(f"{options.file} has no run to report on. Give a --duration")
     with progress() as show_progress:
         peer_timeout_ns = int(options.cluster_peer_timeout_s * NS)
@@ -93,27 +93,27 @@ def _load(options: ShadowOptions, call: Call) -> tuple[Config, Config]:
         return config, read("", call.words.mode)
 
 
-def _watch(options: ShadowOptions, call: Call, observed: Observed, journal: ShadowJournal) -> None:
+def _run(options: ShadowOptions, call: Call, observed: Observed, journal: ShadowJournal) -> None:
     url = call.api.where
     if observed.url not in ("", url):
         raise AmfastError(f"{options.file} has a run against {observed.url}. Name another --file")
     tls = load_cluster_tls(options.cluster_tls_config).client if options.cluster_tls_config else None
     gossip = GossipPort(options.gossip_address, call.api.host, options.cluster_label, tls)
-    watch = Watch(call.api, gossip, observed, journal.add, int(options.interval_s * NS))
+    run = ShadowRun(call.api, gossip, observed, journal.add, int(options.interval_s * NS))
     with formats.optional():
-        if not (observed.looks or options.config_extra) and call.api.status["config"].get("extra"):
+        if not (observed.polls or options.config_extra) and call.api.status["config"].get("extra"):
             call.warning(
                 "the node has an amfast.yml. Without --config.extra, its escalations will seem different"
             )
     said, said_at_s = "", -float(_LOG_LINE_S)
     with _stopping() as stop:
         while True:
-            trouble = _look(watch, url, observed)
+            trouble = _poll(run, url, observed)
             journal.flush()
             if trouble != said:
                 call.warn(f"{formats.printable(trouble) or 'The node can be read again.'}\n")
                 said = trouble
-            left_ns = observed.begin_ns + int(options.duration_s * NS) - watch.now_ns()
+            left_ns = observed.begin_ns + int(options.duration_s * NS) - run.now_ns()
             if len(observed.firings) + len(observed.unseen) >= FIRINGS_MAX:
                 call.warning(f"the run ends early, as it holds at most {FIRINGS_MAX:,} firings")
                 return
@@ -122,23 +122,23 @@ def _watch(options: ShadowOptions, call: Call, observed: Observed, journal: Shad
             if sys.stderr.isatty() or time.monotonic() - said_at_s >= _LOG_LINE_S:
                 said_at_s = time.monotonic()
                 _show(observed, left_ns)
-            if stop.wait(min(watch.spacing_ns, left_ns) / NS):
+            if stop.wait(min(run.spacing_ns, left_ns) / NS):
                 return
 
 
-def _look(watch: Watch, url: str, observed: Observed) -> str:
-    """Give what has gone wrong. Only the first look of a file must succeed, as nodes restart."""
+def _poll(run: ShadowRun, url: str, observed: Observed) -> str:
+    """Give what has gone wrong. Only the first poll of a file must succeed, as nodes restart."""
     try:
         with formats.expected():
-            watch.look(url)
+            run.poll(url)
     except AmfastError as error:
-        if not observed.looks:
+        if not observed.polls:
             raise
-        watch.note_failed_look()
+        run.note_failed_poll()
         return f"Warning: {error}. The run goes on."
-    if watch.gossip_error:
-        remedy = report.without_log(has_gossip=watch.has_gossip)
-        return f"Warning: the notification log cannot be read ({watch.gossip_error}). {remedy}"
+    if run.gossip_error:
+        remedy = report.without_log(has_gossip=run.has_gossip)
+        return f"Warning: the notification log cannot be read ({run.gossip_error}). {remedy}"
     return ""
 
 
@@ -152,7 +152,7 @@ def _show(observed: Observed, left_ns: int) -> None:
 
 @contextmanager
 def _stopping() -> Iterator[threading.Event]:
-    """The first Ctrl-C or SIGTERM lets the present look end, so that the file stays whole. A second one does not."""
+    """The first Ctrl-C or SIGTERM lets the present poll end, so that the file stays whole. A second one does not."""
     stop = threading.Event()
 
     def restore() -> None:

@@ -16,7 +16,7 @@ from amfast.cli.values import parse_duration_ns
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import Time, parse_rfc3339
 from amfast.model.typed_times import Tense, parse_length
-from amfast.programs.tool import formats, series, silence_import, times
+from amfast.programs.tool import formats, recurring, silence_import, times
 from amfast.programs.tool.api import ApiError
 from amfast.programs.tool.call import AMTOOL, Call
 from amfast.programs.tool.commands import command, group
@@ -72,13 +72,13 @@ def query(options: SilenceQueryOptions, call: Call) -> None:
     now_ns = times.now().ns
     with formats.expected():
         if options.id and _is_prefix(options.id, call):
-            options = replace(options, id=_completed(options.id, _with_series_ids(silences)))
+            options = replace(options, id=_completed(options.id, _with_recurring_ids(silences)))
         if options.id and not options.expired and call.program != AMTOOL:
-            options = replace(options, id=series.current_id(options.id, silences, call))
+            options = replace(options, id=recurring.current_id(options.id, silences, call))
         shown = [silence for silence in silences if _is_asked_for(silence, options, now_ns, within_ns)]
         notes = ""
         if not (options.quiet or options.expired or call.is_for_scripts):
-            shown, notes = series.each_once(shown, call)
+            shown, notes = recurring.each_once(shown, call)
     _show(shown, call, quiet=options.quiet, is_whole=bool(options.id))
     call.write(notes)
 
@@ -160,13 +160,13 @@ def add(options: SilenceAddOptions, call: Call) -> None:
     }
     if annotations := {**call.words.pairs(options.annotations, "annotations"), **annotations}:
         silence["annotations"] = annotations
-    known_series = series.planned(call) if options.repeat else []
+    known_recurring = recurring.planned(call) if options.repeat else []
     silence_id = post(api, silence)
     call.write(formats.lines([silence_id]))
     if call.is_for_scripts:
         return
-    series.say_if_known(silence_id, known_series, call)
-    if options.repeat and all(existing["id"] != silence_id for existing in known_series):
+    recurring.say_if_known(silence_id, known_recurring, call)
+    if options.repeat and all(existing["id"] != silence_id for existing in known_recurring):
         _say_first_window(start, end, call)
     if options.start or options.end:
         _say_times(start, end, call=call)
@@ -182,7 +182,7 @@ def _say_first_window(start: Time, end: Time, call: Call) -> None:
 
 
 def _times(options: SilenceAddOptions, call: Call) -> tuple[Time, Time, dict[str, str]]:
-    """The start and the end of a new silence, and the annotations of a series. Raises AmfastError."""
+    """The start and the end of a new silence, and the annotations of a recurring silence. Raises AmfastError."""
     if options.repeat or options.until:
         if options.start or options.end or options.duration not in ("", _DURATION):
             raise AmfastError(
@@ -191,7 +191,7 @@ def _times(options: SilenceAddOptions, call: Call) -> tuple[Time, Time, dict[str
         if options.duration:
             # Scripts and files of defaults spell out the default, and must go on working.
             call.caution(formats.lines(["--duration has no effect beside --repeat, which gives the times."]))
-        return series.first_window(options.repeat, options.until)
+        return recurring.first_window(options.repeat, options.until)
     start = times.given(options.start, Tense.FUTURE) if options.start else times.now()
     duration = options.duration or _DURATION
     end = times.end_after(options.end, start) if options.end else times.later(start, duration)
@@ -211,7 +211,7 @@ class ExpireOptions:
 def expire(options: ExpireOptions, call: Call) -> None:
     """Expire silences, in order. Raises AmfastError."""
     api = call.api
-    running_by_series: dict[str, str] = {}
+    running_by_recurring: dict[str, str] = {}
     refused_count = 0
     for name in _whole_ids(options.ids, call):
         try:
@@ -225,11 +225,11 @@ def expire(options: ExpireOptions, call: Call) -> None:
             refused_count += 1
             continue
         if isinstance(answer, dict) and answer.get("seriesID"):
-            running_by_series[str(answer["seriesID"])] = answer.get("runningID", "")
-    for series_id, running_id in running_by_series.items():
+            running_by_recurring[str(answer["seriesID"])] = answer.get("runningID", "")
+    for recurring_id, running_id in running_by_recurring.items():
         rest = f"but its running window {running_id} goes on" if running_id else "with all its windows"
         say = call.warn if running_id else call.hint
-        say(formats.lines([f"The recurring silence {series_id} has ended, {rest}."]))
+        say(formats.lines([f"The recurring silence {recurring_id} has ended, {rest}."]))
     if refused_count:
         raise AmfastError(f"access was refused for {refused_count} of the silences, which stay as they were")
 
@@ -244,15 +244,15 @@ class WindowOptions:
 
 
 def finish(options: WindowOptions, call: Call) -> None:
-    """End the running window of each series. Raises AmfastError."""
+    """End the running window of each recurring silence. Raises AmfastError."""
     for name in _whole_ids(options.ids, call):
-        call.write(series.finish(name, call))
+        call.write(recurring.finish(name, call))
 
 
 def skip(options: WindowOptions, call: Call) -> None:
-    """Leave out the next window of each series. Raises AmfastError."""
+    """Leave out the next window of each recurring silence. Raises AmfastError."""
     for name in _whole_ids(options.ids, call):
-        call.write(series.skip(name, call))
+        call.write(recurring.skip(name, call))
 
 
 def _whole_ids(ids: Sequence[str], call: Call) -> Sequence[str]:
@@ -263,7 +263,7 @@ def _whole_ids(ids: Sequence[str], call: Call) -> Sequence[str]:
         return ids
     silences = call.api.items("/silences")
     with formats.expected():
-        silences = _with_series_ids(silences)
+        silences = _with_recurring_ids(silences)
         whole_ids = [_completed(name, silences) if _is_prefix(name, call) else name for name in ids]
         known_ids = {silence["id"] for silence in silences}
     for name in whole_ids:
@@ -272,9 +272,12 @@ def _whole_ids(ids: Sequence[str], call: Call) -> Sequence[str]:
     return whole_ids
 
 
-def _with_series_ids(silences: Sequence[Any]) -> list[Any]:
-    """The ID of a series outlives its first window."""
-    return [*silences, *({"id": series.origin(window)} for window in filter(series.is_window, silences))]
+def _with_recurring_ids(silences: Sequence[Any]) -> list[Any]:
+    """The ID of a recurring silence outlives its first window."""
+    return [
+        *silences,
+        *({"id": recurring.origin(window)} for window in filter(recurring.is_window, silences)),
+    ]
 
 
 def _is_prefix(name: str, call: Call) -> bool:

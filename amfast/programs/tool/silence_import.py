@@ -16,7 +16,7 @@ from uuid import uuid4
 from amfast.model.errors import AmfastError
 from amfast.model.silence import ORIGIN
 from amfast.model.timestamp import parse_rfc3339
-from amfast.programs.tool import series, times
+from amfast.programs.tool import recurring, times
 from amfast.programs.tool.api import Api, ApiError
 from amfast.programs.tool.call import Call
 from amfast.programs.tool.formats import lines
@@ -41,7 +41,7 @@ def run(call: Call, path: str, workers: int, *, is_forced: bool) -> None:
                 try:
                     if is_forced:
                         _make_new(silence, added_id, api)
-                    elif _is_of_ended_series(silence, call):
+                    elif _is_of_ended_recurring(silence, call):
                         # Under its ID, a window with times of its own would count as an edit, and not repeat.
                         del silence["id"]
                     added_id = _add(api, silence)
@@ -70,7 +70,7 @@ def _with_times_for_api(silence: dict[str, Any]) -> dict[str, Any]:
 
 def _warn_of_rules(silences: list[dict[str, Any]], call: Call) -> None:
     warn_of_other_authors(call, {str(silence.get("createdBy") or "") for silence in silences})
-    if any(map(series.is_window, silences)) and is_scoped(call):
+    if any(map(recurring.is_window, silences)) and is_scoped(call):
         call.warning(
             "as you may silence only some alerts, a recurring silence that is not here gets a new ID, "
             "and its skipped windows can come back: check them afterwards"
@@ -78,42 +78,44 @@ def _warn_of_rules(silences: list[dict[str, Any]], call: Call) -> None:
 
 
 def _make_new(silence: dict[str, Any], earlier_id: str, api: Api) -> None:
-    """Take a silence's ID away. A later window goes to the series that the earlier one has got. Raises AmfastError."""
+    """Take a silence's ID away. A later window joins the earlier one, wherever that has gone. Raises AmfastError."""
     silence.pop("id", None)
     if earlier_id:
         earlier = api.get(f"/silence/{quote(earlier_id, safe='')}")
-        if isinstance(earlier, dict) and series.is_window(earlier):
-            # Without any ID, a window with other matchers than the earlier one would begin another series.
+        if isinstance(earlier, dict) and recurring.is_window(earlier):
+            # Without any ID, a window with other matchers than the earlier one would begin another recurring silence.
             silence["id"] = str(uuid4())
-            silence["annotations"][ORIGIN] = series.origin(earlier)
+            silence["annotations"][ORIGIN] = recurring.origin(earlier)
 
 
-def _is_of_ended_series(window: dict[str, Any], call: Call) -> bool:
-    """Whether somebody has ended a window here with its series, since the export. Raises AmfastError."""
+def _is_of_ended_recurring(window: dict[str, Any], call: Call) -> bool:
+    """Whether somebody has ended a window here with its recurring silence, since the export. Raises AmfastError."""
     try:
-        if not (series.is_window(window) and window["endsAt"] and window["status"]["state"] != "expired"):
+        if not (recurring.is_window(window) and window["endsAt"] and window["status"]["state"] != "expired"):
             return False
         stored = call.api.get(f"/silence/{quote(window['id'], safe='')}")
-        return stored["status"]["state"] == "expired" and not series.goes_on(window["id"], call)
+        return stored["status"]["state"] == "expired" and not recurring.goes_on(window["id"], call)
     except ApiError, KeyError, TypeError:
         return False
 
 
 def _in_turns(silences: list[dict[str, Any]]) -> list[list[dict[str, Any]]]:
-    """What one thread posts in a row: an ordinary silence, or the windows of a series with the earliest first."""
-    turns = [[silence] for silence in silences if not series.is_window(silence)]
-    by_series: dict[str, list[dict[str, Any]]] = defaultdict(list)
-    for window in sorted(filter(series.is_window, silences), key=lambda window: str(window.get("startsAt"))):
-        if origin := series.origin(window):
+    """What one thread posts in a row: an ordinary silence, or the windows of a recurring one, the earliest first."""
+    turns = [[silence] for silence in silences if not recurring.is_window(silence)]
+    by_recurring: dict[str, list[dict[str, Any]]] = defaultdict(list)
+    for window in sorted(
+        filter(recurring.is_window, silences), key=lambda window: str(window.get("startsAt"))
+    ):
+        if origin := recurring.origin(window):
             window["annotations"][ORIGIN] = origin
-            by_series[origin].append(window)
+            by_recurring[origin].append(window)
         else:
             turns.append([window])
         if _has_passed_since(window):
             # Without times, the node takes the window that is next by now.
             window.update(startsAt=None, endsAt=None)
-    for *earlier, last in by_series.values():
-        # The last window says how its series goes on, and one that has passed would bring its own schedule.
+    for *earlier, last in by_recurring.values():
+        # The last window says how its recurring silence goes on, and one that has passed would bring its own schedule.
         turns.append([*(window for window in earlier if window.get("endsAt") is not None), last])
     return turns
 

@@ -1,4 +1,4 @@
-"""The command ``silence update``: finds the silence, window or series that a person means, and changes it."""
+"""The command ``silence update``: finds and changes the silence, window or recurring silence that a person means."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from amfast.cli.declare import argument, option, switch
 from amfast.model.errors import AmfastError
 from amfast.model.silence import ACKNOWLEDGED, NAMED
 from amfast.model.timestamp import NS, Time, parse_rfc3339
-from amfast.programs.tool import formats, series, times
+from amfast.programs.tool import formats, recurring, times
 from amfast.programs.tool.api import ApiError
 from amfast.programs.tool.call import Call
 from amfast.programs.tool.moved_times import TypedTimes, is_stretched, moved
@@ -19,7 +19,7 @@ from amfast.programs.tool.post_silence import naming_missing, post
 
 _NOT_FOUND: Final = 404
 _OVERRUN_NS: Final = 3 * 3600 * NS
-"""For so long after a window, a later end for its series is taken to mean that the work goes on."""
+"""For so long after a window, a later end for its recurring silence is taken to mean that the work goes on."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -41,19 +41,19 @@ class UpdateOptions:
 
 
 def update_named(name: str, options: UpdateOptions, call: Call) -> list[Any]:
-    """Change the silence or the series that an ID names. Raises AmfastError."""
+    """Change the silence or the recurring silence that an ID names. Raises AmfastError."""
     with naming_missing(name):
         try:
             silence = call.api.get(f"/silence/{quote(name, safe='')}")
         except ApiError as error:
-            if error.status != _NOT_FOUND or not (windows := series.stored(name, call)):
+            if error.status != _NOT_FOUND or not (windows := recurring.stored(name, call)):
                 raise
-            return _update_series(windows, name, options, call)
-    if series.is_window(silence) and (windows := series.stored(name, call)):
-        return _update_series(windows, name, options, call)
+            return _update_recurring(windows, name, options, call)
+    if recurring.is_window(silence) and (windows := recurring.stored(name, call)):
+        return _update_recurring(windows, name, options, call)
     if options.repeat or options.until:
-        raise _no_series(name)
-    if series.is_window(silence):
+        raise _no_recurring_silence(name)
+    if recurring.is_window(silence):
         return [_update_ended(silence, options, call)]
     parts = _rests_of(silence, call) or [silence]
     changed = [part | _changes(part, options) for part in parts]
@@ -61,18 +61,18 @@ def update_named(name: str, options: UpdateOptions, call: Call) -> list[Any]:
 
 
 def _update_ended(window: dict[str, Any], options: UpdateOptions, call: Call) -> Any:  # noqa: ANN401 - JSON
-    """Change a window whose series is over, or whose node knows no series. Raises AmfastError."""
-    if window["id"] == series.origin(window) and window["status"]["state"] == "expired":
-        window = series.last_run(window, call)
-    updated = series.update(window | _changes(window, options), call)
+    """Change a window whose recurring silence is over, or whose node knows of none. Raises AmfastError."""
+    if window["id"] == recurring.origin(window) and window["status"]["state"] == "expired":
+        window = recurring.last_run(window, call)
+    updated = recurring.update(window | _changes(window, options), call)
     with formats.optional():
         _warn_of_revival(updated["id"], call)
     return updated
 
 
 def _warn_of_revival(window_id: str, call: Call) -> None:
-    """Say so if an ended series goes on because of a changed window. Raises AmfastError."""
-    for revived in series.planned(call, window_id):
+    """Say so if an ended recurring silence goes on because of a changed window. Raises AmfastError."""
+    for revived in recurring.planned(call, window_id):
         if len(revived["windows"]) > 1:
             message = (
                 f"Warning: these are the usual times, so the recurring silence {revived['id']} repeats again until "
@@ -81,7 +81,7 @@ def _warn_of_revival(window_id: str, call: Call) -> None:
             call.warn(formats.lines([message]))
 
 
-def _no_series(name: str) -> AmfastError:
+def _no_recurring_silence(name: str) -> AmfastError:
     return AmfastError(
         f"{name} names no recurring silence that goes on at this node: plan one with silence add --repeat"
     )
@@ -105,19 +105,19 @@ def _act_of(silence: dict[str, Any]) -> tuple[tuple[str, str], set[str]]:
     return (silence["createdBy"], annotations.get(ACKNOWLEDGED, "")), set(annotations.get(NAMED, "").split())
 
 
-def _update_series(windows: list[Any], name: str, options: UpdateOptions, call: Call) -> list[Any]:
-    """Change a series that still mutes, given all its stored windows. Raises AmfastError."""
-    if (options.repeat or options.until) and not series.goes_on(name, call):
-        raise _no_series(name)
+def _update_recurring(windows: list[Any], name: str, options: UpdateOptions, call: Call) -> list[Any]:
+    """Change a recurring silence that still mutes, given all its stored windows. Raises AmfastError."""
+    if (options.repeat or options.until) and not recurring.goes_on(name, call):
+        raise _no_recurring_silence(name)
     coming = [window for window in windows if window["status"]["state"] != "expired"]
     overrun = _overrun(windows, name, options)
     if overrun is None:
         return _update_coming(coming, name, options, call)
-    prolonged = series.update({**overrun, **_changes(overrun, options)}, call)
+    prolonged = recurring.update({**overrun, **_changes(overrun, options)}, call)
     _warn_of_slips(overrun, options, call)
     message = f"The window that ended at {overrun['endsAt']} mutes again."
     with formats.optional():
-        later = [window for window in series.stored(name, call) if window["status"]["state"] == "pending"]
+        later = [window for window in recurring.stored(name, call) if window["status"]["state"] == "pending"]
         if later:
             message += f" To change the next one, name {later[0]['id']}."
     call.caution(formats.lines([message]))
@@ -136,15 +136,15 @@ def _overrun(windows: list[dict[str, Any]], name: str, options: UpdateOptions) -
     if next_window["status"]["state"] == "active" or next_window["id"] == name:
         return None
     last = max(
-        filter(series.has_run, windows), key=lambda window: times.order(window["endsAt"]), default=None
+        filter(recurring.has_run, windows), key=lambda window: times.order(window["endsAt"]), default=None
     )
     if last is None:
         return None
     now_ns = times.now().ns
-    is_named = name == last["id"] != series.origin(last)
+    is_named = name == last["id"] != recurring.origin(last)
     is_recent = now_ns - times.order(last["endsAt"]) <= _OVERRUN_NS
-    # The ID of the series names no window. Somebody who has finished a window early hardly wants a longer duration.
-    if not (is_named or (is_recent and (options.end or not series.was_finished(last)))):
+    # The ID of the recurring silence names no window. Whoever has finished one early hardly wants a longer duration.
+    if not (is_named or (is_recent and (options.end or not recurring.was_finished(last)))):
         return None
     ends_ns = times.order(_changes(last, options)["endsAt"])
     is_for_next = options.end and ends_ns > times.order(next_window["startsAt"])
@@ -154,7 +154,7 @@ def _overrun(windows: list[dict[str, Any]], name: str, options: UpdateOptions) -
 
 
 def _update_coming(windows: list[Any], name: str, options: UpdateOptions, call: Call) -> list[Any]:
-    """Times are for the named window, or else the earliest. All else is for the whole series. Raises AmfastError."""
+    """Times are for the named window, or else the earliest. All else is for every window. Raises AmfastError."""
     timed = next((window for window in windows if window["id"] == name), windows[0])
     if timed["id"] != name and timed["status"]["state"] == "pending" and (options.end or options.duration):
         message = (
@@ -168,11 +168,13 @@ def _update_coming(windows: list[Any], name: str, options: UpdateOptions, call: 
         window_options = options if window is timed else without_times
         edited = {**window, **_changes(window, window_options)}
         if options.repeat or options.until:
-            edited = series.rescheduled(edited, options.repeat, options.until, is_last=window is windows[-1])
+            edited = recurring.rescheduled(
+                edited, options.repeat, options.until, is_last=window is windows[-1]
+            )
         if window is timed or options.comment or options.repeat or options.until:
             changed.append(edited)
     # The latest goes first, because another start for the running window gives its successor a new ID.
-    updated = [series.update(window, call) for window in reversed(changed)][::-1]
+    updated = [recurring.update(window, call) for window in reversed(changed)][::-1]
     _warn_of_slips(timed, options, call)
     if options.start and not options.repeat and timed["status"]["state"] == "pending":
         with formats.optional():
@@ -180,7 +182,7 @@ def _update_coming(windows: list[Any], name: str, options: UpdateOptions, call: 
     if options.until and updated[-1]["status"]["state"] == "expired":
         is_running = updated[0]["status"]["state"] == "active"
         how = "ends with its running window" if is_running else "has ended"
-        origin = series.origin(windows[0])
+        origin = recurring.origin(windows[0])
         message = f"The recurring silence {origin} {how}, as its next window came after {options.until}."
         call.caution(formats.lines([message]))
     return updated
@@ -203,8 +205,8 @@ def _warn_of_slips(window: dict[str, Any], options: UpdateOptions, call: Call) -
 
 
 def _warn_of_undone_skips(window: dict[str, Any], new_end: str, call: Call) -> None:
-    """A series keeps only its next window, so moving that back also brings back the skipped ones on its way."""
-    for planned in series.planned(call, series.origin(window)):
+    """Only the next window is stored, so moving that back also brings back the skipped ones on its way."""
+    for planned in recurring.planned(call, recurring.origin(window)):
         starts = [later["startsAt"] for later in planned["windows"]]
         between = times.order(new_end), times.order(window["startsAt"])
         if revived := [start for start in starts if between[0] <= times.order(start) < between[1]]:
@@ -218,7 +220,7 @@ def _warn_of_undone_skips(window: dict[str, Any], new_end: str, call: Call) -> N
 def _changes(silence: dict[str, Any], options: UpdateOptions) -> dict[str, str]:
     start, end = parse_rfc3339(silence["startsAt"]), parse_rfc3339(silence["endsAt"])
     typed = TypedTimes(options.start, options.end, options.duration)
-    start, end = moved(start, end, typed, is_window=series.is_window(silence))
+    start, end = moved(start, end, typed, is_window=recurring.is_window(silence))
     times.check_order(start, end)
     comment = {"comment": options.comment} if options.comment else {}
     return {"startsAt": times.written(start), "endsAt": times.written(end), **comment}

@@ -1,4 +1,4 @@
-"""Compares the clocks of the members, for the health and the log."""
+"""Compares the clocks of the members, for the health check and the log."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ from msgspec import Struct
 from amfast.cluster.peer import Peer
 from amfast.cluster.questions import Question, Topic, Unanswered
 from amfast.cluster.roster import STARTED
-from amfast.model.cluster_health import CLOCKS_APART_MAX_S, Finding
 from amfast.model.duration import format_duration
+from amfast.model.health_check import CLOCKS_APART_MAX_S, Finding
 from amfast.model.timestamp import NS
 from amfast.model.wire import Int64, Nothing
 from amfast.runtime.clock import Clock
@@ -55,7 +55,7 @@ class MemberClocks:
             self._check_start(member.name)
 
     async def watch(self) -> None:
-        """Compare the clocks when there is a reason, so that the log has them even if nobody asks for the health."""
+        """Compare the clocks when there is a reason, so that the log has them even without a health check."""
         while True:
             await self._is_in_doubt.wait()
             await self._clock.sleep(_STARTING_S)

@@ -7,13 +7,13 @@ from collections.abc import Iterator, Mapping
 from copy import replace
 
 from amfast.cluster.roster import ACCESS, INSTALLATION, Roster
-from amfast.model.cluster_health import ClusterHealth, Finding
+from amfast.model.health_check import Finding, HealthCheckResult
 from amfast.sharing.policy import in_force_at
 
 _FieldsByMember = Mapping[str, Mapping[str, str]]
 
 
-def with_settings(health: ClusterHealth, roster: Roster) -> ClusterHealth:
+def with_settings(health: HealthCheckResult, roster: Roster) -> HealthCheckResult:
     """Add the members that have another configuration, or through which one gets around the access rules."""
     announced = {roster.name: roster.fields} | {member.name: member.fields for member in roster.others()}
     return replace(
@@ -23,7 +23,7 @@ def with_settings(health: ClusterHealth, roster: Roster) -> ClusterHealth:
     )
 
 
-def _other_configurations(health: ClusterHealth, announced: _FieldsByMember) -> Iterator[Finding]:
+def _other_configurations(health: HealthCheckResult, announced: _FieldsByMember) -> Iterator[Finding]:
     own_configuration = in_force_at(announced[health.name])
     for member in health.members:
         in_force = in_force_at(announced.get(member.name, {}))

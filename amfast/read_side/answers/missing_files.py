@@ -56,18 +56,18 @@ class MissingFiles:
         self._missing: Sequence[str] = ()
 
     async def watch(self, reloaded: Signal) -> None:
-        """Keep the log and the metric true while nobody asks for the health."""
+        """Keep the log and the metric true while nobody asks for the health check."""
         rounds = Rounds(self._clock, _WATCH_INTERVAL_S, reloaded)
         reloaded.listen(self._forget_config)
         while True:
-            await self.look()
+            await self.poll()
             await rounds.wait(0.0 if self._needs else UNTIL_WOKEN)
 
     def _forget_config(self) -> None:
         """The next round may be a while away."""
         self._config = None
 
-    async def look(self) -> Sequence[str]:
+    async def poll(self) -> Sequence[str]:
         """Return a sentence for each missing file, and log those that are new."""
         missing = await self._search_shared()
         for sentence in sorted(set(missing).difference(self._missing)):

@@ -24,8 +24,8 @@ from amfast.matching.search_thread import SearchThread
 from amfast.memory.budget import MemoryBudget, room_bytes
 from amfast.memory.estimates import FORECAST_ALERT_BYTES
 from amfast.model.alert import NEVER_NS
-from amfast.model.cluster_health import Flood
 from amfast.model.group_name import id_of
+from amfast.model.health_check import Flood
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, label_key, make_labels
 from amfast.model.silence import Silence

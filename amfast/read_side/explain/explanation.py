@@ -11,8 +11,8 @@ from msgspec import Struct, field
 
 from amfast.matching.matcher import Matcher
 from amfast.model.alert import NEVER_NS
-from amfast.model.cluster_health import Flood
 from amfast.model.coverage import Coverage
+from amfast.model.health_check import Flood
 from amfast.model.labels import Labels
 from amfast.model.members import shown_name
 from amfast.model.span import Span

@@ -1,7 +1,7 @@
 """Counts the groups of a fold by how far their notifications are.
 
-Only the fold's own alerts count. Say a chat has got ten groups of warnings, and a critical alert of the same name joins
-each. Until the next flush the warnings' fold is notified, and that of the critical alerts is not.
+Only the fold's own alerts count. Say a channel has got ten groups of warnings, and a critical alert of the same name
+joins each. Until the next flush the warnings' fold is notified, and that of the critical alerts is not.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ class FoldDelivery:
         self._is_row_escalated = False
         self._failures: dict[str, str] = {}
         self._by_receiver: dict[tuple[ReceiverReader, str], int] = defaultdict(int)
-        """How many rows are in each state at each receiver. A pager may have them all while a chat has one."""
+        """How many rows are in each state at each receiver. A pager may have them all while a channel has one."""
         self._of_row: set[tuple[ReceiverReader, str]] = set()
         self._unrouted = 0
         self._unsent: Counter[str] = Counter()

@@ -4,10 +4,10 @@ An alert is in one group for each of its routes. The alerts that are in the same
 chooses one of these groups as its row. A row is thus a real group, which can be opened and acknowledged by its id.
 
 An example. Critical alerts go to their team's pager and to a lead for all teams, and every alert goes to its team's
-chat. ``DiskFull`` is critical on a host of team db and on one of team web. Each spot chooses its pager's group, so each
-team has a row, and acknowledges only its own alert. Then ``DiskFull`` fires as a warning for db, which only the chat
-gets. That group becomes a row, and takes over that of db's pager, as their routes differ only in the severity. A chat
-for all teams would not. Its row would be only the *part* of its group that no other row has.
+channel. ``DiskFull`` is critical on a host of team db and on one of team web. Each spot chooses its pager's group, so
+each team has a row, and acknowledges only its own alert. Then ``DiskFull`` fires as a warning for db, which only the
+channel gets. That group becomes a row, and takes over that of db's pager, as their routes differ only in the severity.
+A channel for all teams would not. Its row would be only the *part* of its group that no other row has.
 """
 
 from __future__ import annotations

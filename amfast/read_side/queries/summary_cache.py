@@ -28,8 +28,8 @@ class _Summary(Struct):
     """The answer to one query. One client's request computes it, and the others wait for it."""
 
     lock: asyncio.Lock = field(default_factory=asyncio.Lock)
-    look: int = 0
-    """The number of the last look at the state before the answer was begun."""
+    poll: int = 0
+    """The number of the last poll of the state before the answer was begun."""
     state: object = None
     at_us: int = 0
     answer: bytes = b""
@@ -39,7 +39,7 @@ class _Summary(Struct):
 class SummaryCache:
     """Keeps the latest answer to each query. ``read_state`` returns a value that changes when a summary may change.
 
-    Live requests are answered in rounds. All that have come since the last round share one look at the state, and one
+    Live requests are answered in rounds. All that have come since the last round share one poll of the state, and one
     answer for each query. So the work in a storm does not grow with the number of browsers.
     """
 
@@ -51,7 +51,7 @@ class SummaryCache:
         """The most recently requested one is last."""
         self._computing = asyncio.Lock()
         """One summary is computed at a time, because each takes memory in proportion to all alerts."""
-        self._looks = 0
+        self._polls = 0
         self._state: object = None
         self._next_round: asyncio.Event | None = None
         self._round_began_us = clock.monotonic_us() - REST_MIN_US
@@ -62,15 +62,15 @@ class SummaryCache:
         if query is None:
             async with self._computing:
                 return await summarize(None, None)
-        needed_look = self._looks + 1
+        needed_poll = self._polls + 1
         if is_live:
             await self._join_round()
         summary = self._summary_for(query)
         async with summary.lock:
-            if self._looks < needed_look:
-                self._look()
+            if self._polls < needed_poll:
+                self._poll()
             is_recent = self._clock.monotonic_us() - summary.at_us < SUMMARY_KEPT_US
-            if summary.look < needed_look and not (is_recent and summary.state == self._state):
+            if summary.poll < needed_poll and not (is_recent and summary.state == self._state):
                 await self._compute(summary, summarize, is_live=is_live)
             return summary.answer
 
@@ -81,17 +81,17 @@ class SummaryCache:
             del self._summaries[next(iter(self._summaries))]
         return summary
 
-    def _look(self) -> None:
+    def _poll(self) -> None:
         self._state = self._read_state()
-        self._looks += 1
+        self._polls += 1
 
     async def _compute(self, summary: _Summary, summarize: Summarize, *, is_live: bool) -> None:
         async with self._computing:
-            look = self._looks
+            poll = self._polls
             state = self._state
             began_us = self._clock.monotonic_us()
             summary.answer = await summarize(summary.passing, state)
-            summary.look = look
+            summary.poll = poll
             summary.state = state
             summary.at_us = began_us
             if is_live:

@@ -160,7 +160,7 @@ class AccessControl:
         return list(self._refused(is_locked_out=True))
 
     def token_checksums(self) -> list[str]:
-        """See :attr:`amfast.model.cluster_health.Report.token_checksums`."""
+        """See :attr:`amfast.model.health_check.Report.token_checksums`."""
         users_by_token = {} if self.policy is None else self.policy.users_by_token
         return sorted(f"{user} {digest[:2].hex()}" for digest, user in users_by_token.items())
 

@@ -1,4 +1,4 @@
-"""Remembers for the health which senders, sidecars and proxies the access rules have refused."""
+"""Remembers for the health check which senders, sidecars and proxies the access rules have refused."""
 
 from __future__ import annotations
 

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Final
 
-from amfast.model.cluster_health import AbsentPeer, ClusterHealth, Finding, MemberHealth, Report
+from amfast.model.health_check import AbsentPeer, Finding, HealthCheckResult, MemberHealth, Report
 from amfast.model.timestamp import Time, format_ms
 from amfast.runtime.clock import Clock
 from amfast.web.json_out import JSON_HEADERS, json_response
@@ -22,8 +22,10 @@ MEANWHILE_US: Final = 10_000_000
 class ClusterApi:
     """Asks all members. The status is 200 whatever they report, because this node has done its part."""
 
-    def __init__(self, health: Callable[[], Awaitable[ClusterHealth]], title: str, clock: Clock) -> None:
-        self._health = health
+    def __init__(
+        self, health_check: Callable[[], Awaitable[HealthCheckResult]], title: str, clock: Clock
+    ) -> None:
+        self._health_check = health_check
         self._title = title
         self._clock = clock
         self._latest: tuple[int, bytes] | None = None
@@ -44,7 +46,7 @@ class ClusterApi:
         return Response(200, await asyncio.shield(self._asking), JSON_HEADERS)
 
     async def _ask(self) -> bytes:
-        health = await self._health()
+        health = await self._health_check()
         shown = {
             "absent": [_absent(peer, health.now_ns) for peer in health.absent],
             "health": health.verdict,

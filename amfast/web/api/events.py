@@ -11,15 +11,15 @@ from amfast.web.message import Response, WebRequest
 from amfast.web.ports import AlertReader, SilenceStore, StatusReader
 from amfast.web.server.streaming import Feed
 
-LOOK_S: Final = 1.0
+POLL_S: Final = 1.0
 """The node checks for changes at this interval, and announces those in between as one."""
-CLIENTS_PER_LOOK: Final = 250
+CLIENTS_PER_POLL: Final = 250
 """Each event makes all clients ask, so announcing alerts costs one interval of credit for every so many clients."""
-BUSY_LOOKS_MAX: Final = 5
+BUSY_POLLS_MAX: Final = 5
 """However many clients listen, changed alerts are announced once in this many intervals."""
-SAVED_LOOKS_MAX: Final = 3 * BUSY_LOOKS_MAX
+SAVED_POLLS_MAX: Final = 3 * BUSY_POLLS_MAX
 """Quiet intervals save up to this much credit, with which alerts may be announced in consecutive intervals."""
-REPEAT_LOOKS: Final = (1, 2, 5)
+REPEAT_POLLS: Final = (1, 2, 5)
 """In a cluster an event is repeated so many intervals later, as clients may ask a node that gets the change late."""
 _HEADERS: Final = (("Content-Type", "text/event-stream"), ("X-Accel-Buffering", "no"))
 _ALERTS, _SILENCES, _CLUSTER = "alerts", "silences", "cluster"
@@ -41,40 +41,40 @@ class EventsApi:
         self._silences_seen = -1
         self._silences_steady_until_ns = 0
         self._silences_changes = 0
-        self._looks = 0
+        self._polls = 0
         self._changed_in: dict[str, int] = {}
         """The number of the check that has last found a change, for each kind of data."""
         self._due: set[str] = set()
-        self._saved_looks = SAVED_LOOKS_MAX
+        self._saved_polls = SAVED_POLLS_MAX
         """This credit grows with each check, and shrinks when alerts are announced."""
 
     def get(self, _request: WebRequest) -> Response:
         """Open a stream that announces all kinds of data at once, and from then on those that change."""
         if self._timer is None:
             self._last_states = {}
-            self._look()  # This sets the baseline for later changes.
+            self._poll()  # This sets the baseline for later changes.
         feed = Feed(_events((_ALERTS, _SILENCES, _CLUSTER)), self._feeds.discard)
         self._feeds.add(feed)
         return Response(200, b"", _HEADERS, parts=feed)
 
-    def _look_again(self) -> None:
+    def _poll_again(self) -> None:
         if self._feeds:
-            self._look()
+            self._poll()
         else:
             self._timer = None
 
-    def _look(self) -> None:
-        self._timer = self._clock.call_later(LOOK_S, self._look_again)
-        self._looks += 1
+    def _poll(self) -> None:
+        self._timer = self._clock.call_later(POLL_S, self._poll_again)
+        self._polls += 1
         self._note_changes()
-        self._saved_looks = min(self._saved_looks + 1, SAVED_LOOKS_MAX)
-        cost = min(ceil(len(self._feeds) / CLIENTS_PER_LOOK), BUSY_LOOKS_MAX)
-        can_afford_alerts = self._saved_looks >= cost
+        self._saved_polls = min(self._saved_polls + 1, SAVED_POLLS_MAX)
+        cost = min(ceil(len(self._feeds) / CLIENTS_PER_POLL), BUSY_POLLS_MAX)
+        can_afford_alerts = self._saved_polls >= cost
         affordable = (_ALERTS, _SILENCES, _CLUSTER) if can_afford_alerts else (_SILENCES, _CLUSTER)
         announced = tuple(name for name in affordable if name in self._due)
         self._due.difference_update(announced)
         if _ALERTS in announced:
-            self._saved_looks -= cost
+            self._saved_polls -= cost
         # By the heartbeat, clients notice at once that their node has frozen, and ask the others.
         alive = b"event: alive\ndata: %b\n\n" % format_ms(Time(self._clock.now_ns())).encode()
         self._broadcast(_events(announced) or alive)
@@ -86,9 +86,9 @@ class EventsApi:
         has_other_peers = self._last_states.get(_CLUSTER) != cluster
         for name, state in states.items():
             if has_other_peers or self._last_states[name] != state:
-                self._changed_in[name] = self._looks
+                self._changed_in[name] = self._polls
                 self._due.add(name)
-            elif len(cluster.peers) > 1 and self._looks - self._changed_in[name] in REPEAT_LOOKS:
+            elif len(cluster.peers) > 1 and self._polls - self._changed_in[name] in REPEAT_POLLS:
                 self._due.add(name)
         self._last_states = states
 

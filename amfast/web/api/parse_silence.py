@@ -93,7 +93,7 @@ def parse_silence(body: bytes, now_ns: int, is_name: NameCheck, user: str = "") 
 
 
 def _plan(posted: _Posted, annotations: Labels, now_ns: int) -> None:
-    """Check the schedule of a series, and take its next window if the silence has no times."""
+    """Check the schedule of a recurring silence, and take its next window if the silence has no times."""
     try:
         window = next(schedule_of(annotations).windows(now_ns), None)
     except ScheduleError as error:

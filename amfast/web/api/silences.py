@@ -21,7 +21,7 @@ from amfast.matching.search_thread import SearchThread
 from amfast.model.labels import make_labels
 from amfast.model.permission import ALL_GRANTS, Grants
 from amfast.model.silence import CHANGED_BY, UNDO_NS, MatcherSpec, Silence, SilenceNotFound, SilenceRefused
-from amfast.oncall.series_edits import SeriesEdits
+from amfast.oncall.recurring_edits import RecurringEdits
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, in_steps
 from amfast.web.api.filters import BadParameter, parse_filter
@@ -46,7 +46,7 @@ class SilencesApi:
     ) -> None:
         self._store = store
         self._decisions = decisions
-        self._series = None if decisions is None else decisions.series_edits
+        self._recurring_edits = None if decisions is None else decisions.recurring_edits
         self._clock = clock
         self._mode = mode
         self._thread = SearchThread(clock)
@@ -131,7 +131,7 @@ class SilencesApi:
             if grants.is_scoped:
                 silence = self._within_scope(silence, grants)
             before = self._store.get(silence.id)
-            silence_id = (self._series or self._store).set(silence, user)
+            silence_id = (self._recurring_edits or self._store).set(silence, user)
             if self._decisions is not None and (stored := self._store.get(silence_id)) is not None:
                 self._decisions.on_posted(before, stored)
             return self._once_written(
@@ -176,9 +176,9 @@ class SilencesApi:
         if posted.id and old is None:
             # An import may otherwise bring its own id, which could be that of another team's next window.
             raise SilenceNotFound(posted.id)
-        if self._series is not None:
-            posted = self._series.detached(posted, grants)
-            self._series.check_reach(posted, grants)
+        if self._recurring_edits is not None:
+            posted = self._recurring_edits.detached(posted, grants)
+            self._recurring_edits.check_reach(posted, grants)
         return posted
 
     def get_one(self, request: WebRequest) -> Response:
@@ -192,10 +192,10 @@ class SilencesApi:
         return Response(200, _shown(silence, self._clock.now_ns()) + b"\n", JSON_HEADERS)
 
     def delete(self, request: WebRequest) -> Response | Awaitable[Response]:
-        """End one silence, or the series that has a window with this id. Raises RequestRefused."""
+        """End one silence, or the recurring silence that has a window with this id. Raises RequestRefused."""
         silence_id = _id_in_path(request)
-        if self._series is not None and self._series.may_name_series(silence_id):
-            return self._end_series(self._series, silence_id, request)
+        if self._recurring_edits is not None and self._recurring_edits.may_name_recurring(silence_id):
+            return self._end_recurring(self._recurring_edits, silence_id, request)
         if self._decisions is not None and self._decisions.is_acknowledgement(silence_id):
             # The change is completed even if the client does not wait for the response.
             return asyncio.shield(self._end_acknowledgement(self._decisions, silence_id, request))
@@ -213,16 +213,16 @@ class SilencesApi:
         answer = self._once_written(Response(200))
         return answer if isinstance(answer, Response) else await answer
 
-    async def _end_series(self, series: SeriesEdits, any_id: str, request: WebRequest) -> Response:
-        series_id = await in_steps(series.search(any_id), self._clock.pause)
-        if series_id is None:
+    async def _end_recurring(self, edits: RecurringEdits, any_id: str, request: WebRequest) -> Response:
+        recurring_id = await in_steps(edits.search(any_id), self._clock.pause)
+        if recurring_id is None:
             return Response(404)
         try:
-            series.check_scope(series_id, request.grants)
-            running_id = series.expire(series_id, any_id, request.user or "")
+            edits.check_scope(recurring_id, request.grants)
+            running_id = edits.expire(recurring_id, any_id, request.user or "")
         except SilenceNotFound:
             return Response(404)
-        ended = {"seriesID": series_id, "message": "the series has ended"}
+        ended = {"seriesID": recurring_id, "message": "the series has ended"}
         if running_id:
             ended["runningID"] = running_id
         answer = self._once_written(json_response(200, ended))

@@ -98,7 +98,7 @@ class ServerConnection(RequestReader):
         self._io.open(self._transport, sock.fileno() if is_direct else -1)
         settings = self._context.settings
         if settings is not None and not settings.has_tls:  # With TLS, the handshake has done this.
-            settings.look()
+            settings.poll()
         if self._context.draining:
             self._end()
 

@@ -81,7 +81,7 @@ class WebSettings:
         """Return the headers that are configured for all responses."""
         return self.config.http.headers
 
-    def look(self) -> None:
+    def poll(self) -> None:
         """Read the files again, and apply what has changed."""
         try:
             data = self._read()
@@ -98,7 +98,7 @@ class WebSettings:
 
     def context(self) -> ssl.SSLContext:
         """Return the TLS context for the next connection."""
-        self.look()
+        self.poll()
         if self._certificates is None:
             raise RuntimeError("this server does not speak TLS")
         return self._certificates.last

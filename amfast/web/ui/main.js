@@ -130,7 +130,7 @@ async function loaded(load) {
   try {
     return await load();
   } catch (error) {
-    await api.health(); // If the node does not answer, this says why.
+    await api.healthCheck(); // If the node does not answer, this says why.
     if (turn > 1) {
       location.reload();
     }

@@ -314,7 +314,7 @@ def test_the_history_says_why_a_noisy_alert_has_not_fired(installation: Installa
     page.unroute_all(behavior="ignoreErrors")
 
 
-def test_the_link_of_a_pager_leads_on_to_the_alerts_that_only_the_chat_gets(
+def test_the_link_of_a_pager_leads_on_to_the_alerts_that_only_the_channel_gets(
     installation: Installation, page: Page
 ) -> None:
     installation.post_alerts([alert("wider", host="db1"), alert("wider", host="db2", severity="minor")])

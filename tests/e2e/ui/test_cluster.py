@@ -148,8 +148,8 @@ def test_the_history_draws_and_lists_all_that_for_the_whole_cluster(
 def test_axe_finds_nothing_in_the_views_of_all_that(installation: Installation, browser: Browser) -> None:
     api = installation[0].api
     notes = {"amfast_repeat": "daily 02:00-04:00 UTC", "amfast_until": "2100-01-01"}
-    series = api.add_silence(silence(matcher("a", "b"), starts_in_s=3000) | {"annotations": notes})
-    views = {"history": ".step", "status": ".lost", "plan": ".again", f"silences/{series}/edit": ".days"}
+    recurring = api.add_silence(silence(matcher("a", "b"), starts_in_s=3000) | {"annotations": notes})
+    views = {"history": ".step", "status": ".lost", "plan": ".again", f"silences/{recurring}/edit": ".days"}
     with browser.new_context(viewport=PHONE, bypass_csp=True) as context:
         page = context.new_page()
         for address, mark in views.items():

@@ -97,7 +97,9 @@ def test_a_planned_silence_can_begin_now(node: RestartableNode, page: Page) -> N
     assert [one["status"]["state"] for one in coming(node)] == ["active"]
 
 
-def test_a_series_is_made_changed_and_changed_back(node: RestartableNode, visitor: Visitor) -> None:
+def test_a_recurring_silence_is_made_changed_and_changed_back(
+    node: RestartableNode, visitor: Visitor
+) -> None:
     page = visitor.open(f"{node.api.base_url}/#/silences/new?filter=job%3Dbackup")
     page.get_by_label("Repeating").check()
     page.get_by_role("button", name=f"{day(5):%a}", exact=True).click()
@@ -119,7 +121,8 @@ def test_a_series_is_made_changed_and_changed_back(node: RestartableNode, visito
     page.get_by_role("button", name="Undo").click()
     expect(page.locator("rect.again")).to_have_count(1)
     eventually(
-        lambda: [times_of(one) for one in coming(node)] == [(day(5, 2), day(5, 4))], "the old series is back"
+        lambda: [times_of(one) for one in coming(node)] == [(day(5, 2), day(5, 4))],
+        "the old schedule is back",
     )
 
 
@@ -142,7 +145,7 @@ def test_a_running_window_has_two_buttons_and_the_others_one_tap_away(
     expect(buttons).to_have_text(usual)
 
 
-def test_a_series_whose_window_runs_is_listed_once_and_a_copy_does_not_bring_it_back(
+def test_a_recurring_silence_whose_window_runs_is_listed_once_and_a_copy_does_not_bring_it_back(
     node: RestartableNode, page: Page
 ) -> None:
     notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(30):%Y-%m-%d}", "ticket": "7"}
@@ -181,7 +184,7 @@ def test_a_search_that_fails_does_not_pass_for_one_that_finds_nothing(
     expect(page.locator("#view")).to_contain_text("The alerts were not searched")
 
 
-def test_a_weekend_is_planned_and_skipped_and_stays_one_series_when_its_end_changes(
+def test_a_weekend_is_planned_and_skipped_and_stays_one_recurring_silence_when_its_end_changes(
     node: RestartableNode, visitor: Visitor
 ) -> None:
     page = visitor.open(f"{node.api.base_url}/#/silences/new?filter=job%3Dweekend")
@@ -206,7 +209,7 @@ def test_a_weekend_is_planned_and_skipped_and_stays_one_series_when_its_end_chan
     )
 
 
-def test_a_running_window_is_finished_and_the_end_of_its_series_is_taken_back(
+def test_a_running_window_is_finished_and_the_end_of_its_recurring_silence_is_taken_back(
     node: RestartableNode, page: Page
 ) -> None:
     notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(30):%Y-%m-%d}"}
@@ -217,7 +220,7 @@ def test_a_running_window_is_finished_and_the_end_of_its_series_is_taken_back(
     expect(page.locator("#notices")).to_contain_text("The recurring silence has ended")
     assert coming(node) == []
     page.get_by_role("button", name="Undo").click()
-    eventually(lambda: len(coming(node)) == 2, "the series is back")
+    eventually(lambda: len(coming(node)) == 2, "the recurring silence is back")
     page.goto(f"{node.api.base_url}/#/silences/{coming(node)[0]['id']}")
     page.reload()
     page.get_by_role("button", name="End this window").click()
@@ -279,7 +282,7 @@ def test_a_form_does_not_take_back_what_a_colleague_has_done_meanwhile(
     assert coming(node) == left
 
 
-def test_planning_a_series_that_exists_says_so_and_offers_no_undo(
+def test_planning_a_recurring_silence_that_exists_says_so_and_offers_no_undo(
     node: RestartableNode, visitor: Visitor
 ) -> None:
     for words in ("The recurring silence is planned", "This recurring silence exists already"):
@@ -291,7 +294,7 @@ def test_planning_a_series_that_exists_says_so_and_offers_no_undo(
     assert len(coming(node)) == 1
 
 
-def test_a_change_of_one_window_that_would_change_its_series_is_asked_about(
+def test_a_change_of_one_window_that_would_change_its_recurring_silence_is_asked_about(
     node: RestartableNode, page: Page
 ) -> None:
     notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(30):%Y-%m-%d}"}
@@ -313,7 +316,7 @@ def test_a_change_of_one_window_that_would_change_its_series_is_asked_about(
     assert coming(node) == before
 
 
-def test_the_link_of_a_series_shows_it_when_its_first_window_is_over(
+def test_the_link_of_a_recurring_silence_shows_it_when_its_first_window_is_over(
     node: RestartableNode, page: Page
 ) -> None:
     notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(30):%Y-%m-%d}"}
@@ -328,21 +331,21 @@ def test_the_link_of_a_series_shows_it_when_its_first_window_is_over(
     assert coming(node) == []
 
 
-def test_a_series_whose_first_window_is_no_longer_stored_is_found_and_ended_by_its_id(
+def test_a_recurring_silence_whose_first_window_is_no_longer_stored_is_found_and_ended_by_its_id(
     node: RestartableNode, visitor: Visitor
 ) -> None:
-    series_id, window_id = "11111111-1111-4111-8111-111111111111", "22222222-2222-4222-8222-222222222222"
+    recurring_id, window_id = "11111111-1111-4111-8111-111111111111", "22222222-2222-4222-8222-222222222222"
     notes = {
         "amfast_repeat": "daily 00:00-24:00 UTC",
         "amfast_until": f"{day(30):%Y-%m-%d}",
-        "amfast_origin": series_id,
+        "amfast_origin": recurring_id,
     }
     node.api.add_silence(silence(matcher("job", "old")) | {"id": window_id, "annotations": notes})
-    assert series_id not in node.api.silences()
+    assert recurring_id not in node.api.silences()
     page = visitor.open(f"{node.api.base_url}/#/silences")
-    page.get_by_label("Search silences").fill(series_id)
+    page.get_by_label("Search silences").fill(recurring_id)
     expect(page.locator(".tabs button").first).to_have_text("active 1")
-    page.goto(f"{node.api.base_url}/#/silences/{series_id}")
+    page.goto(f"{node.api.base_url}/#/silences/{recurring_id}")
     expect(page.locator(".windows li")).to_have_count(5)
     unfold(page)
     page.get_by_role("button", name="End recurrence").click()
@@ -350,7 +353,7 @@ def test_a_series_whose_first_window_is_no_longer_stored_is_found_and_ended_by_i
     assert coming(node) == []
 
 
-def test_an_edit_of_a_colleague_s_series_takes_neither_her_name_nor_the_running_window(
+def test_an_edit_of_a_colleague_s_recurring_silence_takes_neither_her_name_nor_the_running_window(
     node: RestartableNode, page: Page
 ) -> None:
     notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(2):%Y-%m-%d}"}

@@ -195,7 +195,7 @@ def test_a_person_in_two_teams_chooses_one_unless_the_alerts_tell(
     expect(button(page, 'team="web"')).to_have_attribute("aria-pressed", "true")
 
 
-def test_only_silences_and_series_with_the_matcher_of_the_team_have_buttons(
+def test_only_single_and_recurring_silences_with_the_matcher_of_the_team_have_buttons(
     node: RestartableNode, visitor: Visitor
 ) -> None:
     schedule = {"amfast_repeat": "daily 02:00-03:00 UTC", "amfast_until": in_seconds(30 * 86_400)[:10]}

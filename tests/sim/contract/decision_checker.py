@@ -1,4 +1,4 @@
-"""Checks that acknowledgements end when they should, and that series go on or end as people have decided."""
+"""Checks that acknowledgements end when they should, and that recurring silences go on or end as people decided."""
 
 from __future__ import annotations
 
@@ -6,14 +6,14 @@ from collections import defaultdict
 from typing import Final
 
 from amfast.daemon.on_call import CHECK_INTERVAL_S
-from amfast.model.silence import SERIES, Silence
+from amfast.model.silence import CHAIN, Silence
 from amfast.model.timestamp import NS
 from amfast.oncall.acknowledgements import LINGER_S
 from amfast.programs.virtual.loop import START_NS
 from tests.sim.checkers import Violations
 from tests.sim.clock import MILLION
 from tests.sim.contract.node import ContractNode
-from tests.sim.contract.on_call_people import DAY_NS, EDITED, People, SeriesPlan
+from tests.sim.contract.on_call_people import DAY_NS, EDITED, People, RecurringPlan
 from tests.sim.contract.prometheus import Rule
 from tests.sim.contract.world import ContractWorld
 
@@ -22,7 +22,7 @@ _SLACK_S: Final = 5.0
 
 
 class DecisionChecker:
-    """Checks acknowledgements and series. It also records in the world when alerts are acknowledged, for others."""
+    """Checks acknowledgements and recurring silences. It also tells the world when alerts are acknowledged."""
 
     def __init__(self, world: ContractWorld, violations: Violations, people: People) -> None:
         self._world = world
@@ -49,7 +49,7 @@ class DecisionChecker:
             for silence in filter(None, map(node.app.silences.get, node.app.silences.kinds.acknowledgements)):
                 self._look_at_acknowledgement(node, silence)
             for plan in self._people.plans:
-                self._look_at_series(node, plan)
+                self._look_at_recurring(node, plan)
 
     def _since_s(self, node: ContractNode, silence: Silence) -> float:
         key = node.index, node.lives, silence.id
@@ -97,7 +97,7 @@ class DecisionChecker:
                 self._add(silence_id, f"{silence_id} was ended while {rule.labels['alertname']} fired")
         self._judged.add(silence_id)
 
-    def _look_at_series(self, node: ContractNode, plan: SeriesPlan) -> None:
+    def _look_at_recurring(self, node: ContractNode, plan: RecurringPlan) -> None:
         silences = node.app.silences
         if (first := silences.get(plan.first.id)) is None:
             return
@@ -107,7 +107,7 @@ class DecisionChecker:
             self._add(plan.next_id, f"node{node.index} has not made the successor of {first.id}")
 
     def finish(self) -> None:
-        """Check that each series has the one next window that its last change calls for, on every node."""
+        """Check that each recurring silence has the one next window that its last change calls for, on every node."""
         for plan in self._people.plans:
             days = 2 if plan.change == "skip the next" else 1
             expected = []
@@ -118,7 +118,7 @@ class DecisionChecker:
                 coming = [
                     (window.id, window.starts_at_ns, window.comment == EDITED)
                     for window in node.app.silences.list()
-                    if window.annotations.get(SERIES) == plan.first.id
+                    if window.annotations.get(CHAIN) == plan.first.id
                     and window.state(node.now_ns()) != "expired"
                 ]
                 if len(coming) > 1 or (coming != expected and not plan.may_be_lost):

@@ -9,7 +9,7 @@ from copy import replace
 from pathlib import Path
 from typing import Any, Final
 
-from amfast.history.history import LOOK_S, WRITE_S
+from amfast.history.history import POLL_S, WRITE_S
 from amfast.history.query import HistoryQuery, NoHistory, Position
 from amfast.model.timestamp import NS, parse_rfc3339
 from tests.sim.checkers import Violations
@@ -20,7 +20,7 @@ from tests.sim.contract.world import ContractWorld
 from tests.sim.disk import Loss
 from tests.sim.node import name_of
 
-_UNWRITTEN_S: Final = WRITE_S + 2 * LOOK_S
+_UNWRITTEN_S: Final = WRITE_S + 2 * POLL_S
 """A node that is killed may lose the entries of so many seconds."""
 _ASKING_S_MAX: Final = 120
 _SAME_MOMENT_NS: Final = 2 * NS
@@ -75,7 +75,7 @@ class HistoryChecker:
         world.run_until(world.now_s + 1)
         until_ns = max(node.now_ns() for node in world.nodes)
         end_s = world.now_s + _ASKING_S_MAX
-        world.run_until(world.now_s + 2 * LOOK_S)
+        world.run_until(world.now_s + 2 * POLL_S)
         answers: dict[int, list[Any]] = {}
         nodes = [node for node in world.nodes if node.serving][:3]
         for node, limit in zip(nodes, (1000, 97, 250), strict=False):

@@ -24,14 +24,14 @@ EDITED: Final = "edited"
 DAY_NS: Final = 86_400 * NS
 _ACKS_EVERY_S: Final = 150.0
 _TAKEN_BACK: Final = 0.25
-_SERIES: Final = 4
+_RECURRING_SILENCES: Final = 4
 
 Change = Literal[
     "nothing",
     "expire the first",
     "expire the next",
     "edit the next",
-    "expire the series",
+    "expire all windows",
     "finish",
     "skip the next",
 ]
@@ -39,8 +39,8 @@ _CHANGES: Final[tuple[Change, ...]] = get_args(Change)
 
 
 @dataclass(slots=True)
-class SeriesPlan:
-    """A daily series whose first window lies within the run, and what somebody has done to it."""
+class RecurringPlan:
+    """A daily recurring silence whose first window lies within the run, and what somebody has done to it."""
 
     first: Silence
     next_id: str
@@ -55,7 +55,7 @@ class People:
     """Acts until ``end_s``, and remembers what the checkers need."""
 
     def __init__(self, world: ContractWorld, random: Random, end_s: float) -> None:
-        self.plans: list[SeriesPlan] = []
+        self.plans: list[RecurringPlan] = []
         self.deadlines_ns: dict[str, int] = {}
         """By id, the deadline of each acknowledgement that somebody has asked for."""
         self.taken_back: set[str] = set()
@@ -65,7 +65,7 @@ class People:
         at_s = 150.0
         while (at_s := at_s + random.expovariate(1 / _ACKS_EVERY_S)) < end_s:
             world.at(at_s, self._acknowledge)
-        for _ in range(_SERIES):
+        for _ in range(_RECURRING_SILENCES):
             world.at(random.uniform(60, end_s / 2), self._plan, end_s)
         world.loss_watchers.append(self._on_crash)
 
@@ -125,10 +125,10 @@ class People:
             "", (matchers,), starts_ns, ends_ns, 0, "operator", f"plan {len(self.plans)}", annotations
         )
         world.note(f"plan {repeat} for {rule.labels['alertname']} at {node.index}")
-        first = node.app.silences.get(node.process.run(node.app.on_call.series_edits.set, draft))
+        first = node.app.silences.get(node.process.run(node.app.on_call.recurring_edits.set, draft))
         assert first is not None
         day = next(parse_schedule(repeat, annotations[UNTIL]).windows(ends_ns + NS)).day
-        plan = SeriesPlan(first, window_id(first.id, day.isoformat()), first)
+        plan = RecurringPlan(first, window_id(first.id, day.isoformat()), first)
         self.plans.append(plan)
         world.muted[rule.fingerprint].append(((starts_ns - START_NS) // 1000, (ends_ns - START_NS) // 1000))
         change = random.choice(_CHANGES)
@@ -137,7 +137,7 @@ class People:
             last_s = min((ends_ns - START_NS) / NS - 5, end_s)
         world.at(random.uniform(world.now_s, last_s), self._change, plan, change)
 
-    def _change(self, plan: SeriesPlan, change: Change) -> None:
+    def _change(self, plan: RecurringPlan, change: Change) -> None:
         if change == "nothing" or (node := self._node()) is None or node.process is None:
             return
         silences = node.app.silences
@@ -147,11 +147,11 @@ class People:
         if silence is None:
             return
         self._world.note(f"{change} of {plan.first.id} at {node.index}")
-        edits = node.app.on_call.series_edits
+        edits = node.app.on_call.recurring_edits
         if change == "edit the next":
             node.process.run(edits.set, replace(silence, comment=EDITED))
-        elif change in ("expire the series", "finish", "skip the next"):
-            actions = {"expire the series": edits.end, "finish": edits.finish, "skip the next": edits.skip}
+        elif change in ("expire all windows", "finish", "skip the next"):
+            actions = {"expire all windows": edits.end, "finish": edits.finish, "skip the next": edits.skip}
             try:
                 node.process.run(actions[change], plan.first.id)
             except SilenceRefused:

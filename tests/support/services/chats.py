@@ -97,8 +97,8 @@ class RocketchatService(Service):
         """``epoch_s`` is the date at which the service's clock shows 0."""
         super().__init__(now_s)
         self._epoch_s = epoch_s
-        self._windows: dict[str, tuple[float, int]] = {}
-        """For each user, this has the end of the present window and the number of calls in it."""
+        self._periods: dict[str, tuple[float, int]] = {}
+        """For each user, this has the end of the present period and the number of calls in it."""
 
     def answer(self, call: Call) -> Reply:
         if len(call.body) > self.bytes_max:
@@ -123,10 +123,10 @@ class RocketchatService(Service):
         if not (self._has_clock and self.rates):
             return {}
         now_s, rate = self.now_s(), self.rates[0]
-        end_s, calls = self._windows.get(user, (now_s, 0))
+        end_s, calls = self._periods.get(user, (now_s, 0))
         if end_s <= now_s:
             end_s, calls = now_s + rate.per_s, 0
-        self._windows[user] = end_s, calls + 1
+        self._periods[user] = end_s, calls + 1
         limits = {
             "X-RateLimit-Limit": str(rate.count),
             "X-RateLimit-Remaining": str(max(rate.count - calls - 1, 0)),

@@ -8,7 +8,7 @@ from amfast.cluster.address import parse_ip
 from amfast.web.message import Response, WebRequest, parse_target
 from tests.sim.contract.node import ContractNode
 from tests.sim.contract.node_network import Port
-from tests.support.health import BY_ALERT
+from tests.support.health_check import BY_ALERT
 from tests.support.nodes import Nodes
 from tests.unit.cluster.virtual_cluster import PORT, VirtualPeer, record, virtual_cluster
 

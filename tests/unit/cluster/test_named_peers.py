@@ -6,9 +6,9 @@ from copy import replace
 import pytest
 
 from amfast.cluster.address import parse_ip
-from amfast.model.cluster_health import AbsentPeer
-from amfast.read_side.answers.health_findings import conclude
-from tests.support.health import CONFIG, health
+from amfast.model.health_check import AbsentPeer
+from amfast.read_side.answers.health_check_findings import conclude
+from tests.support.health_check import CONFIG, health_check
 from tests.support.nodes import Nodes
 from tests.unit.cluster.virtual_cluster import PORT, virtual_cluster
 
@@ -89,9 +89,9 @@ def test_a_silent_address_that_may_be_a_node_of_its_own_is_in_doubt_until_it_ans
     virtual_cluster(body)
 
 
-def test_the_health_is_not_known_while_an_address_is_in_doubt():
+def test_the_health_check_is_not_known_while_an_address_is_in_doubt():
     with Nodes(CONFIG, 2) as nodes:
-        first, second = health(nodes).members
+        first, second = health_check(nodes).members
     absent = AbsentPeer("", "192.0.2.1:9094", 1000, has_left=False, is_missing=False)
     first = replace(first, report=replace(first.report, absent=(absent,)))
     found = conclude(first.name, 0, [first, second])
@@ -202,7 +202,7 @@ def test_a_killed_node_is_missed_although_the_balancer_still_answers():
 
 def test_a_peer_that_another_member_reaches_is_not_lost():
     with Nodes(CONFIG, 2) as nodes:
-        first, second = health(nodes).members
+        first, second = health_check(nodes).members
         assert second.report.reached == (first.address,)
     absent = AbsentPeer("", "192.0.2.1:9094", 1000, has_left=False, is_missing=True)
     first = replace(first, report=replace(first.report, absent=(absent,)))
@@ -260,7 +260,7 @@ def test_a_restart_at_the_same_address_under_a_new_name_is_no_fault(away_s, capl
     virtual_cluster(body)
 
 
-def test_a_wrong_address_that_one_member_has_found_fails_the_health_at_another(monkeypatch):
+def test_a_wrong_address_that_one_member_has_found_fails_the_health_check_at_another(monkeypatch):
     with Nodes(CONFIG, 2) as nodes:
         monkeypatch.setattr(nodes.nodes[1].app.peer, "wrong_addresses", lambda: [f"set {FLAG}"])
-        assert [(one.kind, one.text) for one in health(nodes).problems] == [("address", f"set {FLAG}")]
+        assert [(one.kind, one.text) for one in health_check(nodes).problems] == [("address", f"set {FLAG}")]

@@ -3,12 +3,12 @@
 import pytest
 
 from tests.sim.contract.node_network import Port
-from tests.support.health import BY_ALERT, health
+from tests.support.health_check import BY_ALERT, health_check
 from tests.support.nodes import Nodes
 
 
 @pytest.mark.parametrize("node", range(3))
-def test_alerts_that_go_to_one_node_are_notified_once_or_silenced_and_the_health_only_warns(
+def test_alerts_that_go_to_one_node_are_notified_once_or_silenced_and_the_health_check_only_warns(
     node, monkeypatch
 ):
     monkeypatch.setattr(Port, "send", lambda _, core: core.packets())
@@ -19,6 +19,6 @@ def test_alerts_that_go_to_one_node_are_notified_once_or_silenced_and_the_health
             nodes.pass_s(10)
         nodes.pass_s(40)
         assert len(nodes.notified) == 6
-        answer = health(nodes)
+        answer = health_check(nodes)
         assert answer.verdict == "ok"
         assert ["UDP is blocked" in warning.text for warning in answer.warnings] == [True] * 3

@@ -251,9 +251,9 @@ def test_nothing_is_forgotten_for_good_while_the_clock_is_years_ahead_for_a_whil
         silences.set(wish(clock, ends_s=9 * HOUR_S))
         log.record(KEY, {1}, (), 9 * HOUR_NS)
         for _ in range(5):
-            for skew_ns, looks in ((10**5 * HOUR_NS, 3), (0, 1)):
+            for skew_ns, polls in ((10**5 * HOUR_NS, 3), (0, 1)):
                 clock.skew_ns = skew_ns
-                for _ in range(looks):
+                for _ in range(polls):
                     await clock.sleep(900)
                     assert (silences.collect_garbage(), log.collect_garbage()) == (0, 0)
         assert silencing(silences, {"job": "a"}) != ()

@@ -1,4 +1,4 @@
-"""``check-config``, the log and the cluster's health warn of a safety net that catches nothing."""
+"""``check-config``, the log and the cluster's health check warn of a safety net that catches nothing."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ EXPECT = "expect: [{name: prod, matchers: [job=pulse], within: 5m, labels: {seve
 EQUAL = "group_interval: 1m, repeat_interval: 1m"
 TO_PAGE = "receiver: page"
 
-# Each case has the root route, amfast.yml, a part of the warning, and whether the cluster's health fails.
+# Each case has the root route, amfast.yml, a part of the warning, and whether the cluster's health check fails.
 FAULTY = [
     ("receiver: nobody", EXPECT, 'expect="prod", severity="page"} notifies nobody', True),
     (TO_PAGE, "receivers: {pgae: {min_age: 5m}}", "no receiver named 'pgae'", True),
@@ -168,7 +168,9 @@ def check_config(tmp_path, capsysbinary):
 
 
 @pytest.mark.parametrize(("route", "extra", "warning", "is_hole"), FAULTY, ids=range(len(FAULTY)))
-def test_the_check_the_log_and_the_health_all_warn(check_config, caplog, route, extra, warning, is_hole):
+def test_check_config_the_log_and_the_health_check_all_warn(
+    check_config, caplog, route, extra, warning, is_hole
+):
     status, errors = check_config(route, extra)
     assert status == 0
     assert errors.count(warning) == 1

@@ -68,7 +68,7 @@ def test_old_cycles_are_looked_for_only_when_memory_has_grown(
             gc.collect()
             first = weakref.ref(cycles[0])
             del cycles
-            await guard.look()
+            await guard.poll()
             found.append(first() is None)
         return found
 

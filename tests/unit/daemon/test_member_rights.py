@@ -10,7 +10,7 @@ from amfast.cluster.requests import RefusedError
 from amfast.model.wire import Nothing, pack
 from tests.sim.contract.node import ContractNode
 from tests.support import heartbeats
-from tests.support.health import health, problems, reload
+from tests.support.health_check import health_check, problems, reload
 from tests.support.nodes import Nodes
 from tests.support.protected_server import hashed
 
@@ -67,11 +67,13 @@ def ask_for_heartbeats(nodes):
 
 
 def warnings(nodes, node=0):
-    return "\n".join(warning.text for warning in health(nodes, node).warnings)
+    return "\n".join(warning.text for warning in health_check(nodes, node).warnings)
 
 
 @pytest.mark.parametrize("shares", [None, False])
-def test_another_installation_is_refused_with_the_reason_and_health_reports_it(flags, tmp_path, shares):
+def test_another_installation_is_refused_with_the_reason_and_the_health_check_reports_it(
+    flags, tmp_path, shares
+):
     flags["cluster_share_alerts"] = shares
     with Nodes(CONFIG, 2).with_histories(tmp_path) as nodes:
         estrange(nodes)
@@ -98,7 +100,7 @@ def test_a_member_that_is_told_not_to_share_beside_one_that_does_is_only_a_warni
         nodes.restart(0)
         nodes.pass_s(20)
         for node in (0, 1):
-            assert health(nodes, node).verdict == "ok"
+            assert health_check(nodes, node).verdict == "ok"
             assert "off at node1 by --no-cluster.share-alerts" in warnings(nodes, node)
 
 
@@ -118,13 +120,13 @@ def test_a_rolling_change_interrupts_no_answers_although_sharing_is_off(tmp_path
         assert seen_by_second(nodes) == (True, [])
 
 
-def test_the_flag_switches_the_answers_off_and_leaves_the_health(flags, tmp_path):
+def test_the_flag_switches_the_answers_off_and_leaves_the_health_check(flags, tmp_path):
     flags["cluster_answer_peers"] = False
     with Nodes(CONFIG, 2).with_histories(tmp_path) as nodes:
         assert seen_by_second(nodes) == (False, [Refusal.SWITCHED_OFF] * 3)
         with pytest.raises(RefusedError, match="answer-peers"):
             ask_for_heartbeats(nodes)
-        assert (health(nodes).verdict, len(nodes.notified)) == ("ok", 1)
+        assert (health_check(nodes).verdict, len(nodes.notified)) == ("ok", 1)
 
 
 def test_a_refusal_neither_raises_a_heartbeat_alarm_nor_prevents_one(flags):
@@ -163,16 +165,16 @@ def test_a_refusal_raises_no_alarm_where_the_log_alone_would(flags, within, gaps
             assert heartbeats.missing(nodes, 1) == []
 
 
-def test_health_reports_another_configuration_of_a_member_that_may_not_report(flags, tmp_path):
+def test_the_health_check_reports_another_configuration_of_a_member_that_may_not_report(flags, tmp_path):
     (tmp_path / "web.yml").write_text(f"basic_auth_users: {{ops: {hashed('secret')}}}")
     flags.update(web_config_file=str(tmp_path / "web.yml"), cluster_share_alerts=None)
     with Nodes(CONFIG, 2) as nodes:
-        assert (health(nodes).verdict, ask_for_heartbeats(nodes)) == ("unknown", pack({"by_name": {}}))
+        assert (health_check(nodes).verdict, ask_for_heartbeats(nodes)) == ("unknown", pack({"by_name": {}}))
         estrange(nodes)
         assert problems(nodes) == ["configuration"]
 
 
-def test_health_names_a_member_without_rules_or_with_other_ones(flags):
+def test_the_health_check_names_a_member_without_rules_or_with_other_ones(flags):
     flags["cluster_trust_network"] = True
     with Nodes(CONFIG, 2) as nodes:
         assert warnings(nodes) == ""
@@ -190,14 +192,14 @@ def test_health_names_a_member_without_rules_or_with_other_ones(flags):
         assert warnings(nodes) == ""
 
 
-def test_health_says_that_alertmanager_gets_around_the_rules(flags):
+def test_the_health_check_says_that_alertmanager_gets_around_the_rules(flags):
     flags["cluster_trust_network"] = True
     with Nodes(CONFIG, 2, extra=RULES) as nodes:
         hide_fields(nodes, *nodes.nodes[1].app.peer.roster.fields)
         assert "node1 is Alertmanager, so its clients get around" in warnings(nodes)
 
 
-def test_health_names_a_token_that_was_replaced_at_only_one_member(flags, tmp_path):
+def test_the_health_check_names_a_token_that_was_replaced_at_only_one_member(flags, tmp_path):
     flags["cluster_trust_network"] = True
     with Nodes(CONFIG, 2) as nodes:
         for index in (0, 1):
@@ -220,7 +222,7 @@ def test_behind_a_firewall_nodes_with_rules_share_alerts_and_answer_each_other(f
     with Nodes(CONFIG, 2, extra=RULES).with_histories(tmp_path) as nodes:
         nodes.pass_s(20)
         assert seen_by_second(nodes) == (True, [])
-        assert (len(nodes.get("alerts", 1)), health(nodes).verdict) == (1, "ok")
+        assert (len(nodes.get("alerts", 1)), health_check(nodes).verdict) == (1, "ok")
 
 
 @pytest.mark.parametrize("is_seed", [False, True])
@@ -291,7 +293,7 @@ def test_a_node_without_rules_changes_no_silences_while_a_member_has_rules_but_n
         assert nodes.request("POST", "/silences", silence, node=1)[0] == 200
 
 
-def test_health_names_the_only_member_that_refuses_a_sender():
+def test_the_health_check_names_the_only_member_that_refuses_a_sender():
     with Nodes(CONFIG, 2) as nodes:
         nodes.nodes[1].app._web.control.locked_out = lambda: ["alerts were refused"]
-        assert [problem.text for problem in health(nodes).problems] == ["at node1: alerts were refused"]
+        assert [problem.text for problem in health_check(nodes).problems] == ["at node1: alerts were refused"]

@@ -290,7 +290,7 @@ def test_an_end_that_is_shown_for_each_node_is_noticed(
     assert "has ('ended'" in run("calm", 1, nodes=2, history_folder=tmp_path).violation_texts[0]
 
 
-def test_the_end_of_a_series_adds_no_line_at_the_time_when_it_was_made(nodes: Nodes) -> None:
+def test_the_end_of_a_recurring_silence_adds_no_line_at_the_time_when_it_was_made(nodes: Nodes) -> None:
     window = {
         "matchers": [{"name": "job", "value": "backup", "isRegex": False}],
         "startsAt": "2027-01-15T08:02:00Z",

@@ -57,7 +57,7 @@ def notices(nodes: Nodes, query: str = "") -> list[Any]:
     return [entry for entry in nodes.get(f"history?{query}")["entries"] if entry["event"] == "notice"]
 
 
-def test_the_history_has_a_notice_with_the_lines_that_the_chat_has_got(nodes: Nodes) -> None:
+def test_the_history_has_a_notice_with_the_lines_that_the_channel_has_got(nodes: Nodes) -> None:
     failed, delivered = notices(nodes)
     lines = {"lines": STORM.lines[:4], "more": 2}
     assert delivered["notice"] == {"headline": STORM.headline, **lines, "link": STORM.link}

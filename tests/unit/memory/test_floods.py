@@ -187,7 +187,7 @@ def test_resolved_alerts_make_room_for_refused_ones():
         assert held(nodes) >= set(range(FLOOD - 2000, FLOOD))
 
 
-def test_the_log_the_health_a_metric_and_explain_name_the_flood_and_the_remedy(caplog):
+def test_the_log_the_health_check_a_metric_and_explain_name_the_flood_and_the_remedy(caplog):
     with started(nodes=2) as nodes, caplog.at_level(logging.ERROR):
         flood(nodes, only=0)
         (line,) = [record.attrs for record in caplog.records if "Memory is short" in record.message]

@@ -16,7 +16,7 @@ from amfast.history.extent import Extent
 from amfast.history.own_views import RecordedChange
 from amfast.history.sightings import Sighting
 from amfast.model.wire import Int64, Natural, check_json, pack, unpack
-from amfast.read_side.answers import cluster_answers, health, member_clocks
+from amfast.read_side.answers import cluster_answers, health_check, member_clocks
 
 
 class Sample(Struct, frozen=True):
@@ -80,7 +80,7 @@ def test_an_untyped_part_may_have_only_what_json_has(value):
 
 
 def test_no_declared_value_travels_by_position():
-    modules = integration_changes, own_alerts, peer_incidents, cluster_answers, health, member_clocks
+    modules = integration_changes, own_alerts, peer_incidents, cluster_answers, health_check, member_clocks
     questions = [
         value for module in modules for value in vars(module).values() if isinstance(value, Question)
     ]

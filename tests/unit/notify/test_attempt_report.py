@@ -1,4 +1,4 @@
-"""What the log, the history and the health learn from the attempts of a notification."""
+"""What the log, the history and the health check learn from the attempts of a notification."""
 
 import logging
 

@@ -506,7 +506,7 @@ def test_a_restart_between_a_deadline_and_the_next_flush_does_not_put_the_escala
         assert got(nodes)[0][0] == pytest.approx(BEGIN_S + 900 + 360, abs=1)
 
 
-def test_blips_that_only_a_quick_chat_gets_do_not_call_the_lead():
+def test_blips_that_only_a_quick_channel_gets_do_not_call_the_lead():
     routes = (
         "{receiver: sms, continue: true}, {receiver: pager, group_wait: 2m, continue: true},"
         " {receiver: lead, group_wait: 2m}"
@@ -518,7 +518,7 @@ def test_blips_that_only_a_quick_chat_gets_do_not_call_the_lead():
         assert got(nodes, "pager") == got(nodes) == []
 
 
-def test_a_quick_chat_with_a_long_interval_does_not_delay_the_lead_after_a_mute():
+def test_a_quick_channel_with_a_long_interval_does_not_delay_the_lead_after_a_mute():
     chat = "{receiver: sms, group_wait: 1s, group_interval: 1h, continue: true}"
     config = CONFIG.replace("{receiver: lead}", chat + ", {receiver: lead, group_interval: 25m}")
     with firing(config.replace("7m", "1m")) as nodes:

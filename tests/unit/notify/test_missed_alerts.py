@@ -143,7 +143,7 @@ def test_a_node_without_a_history_goes_on_after_a_failure_and_a_loss():
 
 @pytest.mark.parametrize(("kind", "texts"), [("webhook", ["-a"]), ("pagerduty", ["-a"]), ("slack", [])])
 @pytest.mark.parametrize("answer", [DROPPED, HANGS])
-def test_an_incident_that_may_have_been_opened_is_closed_but_a_chat_is_spared(kind, texts, answer):
+def test_an_incident_that_may_have_been_opened_is_closed_but_a_channel_is_spared(kind, texts, answer):
     with OneIntegration(kind) as node:
         outlast(node, answer)
         assert node.texts == texts

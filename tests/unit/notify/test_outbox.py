@@ -182,7 +182,7 @@ def test_the_entry_of_a_peer_ends_an_outage_only_if_a_message_was_sent_for_it(
 
 
 @pytest.mark.parametrize(("behind_s", "counted_s"), [(0, 300), (30, 300), (200, 100)])
-def test_a_message_counts_for_a_whole_window_if_the_clock_of_its_sender_is_up_to_two_minutes_behind(
+def test_a_message_counts_for_a_whole_period_if_the_clock_of_its_sender_is_up_to_two_minutes_behind(
     behind_s, counted_s
 ) -> None:
     async def main(clock: VirtualClock) -> None:
@@ -285,7 +285,7 @@ def test_an_older_outage_brings_the_turn_of_a_fallback_forward_only_while_it_las
         (Member.begin, 60, 7200, True),
         (lambda member: member.wait(until_s=9000), 60, 7200, True),
     ],
-    ids=["idle", "used lately", "within its window", "under way", "waiting"],
+    ids=["idle", "used lately", "within its period", "under way", "waiting"],
 )
 def test_among_many_destinations_only_idle_ones_are_forgotten(use, per_s, after_s, is_kept) -> None:
     async def main(clock: VirtualClock) -> None:

@@ -15,7 +15,7 @@ NO_ANSWER = NotifyError("no answer", retry=True, is_unanswered=True)
 # Rates
 
 
-def test_a_critical_alert_passes_a_warning_that_waits_for_the_next_window() -> None:
+def test_a_critical_alert_passes_a_warning_that_waits_for_the_next_period() -> None:
     async def main(clock: VirtualClock) -> None:
         sender = Sender(clock, paced(2, 60))
         sender.deliver(sender.begin())
@@ -475,7 +475,7 @@ def test_a_node_whose_new_alert_has_passed_the_repeats_of_a_peer_leaves_those_to
     async def main(clock: VirtualClock) -> None:
         sender = Sender(clock, paced(10, 60), peer_wait_s=15)
         await clock.sleep(58)
-        sender.queue.window.set_peer(("first", 1), [clock.us_at(0)] * 7, 0)
+        sender.queue.period.set_peer(("first", 1), [clock.us_at(0)] * 7, 0)
         sender.queue.on_peer_backlog(clock.us_at(backlog_s), 0)
         sender.deliver(sender.begin())
         assert await sender.permit_s(sender.wait(reserves=reserves)) == permit_s

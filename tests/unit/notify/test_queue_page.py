@@ -9,7 +9,7 @@ import pytest
 
 from amfast.model.pace import Pace, Rate
 from amfast.notify import queue
-from amfast.notify.queue import limits, line, outage, rate_window, traffic, urgency
+from amfast.notify.queue import limits, line, outage, rate_period, traffic, urgency
 from amfast.notify.sending import back_off
 from tests.support.services.base import Call, Refusal, Service, as_text
 from tests.support.services.slack import SlackService
@@ -23,7 +23,7 @@ CONSTANT = r"_?[A-Z][A-Z_]+"
 
 
 def test_the_constants_on_the_page_have_the_values_that_it_gives():
-    modules = (limits, line, outage, rate_window, traffic, urgency, back_off)
+    modules = (limits, line, outage, rate_period, traffic, urgency, back_off)
     values = {name: value for module in modules for name, value in vars(module).items()}
     stated = {name: float(value) for name, value in re.findall(rf"``({CONSTANT})`` = (\d+(?:\.\d+)?)", PAGE)}
     named = re.findall(rf"``({CONSTANT})``", PAGE)
@@ -47,7 +47,7 @@ def test_the_table_of_capacities_is_right():
     assert len(rows) == 5
     for reserves, *capacities in rows:
         rates = Rate(25, 300), Rate(5, 300)
-        assert [str(rate_window.capacity_beside(rate, float(reserves))) for rate in rates] == capacities
+        assert [str(rate_period.capacity_beside(rate, float(reserves))) for rate in rates] == capacities
 
 
 async def post_at(cluster: DeliveryCluster, *due: tuple[float, str]) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from amfast.config.load import loads
-from amfast.receivers.destinations import chat_of
+from amfast.receivers.destinations import channel_of
 from tests.support.services.base import Refusal, as_text
 from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.templates import renderer
@@ -33,8 +33,8 @@ class Gateway(Hook):
         return as_text(200, "ok")
 
 
-def chat(integration: str):
-    return chat_of(loads(config(integration), "").receivers[0].integrations[0], renderer())
+def channel(integration: str):
+    return channel_of(loads(config(integration), "").receivers[0].integrations[0], renderer())
 
 
 def test_teams_with_different_tokens_at_one_gateway_get_no_names_of_each_other():
@@ -65,9 +65,9 @@ def test_teams_with_different_tokens_at_one_gateway_get_no_names_of_each_other()
         "telegram_configs: [{bot_token: t, chat_id: 1, http_config: {bearer_token: X}}]",
     ],
 )
-def test_other_credentials_or_readers_make_another_chat(integration):
+def test_other_credentials_or_readers_make_another_channel(integration):
     one, other = (integration.replace("X", value) for value in "12")
-    assert chat(one) == chat(one) != chat(other)
+    assert channel(one) == channel(one) != channel(other)
 
 
 @pytest.mark.parametrize(

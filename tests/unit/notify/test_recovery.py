@@ -168,8 +168,8 @@ def test_a_mail_that_is_refused_for_good_is_retried_as_alertmanager_does(code, u
     run_virtual(main)
 
 
-def test_critical_alerts_that_fill_several_windows_lose_none_to_warnings() -> None:
-    class Windowed(Hook):
+def test_critical_alerts_that_fill_several_periods_lose_none_to_warnings() -> None:
+    class Limited(Hook):
         """Takes ten messages in each quarter of a minute."""
 
         def answer(self, call):
@@ -178,7 +178,7 @@ def test_critical_alerts_that_fill_several_windows_lose_none_to_warnings() -> No
             return super().answer(call)
 
     async def main(clock: VirtualClock) -> None:
-        hook = Windowed(lambda: clock.elapsed_s)
+        hook = Limited(lambda: clock.elapsed_s)
         async with DeliveryCluster(clock, config(WEBHOOK), {"chat": hook}) as cluster:
             cluster.post(*alerts(24, severity="critical"))
             await clock.sleep(4)

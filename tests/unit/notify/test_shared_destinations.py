@@ -39,7 +39,7 @@ CHAT_AND_PAGER = config("webhook_configs: [{url: 'http://chat/hook'}, {url: 'htt
 )
 
 
-def test_retries_whose_connections_are_dropped_after_seconds_do_not_spend_the_window() -> None:
+def test_retries_whose_connections_are_dropped_after_seconds_do_not_spend_the_period() -> None:
     async def main(clock: VirtualClock) -> None:
         teams = WorkflowService(lambda: clock.elapsed_s)
         async with DeliveryCluster(clock, config(TEAMS), {"chat": teams}) as cluster:

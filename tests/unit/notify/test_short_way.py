@@ -75,7 +75,7 @@ def test_only_a_flush_that_sends_has_a_task_in_a_group_that_grows_shrinks_repeat
             nodes.pass_s(pass_s)
         assert [counts for _, *counts in got(nodes, "page")] == [[2, 0], [3, 0], [2, 1], [2, 0], [0, 2]]
         assert [counts for _, *counts in got(nodes, "chat")] == [[2, 0], [3, 0], [2, 0]]
-        # The chat's repeat lacks an alert of whose end it never hears, and each node asks the rules about that once.
+        # The channel's repeat lacks an alert of whose end it never hears, and each node asks the rules about that once.
         assert ways == {"rules": size, "tasks": len({sent.time_us // 10**6 for sent in nodes.notified})}
 
 

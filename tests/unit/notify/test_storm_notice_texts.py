@@ -165,7 +165,7 @@ def test_a_name_is_listed_although_its_first_groups_have_other_names_too_and_so_
     run_virtual(main)
 
 
-def test_a_spreading_storm_whose_names_are_withheld_is_read_once_in_a_window(
+def test_a_spreading_storm_whose_names_are_withheld_is_read_once_in_a_period(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     visits = []
@@ -275,7 +275,7 @@ def test_the_title_of_a_notice_has_no_link_that_the_messages_hide_or_that_is_for
 
 
 @pytest.mark.parametrize("hosts", [21, 28, 40])
-def test_no_message_is_replaced_while_those_that_are_over_fit_into_one_window(hosts: int) -> None:
+def test_no_message_is_replaced_while_those_that_are_over_fit_into_one_period(hosts: int) -> None:
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock, Rate(20, 60))
         async with DeliveryCluster(clock, config(telegram(), "10s"), {"chat": chat}) as cluster:

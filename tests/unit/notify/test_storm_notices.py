@@ -1,4 +1,4 @@
-"""A notice names the alerts that wait for a chat's rate, once in a window and only if it has news."""
+"""A notice names the alerts that wait for a channel's rate, once in a period and only if it has news."""
 
 from __future__ import annotations
 
@@ -76,7 +76,7 @@ def test_there_is_no_notice_of_a_short_queue_or_where_the_key_is_off(count: int,
     run_virtual(main)
 
 
-def test_a_storm_whose_groups_take_seconds_to_line_up_holds_up_no_message_and_opens_the_next_window() -> None:
+def test_a_storm_whose_groups_take_seconds_to_line_up_holds_up_no_message_and_opens_the_next_period() -> None:
     async def main(clock: VirtualClock) -> None:
         chat, cluster = teams(clock)
         async with cluster:
@@ -150,7 +150,7 @@ def test_a_notice_names_nothing_that_was_muted_while_it_waited() -> None:
     run_virtual(main)
 
 
-def test_behind_critical_alerts_a_notice_takes_no_permit_of_this_window_and_one_of_the_next() -> None:
+def test_behind_critical_alerts_a_notice_takes_no_permit_of_this_period_and_one_of_the_next() -> None:
     async def main(clock: VirtualClock) -> None:
         chat, cluster = teams(clock)
         async with cluster:
@@ -257,7 +257,7 @@ def test_an_alert_that_is_over_waits_for_a_notice_that_has_space_for_its_name() 
     run_virtual(main)
 
 
-def test_names_that_did_not_fit_go_first_in_the_next_window() -> None:
+def test_names_that_did_not_fit_go_first_in_the_next_period() -> None:
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock, Rate(20, 60))
         async with DeliveryCluster(clock, config(TELEGRAM), {"chat": chat}) as cluster:
@@ -332,7 +332,7 @@ def test_a_reload_causes_no_second_notice_and_frees_the_old_integration() -> Non
 
 
 @pytest.mark.parametrize("nodes", [1, 3])
-def test_a_storm_that_is_over_ends_with_a_notice_and_the_messages_of_one_more_window(nodes: int) -> None:
+def test_a_storm_that_is_over_ends_with_a_notice_and_the_messages_of_one_more_period(nodes: int) -> None:
     async def main(clock: VirtualClock) -> None:
         chat, cluster = teams(clock, nodes, interval="1m")
         async with cluster:

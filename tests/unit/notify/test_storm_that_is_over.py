@@ -1,4 +1,4 @@
-"""An alert that is long over and still waits for the rate of a chat is named by a notice, and gets no message."""
+"""An alert that is long over and still waits for the rate of a channel is named by a notice, and gets no message."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ NAMED = "so a notice named it as over at "
 
 
 class Chat(Nodes):
-    """Nodes whose chat takes two messages in five minutes."""
+    """Nodes whose channel takes two messages in five minutes."""
 
     def __init__(self, nodes: int = 1, keys: str = "", send_resolved: str = "true") -> None:
         super().__init__(CONFIG % send_resolved, nodes, "chat sms", PACE % keys)

@@ -23,7 +23,7 @@ class Terse(Hook):
         return self.too_often(0) if call.json()["groupLabels"]["i"] in self.never else super().answer(call)
 
 
-@pytest.mark.parametrize("rate", [Rate(120, 60), Rate(1, 5, burst=60)], ids=["window", "bucket"])
+@pytest.mark.parametrize("rate", [Rate(120, 60), Rate(1, 5, burst=60)], ids=["period", "bucket"])
 def test_a_critical_alert_stays_first_while_a_service_refuses_without_naming_a_time(rate) -> None:
     async def main(clock: VirtualClock) -> None:
         hook = Terse(lambda: clock.elapsed_s)

@@ -292,7 +292,7 @@ def test_an_alert_that_is_muted_between_two_retries_is_left_out_and_one_that_end
     run_virtual(main)
 
 
-def test_a_new_error_waits_for_one_window_at_most_behind_older_warnings() -> None:
+def test_a_new_error_waits_for_one_period_at_most_behind_older_warnings() -> None:
     async def main(clock: VirtualClock) -> None:
         hook = Hook(lambda: clock.elapsed_s)
         extra = "receivers: {one: {pace: 25/5m}}"
@@ -326,7 +326,7 @@ def test_a_cut_message_keeps_the_new_recovery_and_not_those_that_prometheus_send
     run_virtual(main)
 
 
-def test_a_new_warning_waits_for_one_window_at_most_behind_the_resolutions_of_a_storm() -> None:
+def test_a_new_warning_waits_for_one_period_at_most_behind_the_resolutions_of_a_storm() -> None:
     async def main(clock: VirtualClock) -> None:
         hook = Hook(lambda: clock.elapsed_s)
         extra = "receivers: {one: {pace: 25/5m}}"
@@ -640,7 +640,7 @@ def test_messages_that_a_service_refuses_for_their_content_leave_its_rate_to_the
     run_virtual(main)
 
 
-def test_retries_whose_connections_are_dropped_at_once_do_not_spend_the_window() -> None:
+def test_retries_whose_connections_are_dropped_at_once_do_not_spend_the_period() -> None:
     async def main(clock: VirtualClock) -> None:
         teams = WorkflowService(lambda: clock.elapsed_s)
         async with DeliveryCluster(clock, config(TEAMS), {"chat": teams}) as cluster:

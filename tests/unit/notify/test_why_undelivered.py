@@ -1,4 +1,4 @@
-"""What a notification on its way tells the fallback and the health about its delay."""
+"""What a notification on its way tells the fallback and the health check about its delay."""
 
 import pytest
 

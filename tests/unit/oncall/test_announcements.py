@@ -1,4 +1,4 @@
-"""The chats that were told of alerts hear who has acknowledged them."""
+"""The channels that were told of alerts hear who has acknowledged them."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ class Posted(NamedTuple):
         return json.dumps(self.body, ensure_ascii=False)
 
 
-class Chats(Nodes):
+class Channels(Nodes):
     """Nodes whose requests are answered as Slack does. The first receiver is that of the root."""
 
     def __init__(
@@ -88,60 +88,60 @@ class Chats(Nodes):
 
 
 class _Services:
-    def __init__(self, chats: Chats) -> None:
-        self._chats = chats
+    def __init__(self, channels: Channels) -> None:
+        self._channels = channels
 
     def check(self, _config: object) -> None: ...
 
     async def request(self, _method: str, url: str, *, body: bytes, **_: Any) -> Answer:
         host = str(urlsplit(url).hostname)
-        if status := self._chats.statuses.get(host):
+        if status := self._channels.statuses.get(host):
             return Answer(status, b"", {})
-        now_s = self._chats.now_s
-        recent_s = [at_s for at_s in self._chats.taken_s if at_s > now_s - 60]
-        if len(recent_s) == self._chats.per_minute:
+        now_s = self._channels.now_s
+        recent_s = [at_s for at_s in self._channels.taken_s if at_s > now_s - 60]
+        if len(recent_s) == self._channels.per_minute:
             return Answer(429, b"", {"retry-after": str(math.ceil(recent_s[0] + 60 - now_s))})
-        self._chats.taken_s.append(now_s)
-        self._chats.posted.append(Posted(host, json.loads(body), self._chats.now_s))
-        reply = {"ok": True, "channel": "C1", "ts": f"{len(self._chats.posted)}.0"}
+        self._channels.taken_s.append(now_s)
+        self._channels.posted.append(Posted(host, json.loads(body), self._channels.now_s))
+        reply = {"ok": True, "channel": "C1", "ts": f"{len(self._channels.posted)}.0"}
         return Answer(200, json.dumps(reply).encode(), {"content-type": "application/json"})
 
     async def close(self) -> None: ...
 
 
-def test_any_node_tells_the_chat_once_and_nobody_else() -> None:
+def test_any_node_tells_the_channel_once_and_nobody_else() -> None:
     receivers = {
         "team": {**SLACK, "webhook_configs": [{"url": "http://hook/"}]},
         "other": {"slack_configs": [{"api_url": "http://other/"}]},
     }
-    with Chats(receivers, {"team": ON}, 3, routes=BOTH_ROUTES) as chats:
-        assert len(chats.page(DB1)) == 3
-        chats.acknowledge(node=2, comment="on\nit")
-        (line,) = chats.heard(70)
+    with Channels(receivers, {"team": ON}, 3, routes=BOTH_ROUTES) as channels:
+        assert len(channels.page(DB1)) == 3
+        channels.acknowledge(node=2, comment="on\nit")
+        (line,) = channels.heard(70)
         assert line.host == "slack"
         assert f"{ADA}1 UTC: on it" in line.text
-        chats.request("DELETE", "/acknowledgements?filter=instance=db1&by=bob", node=1)
-        (line,) = chats.heard()
+        channels.request("DELETE", "/acknowledgements?filter=instance=db1&by=bob", node=1)
+        (line,) = channels.heard()
         assert "bob has taken back the acknowledgement of HostDown (db1) by ada" in line.text
 
 
-def test_a_line_names_only_the_alerts_that_its_chat_was_told_of() -> None:
-    with Chats({"team": SLACK}, {"team": ON}, group_by=["alertname"]) as chats:
-        chats.page(DB1)
-        assert chats.page(WEB1) == []
-        chats.acknowledge("instance=web1")
-        assert chats.heard() == []
-        chats.acknowledge(createdBy="bob")
-        (line,) = chats.heard()
+def test_a_line_names_only_the_alerts_that_its_channel_was_told_of() -> None:
+    with Channels({"team": SLACK}, {"team": ON}, group_by=["alertname"]) as channels:
+        channels.page(DB1)
+        assert channels.page(WEB1) == []
+        channels.acknowledge("instance=web1")
+        assert channels.heard() == []
+        channels.acknowledge(createdBy="bob")
+        (line,) = channels.heard()
         assert "bob has acknowledged HostDown (db1) until" in line.text
 
 
-def test_many_groups_of_two_receivers_make_one_line_in_their_chat() -> None:
+def test_many_groups_of_two_receivers_make_one_line_in_their_channel() -> None:
     extra = {"team": ON, "other": {**ON, "pace": "100/1m"}}
-    with Chats({"team": SLACK, "other": SLACK}, extra, routes=BOTH_ROUTES) as chats:
-        assert len(chats.page(DB1, WEB1)) == 4
-        chats.acknowledge()
-        (line,) = chats.heard()
+    with Channels({"team": SLACK, "other": SLACK}, extra, routes=BOTH_ROUTES) as channels:
+        assert len(channels.page(DB1, WEB1)) == 4
+        channels.acknowledge()
+        (line,) = channels.heard()
         assert "HostDown (2 alerts)" in line.text
 
 
@@ -150,92 +150,92 @@ def test_many_groups_of_two_receivers_make_one_line_in_their_chat() -> None:
 def test_each_channel_that_a_template_has_chosen_gets_its_own_line(kind: str, channel: str) -> None:
     config = {"api_url" if kind == "slack" else "webhook_url": "http://chat/", "channel": channel}
     labels = {"room": "{{ .CommonLabels.team }}"}
-    with Chats({"team": {f"{kind}_configs": [config]}}, {"team": ON}, labels=labels) as chats:
-        chats.page(DB1, WEB1)
-        chats.acknowledge()
-        lines = {line.body["channel"]: line.text for line in chats.heard()}
+    with Channels({"team": {f"{kind}_configs": [config]}}, {"team": ON}, labels=labels) as channels:
+        channels.page(DB1, WEB1)
+        channels.acknowledge()
+        lines = {line.body["channel"]: line.text for line in channels.heard()}
         assert sorted(lines) == ["db", "web"]
         assert "(db1)" in lines["db"]
         assert "(web1)" in lines["web"]
 
 
 def test_the_line_goes_into_the_thread_unless_it_is_about_several() -> None:
-    with Chats(
+    with Channels(
         {"team": {"slack_configs": [{**THREADS, "http_config": {"bearer_token": "t"}}]}}, {"team": ON}
-    ) as chats:
-        chats.page(DB1)
-        chats.page(WEB1)
-        chats.acknowledge("instance=db1")
-        assert [line.body.get("thread_ts") for line in chats.heard()] == ["1.0"]
-        chats.acknowledge(createdBy="bob")
-        assert [line.body.get("thread_ts") for line in chats.heard()] == [None]
+    ) as channels:
+        channels.page(DB1)
+        channels.page(WEB1)
+        channels.acknowledge("instance=db1")
+        assert [line.body.get("thread_ts") for line in channels.heard()] == ["1.0"]
+        channels.acknowledge(createdBy="bob")
+        assert [line.body.get("thread_ts") for line in channels.heard()] == [None]
 
 
 @pytest.mark.parametrize(("for_s", "hosts"), [(100, []), (400, ["slack"])])
-def test_the_chat_of_a_lead_hears_of_it_only_after_the_escalation(for_s: int, hosts: list[str]) -> None:
+def test_the_channel_of_a_lead_hears_of_it_only_after_the_escalation(for_s: int, hosts: list[str]) -> None:
     receivers = {"team": {"webhook_configs": [{"url": "http://hook/"}]}, "other": SLACK}
-    with Chats(receivers, {"other": {**ON, "min_age": "5m"}}, routes=BOTH_ROUTES) as chats:
-        chats.page(DB1, for_s=for_s)
-        chats.acknowledge()
-        assert [line.host for line in chats.heard()] == hosts
+    with Channels(receivers, {"other": {**ON, "min_age": "5m"}}, routes=BOTH_ROUTES) as channels:
+        channels.page(DB1, for_s=for_s)
+        channels.acknowledge()
+        assert [line.host for line in channels.heard()] == hosts
 
 
 @pytest.mark.parametrize(("keys", "hosts"), [({}, []), (ON, ["slack"])])
-def test_the_chat_of_a_fallback_goes_by_its_own_key(keys: dict[str, bool], hosts: list[str]) -> None:
+def test_the_channel_of_a_fallback_goes_by_its_own_key(keys: dict[str, bool], hosts: list[str]) -> None:
     receivers = {"team": {"slack_configs": [{"api_url": "http://broken/"}]}, "other": SLACK}
-    with Chats(receivers, {"team": {**ON, "fallback": "other"}, "other": keys}) as chats:
-        chats.statuses["broken"] = 404
-        assert [page.host for page in chats.page(DB1)] == ["slack"]
-        chats.acknowledge()
-        assert [line.host for line in chats.heard()] == hosts
+    with Channels(receivers, {"team": {**ON, "fallback": "other"}, "other": keys}) as channels:
+        channels.statuses["broken"] = 404
+        assert [page.host for page in channels.page(DB1)] == ["slack"]
+        channels.acknowledge()
+        assert [line.host for line in channels.heard()] == hosts
 
 
 def test_an_alert_in_a_gap_is_announced_although_its_group_has_ended() -> None:
-    with Chats({"team": SLACK}, {"team": ON}, group_interval="10s") as chats:
-        chats.page(DB1)
-        chats.post(DB1, ends_in_s=0)
-        chats.heard(30)
-        chats.acknowledge()
-        assert [ADA in line.text for line in chats.heard()] == [True]
+    with Channels({"team": SLACK}, {"team": ON}, group_interval="10s") as channels:
+        channels.page(DB1)
+        channels.post(DB1, ends_in_s=0)
+        channels.heard(30)
+        channels.acknowledge()
+        assert [ADA in line.text for line in channels.heard()] == [True]
 
 
 def test_karma_is_announced_but_neither_renewals_nor_silences() -> None:
-    with Chats({"team": SLACK}, {"team": ON}) as chats:
-        chats.page(DB1)
-        chats.request("DELETE", f"/silence/{chats.post_silence('new disks')}")
-        assert chats.heard() == []
-        silence_id = chats.post_silence("ACK! mine")
-        assert ["until 08:16 UTC: mine" in line.text for line in chats.heard()] == [True]
-        silence_id = chats.post_silence("ACK! mine", 1000, id=silence_id)
-        chats.post_silence("ACK! mine", 10)
-        assert chats.heard(20) == []
+    with Channels({"team": SLACK}, {"team": ON}) as channels:
+        channels.page(DB1)
+        channels.request("DELETE", f"/silence/{channels.post_silence('new disks')}")
+        assert channels.heard() == []
+        silence_id = channels.post_silence("ACK! mine")
+        assert ["until 08:16 UTC: mine" in line.text for line in channels.heard()] == [True]
+        silence_id = channels.post_silence("ACK! mine", 1000, id=silence_id)
+        channels.post_silence("ACK! mine", 10)
+        assert channels.heard(20) == []
         for _ in range(2):
-            chats.request("DELETE", f"/silence/{silence_id}")
-        (line,) = chats.heard()
+            channels.request("DELETE", f"/silence/{silence_id}")
+        (line,) = channels.heard()
         assert "The acknowledgement of HostDown (db1) by ada was taken back" in line.text
 
 
 def test_neither_a_renewal_nor_the_deadline_nor_the_end_of_the_incident_is_announced() -> None:
-    with Chats({"team": SLACK}, {"team": ON}) as chats:
-        chats.page(DB1, WEB1)
-        chats.acknowledge(atMost="10m")
-        chats.heard()
-        chats.acknowledge(atMost="15m")
-        chats.post(WEB1, ends_in_s=0)
-        assert ["acknowledge" in page.text for page in chats.heard(1500)] == [False]
+    with Channels({"team": SLACK}, {"team": ON}) as channels:
+        channels.page(DB1, WEB1)
+        channels.acknowledge(atMost="10m")
+        channels.heard()
+        channels.acknowledge(atMost="15m")
+        channels.post(WEB1, ends_in_s=0)
+        assert ["acknowledge" in page.text for page in channels.heard(1500)] == [False]
 
 
-def test_only_the_chat_for_which_an_earlier_acknowledgement_holds_again_reads_so() -> None:
+def test_only_the_channel_for_which_an_earlier_acknowledgement_holds_again_reads_so() -> None:
     receivers = {"db": SLACK, "web": {"slack_configs": [{"api_url": "http://web/"}]}}
-    with Chats(
+    with Channels(
         receivers, {"db": ON, "web": ON}, routes=[{"receiver": "web", "matchers": ["team=web"]}]
-    ) as chats:
-        chats.page(DB1, WEB1)
-        chats.acknowledge("instance=db1", createdBy="bob")
-        chats.acknowledge()
-        chats.heard()
-        chats.request("DELETE", "/acknowledgements?filter=alertname=HostDown&by=ada")
-        assert {line.host: "bob holds again" in line.text for line in chats.heard()} == {
+    ) as channels:
+        channels.page(DB1, WEB1)
+        channels.acknowledge("instance=db1", createdBy="bob")
+        channels.acknowledge()
+        channels.heard()
+        channels.request("DELETE", "/acknowledgements?filter=alertname=HostDown&by=ada")
+        assert {line.host: "bob holds again" in line.text for line in channels.heard()} == {
             "slack": True,
             "web": False,
         }
@@ -243,87 +243,89 @@ def test_only_the_chat_for_which_an_earlier_acknowledgement_holds_again_reads_so
 
 @pytest.mark.parametrize("change", [{"comment": "the switch"}, {"endsAt": "2027-01-15T08:10:00Z"}])
 def test_a_comment_or_an_earlier_deadline_for_all_parts_of_an_acknowledgement_makes_one_line(change) -> None:
-    with Chats({"team": SLACK}, {"team": ON}) as chats:
-        chats.page(DB1, {"alertname": "DiskFull", "instance": "db1", "mount": "/"})
-        chats.acknowledge("instance=db1")
-        chats.heard()
-        parts = chats.request("GET", "/silences")[1]
+    with Channels({"team": SLACK}, {"team": ON}) as channels:
+        channels.page(DB1, {"alertname": "DiskFull", "instance": "db1", "mount": "/"})
+        channels.acknowledge("instance=db1")
+        channels.heard()
+        parts = channels.request("GET", "/silences")[1]
         for part in parts:
-            chats.request("POST", "/silences", part | change)
-        assert (len(parts), len(chats.heard())) == (2, 1)
+            channels.request("POST", "/silences", part | change)
+        assert (len(parts), len(channels.heard())) == (2, 1)
 
 
 def test_lines_keep_their_order_through_a_short_outage_and_a_reload() -> None:
-    with Chats({"team": SLACK}, {"team": ON}) as chats:
-        chats.page(DB1)
-        chats.statuses["slack"] = 503
-        chats.acknowledge()
-        chats.pass_s(2)
-        chats.reload()
-        chats.statuses.clear()
-        chats.request("DELETE", "/acknowledgements?filter=instance=db1")
-        assert ["taken back" in line.text for line in chats.heard(20)] == [False, True]
+    with Channels({"team": SLACK}, {"team": ON}) as channels:
+        channels.page(DB1)
+        channels.statuses["slack"] = 503
+        channels.acknowledge()
+        channels.pass_s(2)
+        channels.reload()
+        channels.statuses.clear()
+        channels.request("DELETE", "/acknowledgements?filter=instance=db1")
+        assert ["taken back" in line.text for line in channels.heard(20)] == [False, True]
 
 
 def test_a_stop_does_not_wait_for_a_line() -> None:
-    with Chats({"team": SLACK}, {"team": ON}) as chats:
-        chats.page(DB1)
-        chats.statuses["slack"] = 503
-        chats.acknowledge()
-        before = chats.nodes[0].app
-        chats.restart(0)
-        assert chats.nodes[0].app is not before
-        chats.statuses.clear()
-        assert chats.heard(70) == []
+    with Channels({"team": SLACK}, {"team": ON}) as channels:
+        channels.page(DB1)
+        channels.statuses["slack"] = 503
+        channels.acknowledge()
+        before = channels.nodes[0].app
+        channels.restart(0)
+        assert channels.nodes[0].app is not before
+        channels.statuses.clear()
+        assert channels.heard(70) == []
 
 
 @pytest.mark.parametrize(("waiting", "is_sent"), [(5, True), (40, False)])
 def test_a_line_waits_behind_all_notifications_for_at_most_a_minute(waiting: int, is_sent: bool) -> None:
-    with Chats({"team": SLACK}, {"team": {**ON, "pace": "5/20s", "storm_notices": False}}) as chats:
-        chats.page(DB1)
-        pages = chats.page(*[{"alertname": "Other", "instance": str(n)} for n in range(waiting)], for_s=3)
-        chats.acknowledge()
-        are_lines = [ADA in posted.text for posted in pages + chats.heard(280)]
+    with Channels({"team": SLACK}, {"team": {**ON, "pace": "5/20s", "storm_notices": False}}) as channels:
+        channels.page(DB1)
+        pages = channels.page(*[{"alertname": "Other", "instance": str(n)} for n in range(waiting)], for_s=3)
+        channels.acknowledge()
+        are_lines = [ADA in posted.text for posted in pages + channels.heard(280)]
         assert are_lines == [False] * waiting + [True] * is_sent
 
 
 @pytest.mark.parametrize("node", [0, 2])
 def test_the_line_about_a_critical_alert_goes_before_warnings_and_leaves_the_reserve(node: int) -> None:
     teams = {"msteamsv2_configs": [{"webhook_url": "http://flow/"}]}
-    with Chats({"team": teams}, {"team": ON}, 3) as chats:
+    with Channels({"team": teams}, {"team": ON}, 3) as channels:
         critical = {"severity": "critical"}
-        first_window = chats.page(DB1 | critical, for_s=3)
-        first_window += chats.page(
+        first_period = channels.page(DB1 | critical, for_s=3)
+        first_period += channels.page(
             *[{"alertname": "Other", "instance": str(n)} for n in range(100)], for_s=60
         )
-        chats.acknowledge(node=node)
-        assert (len(first_window), chats.heard(200)) == (20, [])
-        second_window = chats.heard(120)
-        assert [ADA in posted.text for posted in second_window] == [True] + [False] * 19
-        assert len(chats.page(*[WEB1 | critical | {"instance": f"web{n}"} for n in range(5)], for_s=3)) == 5
+        channels.acknowledge(node=node)
+        assert (len(first_period), channels.heard(200)) == (20, [])
+        second_period = channels.heard(120)
+        assert [ADA in posted.text for posted in second_period] == [True] + [False] * 19
+        assert (
+            len(channels.page(*[WEB1 | critical | {"instance": f"web{n}"} for n in range(5)], for_s=3)) == 5
+        )
 
 
 @pytest.mark.parametrize("node", [0, 2])
 def test_the_line_about_a_critical_alert_gets_through_while_slack_throttles(node: int) -> None:
-    with Chats({"team": SLACK}, {"team": ON}, 3) as chats:
-        chats.page(DB1 | {"severity": "critical"})
-        chats.per_minute = 60
-        chats.page(*[{"alertname": "Other", "instance": str(n)} for n in range(400)], for_s=20)
-        chats.acknowledge(node=node)
-        assert sum(ADA in posted.text for posted in chats.heard(65)) == 1
+    with Channels({"team": SLACK}, {"team": ON}, 3) as channels:
+        channels.page(DB1 | {"severity": "critical"})
+        channels.per_minute = 60
+        channels.page(*[{"alertname": "Other", "instance": str(n)} for n in range(400)], for_s=20)
+        channels.acknowledge(node=node)
+        assert sum(ADA in posted.text for posted in channels.heard(65)) == 1
 
 
-def test_the_lines_that_wait_share_one_message_and_leave_the_window_to_new_pages() -> None:
+def test_the_lines_that_wait_share_one_message_and_leave_the_period_to_new_pages() -> None:
     teams = {"msteamsv2_configs": [{"webhook_url": "http://flow/"}]}
     hosts = [{"alertname": "HostDown", "instance": f"db{n}", "severity": "critical"} for n in range(28)]
-    with Chats({"team": teams}, {"team": ON}) as chats:
-        chats.page(*hosts[:20])
+    with Channels({"team": teams}, {"team": ON}) as channels:
+        channels.page(*hosts[:20])
         for number in range(20):
-            chats.acknowledge(f"instance=db{number}", comment=f"number {number}")
-            chats.pass_s(3)
-        (lines,) = chats.heard(270)
+            channels.acknowledge(f"instance=db{number}", comment=f"number {number}")
+            channels.pass_s(3)
+        (lines,) = channels.heard(270)
         assert lines.text.count("ada has acknowledged") == 20
-        assert len(chats.page(*hosts[20:], for_s=3)) == 8
+        assert len(channels.page(*hosts[20:], for_s=3)) == 8
 
 
 def test_a_line_is_short_whatever_people_have_written() -> None:
@@ -345,12 +347,12 @@ def test_the_button_of_the_manual_leads_to_the_acknowledgement_of_its_group() ->
     (extra,) = [one for one in shown if "announce_acknowledgements" in str(one)]
     (receiver,) = config["receivers"]
     assert config["templates"] == ["links.tmpl"]
-    with Chats({receiver["name"]: receiver}, extra["receivers"]) as chats:
-        (page,) = chats.page(DB1)
+    with Channels({receiver["name"]: receiver}, extra["receivers"]) as channels:
+        (page,) = channels.page(DB1)
         (button,) = page.body["attachments"][0]["actions"]
         assert (button["type"], button["text"]) == ("button", "Acknowledge")
         view, _, query = urlsplit(button["url"]).fragment.partition("?")
         assert (view, parse_qs(query)["acknowledge"]) == ("/group", ["true"])
         selection = query.replace("%2C", "").removesuffix("&acknowledge=true")
-        assert chats.request("POST", f"/acknowledgements?{selection}", {"createdBy": "ada"})[0] == 200
-        assert [ADA in line.text for line in chats.heard()] == [True]
+        assert channels.request("POST", f"/acknowledgements?{selection}", {"createdBy": "ada"})[0] == 200
+        assert [ADA in line.text for line in channels.heard()] == [True]

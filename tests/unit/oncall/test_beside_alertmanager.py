@@ -86,7 +86,7 @@ def test_an_earlier_one_can_be_commented_on_and_shortened(nodes: Nodes, change: 
     assert nodes.request("POST", "/silences", silence | change) == (200, {"silenceID": silence["id"]})
 
 
-def test_the_health_warns_of_an_earlier_one_until_it_is_taken_back_which_is_final(nodes: Nodes) -> None:
+def test_the_health_check_warns_of_an_earlier_one_until_it_is_taken_back_which_is_final(nodes: Nodes) -> None:
     silence = acknowledged(nodes)
     assert warnings(nodes) == []
     alertmanager_joins(nodes)

@@ -58,7 +58,7 @@ def test_the_lead_sleeps_on_if_somebody_acknowledges(nodes: Nodes) -> None:
     assert until(nodes, 50) == ["31 pager resolved"]
 
 
-def test_a_missing_heartbeat_pages_and_a_reminder_goes_to_the_chat(nodes: Nodes) -> None:
+def test_a_missing_heartbeat_pages_and_a_reminder_goes_to_the_channel(nodes: Nodes) -> None:
     nodes.post(DOWN)
     nodes.silence("instance=db1", for_s=5400)
     assert until(nodes, 75) == ["31 chat firing", "55 pager firing", "70 lead firing"]

@@ -19,7 +19,7 @@ from amfast.model.notice import Notice
 from amfast.model.notification import Notification, NotifyError
 from amfast.notify.sending.delivery import DeliveryTarget
 from amfast.receivers.chat import NOTICE_TITLE
-from amfast.receivers.destinations import announcing_chat_of
+from amfast.receivers.destinations import announcing_channel_of
 from amfast.receivers.factory import build
 from amfast.receivers.slack import is_edit
 from amfast.template import gotime
@@ -258,15 +258,15 @@ def test_an_imitator_of_discord_gets_a_notice_in_the_content_if_the_messages_hav
         ("mattermost", {"type": "custom_alert"}, False),
     ],
 )
-def test_a_chat_whose_messages_a_program_reads_gets_no_notice(kind, keys, takes_notices):
+def test_a_channel_whose_messages_a_program_reads_gets_no_notice(kind, keys, takes_notices):
     receiver = receiver_of(kind, **keys)
     receiver = replace(receiver, extra=replace(receiver.extra, announce_acknowledgements=True))
     (config,) = receiver.integrations
     assert DeliveryTarget(None).with_keys(receiver.extra, config).storm_notices is takes_notices
-    assert (announcing_chat_of(config, renderer(), receiver) is not None) is takes_notices
+    assert (announcing_channel_of(config, renderer(), receiver) is not None) is takes_notices
 
 
-def test_announcing_to_a_chat_that_a_program_reads_gets_a_warning():
+def test_announcing_to_a_channel_that_a_program_reads_gets_a_warning():
     receiver = "{name: r, mattermost_configs: [{webhook_url: 'http://m/', type: custom_a}]}"
     text = f"{{route: {{receiver: r}}, receivers: [{receiver}]}}"
     (warning,) = loads(text, "am.yml", extra="receivers: {r: {announce_acknowledgements: true}}").warnings

@@ -39,7 +39,7 @@ def test_slack_takes_a_burst_and_then_one_message_a_second() -> None:
     assert "[FIRING:1] X" in service.arrived[0].text
 
 
-def test_a_rate_without_a_burst_holds_in_every_window_and_for_each_destination() -> None:
+def test_a_rate_without_a_burst_holds_in_every_period_and_for_each_destination() -> None:
     now_s = 0.0
     service, rates = SlackService(lambda: now_s), [Rate(2, 60.0)]
     service.too_often = lambda wait_s: (429, {}, str(wait_s))

@@ -56,7 +56,7 @@ def test_every_group_arrives_once_in_every_kind(monkeypatch: pytest.MonkeyPatch,
         async with cluster:
             for node in cluster.nodes:
                 node.store.post(json.dumps(storm.alerts()).encode(), DAY_NS)
-            await clock.sleep(1700)  # Teams needs six windows for the messages and their notice.
+            await clock.sleep(1700)  # Teams needs six periods for the messages and their notice.
             assert [node.context.outbox.waiting for node in cluster.nodes] == [{}] * 3
         return services
 

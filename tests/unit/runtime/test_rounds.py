@@ -20,19 +20,19 @@ from tests.support.virtual import run_virtual
 )
 def test_the_next_round_is_the_first_after_a_deadline_or_a_signal(rest_s, work_s, signals_s, rounds_s):
     async def main(clock):
-        began_us, looked_s = clock.monotonic_us(), []
+        began_us, polled_s = clock.monotonic_us(), []
         signal, tasks = Signal(), Tasks(clock)
 
-        async def look():
-            looked_s.append((clock.monotonic_us() - began_us) / 1e6)
+        async def poll():
+            polled_s.append((clock.monotonic_us() - began_us) / 1e6)
             await clock.sleep(work_s)
             return rest_s
 
-        tasks.watch(Rounds(clock, 2, signal), look)
+        tasks.watch(Rounds(clock, 2, signal), poll)
         for signal_s in signals_s:
             clock.call_later(signal_s, signal.send)
         await clock.sleep(11)
         await tasks.cancel()
-        assert looked_s == pytest.approx(rounds_s, abs=0.001)
+        assert polled_s == pytest.approx(rounds_s, abs=0.001)
 
     run_virtual(main)

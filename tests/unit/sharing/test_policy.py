@@ -5,7 +5,7 @@ import pytest
 from amfast.cluster.roster import INSTALLATION, META_BYTES_MAX
 from amfast.config.load import loads
 from amfast.sharing.policy import EARLIER_US, FIELD
-from tests.support.health import CONFIG
+from tests.support.health_check import CONFIG
 from tests.unit.sharing.policies import FOREIGN, NEW, OLD, fields, policy, share
 
 

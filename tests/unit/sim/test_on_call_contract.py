@@ -1,4 +1,4 @@
-"""The checker of the class ``oncall`` notices when acknowledgements or series are broken on purpose."""
+"""The checker of the class ``oncall`` notices when acknowledgements or recurring silences are broken on purpose."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from amfast.oncall import incident_ends, series
+from amfast.oncall import incident_ends, recurring_silences
 from tests.sim.contract.promises import Promises
 from tests.sim.contract.run import run
 
@@ -16,8 +16,8 @@ PROMISES = Promises(2, 5, 120, 3600, 3, 10, maintenance_s=300, answer_s=2, evalu
 BROKEN = {
     "has not ended": (8, incident_ends, "LINGER_S", 3000),
     "was ended while": (1, incident_ends.IncidentEnds, "_is_quiet", lambda *_: True),
-    "has not made the successor": (1, series.Series, "_continue", lambda *_: None),
-    "has the windows": (1, series, "was_expired", lambda _silence: False),
+    "has not made the successor": (1, recurring_silences.RecurringSilences, "_continue", lambda *_: None),
+    "has the windows": (1, recurring_silences, "was_expired", lambda _silence: False),
 }
 """By the violation that is expected: a seed, and what is replaced."""
 

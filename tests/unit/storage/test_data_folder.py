@@ -14,7 +14,7 @@ from amfast.mute.silences import Silences
 from amfast.runtime.tasks import Tasks
 from amfast.storage.alerts import AlertsFile, Contents, Restored
 from amfast.storage.atomic_files import take_folder
-from amfast.storage.folder import LOOK_S, DataFolder
+from amfast.storage.folder import POLL_S, DataFolder
 from amfast.storage.snapshot import SnapshotFile
 from tests.support.alert_restarts import LOG, at_once
 from tests.support.alert_side import make_store, post
@@ -107,7 +107,7 @@ def test_a_node_that_starts_while_another_one_runs_writes_once_that_one_has_gone
         assert looking.known == ({"a", "c"}, 2), "the second one has written nothing"
         assert await looking.stop()
         assert await first.stop()
-        await clock.sleep(LOOK_S)
+        await clock.sleep(POLL_S)
         await second.add("d")
         assert second.known == ({"a", "b", "c", "d"}, 3)
         await clock.sleep(61)

@@ -16,7 +16,7 @@ from amfast.runtime.slices import completed
 from amfast.storage import disk as storage
 from amfast.storage.disk import MACHINE
 from amfast.storage.journal import WAIT_MAX_S, Journal
-from amfast.storage.snapshot import LOOK_S
+from amfast.storage.snapshot import POLL_S
 from tests.sim.disk import LossyDisk, LossyFiles
 from tests.support.alert_restarts import at_once
 from tests.support.crashes import FULL, CrashAt, FailingDisk, open_files
@@ -177,7 +177,7 @@ def test_a_crash_at_any_call_forgets_nothing_that_was_answered(tmp_path: Path) -
             run_virtual(main)
         calls = crash.made
 
-        async def look(clock: VirtualClock) -> None:
+        async def poll(clock: VirtualClock) -> None:
             again = Life(folder, clock)  # noqa: B023
             assert again.ids() >= answered  # noqa: B023
             assert again.damages() == 0
@@ -185,7 +185,7 @@ def test_a_crash_at_any_call_forgets_nothing_that_was_answered(tmp_path: Path) -
             await again.add("h")
             assert Life(folder, clock).ids() >= {*answered, "h"}  # noqa: B023
 
-        run_virtual(look)
+        run_virtual(poll)
         if not crash.has_struck:
             break
     assert answered == set("abcdefg")
@@ -210,12 +210,12 @@ def test_power_that_goes_at_any_call_takes_nothing_that_was_answered() -> None:
         seen.add(frozenset(answered))
         machine.lose("unsynced")
 
-        async def look(clock: VirtualClock) -> None:
+        async def poll(clock: VirtualClock) -> None:
             again = Life(Path(), clock, LossyDisk(machine, SimpleNamespace(alive=True), Random(1)))  # type: ignore[arg-type]  # noqa: B023
             assert again.ids() >= answered  # noqa: B023
             assert again.damages() == 0
 
-        run_virtual(look)
+        run_virtual(poll)
         if power.alive:
             break
     assert seen == {frozenset("abcdefg"[:count]) for count in range(8)}
@@ -254,7 +254,7 @@ def test_a_snapshot_that_was_begun_before_a_write_failed_does_not_stand_for_it(t
         disk.is_broken = False
         life.file._write(*prepared)
         assert Life(tmp_path, clock).ids() == {"a"}
-        await clock.sleep(LOOK_S + 1)
+        await clock.sleep(POLL_S + 1)
         assert Life(tmp_path, clock).ids() == {"a", "b"}
         chore.cancel()
 

@@ -17,7 +17,7 @@ from amfast.model.timestamp import NS, Time, format_ms
 from amfast.runtime.slices import completed
 from amfast.storage.frames import frame
 from amfast.storage.journal import HEADER, Journal
-from amfast.storage.snapshot import LOOK_S
+from amfast.storage.snapshot import POLL_S
 from amfast.web.api.silences import SilencesApi
 from amfast.web.message import WebRequest, parse_target
 from tests.support.alert_restarts import at_once
@@ -190,7 +190,7 @@ def test_a_journal_that_somebody_removed_or_cut_is_made_again(
         damage(tmp_path / "silences.journal")
         await life.add("b")
         assert Life(tmp_path, clock).ids() == {"b"}, "what was answered for since is on disk"
-        await clock.sleep(LOOK_S + 0.1)
+        await clock.sleep(POLL_S + 0.1)
         assert Life(tmp_path, clock).ids() == {"a", "b"}, "and soon all is"
         assert [record.levelname for record in caplog.records if record.levelno > logging.INFO] == [
             "ERROR",
@@ -218,7 +218,7 @@ def test_what_somebody_removed_is_on_disk_again_soon_although_nothing_changes(
             life = Life(tmp_path, clock)
         chore = asyncio.ensure_future(life.file.maintain_every(900))
         (tmp_path / name).unlink()
-        await clock.sleep(LOOK_S + 1)
+        await clock.sleep(POLL_S + 1)
         assert Life(tmp_path, clock).ids() == {"a", "b"}
         life.file.journal.close()
         chore.cancel()

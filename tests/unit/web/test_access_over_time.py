@@ -138,7 +138,7 @@ def test_a_certificate_names_the_user_only_if_it_is_verified_and_no_token_does(
         ("/api/v2/receivers/retest", Permission.RELOAD, []),
     ],
 )
-def test_the_health_remembers_refused_alerts_and_reloads_but_no_other_post(
+def test_the_health_check_remembers_refused_alerts_and_reloads_but_no_other_post(
     entrance, path, permission, subjects
 ):
     entrance.access.refuse(request("POST", path, b"[]"), permission, has_passwords=False)

@@ -13,7 +13,7 @@ ROOT = Path(__file__).parents[3]
 ADA = {"createdBy": "ada", "comment": "work"}
 
 
-def series(repeat: str = "tue 02:00-04:00 UTC", until: str = "2027-06-30", pattern: str = "db") -> object:
+def recurring(repeat: str = "tue 02:00-04:00 UTC", until: str = "2027-06-30", pattern: str = "db") -> object:
     matchers = [{"name": "team", "value": pattern, "isRegex": True}]
     return {**ADA, "matchers": matchers, "annotations": {"amfast_repeat": repeat, "amfast_until": until}}
 
@@ -26,13 +26,13 @@ def series(repeat: str = "tue 02:00-04:00 UTC", until: str = "2027-06-30", patte
         ("POST", "/acknowledgements?filter=team%3Dweb", ADA, 404, "noAlert"),
         ("DELETE", "/acknowledgements?filter=team%3Dweb", None, 404, "noAlert"),
         ("POST", "/acknowledgements?filter=team%3Ddb", ADA, 404, "onlyMuted"),
-        ("POST", "/silences", series(pattern="("), 400, "badMatchers"),
-        ("POST", "/silences", series(pattern=".*"), 400, "badMatchers"),
-        ("POST", "/silences", series("matcher 02:00-04:00 UTC"), 400, "badRepetition"),
-        ("POST", "/silences", series("tue 02:00-04:00"), 400, "badTimeZone"),
-        ("POST", "/silences", series("tue 02:00-04:00 Mars"), 400, "badTimeZone"),
-        ("POST", "/silences", series(until="soon"), 400, "badLastDay"),
-        ("POST", "/silences", series(until="2027-01-01"), 400, "badLastDay"),
+        ("POST", "/silences", recurring(pattern="("), 400, "badMatchers"),
+        ("POST", "/silences", recurring(pattern=".*"), 400, "badMatchers"),
+        ("POST", "/silences", recurring("matcher 02:00-04:00 UTC"), 400, "badRepetition"),
+        ("POST", "/silences", recurring("tue 02:00-04:00"), 400, "badTimeZone"),
+        ("POST", "/silences", recurring("tue 02:00-04:00 Mars"), 400, "badTimeZone"),
+        ("POST", "/silences", recurring(until="soon"), 400, "badLastDay"),
+        ("POST", "/silences", recurring(until="2027-01-01"), 400, "badLastDay"),
         ("POST", "/silences", ADA, 422, None),
     ],
 )

@@ -8,7 +8,7 @@ from itertools import count
 
 import pytest
 
-from amfast.web.api.events import BUSY_LOOKS_MAX, LOOK_S, SAVED_LOOKS_MAX, EventsApi
+from amfast.web.api.events import BUSY_POLLS_MAX, POLL_S, SAVED_POLLS_MAX, EventsApi
 from amfast.web.message import WebRequest
 from amfast.web.ports import ClusterStatus
 from tests.support.alert_side import AlertSide, post
@@ -40,11 +40,11 @@ class Listener:
     def change(self) -> None:
         post(self._side.store, alert(ends=1e6, alertname=str(next(self._names))))
 
-    async def heard(self, looks: int) -> list[bytes]:
+    async def heard(self, polls: int) -> list[bytes]:
         """What comes in each of the next intervals."""
         parts = []
-        for _ in range(looks):
-            await asyncio.sleep(LOOK_S + 0.001)
+        for _ in range(polls):
+            await asyncio.sleep(POLL_S + 0.001)
             parts.append(next(self._parts))
         return parts
 
@@ -63,10 +63,10 @@ def test_a_change_after_some_quiet_is_announced_at_once_and_so_are_the_next_ones
         await side.dispatcher.run()
         listener = Listener(side, clock, others=1300)
         for _ in range(5):
-            await asyncio.sleep(SAVED_LOOKS_MAX * LOOK_S)
-            for _ in range(SAVED_LOOKS_MAX // BUSY_LOOKS_MAX):
+            await asyncio.sleep(SAVED_POLLS_MAX * POLL_S)
+            for _ in range(SAVED_POLLS_MAX // BUSY_POLLS_MAX):
                 listener.change()
-                await listener.wait_s(LOOK_S + 0.1)
+                await listener.wait_s(POLL_S + 0.1)
 
     run_virtual(main)
 
@@ -81,7 +81,7 @@ def test_a_storm_is_announced_every_second_unless_very_many_listen(others: int, 
         for _ in range(20):
             listener.change()
             await listener.wait_s(every_s + 0.1)
-        assert clock.elapsed_s - began_s >= 20 * every_s - SAVED_LOOKS_MAX
+        assert clock.elapsed_s - began_s >= 20 * every_s - SAVED_POLLS_MAX
 
     run_virtual(main)
 

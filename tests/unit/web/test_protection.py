@@ -400,7 +400,7 @@ def check_connections(server: ServerThread) -> None:
     async def check() -> None:
         context = server.server._context
         assert context.settings is not None
-        context.settings.look()
+        context.settings.poll()
         for connection in tuple(context.connections):
             connection.check(context.clock.monotonic_us())
 

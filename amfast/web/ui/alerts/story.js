@@ -108,7 +108,7 @@ export function storyOfFold({
 }
 
 /**
- * `chat: 19 notified, 220 queued`. Each receiver has its own numbers, or a slow chat would hide that the pager has rung.
+ * `chat: 19 notified, 220 queued`. Each receiver has its own numbers, or a slow one would hide that the pager has rung.
  *
  * @param {import("../common/api.js").FoldReceiver} receiver
  */

@@ -316,7 +316,7 @@ export async function silence(id) {
 /**
  * Make a silence, or change the one with its id. Gives the id that it has then.
  *
- * @param {Partial<Silence>} silence a series needs no times
+ * @param {Partial<Silence>} silence a recurring silence needs no times
  * @returns {Promise<string>}
  */
 export async function setSilence(silence) {
@@ -330,7 +330,7 @@ export function expire(id) {
 }
 
 /**
- * @typedef {object} Series of maintenance windows
+ * @typedef {object} RecurringSilence
  * @property {string} id
  * @property {string} silenceID of its running or next window
  * @property {boolean} [hasEnded] it was ended after its running window
@@ -343,29 +343,29 @@ export function expire(id) {
  */
 
 /**
- * @param {number} windows how many of each series, up to 62
- * @returns {Promise<Series[]>}
+ * @param {number} windows how many of each recurring silence, up to 62
+ * @returns {Promise<RecurringSilence[]>}
  */
-export function series(windows) {
+export function recurringSilences(windows) {
   return ask(`series?windows=${windows}`);
 }
 
 /**
- * The series that has or had a window with this id, if it still mutes.
+ * The recurring silence that has or had a window with this id, if it still mutes.
  *
  * @param {string} id
  */
-export async function seriesWith(id) {
-  /** @type {Series[]} */
+export async function recurringWith(id) {
+  /** @type {RecurringSilence[]} */
   const listed = await ask(`series?id=${encodeURIComponent(id)}`);
   return listed.at(0);
 }
 
 /**
- * Finish the running window of a series, or skip its next one.
+ * Finish the running window of a recurring silence, or skip its next one.
  *
  * @param {"finish" | "skip"} action
- * @param {string} id any of the series
+ * @param {string} id any id of the recurring silence
  * @returns {Promise<{ window: { silenceID: string, startsAt: string, endsAt: string }, next?: { startsAt: string } }>}
  */
 export function changeWindow(action, id) {
@@ -474,7 +474,7 @@ export function status() {
  */
 /** @typedef {{ name: string, address: string, position: number, answer: string, report: Report | null }} Member */
 /**
- * @typedef {object} Health
+ * @typedef {object} HealthCheckResult
  * @property {string} name of the node that answers
  * @property {string} [time]
  * @property {string} title of the installation
@@ -485,8 +485,8 @@ export function status() {
  * @property {Finding[]} [warnings]
  */
 
-/** @returns {Promise<Health>} */
-export function health() {
+/** @returns {Promise<HealthCheckResult>} */
+export function healthCheck() {
   return ask("cluster?recent=true");
 }
 

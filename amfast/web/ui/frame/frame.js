@@ -9,7 +9,7 @@ import { cluster, listen, ROOT, watch } from "./live.js";
 import { formatTime } from "../common/times.js";
 import * as user from "../common/user.js";
 
-/** @typedef {import("../common/api.js").Health} Health */
+/** @typedef {import("../common/api.js").HealthCheckResult} HealthCheckResult */
 
 /** A node that was given no name makes one like this at each start. */
 const RANDOM_NAME = /^[0-9A-Z]{26}$/;
@@ -109,7 +109,7 @@ function checkHealth() {
 
 async function showHealth() {
   try {
-    const health = await api.health();
+    const health = await api.healthCheck();
     cluster.hasSeveralNodes ||= health.members.length + health.absent.length > 1;
     cluster.isSplit = health.problems.some(({ kind }) => SPLITTING.includes(kind));
     if (health.title) {
@@ -152,7 +152,7 @@ function showTrouble(lead, text, isGrave = false) {
 /**
  * A short sentence for each kind of problem, the gravest first.
  *
- * @param {Health} health
+ * @param {HealthCheckResult} health
  */
 function headlines(health) {
   const nodes = new Map(health.members.map((member) => [member.name, shownName(member) || "the server"]));
@@ -181,7 +181,7 @@ function headlines(health) {
 /**
  * "3 nodes", or "2 of 3 nodes".
  *
- * @param {Health} health
+ * @param {HealthCheckResult} health
  */
 export function nodeCount({ members, absent }) {
   const expected = members.length + absent.filter(({ missing }) => missing).length;

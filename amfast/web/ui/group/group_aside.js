@@ -53,7 +53,7 @@ export function aside(container, id, rest, matchers = []) {
 }
 
 /**
- * A pager's link acts only on what has paged. The row in the list may also have warnings that only the chat gets.
+ * A pager's link acts only on what has paged. The row in the list may also have warnings that only the channel gets.
  *
  * @param {HTMLElement} container
  * @param {Group} group

@@ -11,7 +11,7 @@ import { isAcknowledgement } from "../silences/acknowledgements.js";
 /** @typedef {import("../common/api.js").Silence} Silence */
 /** @typedef {import("../common/api.js").Texts} Texts */
 
-const OF_SERIES = /^amfast_(repeat|until|series|window|origin|day)$/;
+const OF_RECURRING = /^amfast_(repeat|until|series|window|origin|day)$/;
 /** In every zone, a day is over so long after it has begun in UTC. */
 const TWO_DAYS_MS = 2 * 86_400_000;
 
@@ -24,19 +24,19 @@ const TWO_DAYS_MS = 2 * 86_400_000;
  */
 export async function save(fields, { times, repeats }, original) {
   const old = original?.status?.state === "expired" ? undefined : original;
-  // A copy must not bring a series back, nor pass for an acknowledgement.
+  // A copy must not bring a recurring silence back, nor pass for an acknowledgement.
   const annotations = without(original?.annotations, old ? undefined : /^amfast_/);
-  // A single silence becomes a series, or a series a single silence.
+  // A single silence becomes a recurring one, or the other way round.
   const isOtherKind = old?.status?.state === "pending" && Boolean(repeats) !== Boolean(annotations.amfast_repeat);
-  // The node answers with the series that it has already, which may be a colleague's.
-  const startsSeries = repeats && (!old || isOtherKind);
-  const existingSeries = startsSeries ? await api.series(1) : [];
+  // The node answers with the recurring silence that it has already, which may be a colleague's.
+  const startsRecurring = repeats && (!old || isOtherKind);
+  const existingRecurring = startsRecurring ? await api.recurringSilences(1) : [];
   if (old?.annotations?.amfast_repeat || old?.annotations?.amfast_acknowledged) {
     await refuseIfStale(old, Boolean(repeats));
   }
   let id;
   if (old && repeats && !isOtherKind) {
-    // A day in the past is a slip, such as the wrong year, and must not end the series.
+    // A day in the past is a slip, such as the wrong year, and must not end the recurring silence.
     if (Date.parse(repeats.amfast_until) < nowMs() - TWO_DAYS_MS) {
       throw new api.Failed(`no window is left until ${repeats.amfast_until}`, 0, "badLastDay");
     }
@@ -46,20 +46,24 @@ export async function save(fields, { times, repeats }, original) {
   } else if (old && !isOtherKind) {
     id = await api.setSilence({ ...old, ...fields, ...times });
   } else {
-    id = await api.setSilence({ ...fields, ...times, annotations: { ...without(annotations, OF_SERIES), ...repeats } });
+    id = await api.setSilence({
+      ...fields,
+      ...times,
+      annotations: { ...without(annotations, OF_RECURRING), ...repeats },
+    });
     if (old) {
       await api.expire(old.id ?? "").catch((error) => {
         throw new Error(`The new silence is made, but the old one may still hold. ${error.message}`);
       });
     }
   }
-  const savedSeries = repeats && (await api.seriesWith(id));
-  const planned = savedSeries && !savedSeries.hasEnded && savedSeries;
-  if (planned && existingSeries.some((series) => series.id === planned.id)) {
+  const savedRecurring = repeats && (await api.recurringWith(id));
+  const planned = savedRecurring && !savedRecurring.hasEnded && savedRecurring;
+  if (planned && existingRecurring.some((recurring) => recurring.id === planned.id)) {
     notice(`This recurring silence exists already. It now repeats until ${planned.until}.`);
   } else {
-    const hasEndedSeries = old && repeats && !planned;
-    const words = hasEndedSeries
+    const hasEndedRecurring = old && repeats && !planned;
+    const words = hasEndedRecurring
       ? "The recurring silence has ended: no window is left until that day"
       : wordsFor(times, old);
     notice(words, { label: "Undo", act: () => undo(id, old, isOtherKind) });
@@ -84,15 +88,15 @@ export async function saveParts({ createdBy, comment }, { times }, parts) {
 
 /**
  * A form posts the whole silence as it was when the form was opened. That would take back what a colleague has done
- * since, such as a skip, the end of a series, or taking an alert out of an acknowledgement.
+ * since, such as a skip, the end of a recurring silence, or taking an alert out of an acknowledgement.
  *
  * @param {Silence} shown
- * @param {boolean} isForSeries
+ * @param {boolean} isForRecurring
  */
-async function refuseIfStale(shown, isForSeries) {
+async function refuseIfStale(shown, isForRecurring) {
   const stored = await api.silence(shown.id ?? "");
-  // A window that has begun has a successor already, which would not get a change of the series.
-  const hasBegun = isForSeries && shown.status?.state === "pending" && stored.status?.state !== "pending";
+  // A window that has begun has a successor already, which would not get a change of the recurring silence.
+  const hasBegun = isForRecurring && shown.status?.state === "pending" && stored.status?.state !== "pending";
   if (hasBegun || stored.updatedAt !== shown.updatedAt) {
     throw new Error("This has begun, ended or changed meanwhile, so nothing is saved. Open it again from the list.");
   }

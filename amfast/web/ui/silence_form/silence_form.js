@@ -23,7 +23,7 @@ import { questionAboutScope, scopeChoice, withOwnScope } from "./scope_choice.js
 
 /** Alertmanager's web UI uses the same key, so nobody has to type their name again. */
 const AUTHOR = "defaultCreator";
-/** What a change of a series' window does, by its state. @type {Record<string, string>} */
+/** What a change of a maintenance window does, by its state. @type {Record<string, string>} */
 const OF_WINDOW = {
   active: "This is the running window of a recurring silence. Another end or comment holds for this window only.",
   pending: "This is the next window of a recurring silence. A change holds for all coming windows.",
@@ -244,7 +244,7 @@ export async function open(container, address) {
     if (!old) {
       question = questionAboutScope(formMatchers);
     } else if (old.annotations?.amfast_repeat) {
-      question = questionAboutSeries(old, formMatchers, Boolean(times.repeats));
+      question = questionAboutRecurring(old, formMatchers, Boolean(times.repeats));
     }
     if (question && !confirm(question)) {
       return;
@@ -286,13 +286,13 @@ export async function open(container, address) {
 }
 
 /**
- * What to ask before a change that looks as if it were for one window, and is for the whole series.
+ * What to ask before a change that looks as if it were for one window, and is for the whole recurring silence.
  *
  * @param {import("../common/api.js").Silence} original the window that is changed
  * @param {Matcher[]} matchers
  * @param {boolean} repeats whether the form still has a schedule
  */
-function questionAboutSeries(original, matchers, repeats) {
+function questionAboutRecurring(original, matchers, repeats) {
   if (repeats) {
     return "";
   }

@@ -8,7 +8,7 @@ import { notice, noticeFailure } from "../common/notices.js";
 import { formatTime } from "../common/times.js";
 import * as user from "../common/user.js";
 import { isAcknowledgement, titleOf } from "./acknowledgements.js";
-import { listedOnce } from "./series.js";
+import { listedOnce } from "./recurring.js";
 
 /** @typedef {import("../common/api.js").Silence} Silence */
 
@@ -23,7 +23,7 @@ const unfoldedIds = new Set();
  * Buttons for a silence, if the user may change it. Each action can be undone.
  *
  * @param {Silence[]} parts the silence, or all those of an acknowledgement
- * @param {string} [next] the id of the window that follows it in its series
+ * @param {string} [next] the id of the window that follows it in its recurring silence
  */
 export function actions(parts, next) {
   const [silence] = parts;
@@ -47,9 +47,9 @@ export function actions(parts, next) {
     }
     return h("p", { class: "actions" }, longer, edit(id, "Edit"), end);
   }
-  const endSeries = button("End recurrence", () => expire(silence, next));
+  const endRecurrence = button("End recurrence", () => expire(silence, next));
   if (silence.status?.state !== "active") {
-    return h("p", { class: "actions" }, skipButton(id), edit(id, "Edit recurrence"), endSeries);
+    return h("p", { class: "actions" }, skipButton(id), edit(id, "Edit recurrence"), endRecurrence);
   }
   return h(
     "p",
@@ -60,7 +60,7 @@ export function actions(parts, next) {
     skipButton(next),
     edit(id, "Edit window"),
     next && edit(next, "Edit recurrence"),
-    endSeries,
+    endRecurrence,
   );
 }
 
@@ -180,7 +180,8 @@ async function expire(silence, next) {
     ? "The recurring silence has ended. Its running window goes on."
     : "The recurring silence has ended";
   expiredMs = Date.now();
-  // The node moves a start in the past to the present. By the id it knows the author; a series has its own for that.
+  // The node moves a start in the past to the present.
+  // By the id it knows the author; a recurring silence has its own for that.
   const restored = { ...silence, id: silence.annotations?.amfast_repeat ? undefined : silence.id };
   notice(silence.annotations?.amfast_repeat ? ended : "Expired", {
     label: "Undo",

@@ -1,5 +1,5 @@
 /**
- * The week ahead: planned silences and the windows of series, as bars over the hours of each day.
+ * The week ahead: planned silences and the windows of recurring silences, as bars over the hours of each day.
  */
 
 import { nowMs } from "../common/clock.js";
@@ -10,7 +10,7 @@ import { fromSilence, readMatchers, writeMatcher } from "../common/matchers.js";
 import { isAcknowledgement } from "./acknowledgements.js";
 import { finishButton, skipButton } from "./actions.js";
 import { folded } from "./folding.js";
-import { seriesId } from "./repetition.js";
+import { recurringId } from "./repetition.js";
 import * as user from "../common/user.js";
 
 /** @typedef {{ id: string, from: number, to: number, comment: string, matchers: string[], repeats: boolean }} Window */
@@ -18,7 +18,7 @@ import * as user from "../common/user.js";
 /** @typedef {{ silence: api.Silence, next?: string }} Running a window that the user may end, and the id of the next */
 
 const DAYS = 7;
-/** The node names 62 windows of a series at most. */
+/** The node names 62 windows of a recurring silence at most. */
 const WEEKS = 8;
 /** A day shows so many windows. */
 const MOST = 20;
@@ -56,8 +56,11 @@ export async function open(container, address) {
     if (topic === "alerts" || topic === "cluster") {
       return;
     }
-    const [silences, series] = await Promise.all([api.silences(), api.series((week + 1) * DAYS + 2)]);
-    const allWindows = windowsOf(silences, series);
+    const [silences, recurringSilences] = await Promise.all([
+      api.silences(),
+      api.recurringSilences((week + 1) * DAYS + 2),
+    ]);
+    const allWindows = windowsOf(silences, recurringSilences);
     const now = nowMs();
     const running = runningWindows(silences);
     const shown = Array.from({ length: DAYS }, (_, count) => {
@@ -73,7 +76,7 @@ export async function open(container, address) {
       };
     });
     show(days, shown, ({ from }) => String(from), dayItem);
-    const listed = new Set(series.map(({ silenceID }) => silenceID));
+    const listed = new Set(recurringSilences.map(({ silenceID }) => silenceID));
     const holding = silences
       .filter((silence) => !isAcknowledgement(silence))
       .filter(({ id = "", status }) => status?.state === "active" && !listed.has(id)).length;
@@ -115,17 +118,17 @@ export async function open(container, address) {
 
 /**
  * @param {import("../common/api.js").Silence[]} silences
- * @param {import("../common/api.js").Series[]} allSeries
+ * @param {import("../common/api.js").RecurringSilence[]} recurringSilences
  * @returns {Window[]} the earliest first
  */
-function windowsOf(silences, allSeries) {
-  const seriesIds = new Set(allSeries.flatMap(({ id, silenceID }) => [id, silenceID]));
+function windowsOf(silences, recurringSilences) {
+  const recurringIds = new Set(recurringSilences.flatMap(({ id, silenceID }) => [id, silenceID]));
   const single = silences
-    .filter(({ id = "", status }) => status?.state === "pending" && !seriesIds.has(id))
-    .filter((silence) => !seriesIds.has(seriesId(silence)))
+    .filter(({ id = "", status }) => status?.state === "pending" && !recurringIds.has(id))
+    .filter((silence) => !recurringIds.has(recurringId(silence)))
     .map((silence) => ({ ...silence, matchers: silence.matchers.map(fromSilence).map(writeMatcher), repeats: false }));
-  const repeated = allSeries.flatMap((series) =>
-    series.windows.map((times) => ({ ...series, ...times, id: series.silenceID, repeats: true })),
+  const repeated = recurringSilences.flatMap((recurring) =>
+    recurring.windows.map((times) => ({ ...recurring, ...times, id: recurring.silenceID, repeats: true })),
   );
   return [...single, ...repeated]
     .map(({ id = "", startsAt, endsAt, comment, matchers, repeats }) => ({
@@ -146,10 +149,10 @@ function windowsOf(silences, allSeries) {
 function runningWindows(silences) {
   const inState = (/** @type {string} */ state) =>
     silences.filter(({ annotations, status }) => annotations?.amfast_repeat && status?.state === state);
-  const pending = new Map(inState("pending").map((silence) => [seriesId(silence), silence.id]));
+  const pending = new Map(inState("pending").map((silence) => [recurringId(silence), silence.id]));
   return inState("active")
     .filter(user.mayChange)
-    .map((silence) => ({ silence, next: pending.get(seriesId(silence)) }));
+    .map((silence) => ({ silence, next: pending.get(recurringId(silence)) }));
 }
 
 /**

@@ -17,7 +17,7 @@ const WORDS = new Map([
   ["weekends", "sat-sun"],
 ]);
 const FORM = /^(.+?) (\d\d?:\d\d) ?[-–] ?(?:([a-z]+) )?(\d\d?:\d\d) (\S+)$/i;
-/** A new series lasts about three months, unless the user says otherwise. */
+/** A new recurring silence lasts about three months, unless the user says otherwise. */
 const USUAL_MS = 91 * 86_400_000;
 
 /**
@@ -30,11 +30,11 @@ export function repeatsOf({ amfast_repeat: repeat, amfast_until: until }) {
 }
 
 /**
- * The id of the series of a window. Any other silence gives its own.
+ * The id of the recurring silence of a window. Any other silence gives its own.
  *
  * @param {import("../common/api.js").Silence} silence
  */
-export function seriesId({ id = "", annotations }) {
+export function recurringId({ id = "", annotations }) {
   return annotations?.amfast_repeat ? (annotations.amfast_origin ?? annotations.amfast_series ?? id) : id;
 }
 

@@ -1,5 +1,5 @@
 /**
- * One silence, and what it covers. The id of a past window shows its series, as long as that goes on.
+ * One silence, and what it covers. The id of a past window shows its recurring silence, as long as that goes on.
  */
 
 import { alertsAddress } from "../common/address.js";
@@ -16,12 +16,12 @@ import {
 import { actions } from "./actions.js";
 import { ALL_STATES, countCovered, fitsAddress, WITH_HEARTBEATS } from "./coverage.js";
 import { isLong, matcherLabel } from "./folding.js";
-import { listedOnce } from "./series.js";
+import { listedOnce } from "./recurring.js";
 import { h, show } from "../common/dom.js";
 import { row, rowsOf } from "../alerts/group_row.js";
 import { alertCount, sumOf } from "../common/labels.js";
 import { fromSilence } from "../common/matchers.js";
-import { repeatsOf, seriesId } from "./repetition.js";
+import { repeatsOf, recurringId } from "./repetition.js";
 import { formatTime, utc, writeDuration } from "../common/times.js";
 import { authorOf, commentOf, leftOf } from "./silences.js";
 import * as user from "../common/user.js";
@@ -55,7 +55,7 @@ export async function open(container, address) {
     const { silence, note } = await silenceFor(address.id, shownId);
     shownId = silence.id ?? address.id;
     const [start, end] = [new Date(silence.startsAt), new Date(silence.endsAt)];
-    const [{ windows, next }, { parts, rest }] = await Promise.all([seriesOf(silence), partsOf(silence)]);
+    const [{ windows, next }, { parts, rest }] = await Promise.all([comingOf(silence), partsOf(silence)]);
     heading.textContent = isAcknowledgement(silence) ? "Acknowledgement" : "Silence";
     // This stands apart from the time left, so that an unfolded matcher stays so.
     show(subject, [parts], () => "subject", subjectOf);
@@ -106,7 +106,7 @@ export async function open(container, address) {
 
 /**
  * @param {api.Silence[]} parts
- * @param {string} [next] the id of the window that follows in its series
+ * @param {string} [next] the id of the window that follows in its recurring silence
  */
 function actionsOrLimits(parts, next) {
   if (user.mayChange(parts[0])) {
@@ -164,10 +164,11 @@ async function coveredBy(parts) {
 }
 
 /**
- * The silence with an id. For a past window it is the running or next one of its series, with a note that says so.
+ * The silence with an id. For a past window it is the running or next one, with a note that says so.
  *
  * @param {string} id
- * @param {string} shownId of the window in the web UI, which stays there if its series ends and the id names nothing
+ * @param {string} shownId of the window in the web UI, which stays there if the recurrence ends and the id names
+ * nothing
  * @returns {Promise<{ silence: import("../common/api.js").Silence, note?: string }>}
  */
 async function silenceFor(id, shownId) {
@@ -179,14 +180,14 @@ async function silenceFor(id, shownId) {
   if (named && !(named.annotations?.amfast_repeat && named.status?.state === "expired")) {
     return { silence: named };
   }
-  const series = await api.seriesWith(id);
-  if (!series) {
+  const recurring = await api.recurringWith(id);
+  if (!recurring) {
     return { silence: named ?? (await api.silence(shownId)) };
   }
-  const silence = await api.silence(series.silenceID);
+  const silence = await api.silence(recurring.silenceID);
   const adjective = silence.status?.state === "pending" ? "next" : "running";
   let rest = `The silence recurs, and this is its ${adjective} window`;
-  if (series.hasEnded) {
+  if (recurring.hasEnded) {
     rest = "The recurrence ends with this window";
   }
   const note = `The window of this link ${named ? leftOf(named) : "is over"}. ${rest}.`;
@@ -194,22 +195,23 @@ async function silenceFor(id, shownId) {
 }
 
 /**
- * The coming windows of a silence's series, and the id of the next one while the silence runs.
+ * The coming windows of a recurring silence, and the id of the next one while `silence` runs.
  *
  * @param {import("../common/api.js").Silence} silence
  */
-async function seriesOf(silence) {
+async function comingOf(silence) {
   const { id = "", annotations, status } = silence;
   if (!annotations?.amfast_repeat || status?.state === "expired") {
     return { windows: [] };
   }
-  const [allSeries, listed] = await Promise.all([
-    api.series(WINDOWS),
+  const [recurringSilences, listed] = await Promise.all([
+    api.recurringSilences(WINDOWS),
     status?.state === "active" ? listedOnce() : undefined,
   ]);
-  const ownSeries =
-    allSeries.find(({ silenceID }) => silenceID === id) ?? allSeries.find((series) => series.id === seriesId(silence));
+  const own =
+    recurringSilences.find(({ silenceID }) => silenceID === id) ??
+    recurringSilences.find((recurring) => recurring.id === recurringId(silence));
   // A window that still runs may have other matchers than this one.
-  const windows = (ownSeries?.windows ?? []).filter(({ endsAt }) => Date.parse(endsAt) > Date.parse(silence.startsAt));
+  const windows = (own?.windows ?? []).filter(({ endsAt }) => Date.parse(endsAt) > Date.parse(silence.startsAt));
   return { windows, next: listed?.following.get(id) };
 }

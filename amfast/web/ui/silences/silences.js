@@ -12,8 +12,8 @@ import { recall } from "../common/memory.js";
 import { byTap, isAcknowledgement, labelsOf, linkToRest, restOf, titleOf } from "./acknowledgements.js";
 import { actions } from "./actions.js";
 import { folded } from "./folding.js";
-import { listedOnce } from "./series.js";
-import { repeatsOf, seriesId } from "./repetition.js";
+import { listedOnce } from "./recurring.js";
+import { repeatsOf, recurringId } from "./repetition.js";
 import { formatTime, short, writeDuration } from "../common/times.js";
 import * as user from "../common/user.js";
 
@@ -35,7 +35,7 @@ export async function open(container, address) {
   let covered = {};
   /** How many alerts each silence covers of those that the search field describes. @type {Record<string, number>} */
   let described = {};
-  /** The id of the next window of each series whose window runs, by the id of that. @type {Map<string, string>} */
+  /** By the id of each running window, the id of the one that follows it. @type {Map<string, string>} */
   let following = new Map();
   let state = "active";
   let limit = FIRST;
@@ -215,7 +215,7 @@ function textOf(silence) {
     authorOf(silence),
     silence.comment,
     silence.id,
-    seriesId(silence),
+    recurringId(silence),
     ...matchers.map(writeMatcher),
     ...labels,
   ].join(" ");

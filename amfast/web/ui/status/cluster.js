@@ -7,7 +7,7 @@ import { draw, h } from "../common/dom.js";
 import { listed, nodeCount, shownName } from "../frame/frame.js";
 import { withTimes } from "../common/sentences.js";
 
-/** @typedef {import("../common/api.js").Health} Health */
+/** @typedef {import("../common/api.js").HealthCheckResult} HealthCheckResult */
 /** @typedef {import("../common/api.js").Member} Member */
 /** @typedef {{ name: string, mark: string, kind: string, member?: Member, facts: string[] }} ShownNode */
 
@@ -21,7 +21,7 @@ const ABSENT = /** @type {Record<string, string>} */ ({
   unreachable: "Cannot be joined since",
 });
 
-/** @param {Health} health */
+/** @param {HealthCheckResult} health */
 export function findingsOf(health) {
   const { problems, unknown, warnings = [] } = health;
   const nodes = [...health.members, ...health.absent].filter(({ name }) => name);
@@ -59,7 +59,7 @@ function withSilenceLinked(text) {
   return id ? ["The silence ", h("a", { href: `#/silences/${id}` }, id), rest] : text;
 }
 
-/** @param {Health} health */
+/** @param {HealthCheckResult} health */
 export function clusterOf(health) {
   if (health.name === "") {
     return h("p", {}, "There is one node: clustering is off.");
@@ -101,7 +101,7 @@ export function clusterOf(health) {
 
 /**
  * @param {Member} member
- * @param {Health} health
+ * @param {HealthCheckResult} health
  * @returns {ShownNode}
  */
 function describeMember(member, { members, problems }) {

@@ -93,7 +93,7 @@ export async function open(container) {
     const [status, allReceivers, { time: _, ...health }] = await Promise.all([
       api.status(),
       api.receivers(),
-      api.health(),
+      api.healthCheck(),
     ]);
     show(findings, [health], () => "findings", findingsOf);
     show(cluster, [health], () => "cluster", clusterOf);
@@ -125,7 +125,7 @@ export async function open(container) {
    * Where the configurations differ, the view stays with that of one node, whichever answers.
    *
    * @param {any} status
-   * @param {import("../common/api.js").Health} health
+   * @param {import("../common/api.js").HealthCheckResult} health
    */
   function showConfig(status, { members, problems }) {
     const areAlike = !problems.some(({ kind }) => kind === "configuration");
@@ -147,7 +147,7 @@ export async function open(container) {
  * Of a cluster, only what all its nodes would say alike.
  *
  * @param {any} status
- * @param {import("../common/api.js").Health} health
+ * @param {import("../common/api.js").HealthCheckResult} health
  * @returns {Record<string, string>}
  */
 function softwareOf({ versionInfo, uptime }, { members, absent }) {

@@ -129,7 +129,7 @@ def test_only_changes_shows_as_a_key_and_loses_no_alert(tool: Replay) -> None:
     assert "  only_changes changes from nothing to true\n" in out
 
 
-def test_the_keys_for_what_a_chat_is_told_are_changes(tool: Replay) -> None:
+def test_the_keys_for_what_a_channel_is_told_are_changes(tool: Replay) -> None:
     keys = "storm_notices: false, announce_acknowledgements: true, resolve_while_muted: true"
     Path("amfast.yml").write_text(f"receivers: {{team: {{{keys}}}}}")
     status, out = tool(CONFIG, change(0, "Disk"), until(9), flags=("--config.extra=amfast.yml",))
@@ -588,16 +588,16 @@ def test_an_acknowledgement_does_not_hold_back_the_resolution_as_a_silence_does(
     assert resolved_s(silence('{alertname="A"}', 10, 3600, **{ACKNOWLEDGED: at(10)}), *story) == [301]
 
 
-def test_a_series_goes_on_in_a_replay() -> None:
-    series = silence('{alertname="A"}', 0, 3600, **{REPEAT: "daily 09:00-10:00 UTC", UNTIL: "2027-01-01"})
-    found = replay(loads(CONFIG, ""), of_file(exported(series, change(86_460, "A"), until(91_000))))
+def test_a_recurring_silence_goes_on_in_a_replay() -> None:
+    recurring = silence('{alertname="A"}', 0, 3600, **{REPEAT: "daily 09:00-10:00 UTC", UNTIL: "2027-01-01"})
+    found = replay(loads(CONFIG, ""), of_file(exported(recurring, change(86_460, "A"), until(91_000))))
     assert [(one.at_ns - BEGIN_NS) // NS for one in found] == [90_061]
 
 
 @pytest.mark.parametrize("begin_s", [0, 7200], ids=["during the replay", "before it"])
-def test_a_series_that_somebody_has_expired_does_not_go_on_in_a_replay(begin_s: int) -> None:
-    series = silence('{alertname="A"}', 0, 1800, **{REPEAT: "daily 09:00-10:00 UTC", UNTIL: "2027-01-01"})
-    entries = series | {"at": at(1800)}, change(86_460, "A"), until(87_000)
+def test_a_recurring_silence_that_somebody_has_expired_does_not_go_on_in_a_replay(begin_s: int) -> None:
+    recurring = silence('{alertname="A"}', 0, 1800, **{REPEAT: "daily 09:00-10:00 UTC", UNTIL: "2027-01-01"})
+    entries = recurring | {"at": at(1800)}, change(86_460, "A"), until(87_000)
     past = replace(of_file(exported(*entries)), begin_ns=BEGIN_NS + begin_s * NS)
     sent = replay(loads(CONFIG, ""), past)
     assert [(notification.at_ns - BEGIN_NS) // NS for notification in sent] == [86_461]

@@ -43,7 +43,7 @@ def few_rounds(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("amfast.config.secret_digests._ROUNDS", 10)
 
 
-def test_only_the_pager_that_is_written_above_a_chat_changes(tool: Replay) -> None:
+def test_only_the_pager_that_is_written_above_a_channel_changes(tool: Replay) -> None:
     status, out = tool(config(PAGER, CHAT), *STORY, old=config(CHAT))
     assert status == 2
     assert "team/webhook[0]: 0 notifications, 1 with this file\n  the integration is added\n" in out
@@ -91,7 +91,7 @@ def test_a_new_address_gets_what_fires_and_the_old_one_no_resolution(tool: Repla
 """)
 
 
-def test_a_removed_pager_is_not_taken_for_the_chat_that_gets_its_position(tool: Replay) -> None:
+def test_a_removed_pager_is_not_taken_for_the_channel_that_gets_its_position(tool: Replay) -> None:
     out = tool(config(CHAT), *STORY, old=config(PAGER, CHAT), flags=("--json",))[1]
     assert [
         (each["integration"], each["was"], each["outcome"], len(each["reload"]["leavesOpen"]))

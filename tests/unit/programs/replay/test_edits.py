@@ -1,4 +1,4 @@
-"""A replay knows what an edit does to pagers and chats, as it runs the node's own rules."""
+"""A replay knows what an edit does to pagers and channels, as it runs the node's own rules."""
 
 from __future__ import annotations
 
@@ -46,12 +46,12 @@ def heard_with_edit(before, after, end_s: int) -> dict[str, list[str]]:
     return heard
 
 
-def test_a_chat_is_not_told_again_when_its_route_gets_a_receiver_that_has_it_too():
+def test_a_channel_is_not_told_again_when_its_route_gets_a_receiver_that_has_it_too():
     once = ["firing", "resolved"]
     assert heard_with_edit(config("chat"), config("both"), 1800) == {"pagerduty": once, "slack": once}
 
 
-def test_with_new_matchers_both_incidents_are_closed_and_the_chat_hears_one_resolution():
+def test_with_new_matchers_both_incidents_are_closed_and_the_channel_hears_one_resolution():
     assert heard_with_edit(config("both"), config("both", "team=~db"), 1800) == {
         "pagerduty": ["firing", "firing", "resolved", "resolved"],
         "slack": ["firing", "firing", "resolved"],
@@ -59,6 +59,6 @@ def test_with_new_matchers_both_incidents_are_closed_and_the_chat_hears_one_reso
 
 
 @pytest.mark.parametrize(("after", "end_s"), [(("both", "team=~db"), 590), (("nobody",), 1800)])
-def test_a_chat_that_no_new_group_tells_gets_the_resolution_of_the_old_one(after, end_s):
+def test_a_channel_that_no_new_group_tells_gets_the_resolution_of_the_old_one(after, end_s):
     once = ["firing", "resolved"]
     assert heard_with_edit(config("both"), config(*after), end_s) == {"pagerduty": once, "slack": once}

@@ -31,10 +31,10 @@ from tests.unit.programs.shadow.watching import (
     verdict_of,
 )
 
-WATCHES = Path(__file__).parents[3] / "vectors" / "watches"
-WATCH_OF_0_5_0 = WATCHES / "bcd3c153"
-WATCH_OF_0_6_0 = WATCHES / "b88c0602"
-WATCH_OF_0_7_0 = WATCHES / "c960063b"
+RUNS = Path(__file__).parents[3] / "vectors" / "watches"
+RUN_OF_0_5_0 = RUNS / "bcd3c153"
+RUN_OF_0_6_0 = RUNS / "b88c0602"
+RUN_OF_0_7_0 = RUNS / "c960063b"
 SWITCH = CONFIG.replace("receiver: page}", "receiver: page, group_interval: 1m, repeat_interval: 4m}")
 
 
@@ -45,14 +45,14 @@ def paged(config: str = CONFIG) -> Story:
     return story
 
 
-def test_a_short_watch_says_how_long_it_has_to_be() -> None:
+def test_a_short_run_says_how_long_it_has_to_be() -> None:
     assert advises_the_move(paged().verdict(until_s=3000))
     verdict = paged().verdict(until_s=600)
     assert (verdict.outcome, advises_the_move(verdict)) == ("unchanged", False)
     assert "compared for 10m. These timers need at least 50m" in next(lacking(verdict))
 
 
-def test_a_receiver_that_the_cluster_has_notified_before_the_watch_needs_evidence_too() -> None:
+def test_a_receiver_that_the_cluster_has_notified_before_the_run_needs_evidence_too() -> None:
     with Nodes(CONFIG, 1, "page chat") as nodes:
         nodes.post(OUTAGE, ends_in_s=60)
         nodes.pass_s(400)
@@ -89,7 +89,7 @@ def test_doubt_excuses_one_short_alert_and_no_pattern(
     assert (verdict.outcome, advises_the_move(verdict)) == ("unknown", advises)
 
 
-def test_an_alert_that_pages_again_and_again_between_looks_is_a_pattern() -> None:
+def test_an_alert_that_pages_again_and_again_between_polls_is_a_pattern() -> None:
     story = paged()
     for minute in range(1, 9):
         story.observed.take(
@@ -125,7 +125,7 @@ def test_a_file_gets_no_advice_once_the_cluster_has_changed_a_secret() -> None:
     assert list(in_words(verdict))[3].endswith("it has since loaded another file.")
 
 
-def test_each_page_of_only_the_cluster_is_named_even_if_no_look_has_shown_its_alert() -> None:
+def test_each_page_of_only_the_cluster_is_named_even_if_no_poll_has_shown_its_alert() -> None:
     story = paged()
     for number in range(9):
         group = labels_in(b'{}/{a="}:{"}:{alertname="Blip%d", site="a, b"}' % number)
@@ -138,7 +138,7 @@ def test_each_page_of_only_the_cluster_is_named_even_if_no_look_has_shown_its_al
     )
 
 
-def test_a_known_alert_that_fires_again_between_two_looks_is_not_overlooked() -> None:
+def test_a_known_alert_that_fires_again_between_two_polls_is_not_overlooked() -> None:
     with Nodes(CONFIG.replace("30s", "1s"), 1, "page chat") as nodes:
         shadow = Shadow(nodes)
         shadow.pass_s(15)
@@ -272,9 +272,9 @@ def test_a_repeat_that_would_not_come_is_a_difference(interval: str, by_amfast: 
     assert (verdict.outcome, line in "".join(in_words(verdict))) == ("changes", True)
 
 
-def test_a_watch_of_0_5_0_is_reported_as_then_and_goes_on(tmp_path: Path) -> None:
-    path = Path(shutil.copy(WATCH_OF_0_5_0 / "amfast-shadow.gz", tmp_path))
-    config = (WATCH_OF_0_5_0 / "alertmanager.yml").read_text()
+def test_a_run_of_0_5_0_is_reported_as_then_and_goes_on(tmp_path: Path) -> None:
+    path = Path(shutil.copy(RUN_OF_0_5_0 / "amfast-shadow.gz", tmp_path))
+    config = (RUN_OF_0_5_0 / "alertmanager.yml").read_text()
     observed = Observed()
     with continued(path, observed.take) as journal:
         journal.add(["printed", observed.states[-1][1].config_digest, loads(config, "").original])
@@ -288,10 +288,10 @@ def test_a_watch_of_0_5_0_is_reported_as_then_and_goes_on(tmp_path: Path) -> Non
         assert advises_the_move(verdict_of(gone_on, f"# A comment.\n{config}"))
 
 
-@pytest.mark.parametrize("watch", [WATCH_OF_0_6_0, WATCH_OF_0_7_0], ids=["0.6.0", "0.7.0"])
-def test_a_watch_of_a_later_release_is_reported_as_then_and_goes_on(watch: Path, tmp_path: Path) -> None:
-    path = Path(shutil.copy(watch / "amfast-shadow.gz", tmp_path))
-    config = (watch / "alertmanager.yml").read_text()
+@pytest.mark.parametrize("run", [RUN_OF_0_6_0, RUN_OF_0_7_0], ids=["0.6.0", "0.7.0"])
+def test_a_run_of_a_later_release_is_reported_as_then_and_goes_on(run: Path, tmp_path: Path) -> None:
+    path = Path(shutil.copy(run / "amfast-shadow.gz", tmp_path))
+    config = (run / "alertmanager.yml").read_text()
     observed, gone_on = Observed(), Observed()
     with continued(path, observed.take) as journal:
         journal.add(["printed", observed.states[-1][1].config_digest, loads(config, "").original])

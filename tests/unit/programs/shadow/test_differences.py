@@ -186,7 +186,7 @@ def test_news_with_the_next_flush_is_the_same() -> None:
         (["failed", START_NS, "slack", 1], 200, "the run ended before the other side's next flush"),
     ],
 )
-def test_a_page_of_only_one_side_is_not_known_where_the_watch_is_not_whole(
+def test_a_page_of_only_one_side_is_not_known_where_the_run_is_not_whole(
     event, until_s: int, reason: str
 ) -> None:
     story = Story()
@@ -195,13 +195,13 @@ def test_a_page_of_only_one_side_is_not_known_where_the_watch_is_not_whole(
     assert reasons(story.verdict(until_s=until_s)) == {("notKnown", reason)}
 
 
-def test_a_page_for_an_alert_that_no_look_has_shown_is_not_known() -> None:
+def test_a_page_for_an_alert_that_no_poll_has_shown_is_not_known() -> None:
     story = Story()
     story.observed.take(["unseen", "chat/webhook[0]", START_NS + 1, [7]])
     assert reasons(story.verdict()) == {("notKnown", "the alert came and went between two polls")}
 
 
-def test_a_watch_without_a_notification_is_no_good_news() -> None:
+def test_a_run_without_a_notification_is_no_good_news() -> None:
     verdict = Story().verdict()
     assert (verdict.outcome, next(in_words(verdict))[:20]) == ("unknown", "Nothing was compared")
 
@@ -314,7 +314,7 @@ def test_what_alertmanager_skips_or_repeats_after_an_edit_is_no_difference(
     story = Story()
     story.fires(SLOW, 100)
     story.tells(SLOW, 130)
-    story.look(1000)
+    story.poll(1000)
     printed = loads(edited, "").original
     story.observed.take(["config", "edited", *config_in(printed)])
     story.observed.take(["printed", "edited", printed])

@@ -35,7 +35,7 @@ def edited(before: str, after: str, fired_s: int = 100, version: str = "0.33.1")
     story.fires(SLOW, fired_s)
     for whom in story.observed.configs["digest"].receivers["chat"]:
         logs(story, whom, fired_s + 30)
-    story.look(1000)
+    story.poll(1000)
     printed = loads(after, "").original
     digest = "digest" if printed == loads(before, "").original else "edited"
     story.observed.take(["config", digest, *config_in(printed)])
@@ -49,7 +49,9 @@ def lines(verdict: ShadowVerdict) -> set[tuple[str, str, str]]:
 
 
 @pytest.mark.parametrize("fired_s", [100, -100])
-def test_a_pager_that_the_cluster_skips_and_a_chat_that_it_tells_again_are_on_purpose(fired_s: int) -> None:
+def test_a_pager_that_the_cluster_skips_and_a_channel_that_it_tells_again_are_on_purpose(
+    fired_s: int,
+) -> None:
     after = file_with(PAGER, CHAT)
     story = edited(file_with(CHAT), after, fired_s)
     logs(story, "chat/webhook[1]", 1005)

@@ -1,4 +1,4 @@
-"""The file of a watch."""
+"""The file of a run."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def events_of(path: Path) -> list[object]:
 
 
 def test_a_file_that_was_cut_anywhere_goes_on_after_its_whole_events(tmp_path: Path) -> None:
-    path = tmp_path / "watch.gz"
+    path = tmp_path / "run.gz"
     with continued(path, bool) as journal:
         header_bytes = path.stat().st_size
         for number in range(5):
@@ -47,25 +47,25 @@ def test_another_file_is_refused_and_stays_as_it_is(tmp_path: Path, content: byt
 
 
 def test_a_second_shadow_cannot_write_the_same_file(tmp_path: Path) -> None:
-    with continued(tmp_path / "watch.gz", bool), pytest.raises(AmfastError, match="another shadow writes"):
-        events_of(tmp_path / "watch.gz")
+    with continued(tmp_path / "run.gz", bool), pytest.raises(AmfastError, match="another shadow writes"):
+        events_of(tmp_path / "run.gz")
 
 
 def test_a_file_can_be_read_while_a_shadow_writes_it(tmp_path: Path) -> None:
     events: list[object] = []
-    with continued(tmp_path / "watch.gz", bool) as journal:
+    with continued(tmp_path / "run.gz", bool) as journal:
         journal.add(["event"])
         journal.flush()
-        read_journal(tmp_path / "watch.gz", events.append)
+        read_journal(tmp_path / "run.gz", events.append)
         journal.add(["later"])
-    assert (events, events_of(tmp_path / "watch.gz")) == ([["event"]], [["event"], ["later"]])
+    assert (events, events_of(tmp_path / "run.gz")) == ([["event"]], [["event"], ["later"]])
 
 
 def test_an_event_that_makes_no_sense_is_named_by_its_line(tmp_path: Path) -> None:
-    with continued(tmp_path / "watch.gz", bool) as journal:
+    with continued(tmp_path / "run.gz", bool) as journal:
         journal.add(["ended", 1, 2, 3])
     with (
         pytest.raises(AmfastError, match="line 2 is damaged"),
-        continued(tmp_path / "watch.gz", Observed().take),
+        continued(tmp_path / "run.gz", Observed().take),
     ):
         pass

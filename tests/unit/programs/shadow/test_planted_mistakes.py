@@ -113,17 +113,17 @@ def watched(rhythm: str, seed: int = 0) -> Observed:
             end_s = begin_s + draw.uniform(*RHYTHMS_S[rhythm][0])
             moments.append((begin_s, end_s, labels))
     changes = [(at_s, begin_s, labels) for begin_s, end_s, labels in moments for at_s in (begin_s, end_s)]
-    looks = [(at_s, 0, None) for at_s in range(0, 3600, 15)]
+    polls = [(at_s, 0, None) for at_s in range(0, 3600, 15)]
     with Nodes(CONFIG, 2, "page chat switch") as nodes:
         nodes.post({"alertname": "Watchdog"})
         nodes.pass_s(60)
         shadow, zero_s = Shadow(nodes), nodes.now_s
-        for at_s, begin_s, labels in sorted(changes + looks, key=lambda change: change[0]):
+        for at_s, begin_s, labels in sorted(changes + polls, key=lambda change: change[0]):
             if at_s >= 3600:
                 break
             nodes.until(max(zero_s + at_s, nodes.now_s))
             if labels is None:
-                shadow.watch.look("http://am-0:9093")
+                shadow.run.poll("http://am-0:9093")
             elif at_s == begin_s:
                 nodes.post(labels)
             else:

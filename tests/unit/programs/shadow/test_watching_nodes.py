@@ -73,14 +73,14 @@ def test_a_page_that_amfast_would_withhold_comes_first(night: Shadow) -> None:
     assert [news["withheldPage"] for news in as_json(verdict)["news"]] == [True, False]
 
 
-def test_the_events_bring_the_watch_back(night: Shadow) -> None:
+def test_the_events_bring_the_run_back(night: Shadow) -> None:
     observed = Observed()
     for event in json.loads(json.dumps(night.events)):
         observed.take(event)
     assert as_json(verdict_of(observed)) == as_json(verdict_of(night.observed))
 
 
-def test_an_alert_from_before_the_watch_is_not_paged_again_and_is_resolved() -> None:
+def test_an_alert_from_before_the_run_is_not_paged_again_and_is_resolved() -> None:
     with Nodes(CONFIG, 1, "page chat") as nodes:
         nodes.post(DISK)
         nodes.pass_s(100)
@@ -105,7 +105,7 @@ def test_alerts_that_a_restarted_node_lacks_for_a_minute_do_not_end() -> None:
     assert [what for _, what in shadow.observed.disturbances] == ["a restart of the node"]
 
 
-def test_an_alert_that_ends_and_fires_again_between_two_looks_has_two_firings() -> None:
+def test_an_alert_that_ends_and_fires_again_between_two_polls_has_two_firings() -> None:
     with Nodes(CONFIG, 1, "page chat") as nodes:
         shadow = Shadow(nodes)
         nodes.post(DISK)
@@ -166,7 +166,7 @@ def test_nothing_is_different_beside_nodes_with_the_same_configuration(seed: int
     with Nodes(CONFIG, 2, "page chat") as nodes:
         shadow = Shadow(nodes)
         for step in range(240):
-            shadow.watch.look("http://am-0:9093")
+            shadow.run.poll("http://am-0:9093")
             pause_s = draw.uniform(0, 15)
             nodes.pass_s(pause_s)
             if draw.random() < 0.35:
@@ -193,11 +193,11 @@ def test_a_slow_node_is_asked_less_often_but_not_after_one_slow_answer() -> None
         spacings_s = []
         for _ in range(3):
             shadow.pass_s(15)
-            spacings_s.append(shadow.watch.spacing_ns // NS)
+            spacings_s.append(shadow.run.spacing_ns // NS)
     assert spacings_s == [15, 15, 40]
 
 
-def test_a_watch_with_a_gap_is_no_good_news() -> None:
+def test_a_run_with_a_gap_is_no_good_news() -> None:
     with Nodes(CONFIG, 1, "page chat") as nodes:
         shadow = Shadow(nodes)
         shadow.pass_s(15)
@@ -209,15 +209,15 @@ def test_a_watch_with_a_gap_is_no_good_news() -> None:
     assert (verdict.same, verdict.findings, verdict.outcome) == (1, [], "unknown")
 
 
-def paged_once(config: str = CONFIG, then=bool, *, before_watch: bool = False) -> Shadow:
+def paged_once(config: str = CONFIG, then=bool, *, before_run: bool = False) -> Shadow:
     """``then`` gets the shadow ten minutes after the page."""
     with Nodes(config, 1, "page chat") as nodes:
         shadow = Shadow(nodes)
         shadow.metrics_text = "alertmanager_config_hash 1\n"
-        if not before_watch:
+        if not before_run:
             shadow.pass_s(15)
         nodes.post(OUTAGE)
-        nodes.pass_s(40 * before_watch)
+        nodes.pass_s(40 * before_run)
         shadow.pass_s(600)
         then(shadow)
         shadow.pass_s(600)
@@ -227,8 +227,8 @@ def paged_once(config: str = CONFIG, then=bool, *, before_watch: bool = False) -
 MISROUTED = CONFIG.replace("severity=critical", "severity=critcal")
 
 
-def test_the_route_of_an_alert_that_fires_through_the_whole_watch_is_compared() -> None:
-    observed = paged_once(before_watch=True).observed
+def test_the_route_of_an_alert_that_fires_through_the_whole_run_is_compared() -> None:
+    observed = paged_once(before_run=True).observed
     assert (verdict_of(observed).findings, verdict_of(observed).standing) == ([], 1)
     assert ("different", "amfast routes it to chat") in reasons(verdict_of(observed, MISROUTED))
 
@@ -263,11 +263,11 @@ def test_a_min_age_on_a_receiver_that_alertmanager_pages_at_once_is_different() 
     assert reasons(verdict) == {("different", "amfast waits for the min_age of the receiver")}
 
 
-def test_a_watch_whose_node_is_gone_until_the_end_says_for_how_long() -> None:
+def test_a_run_whose_node_is_gone_until_the_end_says_for_how_long() -> None:
     shadow = paged_once()
     for hours in 1, 2:
         shadow.clock_ahead_ns = hours * 3600 * NS
-        shadow.watch.note_failed_look()
+        shadow.run.note_failed_poll()
     lines = list(in_words(verdict_of(shadow.observed)))
     assert "For 2h15s it could compare nothing." in lines
     assert lines[-1].startswith("Next: run the shadow for longer")
@@ -279,10 +279,10 @@ def test_an_integration_without_an_alert_is_named_as_not_proved() -> None:
     )
 
 
-def test_slow_looks_do_not_excuse_a_late_page_half_an_hour_later() -> None:
+def test_slow_polls_do_not_excuse_a_late_page_half_an_hour_later() -> None:
     story = Story()
     story.observed.take(["look", story.observed.begin_ns + NS, 20 * NS, 420 * NS, True])
-    story.look(500)
+    story.poll(500)
     story.fires(OUTAGE, 2400)
     story.tells(OUTAGE, 2430)
     assert story.verdict(CONFIG.replace("group_wait: 30s", "group_wait: 7m")).outcome == "changes"
@@ -296,7 +296,7 @@ def test_a_standing_alert_that_the_cluster_itself_no_longer_sends_there_is_not_w
         shadow.nodes.config, shadow.metrics_text = changed, ""
         shadow.nodes.reload()
 
-    assert verdict_of(paged_once(then=reload, before_watch=True).observed, changed).counts["different"] == 0
+    assert verdict_of(paged_once(then=reload, before_run=True).observed, changed).counts["different"] == 0
 
 
 def test_an_acknowledgement_whose_alert_has_ended_since_has_stopped_its_escalation() -> None:

@@ -1,4 +1,4 @@
-"""A watch of simulated nodes, through their real API, and one of made-up events for what only Alertmanager does."""
+"""A run against simulated nodes, through their real API, and one of made-up events for what only Alertmanager does."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ from amfast.programs.shadow.gossip import PulledState
 from amfast.programs.shadow.node_facts import config_in
 from amfast.programs.shadow.observed import Observed
 from amfast.programs.shadow.report import DIFFERENCES, in_words
+from amfast.programs.shadow.run import ShadowRun
 from amfast.programs.shadow.verdict import ShadowVerdict
-from amfast.programs.shadow.watch import Watch
 from amfast.programs.virtual.loop import START_NS
 from tests.support.manual import ROOT
 from tests.support.nodes import Nodes
@@ -38,7 +38,7 @@ receivers:
 OUTAGE = {"alertname": "Outage", "severity": "critical"}
 SLOW = {"alertname": "Slow"}
 DISK = {"alertname": "Disk"}
-LOOK_S = 15
+POLL_S = 15
 _MARKUP = re.compile(r"^[-|] |\*\*|\[|\]\(.*?\)")
 
 
@@ -66,7 +66,7 @@ def assert_is_on_purpose(verdict, count: int = 1) -> None:
 
 
 class Shadow:
-    """Watches the first node. It is the watch's API and its gossip port."""
+    """Watches the first node. It is the run's API and its gossip port."""
 
     def __init__(self, nodes: Nodes) -> None:
         self.nodes = nodes
@@ -75,10 +75,10 @@ class Shadow:
         self.metrics_text = ""
         self.has_gossip = True
         self.clock_ahead_ns = 0
-        self.watch = self.new_watch()
+        self.run = self.new_run()
 
-    def new_watch(self) -> Watch:
-        return Watch(self, self, self.observed, self.events.append, LOOK_S * NS, self._wall_ns)
+    def new_run(self) -> ShadowRun:
+        return ShadowRun(self, self, self.observed, self.events.append, POLL_S * NS, self._wall_ns)
 
     def _wall_ns(self) -> int:
         return START_NS + self.nodes.loop.now_us * 1000
@@ -105,13 +105,13 @@ class Shadow:
         return PulledState(members, list(app.nflog.entries()), marshalled(app.silences))
 
     def pass_s(self, seconds: int) -> None:
-        for _ in range(seconds // LOOK_S):
-            self.watch.look("http://am-0:9093")
-            self.nodes.pass_s(LOOK_S)
+        for _ in range(seconds // POLL_S):
+            self.run.poll("http://am-0:9093")
+            self.nodes.pass_s(POLL_S)
 
 
 class Story:
-    """Events of a watch of one Alertmanager. Times are seconds from its begin."""
+    """Events of a run against one Alertmanager. Times are seconds from its begin."""
 
     def __init__(self, config: str = CONFIG) -> None:
         self.observed = Observed()
@@ -120,10 +120,10 @@ class Story:
         self.observed.take(["config", "digest", *config_in(printed)])
         self.observed.take(["printed", "digest", printed])
         self.observed.take(["node", START_NS, "0.33.1", 0, ["am-0"], 0, "digest", 0])
-        self.look(0)
+        self.poll(0)
 
-    def look(self, at_s: int) -> None:
-        self.observed.take(["look", START_NS + at_s * NS, 0, LOOK_S * NS, True])
+    def poll(self, at_s: int) -> None:
+        self.observed.take(["look", START_NS + at_s * NS, 0, POLL_S * NS, True])
 
     def fires(self, labels: dict[str, str], at_s: int, **annotations: str) -> None:
         receivers, at_ns = ["page" if "severity" in labels else "chat"], START_NS + at_s * NS
@@ -131,11 +131,11 @@ class Story:
 
     def ends(self, labels: dict[str, str], at_s: int) -> None:
         self.observed.take(
-            ["ended", alert_hash(labels), START_NS + (at_s - LOOK_S) * NS, START_NS + at_s * NS]
+            ["ended", alert_hash(labels), START_NS + (at_s - POLL_S) * NS, START_NS + at_s * NS]
         )
 
     def is_listed(self, labels: dict[str, str], at_s: int, mute: str) -> None:
-        self.look(at_s - LOOK_S)
+        self.poll(at_s - POLL_S)
         self.observed.take(["muted", alert_hash(labels), mute, START_NS + at_s * NS])
 
     def tells(self, labels: dict[str, str], at_s: int, what: str = "firing") -> None:
@@ -143,5 +143,5 @@ class Story:
         self.observed.take(["told", whom, what, START_NS + at_s * NS, [alert_hash(labels)]])
 
     def verdict(self, config: str = CONFIG, extra: str | None = None, until_s: int = 3600) -> ShadowVerdict:
-        self.look(until_s)
+        self.poll(until_s)
         return verdict_of(self.observed, config, extra)

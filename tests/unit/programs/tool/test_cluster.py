@@ -62,7 +62,7 @@ def test_nobody_is_first_without_a_cluster(capsysbinary) -> None:
     assert "First" not in printed(capsysbinary, {"status": "disabled", "peers": None}, "-o", "extended")
 
 
-def test_a_pipe_has_the_real_names_and_the_health_before_who_notifies_first(capsysbinary) -> None:
+def test_a_pipe_has_the_real_names_and_the_health_check_before_who_notifies_first(capsysbinary) -> None:
     cluster = cluster_of(YOUNGER, OLDER)
     health = {
         "health": "unknown",

@@ -50,9 +50,9 @@ def test_a_call_prints_and_asks_what_amtools_does(
     assert (status, without_why(output.decode())) == (theirs.status, without_why(theirs.output)), (
         error.decode()
     )
-    # Before it gives up on an ID that no silence has, the tool asks whether that of a series was meant.
-    asks_for_series = status and node.asked and node.asked[-1][:2] == ["GET", "/api/v2/series"]
-    assert (node.asked[:-1] if asks_for_series else node.asked) == theirs.asked
+    # Before it gives up on an ID that no silence has, the tool asks whether that of a recurring silence was meant.
+    asks_for_recurring = status and node.asked and node.asked[-1][:2] == ["GET", "/api/v2/series"]
+    assert (node.asked[:-1] if asks_for_recurring else node.asked) == theirs.asked
     assert error or not status or "WARNING" in theirs.output
 
 

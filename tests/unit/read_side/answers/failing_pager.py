@@ -26,7 +26,7 @@ def failing(nodes, node=0):
 
 
 def beside_losses(nodes, node=0):
-    """The warnings of the health, without that of a lost page, which stays for a day whatever is mended."""
+    """The warnings of the health check, without that of a lost page, which stays for a day whatever is mended."""
     return [
         warning
         for warning in nodes.get("cluster", node)["warnings"]

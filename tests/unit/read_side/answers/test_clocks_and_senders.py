@@ -1,4 +1,4 @@
-"""The log, the health and explain name wrong clocks and senders of invalid alerts."""
+"""The log, the health check and explain name wrong clocks and senders of invalid alerts."""
 
 import logging
 
@@ -7,7 +7,7 @@ import pytest
 from amfast.alerts.senders import SENDERS_MAX
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.programs.virtual.loop import START_NS
-from tests.support.health import CONFIG, health
+from tests.support.health_check import CONFIG, health_check
 from tests.support.nodes import Nodes
 
 DOWN = {"alertname": "Down"}
@@ -19,7 +19,7 @@ def _with_log(caplog):
 
 
 def warnings(nodes, node=0):
-    answer = health(nodes, node)
+    answer = health_check(nodes, node)
     assert answer.verdict == "ok"
     return "\n".join(warning.text for warning in answer.warnings)
 
@@ -159,8 +159,8 @@ def test_invalid_alerts_are_logged_once_a_minute_and_are_a_warning_at_every_memb
         assert warnings(nodes) == ""
 
 
-def test_many_senders_of_invalid_alerts_fill_neither_the_log_nor_the_health(caplog):
+def test_many_senders_of_invalid_alerts_fill_neither_the_log_nor_the_health_check(caplog):
     with Nodes(CONFIG) as nodes:
         for number in range(100):
             nodes.nodes[0].app.store.note_invalid(f"192.0.2.{number}", "an alert has no labels")
-        assert caplog.text.count("Failed to validate") == len(health(nodes).warnings) == SENDERS_MAX
+        assert caplog.text.count("Failed to validate") == len(health_check(nodes).warnings) == SENDERS_MAX

@@ -6,7 +6,7 @@ from amfast.client.errors import HttpError
 from amfast.model.timestamp import NS
 from amfast.notify.health import duplicates
 from tests.support.edits import DB1, config, hook
-from tests.support.health import BY_ALERT, CONFIG, health, reload
+from tests.support.health_check import BY_ALERT, CONFIG, health_check, reload
 from tests.support.nodes import Nodes
 
 LINE = "Several members send the same notifications"
@@ -24,7 +24,7 @@ def counted(nodes):
 
 
 def warnings(nodes, node=0):
-    return [warning.text for warning in health(nodes, node).warnings if warning.kind == "duplicates"]
+    return [warning.text for warning in health_check(nodes, node).warnings if warning.kind == "duplicates"]
 
 
 def slow_down(nodes, seconds=7):

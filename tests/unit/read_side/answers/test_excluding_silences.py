@@ -1,4 +1,4 @@
-"""The log and the health name a silence that only excludes, and the cluster counts as well all the same."""
+"""The log and the health check name a silence that only excludes, and the cluster counts as well all the same."""
 
 import logging
 from copy import replace
@@ -9,7 +9,7 @@ from amfast.model.silence import ACKNOWLEDGED, NAMED, MatcherSpec, Silence
 from amfast.model.timestamp import NS
 from amfast.mute.excluding_silences import LOGGED_MAX, NAMED_MAX
 from amfast.mute.stored_silences import record_of
-from tests.support.health import CONFIG, health
+from tests.support.health_check import CONFIG, health_check
 from tests.support.nodes import Nodes
 
 NOT_DB1 = (MatcherSpec(2, "instance", "db1"),)
@@ -22,7 +22,7 @@ def _with_log(caplog):
 
 
 def warnings(nodes, node=0):
-    answer = health(nodes, node)
+    answer = health_check(nodes, node)
     assert answer.verdict == "ok"
     return [warning.text for warning in answer.warnings]
 
@@ -132,7 +132,7 @@ def test_a_silence_of_a_peer_is_judged_by_what_it_mutes_and_shown_in_short(caplo
         assert [len(str(attrs)) < 400 for attrs in logged(caplog)] == [True] * is_named
 
 
-def test_thousands_fill_neither_the_log_nor_the_health(caplog):
+def test_thousands_fill_neither_the_log_nor_the_health_check(caplog):
     with Nodes(CONFIG) as nodes:
         for first in range(0, 2000, 200):
             gossip(nodes, *({"id": str(number)} for number in range(first, first + 200)))

@@ -1,4 +1,4 @@
-"""The health, the list of receivers and the metric agree on when an integration is failing."""
+"""The health check, the list of receivers and the metric agree on when an integration is failing."""
 
 import re
 
@@ -446,7 +446,7 @@ def test_every_answer_warns_of_a_notification_that_has_worked_only_in_part(tmp_p
         )
 
 
-def test_health_warns_of_members_that_have_loaded_different_templates(tmp_path):
+def test_the_health_check_warns_of_members_that_have_loaded_different_templates(tmp_path):
     file = tmp_path / "a.tmpl"
     file.write_text('{{ define "to" }}a{{ end }}')
     with Nodes(f"{CONFIG}templates: ['{file}']", 2) as nodes:
@@ -458,7 +458,7 @@ def test_health_warns_of_members_that_have_loaded_different_templates(tmp_path):
         assert warning["text"].startswith("the templates differ: ")
 
 
-def test_health_and_explain_warn_while_the_limit_per_alertname_drops_alerts(tmp_path):
+def test_the_health_check_and_explain_warn_while_the_limit_per_alertname_drops_alerts(tmp_path):
     async def main(node):
         post(node.app.store, *(alert(ends=1000, alertname="Down", instance=name) for name in "ab"))
         (warning,) = (await get(node.app, "cluster"))["warnings"]

@@ -1,4 +1,4 @@
-"""The health warns of a page that never arrived."""
+"""The health check warns of a page that never arrived."""
 
 from __future__ import annotations
 

@@ -16,11 +16,11 @@ def problems(nodes):
 
 
 def counted(nodes):
-    (family,) = nodes.nodes[0].app.health.missing_files.metrics()
+    (family,) = nodes.nodes[0].app.health_check.missing_files.metrics()
     return family.samples[0][1]
 
 
-def test_the_health_fails_for_as_long_as_a_secret_s_file_gives_nothing(tmp_path):
+def test_the_health_check_fails_for_as_long_as_a_secret_s_file_gives_nothing(tmp_path):
     secret = tmp_path / "url"
     with Nodes(config(f"webhook_configs: [{{url_file: '{secret}'}}]"), 1, "page") as nodes:
         assert nodes.get("cluster")["health"] == "failing"
@@ -36,7 +36,9 @@ def test_the_health_fails_for_as_long_as_a_secret_s_file_gives_nothing(tmp_path)
         assert nodes.get("cluster")["health"] == "ok"
 
 
-def test_the_metric_and_one_line_of_the_log_show_it_although_nobody_asks_for_the_health(tmp_path, caplog):
+def test_the_metric_and_one_line_of_the_log_show_it_although_nobody_asks_for_the_health_check(
+    tmp_path, caplog
+):
     secret = tmp_path / "url"
     secret.write_text("http://page/")
     with Nodes(config(f"webhook_configs: [{{url_file: '{secret}'}}]"), 1, "page") as nodes:

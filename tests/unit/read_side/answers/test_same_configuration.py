@@ -1,9 +1,9 @@
-"""The health compares configurations by their content."""
+"""The health check compares configurations by their content."""
 
 from copy import replace
 
-from amfast.read_side.answers.health_findings import conclude
-from tests.support.health import CONFIG, health, problems, reload
+from amfast.read_side.answers.health_check_findings import conclude
+from tests.support.health_check import CONFIG, health_check, problems, reload
 from tests.support.nodes import Nodes
 
 
@@ -12,7 +12,7 @@ def test_comments_are_no_difference_and_hide_no_fault_of_sharing():
         nodes.extra += " # Ours"
         reload(nodes, 1, CONFIG + "# Ours")
         assert problems(nodes) == []
-        first, second = health(nodes).members
+        first, second = health_check(nodes).members
 
         def problems_with(**fields):
             members = first, replace(second, report=replace(second.report, **fields))

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.edits import DB1, config, edit, heard, hook
-from tests.support.health import CONFIG
+from tests.support.health_check import CONFIG
 from tests.support.nodes import Nodes
 
 

@@ -14,7 +14,7 @@ from tests.support.nodes import Nodes
 from tests.unit.read_side.explain.questions import CONFIG, EXTRA, PAGE, SLOW, answer, fire, said
 
 MATCHERS = [{"name": "alertname", "value": "HostDown", "isRegex": False}]
-SERIES = {
+RECURRING = {
     "matchers": MATCHERS,
     "createdBy": "ada",
     "comment": "Backup",
@@ -316,7 +316,7 @@ def test_an_acknowledged_alert_has_who_since_when_and_the_deadline(nodes: Nodes)
 )
 def test_what_is_said_of_another_time_comes_true(team: str, at: str, expected: str) -> None:
     with Nodes(CONFIG, 1, "chat pager lead", EXTRA) as nodes:
-        nodes.request("POST", "/silences", SERIES)
+        nodes.request("POST", "/silences", RECURRING)
         alert = answer(nodes, f"filter=alertname=HostDown&filter=team={team}&at=2027-01-{at}:00Z")
         notify_at = alert["groups"][0]["wouldNotifyAt"]
         assert notify_at == f"2027-01-{expected}.000Z"
@@ -330,7 +330,7 @@ def test_what_is_said_of_another_time_comes_true(team: str, at: str, expected: s
 
 
 def test_a_window_that_is_no_silence_yet_counts_at_its_time(nodes: Nodes) -> None:
-    nodes.request("POST", "/silences", SERIES)
+    nodes.request("POST", "/silences", RECURRING)
     assert said(nodes, "filter=alertname=HostDown&at=2027-01-17T09:21:00Z")[:2] == [
         "chat would be notified at 2027-01-17T09:31:30Z.",
         "Silenced until 2027-01-17T09:30:00Z by ada (Backup).",

@@ -179,7 +179,7 @@ def test_a_refused_group_stays_undelivered_at_every_node_when_another_one_arrive
                 assert [row["stage"] for row in rows(nodes, node=node)] == ["undelivered", "unacknowledged"]
 
 
-def test_a_chat_for_all_teams_has_a_row_only_for_what_no_pager_gets() -> None:
+def test_a_channel_for_all_teams_has_a_row_only_for_what_no_pager_gets() -> None:
     config = CONFIG.replace("  - {matchers: [team=db]}\n  - {matchers: [team=web]}", "  - {receiver: chat}")
     with Nodes(config, 1, NAMES, EXTRA) as nodes:
         nodes.post(

@@ -1,4 +1,4 @@
-"""Asks whole nodes on virtual time for the health of their cluster."""
+"""Asks whole nodes on virtual time for the health check of their cluster."""
 
 CONFIG = """\
 route: {receiver: page, group_wait: 1s, group_interval: 30s}
@@ -8,11 +8,11 @@ BY_ALERT = CONFIG.replace("group_wait", "group_by: [i], group_wait")
 
 
 def problems(nodes):
-    return [problem.kind for problem in health(nodes).problems]
+    return [problem.kind for problem in health_check(nodes).problems]
 
 
-def health(nodes, node=0):
-    return nodes._within(node, nodes.nodes[node].app.health.of_cluster(), 0.01)
+def health_check(nodes, node=0):
+    return nodes._within(node, nodes.nodes[node].app.health_check.of_cluster(), 0.01)
 
 
 def reload(nodes, node, config):

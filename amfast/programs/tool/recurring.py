@@ -9,7 +9,7 @@ from urllib.parse import quote
 
 from amfast.model.error_code import ErrorCode
 from amfast.model.errors import AmfastError
-from amfast.model.silence import ORIGIN, REPEAT, SERIES, UNTIL
+from amfast.model.silence import CHAIN, ORIGIN, REPEAT, UNTIL
 from amfast.model.timestamp import NS, Time
 from amfast.programs.tool import formats, times
 from amfast.programs.tool.api import ApiError
@@ -25,7 +25,7 @@ _ARRIVAL_NS: Final = 2 * NS
 
 
 def first_window(repeat: str, until: str) -> tuple[Time, Time, dict[str, str]]:
-    """The start, the end and the annotations of the silence that begins a series. Raises AmfastError."""
+    """The start, the end and the annotations of the first window of a recurring silence. Raises AmfastError."""
     window = next(_schedule(repeat, until).windows(times.now().ns), None)
     if window is None:
         raise AmfastError(f"no window of {repeat!r} is left until {until}")
@@ -46,20 +46,20 @@ def _schedule(repeat: str, until: str) -> Schedule:
 
 
 def is_window(silence: dict[str, Any]) -> bool:
-    """Whether a silence of the API, or of a file, belongs to a series."""
+    """Whether a silence of the API, or of a file, belongs to a recurring silence."""
     annotations = silence.get("annotations")
     return isinstance(annotations, dict) and REPEAT in annotations
 
 
 def origin(window: dict[str, Any]) -> str:
-    """The ID of the series of a window."""
+    """The ID of the recurring silence of a window."""
     return str(
-        window["annotations"].get(ORIGIN) or window["annotations"].get(SERIES) or window.get("id") or ""
+        window["annotations"].get(ORIGIN) or window["annotations"].get(CHAIN) or window.get("id") or ""
     )
 
 
 def planned(call: Call, any_id: str = "") -> list[Any]:
-    """The series that go on, or the one that an ID names. Alertmanager has none. Raises AmfastError."""
+    """The recurring silences that go on, or the one that an ID names. Alertmanager has none. Raises AmfastError."""
     query = [("id", any_id)] if any_id else []
     try:
         listed = call.api.get("/series", query)
@@ -68,21 +68,25 @@ def planned(call: Call, any_id: str = "") -> list[Any]:
             raise
         return []
     with formats.expected():
-        return [series for series in listed if not any_id or any_id in (series["id"], series.get("foundBy"))]
+        return [
+            recurring
+            for recurring in listed
+            if not any_id or any_id in (recurring["id"], recurring.get("foundBy"))
+        ]
 
 
 def goes_on(any_id: str, call: Call) -> bool:
-    """Whether an ID names a series that nobody has ended. Raises AmfastError."""
-    return any(not series.get("hasEnded") for series in planned(call, any_id))
+    """Whether an ID names a recurring silence that nobody has ended. Raises AmfastError."""
+    return any(not recurring.get("hasEnded") for recurring in planned(call, any_id))
 
 
 def stored(any_id: str, call: Call) -> list[Any]:
-    """All windows of the series that an ID names, in order; none unless it still mutes. Raises AmfastError."""
+    """All windows of the recurring silence with an ID, in order; none unless it still mutes. Raises AmfastError."""
     windows = [
         window
-        for series in planned(call, any_id)
+        for recurring in planned(call, any_id)
         for window in call.api.items("/silences")
-        if is_window(window) and origin(window) == series["id"]
+        if is_window(window) and origin(window) == recurring["id"]
     ]
     if all(window["status"]["state"] == "expired" for window in windows):
         return []
@@ -96,10 +100,10 @@ def has_run(window: dict[str, Any]) -> bool:
 
 
 def last_run(first: dict[str, Any], call: Call) -> Any:  # noqa: ANN401 - JSON
-    """The window of a series that has ended last, given its first window. Raises AmfastError."""
+    """The window of a recurring silence that has ended last, given its first window. Raises AmfastError."""
     windows = filter(has_run, filter(is_window, call.api.items("/silences")))
-    of_series = (window for window in windows if origin(window) == origin(first))
-    return max(of_series, key=lambda window: times.order(window["endsAt"]), default=first)
+    of_recurring = (window for window in windows if origin(window) == origin(first))
+    return max(of_recurring, key=lambda window: times.order(window["endsAt"]), default=first)
 
 
 def was_finished(window: dict[str, Any]) -> bool:
@@ -116,14 +120,14 @@ def current_id(any_id: str, silences: Sequence[Any], call: Call) -> str:
         return any_id
     if any(silence["id"] == any_id and not is_window(silence) for silence in silences):
         return any_id
-    return next((str(series["silenceID"]) for series in planned(call, any_id)), any_id)
+    return next((str(recurring["silenceID"]) for recurring in planned(call, any_id)), any_id)
 
 
 def rescheduled(window: dict[str, Any], repeat: str, until: str, *, is_last: bool) -> dict[str, Any]:
     """A window with another repetition or last day. Only the last one passes a repetition on. Raises AmfastError."""
     old = window["annotations"]
     today = datetime.fromtimestamp(times.now().ns // NS, UTC).astimezone().date()
-    # A last day may leave no window, and so end the series. One in the past is more likely a slip in the year.
+    # A last day may leave no window, and so end the recurring silence. One in the past is likelier a wrong year.
     if until and not repeat and _schedule(old[REPEAT], until).until >= today:
         return {**window, "annotations": {**old, UNTIL: until}}
     start, end, schedule = first_window(repeat or old[REPEAT], until or old.get(UNTIL, ""))
@@ -136,15 +140,15 @@ def rescheduled(window: dict[str, Any], repeat: str, until: str, *, is_last: boo
     return changed
 
 
-def say_if_known(series_id: str, known_series: Sequence[Any], call: Call) -> None:
-    """Tell the user if ``silence add`` has returned a series that existed already."""
+def say_if_known(recurring_id: str, known_recurring: Sequence[Any], call: Call) -> None:
+    """Tell the user if ``silence add`` has returned a recurring silence that existed already."""
     with formats.optional():
-        if not any(series["id"] == series_id for series in known_series):
+        if not any(recurring["id"] == recurring_id for recurring in known_recurring):
             return
-        for series in planned(call, series_id):
+        for recurring in planned(call, recurring_id):
             call.hint(
                 formats.lines(
-                    [f"This recurring silence exists already. It now repeats until {series['until']}."]
+                    [f"This recurring silence exists already. It now repeats until {recurring['until']}."]
                 )
             )
 
@@ -170,12 +174,12 @@ def update(window: dict[str, Any], call: Call) -> Any:  # noqa: ANN401 - JSON
 
 
 def finish(any_id: str, call: Call) -> str:
-    """End the running window of a series, and say what became of it. Raises AmfastError."""
+    """End the running window of a recurring silence, and say what became of it. Raises AmfastError."""
     return _change("finish", "Finished", any_id, call)
 
 
 def skip(any_id: str, call: Call) -> str:
-    """Leave out the next window of a series, and say what became of it. Raises AmfastError."""
+    """Leave out the next window of a recurring silence, and say what became of it. Raises AmfastError."""
     return _change("skip", "Skipped", any_id, call)
 
 
@@ -184,11 +188,11 @@ def _change(action: str, done: str, any_id: str, call: Call) -> str:
         answer = call.api.post(f"/series/{action}", {"id": any_id})
     except ApiError as error:
         # Alertmanager answers 404 for the path.
-        if error.status == _NOT_FOUND and error.code != ErrorCode.UNKNOWN_SERIES:
+        if error.status == _NOT_FOUND and error.code != ErrorCode.UNKNOWN_RECURRING_SILENCE:
             raise AmfastError(f"this node cannot {action} a window: ask an amfast node") from None
         raise AmfastError(f"cannot {action} {any_id}: {error}") from None
     with formats.optional():
-        _warn_of_like_series(answer["seriesID"], answer["window"], call)
+        _warn_of_like_recurring(answer["seriesID"], answer["window"], call)
     if call.common.output == "json":
         return formats.json_line(answer)
     with formats.expected():
@@ -198,10 +202,10 @@ def _change(action: str, done: str, any_id: str, call: Call) -> str:
         return formats.lines([f"{done} the window {_span(answer['window'], call)}. {rest}"])
 
 
-def _warn_of_like_series(series_id: str, span: dict[str, str], call: Call) -> None:
-    """Name the other series with the same matchers that mute when a finished or skipped window would have."""
+def _warn_of_like_recurring(recurring_id: str, span: dict[str, str], call: Call) -> None:
+    """Name other recurring silences with the same matchers that mute when a finished or skipped window would have."""
     windows = list(filter(is_window, call.api.items("/silences")))
-    own = [window for window in windows if origin(window) == series_id]
+    own = [window for window in windows if origin(window) == recurring_id]
     matchers = [_matcher_set(window) for window in own]
     authors = {
         origin(window): window["createdBy"]
@@ -229,39 +233,39 @@ def _span(window: dict[str, str], call: Call) -> str:
 
 
 def each_once(silences: Sequence[Any], call: Call) -> tuple[list[Any], str]:
-    """Leave one window of each series among silences of the API, and describe the series. Raises AmfastError."""
+    """Leave one window of each recurring silence among silences of the API, and describe each. Raises AmfastError."""
     if not any(map(is_window, silences)):
         return list(silences), ""
     try:
-        by_id = {series["id"]: series for series in call.api.get("/series")}
+        by_id = {recurring["id"]: recurring for recurring in call.api.get("/series")}
     except ApiError as error:
         if error.status != _NOT_FOUND:
             raise
         return list(
             silences
         ), "\nThis node does not continue recurring silences. Only amfast nodes of its cluster do.\n"
-    by_window = {series["silenceID"]: series for series in by_id.values()}
+    by_window = {recurring["silenceID"]: recurring for recurring in by_id.values()}
     ids = {silence["id"] for silence in silences}
 
     def is_later_window(silence: Any) -> bool:  # noqa: ANN401 - JSON
-        series = by_id.get(origin(silence)) if is_window(silence) else None
-        return series is not None and silence["id"] not in by_window and series["silenceID"] in ids
+        recurring = by_id.get(origin(silence)) if is_window(silence) else None
+        return recurring is not None and silence["id"] not in by_window and recurring["silenceID"] in ids
 
     listed = [silence for silence in silences if not is_later_window(silence)]
     described = {
-        series["id"]: series
+        recurring["id"]: recurring
         for window in filter(is_window, listed)
-        if (series := by_window.get(window["id"]) or by_id.get(origin(window)))
+        if (recurring := by_window.get(window["id"]) or by_id.get(origin(window)))
     }
-    lines = [line for series in described.values() for line in _lines(series, call)]
+    lines = [line for recurring in described.values() for line in _lines(recurring, call)]
     return listed, "".join(f"{formats.printable(line)}\n" for line in lines)
 
 
-def _lines(series: Any, call: Call) -> Iterator[str]:  # noqa: ANN401 - JSON
+def _lines(recurring: Any, call: Call) -> Iterator[str]:  # noqa: ANN401 - JSON
     yield ""
-    of_series = ""
-    if series["silenceID"] != series["id"]:
-        of_series = f" of the series {series['id']}"
-    yield f"{series['silenceID']}{of_series} repeats {series['repeat']} until {series['until']}:"
-    for window in series["windows"]:
+    of_recurring = ""
+    if recurring["silenceID"] != recurring["id"]:
+        of_recurring = f" of the series {recurring['id']}"
+    yield f"{recurring['silenceID']}{of_recurring} repeats {recurring['repeat']} until {recurring['until']}:"
+    for window in recurring["windows"]:
         yield f"  {_span(window, call)}"

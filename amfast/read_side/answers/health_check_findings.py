@@ -8,17 +8,17 @@ from copy import replace
 from operator import attrgetter
 from typing import Final
 
-from amfast.model.cluster_health import (
+from amfast.model.duplication import DuplicateCause, Duplication
+from amfast.model.health_check import (
     NO_SHARING_FLAG,
     SHARING_IS_OFF,
     AbsentPeer,
-    ClusterHealth,
     FailingIntegration,
     Finding,
+    HealthCheckResult,
     MemberHealth,
     Report,
 )
-from amfast.model.duplication import DuplicateCause, Duplication
 from amfast.model.stranded import Stranded
 from amfast.model.timestamp import Time, format_ms
 
@@ -27,8 +27,8 @@ _TOGETHER_MS: Final = 60_000
 """Integrations that begin to fail within this time are named with one time."""
 
 
-def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> ClusterHealth:
-    """Return the health of a cluster whose live members are ``members``, as the node ``name`` sees them."""
+def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> HealthCheckResult:
+    """Check the health of a cluster whose live members are ``members``, as the node ``name`` sees them."""
     reports = {member.name: member.report for member in members if member.report is not None}
     absent = _absent(members, reports)
     problems = [
@@ -84,7 +84,7 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
         *_apart_on_purpose(reports),
         *_shared("setting", {member: report.warnings for member, report in reports.items()}),
     ]
-    return ClusterHealth(
+    return HealthCheckResult(
         name,
         now_ns,
         tuple(members),

@@ -1,4 +1,4 @@
-"""Looks at one node, and turns what has changed since the last look into events. It only ever reads."""
+"""Polls one node, and turns what has changed since the last poll into events. It only ever reads."""
 
 from __future__ import annotations
 
@@ -30,12 +30,12 @@ from amfast.programs.shadow.observed import (
 )
 
 FIRINGS_MAX: Final = 200_000
-"""A watch ends when it has seen this many, which bounds its file and its memory."""
-RESTS_PER_LOOK: Final = 20
-"""After a look the node is left alone for at least this many times as long as a look takes."""
-_LOOKS_TIMED: Final = 3
-"""The quickest of so many counts for that. One slow answer would otherwise blind the watch for minutes."""
-_NO_LOOKS: Final = "a time without polls"
+"""A run ends when it has seen this many, which bounds its file and its memory."""
+RESTS_PER_POLL: Final = 20
+"""After a poll the node is left alone for at least this many times as long as a poll takes."""
+_POLLS_TIMED: Final = 3
+"""The quickest of so many counts for that. One slow answer would otherwise blind the run for minutes."""
+_NO_POLLS: Final = "a time without polls"
 _PULL_AGAIN_NS: Final = 300 * NS
 """A gossip port that has never answered is tried this rarely, as a member logs each attempt with a wrong label."""
 
@@ -55,7 +55,7 @@ class WatchedApi(Protocol):
     def metrics(self) -> str: ...
 
 
-class Watch:
+class ShadowRun:
     """Each event goes to ``observed``, and then to ``keep``."""
 
     def __init__(
@@ -74,13 +74,13 @@ class Watch:
         self._keep = keep
         self._interval_ns = interval_ns
         self.spacing_ns = max(interval_ns, observed.spacing_at_ns())
-        """The next look is due this long after the end of the last."""
+        """The next poll is due this long after the end of the last."""
         self.gossip_error = ""
-        """Why the last look has not got the notification log; empty if it has."""
+        """Why the last poll has not got the notification log; empty if it has."""
         self.has_gossip = True
-        """Whether the node had a gossip port at the last look."""
+        """Whether the node had a gossip port at the last poll."""
         self._pull_from_ns = 0
-        self._took_ns: deque[int] = deque([0], maxlen=_LOOKS_TIMED)
+        self._took_ns: deque[int] = deque([0], maxlen=_POLLS_TIMED)
         self._failures: Counter[str] | None = None
 
     def now_ns(self) -> int:
@@ -91,7 +91,7 @@ class Watch:
         self._observed.take(event)
         self._keep(event)
 
-    def look(self, url: str) -> None:
+    def poll(self, url: str) -> None:
         """Raises AmfastError if the API does not answer, and KeyError, TypeError or ValueError for nonsense."""
         api, observed = self._api, self._observed
         api.restart_timeout()
@@ -110,10 +110,10 @@ class Watch:
             raise AmfastError(
                 "another process has answered within one poll. Name one node, and no load balancer"
             )
-        if not observed.looks:
+        if not observed.polls:
             self._note("watch", url, began_ns)
         elif began_ns - observed.end_ns > 2 * self.spacing_ns + 10 * NS:
-            self._note("gap", observed.end_ns, at_ns, _NO_LOOKS)
+            self._note("gap", observed.end_ns, at_ns, _NO_POLLS)
         self._note_node(status, pulled, metrics, at_ns)
         self._note_alerts(listed, at_ns)
         self._note_silences(silences)
@@ -125,12 +125,12 @@ class Watch:
         # A port that hangs is no work for the node.
         took_ns = max(self.now_ns() - (asked_ns if pulled is None else began_ns), 0)
         self._took_ns.append(took_ns)
-        self.spacing_ns = max(self._interval_ns, RESTS_PER_LOOK * min(self._took_ns))
+        self.spacing_ns = max(self._interval_ns, RESTS_PER_POLL * min(self._took_ns))
         self._note("look", began_ns, took_ns, self.spacing_ns + min(self._took_ns), pulled is not None)
 
-    def note_failed_look(self) -> None:
-        """A watch may end without another look, and its report has to know of that time too."""
-        self._note("gap", self._observed.end_ns, self.now_ns(), _NO_LOOKS)
+    def note_failed_poll(self) -> None:
+        """A run may end without another poll, and its report has to know of that time too."""
+        self._note("gap", self._observed.end_ns, self.now_ns(), _NO_POLLS)
 
     def _pull(self, cluster: Any, now_ns: int) -> PulledState | None:  # noqa: ANN401 - JSON
         if now_ns < self._pull_from_ns:
@@ -160,7 +160,7 @@ class Watch:
         status = alert["status"]
         mute = "silenced" if status["silencedBy"] else "inhibited" if status["inhibitedBy"] else ""
         firing, starts_ns = self._observed.firing_now.get(hashed), _ns(alert["startsAt"])
-        # A later start shows that the alert has ended and begun again since the last look.
+        # A later start shows that the alert has ended and begun again since the last poll.
         goes_on = firing is not None and starts_ns <= max(firing.starts_ns, self._observed.end_ns)
         return hashed, (mute, None if goes_on else alert)
 
@@ -238,7 +238,7 @@ class Watch:
 
     def _note_log(self, entries: Sequence[EntryFields]) -> None:
         observed = self._observed
-        if not observed.looks:
+        if not observed.polls:
             self._note("first log", _text_of(encode_entry(entry, entry.expires_at_ns) for entry in entries))
         receivers = observed.configs[observed.states[-1][1].config_digest].receivers
         for entry in entries:

@@ -1,7 +1,7 @@
-"""Does what people ask of a series of maintenance windows, and keeps it one series whatever client they use.
+"""Does what people ask of a recurring silence, and keeps it in one piece whatever client they use.
 
 Every change is written in a form that Alertmanager understands: a finished window has an earlier end, a skipped one
-has the times of the window after it, and an ended series has no pending window.
+has the times of the window after it, and an ended recurring silence has no pending window.
 """
 
 from __future__ import annotations
@@ -18,11 +18,11 @@ from amfast.model.labels import Labels, make_labels
 from amfast.model.permission import Grants, OutOfScopeError
 from amfast.model.schedule import schedule_of
 from amfast.model.silence import (
+    CHAIN,
     DAY,
-    OF_SERIES,
+    OF_RECURRING,
     ORIGIN,
     REPEAT,
-    SERIES,
     UNTIL,
     WINDOW,
     Silence,
@@ -31,9 +31,9 @@ from amfast.model.silence import (
 )
 from amfast.model.timestamp import NS
 from amfast.mute.silences import Silences
-from amfast.oncall.series import Series
+from amfast.oncall.recurring_silences import RecurringSilences
 from amfast.oncall.windows import (
-    StoredSeries,
+    StoredRecurring,
     chain_and_day,
     day_of,
     following,
@@ -50,59 +50,59 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.slices import completed
 
 _SOONEST_END_NS: Final = 2 * NS
-"""A window that ends within a second of its last change counts as expired, which would end its series."""
+"""A window that ends within a second of its last change counts as expired, which would end its recurring silence."""
 _DAYS_SEARCHED: Final = 400
-"""The id of a window that is no longer stored names its series for so many days."""
+"""The id of a window that is no longer stored names its recurring silence for so many days."""
 _UUID: Final = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 _DERIVED_UUID: Final = re.compile(r".{14}5.{21}")
 
 
 class WindowChange(NamedTuple):
-    """What became of a series when one of its windows was finished or skipped."""
+    """What became of a recurring silence when one of its windows was finished or skipped."""
 
-    series_id: str
+    recurring_id: str
     window: Silence
     """The window as it was before."""
     next_window: Silence | None
 
 
-class SeriesEdits:
+class RecurringEdits:
     """Stands between the API and the store for every silence that is a window."""
 
-    def __init__(self, silences: Silences, series: Series, clock: Clock) -> None:
+    def __init__(self, silences: Silences, recurring_silences: RecurringSilences, clock: Clock) -> None:
         self._silences = silences
-        self._series = series
+        self._recurring_silences = recurring_silences
         self._clock = clock
 
-    def may_name_series(self, silence_id: str) -> bool:
+    def may_name_recurring(self, silence_id: str) -> bool:
         """Whether the id is anything but that of a stored ordinary silence."""
         return silence_id in self._silences.kinds.windows or self._silences.find(silence_id) is None
 
     def search(self, any_id: str) -> Generator[None, None, str | None]:
-        """Find, in steps, the id of the series that has or had a window with this id."""
-        stored = yield from self._series.stored()
-        for series in stored:
-            if _has_id(series, any_id):
-                return series.id
+        """Find, in steps, the id of the recurring silence that has or had a window with this id."""
+        stored = yield from self._recurring_silences.stored()
+        for recurring in stored:
+            if _has_id(recurring, any_id):
+                return recurring.id
         if _DERIVED_UUID.fullmatch(any_id):
             today = dt.datetime.fromtimestamp(self._clock.now_ns() // NS, dt.UTC).date()
             days = [(today - dt.timedelta(days=back)).isoformat() for back in range(_DAYS_SEARCHED)]
-            for series in stored:
-                for chain_id in {series.id, *(chain.id for chain in series.chains)}:
+            for recurring in stored:
+                for chain_id in {recurring.id, *(chain.id for chain in recurring.chains)}:
                     if any(window_id(chain_id, day) == any_id for day in days):
-                        return series.id
+                        return recurring.id
                     yield
         return None
 
-    def check_scope(self, series_id: str, grants: Grants) -> None:
-        """Raise OutOfScopeError unless a client may change a series. Raises SilenceNotFound."""
+    def check_scope(self, recurring_id: str, grants: Grants) -> None:
+        """Raise OutOfScopeError unless a client may change a recurring silence. Raises SilenceNotFound."""
         if grants.is_scoped:
-            self._check_windows(self._advanced(series_id), grants)
+            self._check_windows(self._advanced(recurring_id), grants)
 
     def detached(self, posted: Silence, grants: Grants) -> Silence:
-        """Return a new silence without its ties to a series, unless that is one which the client may change.
+        """Return a new silence without its ties to a recurring silence, unless that is one which the client may change.
 
-        People copy the window of another team as a pattern. The copy must neither join that series nor take its id.
+        People copy the window of another team as a pattern. The copy must neither join the original nor take its id.
         """
         if posted.id or not posted.origin:
             return posted
@@ -110,77 +110,75 @@ class SeriesEdits:
             self.check_scope(posted.origin, grants)
         except OutOfScopeError, SilenceNotFound:
             annotations = {
-                name: text
-                for name, text in posted.annotations.items()
-                if name not in (ORIGIN, SERIES, WINDOW)
+                name: text for name, text in posted.annotations.items() if name not in (ORIGIN, CHAIN, WINDOW)
             }
             return replace(posted, annotations=make_labels(annotations))
         return posted
 
     def check_reach(self, posted: Silence, grants: Grants) -> None:
-        """Raise OutOfScopeError unless a client may change every series that a posted silence could join or edit."""
+        """Raise OutOfScopeError unless a client may change each recurring silence that this could join or edit."""
         if REPEAT not in posted.annotations and posted.id not in self._silences.kinds.windows:
             return
         old = self._silences.find(posted.id) or posted
-        named_ids = {posted.id, posted.origin, old.origin, posted.annotations.get(SERIES, "")} - {""}
-        for series in completed(self._series.stored()):
-            is_named = any(_has_id(series, named_id) for named_id in named_ids)
-            if is_named or any(mute_alike(window, posted) for window in self._unexpired(series)):
-                self._check_windows(series, grants)
+        named_ids = {posted.id, posted.origin, old.origin, posted.annotations.get(CHAIN, "")} - {""}
+        for recurring in completed(self._recurring_silences.stored()):
+            is_named = any(_has_id(recurring, named_id) for named_id in named_ids)
+            if is_named or any(mute_alike(window, posted) for window in self._unexpired(recurring)):
+                self._check_windows(recurring, grants)
 
-    def _check_windows(self, series: StoredSeries, grants: Grants) -> None:
-        for window in self._unexpired(series) or series.windows():
+    def _check_windows(self, recurring: StoredRecurring, grants: Grants) -> None:
+        for window in self._unexpired(recurring) or recurring.windows():
             grants.check(window)
 
-    def _unexpired(self, series: StoredSeries) -> list[Silence]:
-        return [window for window in series.windows() if window.state(self._clock.now_ns()) != "expired"]
+    def _unexpired(self, recurring: StoredRecurring) -> list[Silence]:
+        return [window for window in recurring.windows() if window.state(self._clock.now_ns()) != "expired"]
 
-    def end(self, series_id: str, user: str = "") -> None:
-        """Expire the running and the pending windows of a series. Raises SilenceNotFound."""
-        for window in self._advanced(series_id).windows():
+    def end(self, recurring_id: str, user: str = "") -> None:
+        """Expire the running and the pending windows of a recurring silence. Raises SilenceNotFound."""
+        for window in self._advanced(recurring_id).windows():
             self._silences.expire(window.id, user)
 
-    def expire(self, series_id: str, named_id: str, user: str = "") -> str:
-        """End a series by one of its ids. Returns the id of a window that runs on, if any. Raises SilenceNotFound.
+    def expire(self, recurring_id: str, named_id: str, user: str = "") -> str:
+        """End a recurring silence by any of its ids. Returns that of a window that runs on. Raises SilenceNotFound.
 
         Whoever names a window that has not begun does not mean the work that is going on. Once expired, such a window
         has no length, so a repeated request does no more than the first.
         """
-        pending = self._having(series_id, "pending")
-        named = None if named_id == series_id else self._silences.find(named_id)
+        pending = self._having(recurring_id, "pending")
+        named = None if named_id == recurring_id else self._silences.find(named_id)
         is_repeated = named is not None and not pending and named.starts_at_ns >= named.ends_at_ns
         if named not in pending and not is_repeated:
-            self.end(series_id, user)
+            self.end(recurring_id, user)
             return ""
-        running = self._having(series_id, "active")
+        running = self._having(recurring_id, "active")
         for window in pending:
             self._silences.expire(window.id, user)
         self._advanced(named_id)
         return running[0].id if running else ""
 
-    def finish(self, series_id: str, user: str = "") -> WindowChange:
-        """End the running window and keep the series. Raises SilenceNotFound, SilenceRefused."""
-        running = self._having(series_id, "active")
+    def finish(self, recurring_id: str, user: str = "") -> WindowChange:
+        """End the running window and keep the recurring silence. Raises SilenceNotFound, SilenceRefused."""
+        running = self._having(recurring_id, "active")
         if not running:
             raise SilenceRefused("no window of this series is running")
         for window in running:
             self._finish(window, user)
-        return WindowChange(series_id, running[0], next(iter(self._having(series_id, "pending")), None))
+        return WindowChange(recurring_id, running[0], next(iter(self._having(recurring_id, "pending")), None))
 
     def _finish(self, window: Silence, user: str) -> None:
         ends_at_ns = self._clock.now_ns() + _SOONEST_END_NS
         if window.ends_at_ns > ends_at_ns:
             self._silences.set(replace(window, ends_at_ns=ends_at_ns), user)
 
-    def skip(self, series_id: str, user: str = "") -> WindowChange:
+    def skip(self, recurring_id: str, user: str = "") -> WindowChange:
         """Leave out the next window that has not begun. Raises SilenceNotFound, SilenceRefused."""
-        pending = self._having(series_id, "pending")
+        pending = self._having(recurring_id, "pending")
         if not pending:
             raise SilenceRefused("this series has no window left to skip")
         # After a partition, two silences may stand for one window.
         for window in (window for window in pending if window.starts_at_ns == pending[0].starts_at_ns):
             self._skip(window, user)
-        return WindowChange(series_id, pending[0], next(iter(self._having(series_id, "pending")), None))
+        return WindowChange(recurring_id, pending[0], next(iter(self._having(recurring_id, "pending")), None))
 
     def _skip(self, window: Silence, user: str) -> None:
         if (later := next(following(window), None)) is None:
@@ -190,7 +188,7 @@ class SeriesEdits:
             self._silences.set(_on_day(moved, later.day.isoformat()), user)
 
     def _move_out(self, window: Silence, posted: Silence, user: str) -> str:
-        """Give a window times that its series cannot hold, by making them an ordinary silence."""
+        """Give a window times that its recurring silence cannot hold, by making them an ordinary silence."""
         silence_id = self._set_single(posted, user)
         if window.state(self._clock.now_ns()) == "active":
             self._finish(window, user)
@@ -219,7 +217,7 @@ class SeriesEdits:
         return silence_id
 
     def _asks_for_schedule(self, old: Silence, posted: Silence) -> bool:
-        """Whether a series that goes on is given another schedule, with no times that a person chose."""
+        """Whether a recurring silence that goes on is given another schedule, with no times that a person chose."""
         now_ns = self._clock.now_ns()
         return (
             posted.annotations.get(REPEAT) != old.annotations.get(REPEAT)
@@ -227,26 +225,26 @@ class SeriesEdits:
             and bool(self._advanced(old.id).coming(now_ns))
         )
 
-    def _reschedule(self, series: StoredSeries, posted: Silence, user: str) -> str:
+    def _reschedule(self, recurring: StoredRecurring, posted: Silence, user: str) -> str:
         """Give the schedule to the latest window, which passes it on. Raises SilenceRefused."""
         now_ns = self._clock.now_ns()
-        latest = series.coming(now_ns)[-1]
+        latest = recurring.coming(now_ns)[-1]
         starts_at_ns, ends_at_ns = latest.starts_at_ns, latest.ends_at_ns
         if latest.state(now_ns) == "pending" and posted.annotations[REPEAT] != latest.annotations[REPEAT]:
-            if (first := series.first_free(latest, posted, now_ns)) is None:
+            if (first := recurring.first_free(latest, posted, now_ns)) is None:
                 raise SilenceRefused(
                     f"invalid silence: no window is left until {posted.annotations[UNTIL]}",
                     ErrorCode.BAD_LAST_DAY,
                 )
             _, starts_at_ns, ends_at_ns = first
         timed = replace(posted, starts_at_ns=starts_at_ns, ends_at_ns=ends_at_ns)
-        return self._edit(series, latest, _as_edit_of(latest, timed), user)
+        return self._edit(recurring, latest, _as_edit_of(latest, timed), user)
 
-    def _edit(self, series: StoredSeries, old: Silence, posted: Silence, user: str) -> str:
-        """Change a window that has not ended. It stays in its series, whatever annotations were posted."""
+    def _edit(self, recurring: StoredRecurring, old: Silence, posted: Silence, user: str) -> str:
+        """Change a window that has not ended. It stays in its recurring silence, whatever annotations were posted."""
         now_ns = self._clock.now_ns()
         chain_annotations = {
-            name: old.annotations[name] for name in (SERIES, WINDOW) if name in old.annotations
+            name: old.annotations[name] for name in (CHAIN, WINDOW) if name in old.annotations
         }
         schedule = {name: old.annotations[name] for name in (REPEAT, UNTIL) if name in old.annotations}
         edited = replace(
@@ -255,13 +253,13 @@ class SeriesEdits:
             ends_at_ns=max(posted.ends_at_ns, now_ns + _SOONEST_END_NS),
             annotations={**schedule, **posted.annotations},
         )
-        pending = [window for window in series.coming(now_ns) if window.state(now_ns) == "pending"]
+        pending = [window for window in recurring.coming(now_ns) if window.state(now_ns) == "pending"]
         if old.state(now_ns) == "active":
             if edited.starts_at_ns <= max(now_ns, old.starts_at_ns):
                 # The past cannot be changed, and another start would only begin a new chain.
                 edited = replace(edited, starts_at_ns=old.starts_at_ns)
             elif pending and not any(is_plain_successor(pending[0], window) for window in (old, edited)):
-                # A series has one pending window, and that one holds what people have planned for the later ones.
+                # A recurring silence has one pending window, which holds what people have planned for the later ones.
                 silence_id = self._set_single(edited, user)
                 self._finish(old, user)
                 return silence_id
@@ -270,13 +268,13 @@ class SeriesEdits:
             return old.id
         if old.state(now_ns) == "pending" and edited.annotations[REPEAT] != old.annotations[REPEAT]:
             # In its old chain the window would keep its day, and the new schedule would lose all days before that.
-            silence_id = self._silences.set(_in_chain(replace(edited, id=""), {ORIGIN: series.id}), user)
+            silence_id = self._silences.set(_in_chain(replace(edited, id=""), {ORIGIN: recurring.id}), user)
             self._silences.expire(old.id, user)
             return silence_id
         if edited.annotations[REPEAT] != old.annotations[REPEAT]:
             # Otherwise the successor could be a window of the new schedule that runs beside this one.
             edited = _on_day(edited, last_day_covered(edited, now_ns))
-        silence_id = self._silences.set(_in_chain(edited, {**chain_annotations, ORIGIN: series.id}), user)
+        silence_id = self._silences.set(_in_chain(edited, {**chain_annotations, ORIGIN: recurring.id}), user)
         if silence_id != old.id and old.state(now_ns) == "active" and pending:
             self._replace_successor(silence_id, pending[0], user)
         return silence_id
@@ -296,47 +294,45 @@ class SeriesEdits:
         existing = self._silences.find(posted.id)
         if existing is None and posted.id and not _UUID.fullmatch(posted.id):
             raise SilenceNotFound(posted.id)
-        stored = completed(self._series.stored())
+        stored = completed(self._recurring_silences.stored())
         origin = (existing or posted).origin
-        going_on = [series for series in stored if series.coming(now_ns)]
-        series = next((series for series in going_on if _is_of(series, posted, origin, now_ns)), None)
-        if series is not None and _supersedes_next(series, posted, now_ns):
-            return self._edit(series, series.coming(now_ns)[-1], posted, user)
+        going_on = [recurring for recurring in stored if recurring.coming(now_ns)]
+        recurring = next((each for each in going_on if _is_of(each, posted, origin, now_ns)), None)
+        if recurring is not None and _supersedes_next(recurring, posted, now_ns):
+            return self._edit(recurring, recurring.coming(now_ns)[-1], posted, user)
         # A second import finds the window that the first has restored under another id.
-        is_there = series is not None and posted.ends_at_ns in [
-            window.ends_at_ns for window in series.coming(now_ns)
+        is_there = recurring is not None and posted.ends_at_ns in [
+            window.ends_at_ns for window in recurring.coming(now_ns)
         ]
         if existing is not None and not (is_scheduled(posted) or is_there):
-            return self._run_again(series, origin, posted, user)
+            return self._run_again(recurring, origin, posted, user)
         twin = max(
             (other for other in going_on if _is_twin(other, other.coming(now_ns)[-1], posted)),
             key=lambda other: other.coming(now_ns)[-1].created_by == posted.created_by,
             default=None,
         )
-        if series is None and twin is not None:
+        if recurring is None and twin is not None:
             return self._add_again(twin, posted, user)
         # An imported window keeps its id, and so its position in its chain, unless that chain has ended here.
         chain_id = chain_and_day(posted)[0]
-        has_ended = any(
-            chain.id == chain_id and chain.is_over for other_series in stored for chain in other_series.chains
-        )
+        has_ended = any(chain.id == chain_id and chain.is_over for other in stored for chain in other.chains)
         keeps_id = bool(posted.id) and existing is None and not has_ended
-        if series is not None:
-            has_chain = any(chain.id == chain_id for chain in series.chains)
-            return self._join(series, posted, user, keeps_id=keeps_id and has_chain)
+        if recurring is not None:
+            has_chain = any(chain.id == chain_id for chain in recurring.chains)
+            return self._join(recurring, posted, user, keeps_id=keeps_id and has_chain)
         if keeps_id:
             return self._silences.set(replace(posted, id=""), user, new_id=posted.id)
         return self._begin(stored, origin, posted, user)
 
-    def _begin(self, stored: list[StoredSeries], origin: str, posted: Silence, user: str) -> str:
-        """Store the first window of a chain. Its series has the id ``origin``, unless another one goes on under it."""
+    def _begin(self, stored: list[StoredRecurring], origin: str, posted: Silence, user: str) -> str:
+        """Store the first window of a chain. Its recurring silence gets the id ``origin``, unless that is in use."""
         now_ns = self._clock.now_ns()
         new_id = self._silences.new_id()
         is_taken = any(
-            series.coming(now_ns)
-            or any(window.created_by != posted.created_by for window in self._unexpired(series))
-            for series in stored
-            if series.id == origin
+            recurring.coming(now_ns)
+            or any(window.created_by != posted.created_by for window in self._unexpired(recurring))
+            for recurring in stored
+            if recurring.id == origin
         )
         if is_taken or not _UUID.fullmatch(origin):
             if ended_id := _ending_twin_id(stored, posted, now_ns):
@@ -344,63 +340,66 @@ class SeriesEdits:
             origin = new_id
         return self._silences.set(_in_chain(replace(posted, id=""), {ORIGIN: origin}), user, new_id=new_id)
 
-    def _run_again(self, series: StoredSeries | None, origin: str, posted: Silence, user: str) -> str:
-        """Store other times for a window that has ended. ``series`` is its series if that goes on.
+    def _run_again(self, recurring: StoredRecurring | None, origin: str, posted: Silence, user: str) -> str:
+        """Store other times for a window that has ended. ``recurring`` is its recurring silence if that goes on.
 
-        A window that runs again belongs to its series, so that a second edit or a finish reaches it.
+        A window that runs again belongs to its recurring silence, so that a second edit or a finish reaches it.
         """
         now_ns = self._clock.now_ns()
         if posted.starts_at_ns > now_ns:
             return self._set_single(posted, user)
-        if series is not None:
-            return self._put_in_front(series, _with_last_day_of(series.coming(now_ns)[-1], posted), user)
+        if recurring is not None:
+            return self._put_in_front(
+                recurring, _with_last_day_of(recurring.coming(now_ns)[-1], posted), user
+            )
         if next(following(posted), None) is not None:
-            return self._set_single(posted, user)  # As a window it would bring back a series that was ended.
+            # As a window it would bring back a recurring silence that was ended.
+            return self._set_single(posted, user)
         return self._silences.set(_in_chain(replace(posted, id=""), {ORIGIN: origin}), user)
 
-    def _add_again(self, series: StoredSeries, posted: Silence, user: str) -> str:
-        """Prolong the author's series that mutes the same. What was finished, skipped or moved stays so.
+    def _add_again(self, recurring: StoredRecurring, posted: Silence, user: str) -> str:
+        """Prolong the author's recurring silence that mutes the same. What was finished, skipped or moved stays so.
 
         It is never shortened, and a window that somebody else has taken over keeps its comment.
         """
-        for window in series.coming(self._clock.now_ns()):
+        for window in recurring.coming(self._clock.now_ns()):
             wished = window
             if window.created_by == posted.created_by:
-                custom = {name: text for name, text in posted.annotations.items() if name not in OF_SERIES}
+                custom = {name: text for name, text in posted.annotations.items() if name not in OF_RECURRING}
                 wished = replace(window, comment=posted.comment, annotations={**window.annotations, **custom})
             if not mute_alike(window, posted):
                 continue
             if schedule_of(posted.annotations).until > schedule_of(window.annotations).until:
                 wished = replace(wished, annotations={**wished.annotations, UNTIL: posted.annotations[UNTIL]})
             if wished != window:
-                self._edit(series, window, wished, user)
-        self._advanced(series.id)
-        return series.id if is_scheduled(posted) else self._set_single(posted, user)
+                self._edit(recurring, window, wished, user)
+        self._advanced(recurring.id)
+        return recurring.id if is_scheduled(posted) else self._set_single(posted, user)
 
-    def _go_on_after(self, series_id: str, posted: Silence, user: str) -> str:
-        """Continue an ended series after its running window, which stays as it is."""
+    def _go_on_after(self, recurring_id: str, posted: Silence, user: str) -> str:
+        """Continue an ended recurring silence after its running window, which stays as it is."""
         if is_scheduled(posted) and posted.starts_at_ns <= self._clock.now_ns():
             if (later := next(following(posted), None)) is None:
-                return series_id
+                return recurring_id
             timed = replace(posted, starts_at_ns=later.starts_at_ns, ends_at_ns=later.ends_at_ns)
             posted = _on_day(timed, later.day.isoformat())
-        self._silences.set(_in_chain(replace(posted, id=""), {ORIGIN: series_id}), user)
-        return series_id
+        self._silences.set(_in_chain(replace(posted, id=""), {ORIGIN: recurring_id}), user)
+        return recurring_id
 
-    def _join(self, series: StoredSeries, posted: Silence, user: str, *, keeps_id: bool) -> str:
-        """Take a window for a series that is here already."""
+    def _join(self, recurring: StoredRecurring, posted: Silence, user: str, *, keeps_id: bool) -> str:
+        """Take a window for a recurring silence that is here already."""
         now_ns = self._clock.now_ns()
-        coming = series.coming(now_ns)
+        coming = recurring.coming(now_ns)
         for window in coming:
             # An ended window that is prolonged up to the end of the next one has to mute from now on.
             is_prolonged = posted.starts_at_ns <= now_ns < window.starts_at_ns and posted.id != window.id
             if window.ends_at_ns == posted.ends_at_ns and not (
                 is_prolonged and self._silences.find(posted.id)
             ):
-                return self._edit(series, window, replace(posted, starts_at_ns=window.starts_at_ns), user)
+                return self._edit(recurring, window, replace(posted, starts_at_ns=window.starts_at_ns), user)
         if posted.starts_at_ns > now_ns and is_scheduled(posted):
-            if series.current is not None and series.current.has_run_out:
-                return self._silences.set(_in_chain(replace(posted, id=""), {ORIGIN: series.id}), user)
+            if recurring.current is not None and recurring.current.has_run_out:
+                return self._silences.set(_in_chain(replace(posted, id=""), {ORIGIN: recurring.id}), user)
             latest = coming[-1]
             if (
                 posted.id
@@ -410,38 +409,38 @@ class SeriesEdits:
                 # An export has only the next window, so the ones before this were skipped.
                 moved = replace(latest, starts_at_ns=posted.starts_at_ns, ends_at_ns=posted.ends_at_ns)
                 self._silences.set(_on_day(moved, day_of(posted)), user)
-            return latest.id  # Otherwise the series makes this window at its time, unless it was skipped.
+            return latest.id  # Otherwise the nodes make this window at its time, unless it was skipped.
         if keeps_id:
             return self._silences.set(replace(posted, id=""), user, new_id=posted.id)
         if is_scheduled(posted):
-            return self._put_in_front(series, posted, user)
+            return self._put_in_front(recurring, posted, user)
         return self._set_single(posted, user)
 
-    def _put_in_front(self, series: StoredSeries, posted: Silence, user: str) -> str:
-        """Store a running window of a series that has only later ones, or an ordinary silence if it does not fit."""
-        next_window = series.coming(self._clock.now_ns())[0]
+    def _put_in_front(self, recurring: StoredRecurring, posted: Silence, user: str) -> str:
+        """Store a running window in front of the later ones, or as an ordinary silence if it does not fit."""
+        next_window = recurring.coming(self._clock.now_ns())[0]
         is_alike = (
             mute_alike(next_window, posted)
             and next_window.annotations.get(UNTIL) == posted.annotations[UNTIL]
         )
         if is_alike and next_window.starts_at_ns >= posted.ends_at_ns:
             # The running window comes after its successor, and nothing can be put in front of a chain.
-            first_id = self._silences.set(_in_chain(replace(posted, id=""), {ORIGIN: series.id}), user)
+            first_id = self._silences.set(_in_chain(replace(posted, id=""), {ORIGIN: recurring.id}), user)
             self._replace_successor(first_id, next_window, user)
             return first_id
         return self._set_single(posted, user)
 
     def _set_single(self, posted: Silence, user: str) -> str:
         """Store the times of a window as an ordinary silence, which does not repeat."""
-        annotations = {name: text for name, text in posted.annotations.items() if name not in OF_SERIES}
+        annotations = {name: text for name, text in posted.annotations.items() if name not in OF_RECURRING}
         return self._silences.set(replace(posted, id="", annotations=make_labels(annotations)), user)
 
-    def _advanced(self, any_id: str) -> StoredSeries:
-        """The series with this id or this stored window, brought up to date. Raises SilenceNotFound."""
-        for series in completed(self._series.stored()):
-            if _has_id(series, any_id):
-                self._series.advance(series)
-                return series
+    def _advanced(self, any_id: str) -> StoredRecurring:
+        """The recurring silence with this id or this stored window, brought up to date. Raises SilenceNotFound."""
+        for recurring in completed(self._recurring_silences.stored()):
+            if _has_id(recurring, any_id):
+                self._recurring_silences.advance(recurring)
+                return recurring
         raise SilenceNotFound(any_id)
 
     def _having(self, any_id: str, state: str) -> list[Silence]:
@@ -451,61 +450,64 @@ class SeriesEdits:
         return sorted(unchanged, key=lambda window: window.starts_at_ns)
 
 
-def _has_id(series: StoredSeries, any_id: str) -> bool:
+def _has_id(recurring: StoredRecurring, any_id: str) -> bool:
     return (
-        any_id == series.id
-        or any(chain.id == any_id for chain in series.chains)
-        or any(window.id == any_id for window in series.windows())
+        any_id == recurring.id
+        or any(chain.id == any_id for chain in recurring.chains)
+        or any(window.id == any_id for window in recurring.windows())
     )
 
 
-def _is_twin(series: StoredSeries, window: Silence, posted: Silence) -> bool:
-    """Whether somebody posts their own series again. With the id of a colleague's, they might later end that one.
+def _is_twin(recurring: StoredRecurring, window: Silence, posted: Silence) -> bool:
+    """Whether somebody posts their own recurring silence again. With a colleague's id, they might later end that one.
 
     Clients post whoever edits a window as its author, so the author of any stored window counts.
     """
-    is_own = any(stored.created_by == posted.created_by for stored in series.windows())
+    is_own = any(stored.created_by == posted.created_by for stored in recurring.windows())
     return is_own and mute_alike(window, posted)
 
 
-def _is_of(series: StoredSeries, posted: Silence, origin: str, now_ns: int) -> bool:
-    """Whether a posted window belongs to a series. Without an id it may be a copy that serves as a pattern."""
+def _is_of(recurring: StoredRecurring, posted: Silence, origin: str, now_ns: int) -> bool:
+    """Whether a posted window belongs to a recurring silence. Without an id it may be copied as a pattern."""
     if posted.id:
-        return _has_id(series, origin)
+        return _has_id(recurring, origin)
     if not origin:
         return False
     return any(
-        _is_twin(series, window, posted) and (series.id == origin or _described(window) == _described(posted))
-        for window in series.coming(now_ns)
+        _is_twin(recurring, window, posted)
+        and (recurring.id == origin or _described(window) == _described(posted))
+        for window in recurring.coming(now_ns)
     )
 
 
-def _ending_twin_id(stored: list[StoredSeries], posted: Silence, now_ns: int) -> str:
-    """The id of the author's ended series that still mutes the same; empty if there is none.
+def _ending_twin_id(stored: list[StoredRecurring], posted: Silence, now_ns: int) -> str:
+    """The id of the author's ended recurring silence that still mutes the same; empty if there is none.
 
-    As a second series the posted one could be finished or ended, and that window would mute on unseen.
+    As a second recurring silence the posted one could be finished or ended, and that window would mute on unseen.
     """
-    for series in stored:
-        if series.current is not None:
+    for recurring in stored:
+        if recurring.current is not None:
             continue
-        for window in series.windows():
-            if window.state(now_ns) == "active" and _is_twin(series, window, posted):
-                return series.id
+        for window in recurring.windows():
+            if window.state(now_ns) == "active" and _is_twin(recurring, window, posted):
+                return recurring.id
     return ""
 
 
-def _supersedes_next(series: StoredSeries, posted: Silence, now_ns: int) -> bool:
-    """Whether an imported window is the pending one of a series, or knows better than that what comes next.
+def _supersedes_next(recurring: StoredRecurring, posted: Silence, now_ns: int) -> bool:
+    """Whether an imported window is the pending one of a recurring silence, or knows better than that what comes next.
 
-    An export may be older than the series here. It must not undo what people have done since.
+    An export may be older than the recurring silence here. It must not undo what people have done since.
     """
-    *earlier, latest = series.coming(now_ns)
+    *earlier, latest = recurring.coming(now_ns)
     if not posted.id or posted.state(now_ns) != "pending" or latest.state(now_ns) != "pending":
         return False
     if (posted.starts_at_ns, posted.ends_at_ns) == (latest.starts_at_ns, latest.ends_at_ns):
         return mute_alike(latest, posted)
-    # Another schedule and other matchers begin a chain, which is always younger than the first of the series.
-    if chain_and_day(latest)[0] == series.id != chain_and_day(posted)[0] and not mute_alike(latest, posted):
+    # Another schedule and other matchers begin a chain, which is always younger than the first one.
+    if chain_and_day(latest)[0] == recurring.id != chain_and_day(posted)[0] and not mute_alike(
+        latest, posted
+    ):
         return True
     # The import of a running window makes the node guess the next one, which nobody has touched since.
     return any(window.starts_at_ns == window.updated_at_ns == latest.updated_at_ns - 1 for window in earlier)
@@ -523,7 +525,7 @@ def _on_day(window: Silence, day: str) -> Silence:
 
 
 def _with_last_day_of(latest: Silence, ended: Silence) -> Silence:
-    """Give an ended window the last day of its series, which may have changed since."""
+    """Give an ended window the last day of its recurring silence, which may have changed since."""
     last_day = {name: text for name, text in latest.annotations.items() if name == UNTIL}
     return replace(ended, annotations=make_labels({**ended.annotations, **last_day}))
 
@@ -549,5 +551,5 @@ def _as_edit_of(old: Silence, posted: Silence) -> Silence:
 
 def _in_chain(posted: Silence, chain_annotations: Labels) -> Silence:
     """The silence with the node's own annotations instead of those that the client has sent."""
-    annotations = {name: text for name, text in posted.annotations.items() if name not in (SERIES, WINDOW)}
+    annotations = {name: text for name, text in posted.annotations.items() if name not in (CHAIN, WINDOW)}
     return replace(posted, annotations=make_labels({**annotations, **chain_annotations}))

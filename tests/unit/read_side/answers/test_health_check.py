@@ -7,13 +7,13 @@ from copy import replace
 import pytest
 from msgspec import to_builtins
 
-from amfast.model.cluster_health import FailingIntegration
+from amfast.model.health_check import FailingIntegration
 from amfast.model.stranded import Stranded
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.model.wire import pack
-from amfast.read_side.answers.health import KIND
-from amfast.read_side.answers.health_findings import conclude
-from tests.support.health import BY_ALERT, CONFIG, health, problems, reload
+from amfast.read_side.answers.health_check import KIND
+from amfast.read_side.answers.health_check_findings import conclude
+from tests.support.health_check import BY_ALERT, CONFIG, health_check, problems, reload
 from tests.support.nodes import Nodes, get
 
 PACED = "receivers: {page: {pace: 5/5m}}"
@@ -22,7 +22,7 @@ SIX = [{"i": str(number)} for number in range(6)]
 
 def found(nodes, node=0):
     """Return the verdict, and the kind of each finding with the indexes of its members."""
-    answer = health(nodes, node)
+    answer = health_check(nodes, node)
     names = [one.app.peer.name for one in nodes.nodes]
     findings = (*answer.problems, *answer.unknown)
     return answer.verdict, [(one.kind, *map(names.index, one.members)) for one in findings]
@@ -31,7 +31,7 @@ def found(nodes, node=0):
 def test_a_healthy_cluster_gives_the_position_and_the_peer_wait_of_each_member():
     with Nodes(CONFIG, 3) as nodes:
         assert found(nodes) == ("ok", [])
-        waits = [(one.position, one.report.peer_wait_ms) for one in health(nodes, 1).members]
+        waits = [(one.position, one.report.peer_wait_ms) for one in health_check(nodes, 1).members]
         assert waits == [(0, 0), (1, 15_000), (2, 30_000)]
 
 
@@ -42,7 +42,7 @@ def test_firing_alerts_that_wait_for_a_rate_are_a_problem_and_resolutions_are_no
         assert found(nodes) == ("ok", [])
         nodes.pass_s(50)
         assert found(nodes, 1) == ("failing", [("backlog", 0, 1)])
-        assert "page/webhook[0]" in health(nodes).problems[0].text
+        assert "page/webhook[0]" in health_check(nodes).problems[0].text
         nodes.pass_s(400)
         assert (len(nodes.notified), found(nodes)) == (8, ("ok", []))
 
@@ -54,10 +54,10 @@ def test_alerts_that_wait_at_two_receivers_are_one_finding_and_none_beside_an_ou
     with Nodes(config, 1, "page chat", "receivers: {page: {pace: 5/5m}, chat: {pace: 5/5m}}") as nodes:
         nodes.post(*SIX)
         nodes.pass_s(100)
-        (backlog,) = health(nodes).problems
+        (backlog,) = health_check(nodes).problems
         assert "page/webhook[0]" in backlog.text
         assert "chat/webhook[0]" in backlog.text
-        (member,) = health(nodes).members
+        (member,) = health_check(nodes).members
     failing = tuple(FailingIntegration(name, "webhook[0]", "429", 0, "slack") for name in ("page", "chat"))
     member = replace(member, report=replace(member.report, failing_integrations=failing))
     assert [problem.kind for problem in conclude("", 0, [member]).problems] == ["receiver"]
@@ -124,7 +124,7 @@ def test_a_dead_node_does_not_answer_then_is_lost_and_a_restarted_member_knows_s
         nodes.restart(0)
         nodes.pass_s(20)
         assert found(nodes) == ("failing", [("lost", 2)])
-        answer = health(nodes)
+        answer = health_check(nodes)
         assert 0 < parse_rfc3339(answer.absent[0].since(answer.now_ns)).ns - died_ns < 15 * NS
         nodes.loop.at(nodes.loop.now_us, nodes.nodes[2].start)
         nodes.pass_s(3)
@@ -157,7 +157,7 @@ def test_a_receiver_is_failing_until_some_node_has_delivered():
         nodes.post({"alertname": "Down"})
         nodes.pass_s(5)
         assert found(nodes, 1) == ("failing", [("receiver", 0, 1)])
-        assert "page/webhook[0]: unexpected status code 503" in health(nodes, 1).problems[0].text
+        assert "page/webhook[0]: unexpected status code 503" in health_check(nodes, 1).problems[0].text
         nodes.pass_s(20)
         nodes.receivers["page"].mode = "well"
         nodes.pass_s(90)
@@ -183,8 +183,8 @@ def test_incidents_that_stay_open_are_one_warning_however_many_members_know_of_t
     with Nodes(CONFIG, 3) as nodes:
         for node, count in zip(nodes.nodes[1:], (6, 7), strict=True):
             stranded = [Stranded("db", "pagerduty", keys, count), Stranded("web", "jira", keys[:1], 1)]
-            monkeypatch.setattr(node.app.health._in_force, "stranded", stranded.copy)
-        answer = health(nodes)
+            monkeypatch.setattr(node.app.health_check._in_force, "stranded", stranded.copy)
+        answer = health_check(nodes)
     many, one = (warning for warning in answer.warnings if warning.kind == "stranded")
     assert (answer.verdict, len(many.members)) == ("ok", 2)
     assert many.text.startswith("7 incidents at db/pagerduty may stay open")
@@ -195,7 +195,7 @@ def test_incidents_that_stay_open_are_one_warning_however_many_members_know_of_t
 
 def test_a_member_of_a_later_version_with_another_view_is_understood():
     with Nodes(CONFIG, 2) as nodes:
-        own = health(nodes).members[1]
+        own = health_check(nodes).members[1]
 
         async def later(_member, _body):
             return pack(to_builtins(own.report) | {"version": "9.0", "members": [own.name], "new": 1})
@@ -222,10 +222,10 @@ def test_a_malformed_report_is_no_good_news(fields):
         return pack({name: value for name, value in (report | fields).items() if value is not None})
 
     with Nodes(CONFIG, 2) as nodes:
-        report = to_builtins(health(nodes).members[1].report)
+        report = to_builtins(health_check(nodes).members[1].report)
         nodes.nodes[1].app.peer.requests.handle(KIND, malformed)
         assert found(nodes) == ("unknown", [("cannotSay", 1)])
-        assert health(nodes).members[1].reason == "its answer cannot be read"
+        assert health_check(nodes).members[1].reason == "its answer cannot be read"
 
 
 def test_a_member_that_does_not_know_the_question_counts_as_not_asked():

@@ -152,7 +152,7 @@ class Finding(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class ClusterHealth:
+class HealthCheckResult:
     """The state of the whole cluster at ``now_ns``, as the node ``name`` has found it."""
 
     name: str

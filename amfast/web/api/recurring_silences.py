@@ -10,8 +10,8 @@ from amfast.model.error_code import ErrorCode
 from amfast.model.json_text import encode_for_html
 from amfast.model.silence import REPEAT, UNTIL, SilenceNotFound, SilenceRefused
 from amfast.model.timestamp import Time, format_ms
-from amfast.oncall.series import Planned
-from amfast.oncall.series_edits import WindowChange
+from amfast.oncall.recurring_edits import WindowChange
+from amfast.oncall.recurring_silences import Planned
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import batches, in_steps
 from amfast.web.api import json_in
@@ -28,8 +28,8 @@ WINDOWS: Final = 3
 WINDOWS_MAX: Final = 62
 
 
-class SeriesApi:
-    """Lists the series of maintenance windows, and finishes or skips single windows."""
+class RecurringSilencesApi:
+    """Lists the recurring silences, and finishes or skips single windows."""
 
     def __init__(self, decisions: Decisions, store: SilenceStore, large: LargeQueries, clock: Clock) -> None:
         self._store = store
@@ -37,45 +37,47 @@ class SeriesApi:
         self._decisions = decisions
         self._large = large
 
-    def get_series(self, request: WebRequest) -> Answer:
-        """List each series once, with the times of its next windows."""
+    def get_recurring_silences(self, request: WebRequest) -> Answer:
+        """List each recurring silence once, with the times of its next windows."""
         params = params_of(request.target.query)
-        series = partial(self._series, params.last("id"))
-        return self._large.answer(lambda _: read_limit(params, WINDOWS, WINDOWS_MAX, "windows"), series)
+        listed = partial(self._listed, params.last("id"))
+        return self._large.answer(lambda _: read_limit(params, WINDOWS, WINDOWS_MAX, "windows"), listed)
 
-    async def _series(self, any_id: str, windows: int) -> Response:
+    async def _listed(self, any_id: str, windows: int) -> Response:
         planned = await self._decisions.planned(windows)
         if not any_id:
-            return json_in_portions(_portions([series for series in planned if not series.has_ended]))
-        series_id = await in_steps(self._decisions.series_edits.search(any_id), self._clock.pause)
+            return json_in_portions(
+                _portions([recurring for recurring in planned if not recurring.has_ended])
+            )
+        recurring_id = await in_steps(self._decisions.recurring_edits.search(any_id), self._clock.pause)
         matching = [
-            _planned(series) | {"foundBy": any_id, "hasEnded": series.has_ended}
-            for series in planned
-            if series.id == series_id
+            _planned(recurring) | {"foundBy": any_id, "hasEnded": recurring.has_ended}
+            for recurring in planned
+            if recurring.id == recurring_id
         ]
         return json_response(200, matching)
 
     def finish(self, request: WebRequest) -> Awaitable[Response]:
-        """End the running window of a series. Raises RequestRefused."""
-        return self._change(self._decisions.series_edits.finish, _id_in(request), request)
+        """End the running window of a recurring silence. Raises RequestRefused."""
+        return self._change(self._decisions.recurring_edits.finish, _id_in(request), request)
 
     def skip(self, request: WebRequest) -> Awaitable[Response]:
-        """Leave out the next window of a series. Raises RequestRefused."""
-        return self._change(self._decisions.series_edits.skip, _id_in(request), request)
+        """Leave out the next window of a recurring silence. Raises RequestRefused."""
+        return self._change(self._decisions.recurring_edits.skip, _id_in(request), request)
 
     async def _change(
         self, act: Callable[[str, str], WindowChange], any_id: str, request: WebRequest
     ) -> Response:
-        series_id = await in_steps(self._decisions.series_edits.search(any_id), self._clock.pause)
+        recurring_id = await in_steps(self._decisions.recurring_edits.search(any_id), self._clock.pause)
         try:
-            self._decisions.series_edits.check_scope(series_id or any_id, request.grants)
-            change = act(series_id or any_id, request.user or "")
+            self._decisions.recurring_edits.check_scope(recurring_id or any_id, request.grants)
+            change = act(recurring_id or any_id, request.user or "")
         except SilenceNotFound:
-            return error_response(404, "no series has this ID", ErrorCode.UNKNOWN_SERIES)
+            return error_response(404, "no series has this ID", ErrorCode.UNKNOWN_RECURRING_SILENCE)
         except SilenceRefused as error:
             return error_response(400, str(error), error.code)
         await self._store.wait_written()
-        answer: dict[str, object] = {"seriesID": change.series_id}
+        answer: dict[str, object] = {"seriesID": change.recurring_id}
         for name, window in ("window", change.window), ("next", change.next_window):
             if window is not None:
                 answer[name] = {"silenceID": window.id, **_times(window.starts_at_ns, window.ends_at_ns)}
@@ -99,21 +101,21 @@ def _times(starts_ns: int, ends_ns: int) -> dict[str, str]:
     return {"startsAt": format_ms(Time(starts_ns)), "endsAt": format_ms(Time(ends_ns))}
 
 
-def _portions(series: Sequence[Planned]) -> Iterator[bytes]:
+def _portions(planned: Sequence[Planned]) -> Iterator[bytes]:
     yield b"["
-    for number, batch in enumerate(batches(series)):
+    for number, batch in enumerate(batches(planned)):
         text = encode_for_html(list(map(_planned, batch)))[1:-1]
         comma = b"," if number else b""
         yield comma + text.encode("utf-8", "replace")
     yield b"]\n"
 
 
-def _planned(series: Planned) -> dict[str, object]:
-    annotations = series.latest.annotations
+def _planned(recurring: Planned) -> dict[str, object]:
+    annotations = recurring.latest.annotations
     return {
-        "id": series.id,
-        **brief(series.silence),
+        "id": recurring.id,
+        **brief(recurring.silence),
         "repeat": annotations[REPEAT],
         "until": annotations.get(UNTIL, ""),
-        "windows": [_times(*times_ns) for times_ns in series.times_ns],
+        "windows": [_times(*times_ns) for times_ns in recurring.times_ns],
     }

@@ -12,8 +12,8 @@ from amfast.model.schedule import schedule_of
 from amfast.model.silence import ORIGIN, REPEAT, UNTIL, MatcherSpec, Silence, SilenceNotFound
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.mute.silences import Silences
-from amfast.oncall.series import Series
-from amfast.oncall.series_edits import SeriesEdits
+from amfast.oncall.recurring_edits import RecurringEdits
+from amfast.oncall.recurring_silences import RecurringSilences
 from amfast.oncall.windows import day_of
 from amfast.runtime.slices import completed, exhaust
 from tests.support.states import marshalled
@@ -37,8 +37,8 @@ class Planner:
             new_id=lambda: str(UUID(bytes=rng.randbytes(16), version=4)),
             log=log,
         )
-        self.series = Series(self.silences, clock, log)
-        self.edits = SeriesEdits(self.silences, self.series, clock)
+        self.recurring_silences = RecurringSilences(self.silences, clock, log)
+        self.edits = RecurringEdits(self.silences, self.recurring_silences, clock)
 
     def wish(self, repeat=RUNS_NOW, until="2027-06-30"):
         annotations = {REPEAT: repeat, UNTIL: until}
@@ -52,7 +52,7 @@ class Planner:
 
     def pass_ns(self, duration_ns):
         self.clock.skew_ns += duration_ns
-        exhaust(self.series.check())
+        exhaust(self.recurring_silences.check())
 
     def coming(self):
         unexpired = (
@@ -64,8 +64,8 @@ class Planner:
         """The day and the hour at which each silence begins that has not ended."""
         return [format_ms(Time(silence.starts_at_ns))[8:13] for silence in self.coming()]
 
-    def series_ids(self):
-        return sorted(series.id for series in completed(self.series.planned(1)))
+    def recurring_ids(self):
+        return sorted(recurring.id for recurring in completed(self.recurring_silences.planned(1)))
 
 
 @pytest.fixture
@@ -87,30 +87,30 @@ def moved(window, hours):
     )
 
 
-def test_a_team_reaches_in_no_way_a_series_whose_next_window_is_another_teams(node):
-    series_id = node.post(node.wish())
+def test_a_team_reaches_in_no_way_a_recurring_silence_whose_next_window_is_another_teams(node):
+    recurring_id = node.post(node.wish())
     running, pending = node.coming()
     node.post(pending, matcher_sets=WEB)
     ordinary_id = node.post(node.wish(), annotations={})
     unrelated, grants = node.wish(RUNS_LATER), member_of("db")
     node.edits.check_reach(unrelated, grants)
-    claiming = replace(unrelated, id=ordinary_id, annotations={**unrelated.annotations, ORIGIN: series_id})
+    claiming = replace(unrelated, id=ordinary_id, annotations={**unrelated.annotations, ORIGIN: recurring_id})
     for posted in (node.wish(), replace(running, annotations={}), claiming):
         with pytest.raises(OutOfScopeError):
             node.edits.check_reach(node.edits.detached(posted, grants), grants)
 
 
-def test_a_series_that_was_given_to_another_team_is_that_teams_alone(node):
-    series_id = node.post(node.wish(RUNS_LATER))
+def test_a_recurring_silence_that_was_given_to_another_team_is_that_teams_alone(node):
+    recurring_id = node.post(node.wish(RUNS_LATER))
     node.post(node.coming()[0], matcher_sets=WEB)
-    node.edits.check_scope(series_id, member_of("web"))
+    node.edits.check_scope(recurring_id, member_of("web"))
     with pytest.raises(OutOfScopeError):
-        node.edits.check_scope(series_id, member_of("db"))
+        node.edits.check_scope(recurring_id, member_of("db"))
 
 
-def test_each_author_who_adds_a_series_again_changes_their_own(node):
-    series_ids = [node.post(node.wish(), created_by=author) for author in ("ada", "bob")]
-    assert node.post(node.wish(), created_by="bob", comment="new") == series_ids[1]
+def test_each_author_who_adds_a_recurring_silence_again_changes_their_own(node):
+    recurring_ids = [node.post(node.wish(), created_by=author) for author in ("ada", "bob")]
+    assert node.post(node.wish(), created_by="bob", comment="new") == recurring_ids[1]
     assert {(window.created_by, window.comment) for window in node.coming()} == {
         ("ada", "backups"),
         ("bob", "new"),
@@ -119,11 +119,11 @@ def test_each_author_who_adds_a_series_again_changes_their_own(node):
 
 @pytest.mark.parametrize("is_copy", [False, True])
 @pytest.mark.parametrize("is_ending", [False, True])
-def test_ending_a_series_like_a_colleagues_leaves_the_colleagues(node, is_copy, is_ending):
-    series_id = node.post(node.wish())
+def test_ending_a_recurring_silence_like_a_colleagues_leaves_the_colleagues(node, is_copy, is_ending):
+    recurring_id = node.post(node.wish())
     running, pending = node.coming()
     if is_ending:
-        node.edits.expire(series_id, pending.id)
+        node.edits.expire(recurring_id, pending.id)
     before = node.coming()
     node.edits.end(node.post(running if is_copy else node.wish(), id="", created_by="bob"))
     assert node.coming() == before
@@ -137,28 +137,30 @@ def test_ending_a_series_like_a_colleagues_leaves_the_colleagues(node, is_copy, 
         (0, "2027-01-15", ["15T08"]),
     ],
 )
-def test_adding_an_ended_series_again_continues_it_after_its_running_window(node, hours_later, until, starts):
-    series_id = node.post(node.wish())
+def test_adding_an_ended_recurring_silence_again_continues_it_after_its_running_window(
+    node, hours_later, until, starts
+):
+    recurring_id = node.post(node.wish())
     running, pending = node.coming()
     node.post(running, ends_at_ns=running.ends_at_ns + hours_later * HOUR_NS)
     node.post(pending, annotations={UNTIL: "2027-01-15"})
     node.pass_ns(hours_later * HOUR_NS)
-    assert node.post(node.wish(until=until)) == series_id
-    assert (node.series_ids(), node.starts()) == ([series_id], starts)
+    assert node.post(node.wish(until=until)) == recurring_id
+    assert (node.recurring_ids(), node.starts()) == ([recurring_id], starts)
 
 
-def test_adding_a_series_again_of_which_nothing_runs_mutes_at_once(node):
+def test_adding_a_recurring_silence_again_of_which_nothing_runs_mutes_at_once(node):
     node.edits.end(node.post(node.wish()))
     node.post(node.wish())
     assert node.starts() == ["15T08", "16T07"]
 
 
-def test_extending_a_window_of_an_ended_series_does_not_bring_the_series_back(node):
-    series_id = node.post(node.wish())
+def test_extending_a_window_of_an_ended_recurring_silence_does_not_bring_that_back(node):
+    recurring_id = node.post(node.wish())
     running = node.coming()[0]
-    node.edits.end(series_id)
+    node.edits.end(recurring_id)
     node.post(running, ends_at_ns=running.ends_at_ns + HOUR_NS)
-    assert (node.series_ids(), node.starts()) == ([], ["15T08"])
+    assert (node.recurring_ids(), node.starts()) == ([], ["15T08"])
 
 
 def test_a_window_whose_id_is_no_uuid_is_not_imported(node):
@@ -167,7 +169,7 @@ def test_a_window_whose_id_is_no_uuid_is_not_imported(node):
 
 
 @pytest.mark.parametrize("order", [list, reversed])
-def test_imported_windows_keep_their_ids_in_any_order_although_another_series_has_ended(
+def test_imported_windows_keep_their_ids_in_any_order_although_another_recurring_silence_has_ended(
     node, other_node, order
 ):
     node.post(node.wish())
@@ -177,47 +179,51 @@ def test_imported_windows_keep_their_ids_in_any_order_although_another_series_ha
     assert other_node.starts() == ["15T08", "16T07"]
 
 
-def test_an_import_that_begins_with_a_changed_next_window_gives_one_series_under_its_id(node, other_node):
-    series_id = node.post(node.wish())
+def test_an_import_that_begins_with_a_changed_next_window_gives_one_recurring_silence_under_its_id(
+    node, other_node
+):
+    recurring_id = node.post(node.wish())
     node.post(node.coming()[1], matcher_sets=WEB)
     for window in reversed(node.coming()):
         other_node.post(window)
-    other_node.edits.skip(series_id)
-    assert (other_node.series_ids(), other_node.starts()) == ([series_id], ["15T08", "17T07"])
+    other_node.edits.skip(recurring_id)
+    assert (other_node.recurring_ids(), other_node.starts()) == ([recurring_id], ["15T08", "17T07"])
 
 
-def test_an_ended_series_is_restored_once_and_under_its_id_while_another_goes_on(node):
-    series_id = node.post(node.wish())
+def test_an_ended_recurring_silence_is_restored_once_and_under_its_id_while_another_goes_on(node):
+    recurring_id = node.post(node.wish())
     running = node.coming()[0]
-    node.edits.end(series_id)
+    node.edits.end(recurring_id)
     other_id = node.post(node.wish(RUNS_LATER))
     for _ in range(2):
         node.post(running)
-        assert (node.series_ids(), node.starts()) == (
-            sorted([series_id, other_id]),
+        assert (node.recurring_ids(), node.starts()) == (
+            sorted([recurring_id, other_id]),
             ["15T08", "15T12", "16T07"],
         )
 
 
 @pytest.mark.parametrize("order", [list, reversed])
 def test_of_two_exports_the_one_that_has_skipped_a_window_holds(node, order):
-    series_id = node.post(node.wish(RUNS_LATER))
+    recurring_id = node.post(node.wish(RUNS_LATER))
     exports = node.coming()
-    node.edits.skip(series_id)
+    node.edits.skip(recurring_id)
     exports += node.coming()
-    node.edits.end(series_id)
+    node.edits.end(recurring_id)
     for window in order(exports):
         node.post(window)
-    assert (node.series_ids(), node.starts()) == ([series_id], ["16T12"])
+    assert (node.recurring_ids(), node.starts()) == ([recurring_id], ["16T12"])
 
 
 @pytest.mark.parametrize(("position", "until"), [(0, "2027-02-01"), (1, "2027-06-30")])
-def test_a_copy_without_an_id_shortens_its_own_series_and_no_other_that_mutes_the_same(node, position, until):
-    series_ids = [node.post(node.wish(RUNS_LATER), matcher_sets=matchers) for matchers in (DB, WEB)]
-    pattern = node.silences.get(series_ids[position])
+def test_a_copy_without_an_id_shortens_its_own_recurring_silence_and_no_other_that_mutes_the_same(
+    node, position, until
+):
+    recurring_ids = [node.post(node.wish(RUNS_LATER), matcher_sets=matchers) for matchers in (DB, WEB)]
+    pattern = node.silences.get(recurring_ids[position])
     node.post(pattern, id="", matcher_sets=DB, annotations={**pattern.annotations, UNTIL: "2027-02-01"})
-    assert node.silences.get(series_ids[0]).annotations[UNTIL] == until
-    assert node.series_ids() == sorted(series_ids)
+    assert node.silences.get(recurring_ids[0]).annotations[UNTIL] == until
+    assert node.recurring_ids() == sorted(recurring_ids)
 
 
 def test_a_copy_of_the_next_window_with_other_times_does_not_move_that_window(node):
@@ -227,10 +233,10 @@ def test_a_copy_of_the_next_window_with_other_times_does_not_move_that_window(no
 
 
 def test_giving_the_same_new_schedule_twice_leaves_a_moved_window_where_it_is(node):
-    series_id = node.post(node.wish())
-    node.post(node.wish(RUNS_LATER), id=series_id)
+    recurring_id = node.post(node.wish())
+    node.post(node.wish(RUNS_LATER), id=recurring_id)
     node.post(moved(node.coming()[1], 3))
-    node.post(node.wish(RUNS_LATER), id=series_id)
+    node.post(node.wish(RUNS_LATER), id=recurring_id)
     assert node.starts() == ["15T08", "15T15"]
 
 
@@ -269,20 +275,22 @@ def test_a_schedule_that_cannot_be_read_is_logged_once(node, caplog):
 
 
 @pytest.mark.parametrize("has_ended", [False, True])
-def test_a_series_stays_its_authors_when_a_colleague_edits_and_skips_the_next_window(node, has_ended):
-    series_id = node.post(node.wish())
+def test_a_recurring_silence_stays_its_authors_when_a_colleague_edits_and_skips_the_next_window(
+    node, has_ended
+):
+    recurring_id = node.post(node.wish())
     node.post(node.coming()[-1], created_by="bob")
-    node.edits.skip(series_id)
+    node.edits.skip(recurring_id)
     if has_ended:
-        node.edits.finish(series_id)
+        node.edits.finish(recurring_id)
         node.post(node.coming()[-1], comment="later")
     before = node.coming()[-1]
-    assert node.post(node.wish()) == series_id
+    assert node.post(node.wish()) == recurring_id
     assert [window for window in node.coming() if window.starts_at_ns > node.clock.now_ns()] == [before]
 
 
-def test_ones_own_series_goes_before_a_colleagues_of_which_one_has_edited_a_window(node):
-    series_ids = {author: node.post(node.wish(), created_by=author) for author in ("ada", "bob")}
+def test_ones_own_recurring_silence_goes_before_a_colleagues_of_which_one_has_edited_a_window(node):
+    recurring_ids = {author: node.post(node.wish(), created_by=author) for author in ("ada", "bob")}
     for author, colleague in ("ada", "bob"), ("bob", "ada"):
-        node.post(node.silences.get(series_ids[colleague]), created_by=author)
-        assert node.post(node.wish(), created_by=author) == series_ids[author]
+        node.post(node.silences.get(recurring_ids[colleague]), created_by=author)
+        assert node.post(node.wish(), created_by=author) == recurring_ids[author]

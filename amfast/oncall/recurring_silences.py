@@ -1,10 +1,10 @@
-"""Continues the series of maintenance windows (docs/reference/commands.md, Maintenance windows).
+"""Continues the recurring silences (docs/reference/commands.md, Maintenance windows).
 
-Only the next window of a series exists, as a pending silence. When it begins, every node makes its successor. All make
+Only the next window of each exists, as a pending silence. When it begins, every node makes its successor. All make
 the same bytes, so their copies merge, and with an old time of update, so that any edit by a person wins.
 
-Members that do not guard a series may strip a window of its annotations, or copy it. Both are mended here, in the same
-way on every node. :mod:`amfast.oncall.windows` explains the words.
+Members that do not guard a recurring silence may strip a window of its annotations, or copy it. Both are mended here,
+in the same way on every node. :mod:`amfast.oncall.windows` explains the words.
 """
 
 from __future__ import annotations
@@ -20,15 +20,15 @@ from typing import NamedTuple
 from amfast.model.alert import NEVER_NS
 from amfast.model.labels import Labels, make_labels
 from amfast.model.schedule import ScheduleError, schedule_of
-from amfast.model.silence import DAY, OF_SERIES, ORIGIN, REPEAT, SERIES, UNTIL, WINDOW, Silence
+from amfast.model.silence import CHAIN, DAY, OF_RECURRING, ORIGIN, REPEAT, UNTIL, WINDOW, Silence
 from amfast.mute.silences import Silences
 from amfast.oncall.windows import (
-    StoredSeries,
+    StoredRecurring,
     WindowChain,
     chain_and_day,
     following,
     is_scheduled,
-    series_of,
+    recurring_silences_of,
     was_expired,
     window_id,
 )
@@ -37,7 +37,7 @@ from amfast.runtime.slices import batches
 
 
 class Planned(NamedTuple):
-    """A series that still mutes. ``silence`` is its running window, or else its next one."""
+    """A recurring silence that still mutes. ``silence`` is its running window, or else its next one."""
 
     id: str
     silence: Silence
@@ -46,11 +46,11 @@ class Planned(NamedTuple):
     latest: Silence
     """The last stored window, whose schedule the later ones follow."""
     has_ended: bool = False
-    """Whether somebody has ended the series, and only its running window is left."""
+    """Whether somebody has ended the recurring silence, and only its running window is left."""
 
 
-class Series:
-    """Makes the successors of windows, and expires those whose series somebody has ended."""
+class RecurringSilences:
+    """Makes the successors of windows, and expires those whose recurring silence somebody has ended."""
 
     def __init__(self, silences: Silences, clock: Clock, log: logging.Logger) -> None:
         self._silences = silences
@@ -63,7 +63,7 @@ class Series:
         self._unreadable: set[str] = set()
 
     def check(self) -> Generator[None]:
-        """Bring all series up to date, in steps. That is no work unless a window has changed or begun."""
+        """Bring all recurring silences up to date, in steps. That is no work unless a window has changed or begun."""
         changes = self._silences.kinds.window_changes
         now_ns = self._clock.now_ns()
         if changes == self._checked_changes and now_ns < self.next_start_ns:
@@ -73,10 +73,12 @@ class Series:
                 self._restore_annotations(silence_id, last_seen)
             yield
         next_start_ns = NEVER_NS
-        for series_batch in batches((yield from self.stored())):
-            for series in series_batch:
-                self.advance(series)
-                starts = (window.starts_at_ns for window in series.windows() if window.starts_at_ns > now_ns)
+        for recurring_batch in batches((yield from self.stored())):
+            for recurring in recurring_batch:
+                self.advance(recurring)
+                starts = (
+                    window.starts_at_ns for window in recurring.windows() if window.starts_at_ns > now_ns
+                )
                 next_start_ns = min(next_start_ns, min(starts, default=NEVER_NS))
             yield
         self._unreadable.intersection_update(self._seen)
@@ -84,16 +86,16 @@ class Series:
         self.next_start_ns = next_start_ns
 
     def planned(self, count: int) -> Generator[None, None, list[Planned]]:
-        """List each series that still mutes, with up to ``count`` of its next times, in steps."""
+        """List each recurring silence that still mutes, with up to ``count`` of its next times, in steps."""
         planned: list[Planned] = []
         now_ns = self._clock.now_ns()
         for batch in batches((yield from self.stored())):
-            planned += filter(None, (_planned(series, count, now_ns) for series in batch))
+            planned += filter(None, (_planned(recurring, count, now_ns) for recurring in batch))
             yield
         return planned
 
-    def stored(self) -> Generator[None, None, list[StoredSeries]]:
-        """Find all series of which a window is stored, in steps."""
+    def stored(self) -> Generator[None, None, list[StoredRecurring]]:
+        """Find all recurring silences of which a window is stored, in steps."""
         by_chain: dict[str, dict[str, Silence]] = defaultdict(dict)
         for window_ids in batches(list(self._silences.kinds.windows)):
             for window in filter(None, map(self._silences.find, window_ids)):
@@ -111,38 +113,42 @@ class Series:
             yield
         stored = []
         for origins in batches(list(by_origin)):
-            stored += [series for origin in origins for series in series_of(origin, by_origin[origin])]
+            stored += [
+                recurring
+                for origin in origins
+                for recurring in recurring_silences_of(origin, by_origin[origin])
+            ]
             yield
         return stored
 
     def _has_run_out(self, latest: Silence) -> bool:
         if latest.state(self._clock.now_ns()) == "pending":
             return False
-        # A window that is past its retention may come from an old data folder, while its series was ended long ago.
+        # A window that is past its retention may come from an old data folder, and have been called off long ago.
         return self._silences.get(latest.id) is None or next(following(latest), None) is None
 
-    def advance(self, series: StoredSeries) -> None:
-        """Bring one series up to date, both in the store and in ``series``."""
-        if any(self._silences.find(window.id) != window for window in series.windows()):
+    def advance(self, recurring: StoredRecurring) -> None:
+        """Bring one recurring silence up to date, both in the store and in ``recurring``."""
+        if any(self._silences.find(window.id) != window for window in recurring.windows()):
             return  # It has changed since it was read, so the next check looks at it again.
-        for chain in series.chains:
+        for chain in recurring.chains:
             self._pass_on_missed_edits(chain)
             self._continue(chain)
             latest = chain.windows[-1]
-            if chain is series.current:
-                if {chain.origin, latest.annotations.get(ORIGIN, chain.id)} != {series.id}:
-                    chain.windows[-1] = self._annotate(latest, {ORIGIN: series.id})
+            if chain is recurring.current:
+                if {chain.origin, latest.annotations.get(ORIGIN, chain.id)} != {recurring.id}:
+                    chain.windows[-1] = self._annotate(latest, {ORIGIN: recurring.id})
             elif (
                 not chain.is_over and latest.state(self._clock.now_ns()) == "pending" and is_scheduled(latest)
             ):
                 # A double keeps the times that a person chose. Its expired successor ends its chain.
                 self._silences.expire(latest.id, is_automatic=True)
-        if series.current is None:
-            self._close(series)
+        if recurring.current is None:
+            self._close(recurring)
 
-    def _close(self, series: StoredSeries) -> None:
-        """Make a window that outlives its series the last one, or its export would bring the series back."""
-        for window in filter(None, (self._silences.get(window.id) for window in series.windows())):
+    def _close(self, recurring: StoredRecurring) -> None:
+        """Make a window that outlives its recurring silence the last one, or its export would bring that back."""
+        for window in filter(None, (self._silences.get(window.id) for window in recurring.windows())):
             if window.state(self._clock.now_ns()) == "active" and (later := next(following(window), None)):
                 self._annotate(window, {UNTIL: (later.day - timedelta(days=1)).isoformat()})
 
@@ -167,7 +173,7 @@ class Series:
                 starts_at_ns=starts_at_ns,
                 ends_at_ns=ends_at_ns,
                 updated_at_ns=latest.updated_at_ns + 1,
-                annotations=make_labels({**latest.annotations, SERIES: chain.id, WINDOW: day.isoformat()}),
+                annotations=make_labels({**latest.annotations, CHAIN: chain.id, WINDOW: day.isoformat()}),
             )
             if silences.find(successor.id) is not None:
                 self._restore_annotations(successor.id, successor.annotations)
@@ -192,7 +198,7 @@ class Series:
         if later is None:
             self._silences.expire(outdated.id, is_automatic=True)
             return self._silences.find(outdated.id) or outdated
-        chain_annotations = {SERIES: chain_id, WINDOW: own_day, DAY: later.day.isoformat()}
+        chain_annotations = {CHAIN: chain_id, WINDOW: own_day, DAY: later.day.isoformat()}
         successor = replace(
             edited,
             id=outdated.id,
@@ -205,12 +211,12 @@ class Series:
         return successor
 
     def _restore_annotations(self, silence_id: str, annotations: Labels) -> None:
-        """Give a window back its series if it was edited by a client that knows no annotations."""
+        """Give a window back its recurring silence if it was edited by a client that knows no annotations."""
         silence = self._silences.find(silence_id)
         if silence is None or silence.is_acknowledgement:
             self._seen.pop(silence_id, None)
         elif REPEAT not in silence.annotations:
-            self._annotate(silence, {name: annotations[name] for name in OF_SERIES if name in annotations})
+            self._annotate(silence, {name: annotations[name] for name in OF_RECURRING if name in annotations})
 
     def _annotate(self, window: Silence, annotations: Labels) -> Silence:
         annotated = replace(
@@ -231,18 +237,18 @@ class Series:
                 self._log.warning("A maintenance window does not repeat", extra={"attrs": attrs})
 
 
-def _planned(series: StoredSeries, count: int, now_ns: int) -> Planned | None:
-    if series.current is None:
-        last = next((window for window in series.windows() if window.state(now_ns) == "active"), None)
+def _planned(recurring: StoredRecurring, count: int, now_ns: int) -> Planned | None:
+    if recurring.current is None:
+        last = next((window for window in recurring.windows() if window.state(now_ns) == "active"), None)
         if last is None:
             return None
-        return Planned(series.id, last, [(last.starts_at_ns, last.ends_at_ns)], last, has_ended=True)
-    if not (coming := series.coming(now_ns)):
+        return Planned(recurring.id, last, [(last.starts_at_ns, last.ends_at_ns)], last, has_ended=True)
+    if not (coming := recurring.coming(now_ns)):
         return None
-    latest = series.current.windows[-1]
+    latest = recurring.current.windows[-1]
     times = sorted({(window.starts_at_ns, window.ends_at_ns) for window in coming})
     times += [window[1:] for window in islice(following(latest), count)]
-    return Planned(series.id, coming[0], times[:count], latest)
+    return Planned(recurring.id, coming[0], times[:count], latest)
 
 
 def _has_missed_edit(successor: Silence, window: Silence) -> bool:

@@ -15,7 +15,7 @@ from amfast.runtime.slices import completed, exhaust
 from tests.support.nodes import Nodes
 from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.oncall.series_members import Member, meet, run_apart
+from tests.unit.oncall.recurring_members import Member, meet, run_apart
 
 CONFIG = """
 route: {receiver: page, group_wait: 10s, group_interval: 1m, repeat_interval: 10m}
@@ -99,7 +99,11 @@ def test_nodes_apart_make_the_same_bytes_and_stop_after_the_last_day() -> None:
         assert marshalled(one.silences) == marshalled(other.silences)
         assert (len(one.having("expired")), len(one.having("pending"))) == (2, 1)
         await run_apart(clock, 70, one)
-        assert (len(one.having("expired")), one.having("pending"), completed(one.series.planned(3))) == (
+        assert (
+            len(one.having("expired")),
+            one.having("pending"),
+            completed(one.recurring_silences.planned(3)),
+        ) == (
             4,
             [],
             [],
@@ -110,7 +114,9 @@ def test_nodes_apart_make_the_same_bytes_and_stop_after_the_last_day() -> None:
 
 @pytest.mark.parametrize("apart_hours", [0, 1, 24, 80])
 @pytest.mark.parametrize("state", ["active", "pending"])
-def test_expiring_a_window_ends_the_series_also_across_a_partition(state: str, apart_hours: int) -> None:
+def test_expiring_a_window_ends_the_recurring_silence_also_across_a_partition(
+    state: str, apart_hours: int
+) -> None:
     async def main(clock: VirtualClock) -> None:
         one, other = Member(clock), Member(clock)
         one.plan()
@@ -141,7 +147,7 @@ def test_an_edit_wins_over_a_copy_that_is_made_later_and_is_passed_on_to_the_nex
     run_virtual(main)
 
 
-def test_other_matchers_for_the_next_window_go_on_as_one_series() -> None:
+def test_other_matchers_for_the_next_window_go_on_as_one_recurring_silence() -> None:
     async def main(clock: VirtualClock) -> None:
         one = Member(clock)
         one.plan()
@@ -150,12 +156,12 @@ def test_other_matchers_for_the_next_window_go_on_as_one_series() -> None:
         one.silences.set(replace(one.having("pending")[0], matcher_sets=other_job))
         await run_apart(clock, 72, one)
         assert [silence.matcher_sets for silence in one.having("pending")] == [other_job]
-        assert len(completed(one.series.planned(3))) == 1
+        assert len(completed(one.recurring_silences.planned(3))) == 1
 
     run_virtual(main)
 
 
-def test_an_edit_at_another_member_that_spoils_the_schedule_ends_the_series() -> None:
+def test_an_edit_at_another_member_that_spoils_the_schedule_ends_the_recurring_silence() -> None:
     async def main(clock: VirtualClock) -> None:
         one = Member(clock)
         one.plan()
@@ -171,7 +177,7 @@ def test_an_edit_at_another_member_that_spoils_the_schedule_ends_the_series() ->
 @pytest.mark.parametrize(
     ("down_hours", "active", "pending"), [(3, 0, 1), (49, 1, 1), (100, 0, 1), (200, 0, 0)]
 )
-def test_a_series_goes_on_after_all_nodes_were_down_for_less_than_the_retention(
+def test_a_recurring_silence_goes_on_after_all_nodes_were_down_for_less_than_the_retention(
     down_hours: int, active: int, pending: int
 ) -> None:
     async def main(clock: VirtualClock) -> None:
@@ -179,7 +185,7 @@ def test_a_series_goes_on_after_all_nodes_were_down_for_less_than_the_retention(
         before.plan()
         await clock.sleep(down_hours * 3600)
         after.silences.load(marshalled(before.silences))
-        exhaust(after.series.check())
+        exhaust(after.recurring_silences.check())
         assert (len(after.having("active")), len(after.having("pending"))) == (active, pending)
 
     run_virtual(main)
@@ -196,7 +202,7 @@ def plan(nodes: Nodes, repeat: str, until: str = "2027-06-30") -> tuple[int, Any
     return nodes.request("POST", "/silences", body)
 
 
-def test_a_series_from_the_api_mutes_on_all_nodes_and_is_listed_once() -> None:
+def test_a_recurring_silence_from_the_api_mutes_on_all_nodes_and_is_listed_once() -> None:
     with Nodes(CONFIG, 3) as nodes:
         _, first = plan(nodes, "fri 09:10-09:20 Europe/Berlin")
         nodes.until(660)
@@ -204,9 +210,12 @@ def test_a_series_from_the_api_mutes_on_all_nodes_and_is_listed_once() -> None:
         nodes.until(1190)
         assert nodes.notified == []
         answers = [nodes.request("GET", "/series?windows=2", node=node)[1] for node in range(3)]
-        ((series,),) = {tuple(map(str, answer)): answer for answer in answers}.values()
-        assert series["id"] == series["silenceID"] == first["silenceID"]
-        assert [one["startsAt"][:16] for one in series["windows"]] == ["2027-01-15T08:10", "2027-01-22T08:10"]
+        ((recurring,),) = {tuple(map(str, answer)): answer for answer in answers}.values()
+        assert recurring["id"] == recurring["silenceID"] == first["silenceID"]
+        assert [one["startsAt"][:16] for one in recurring["windows"]] == [
+            "2027-01-15T08:10",
+            "2027-01-22T08:10",
+        ]
         assert [one["status"]["state"] for one in nodes.request("GET", "/silences")[1]] == [
             "active",
             "pending",
@@ -215,7 +224,7 @@ def test_a_series_from_the_api_mutes_on_all_nodes_and_is_listed_once() -> None:
         assert len(nodes.notified) == 1
 
 
-def test_the_api_refuses_a_series_that_it_cannot_continue() -> None:
+def test_the_api_refuses_a_recurring_silence_that_it_cannot_continue() -> None:
     with Nodes(CONFIG) as nodes:
         assert plan(nodes, "fri 09:10-09:20 UTC", until="") == (
             400,

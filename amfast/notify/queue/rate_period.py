@@ -34,7 +34,7 @@ def capacity_beside(rate: Rate, reserves: float) -> int:
     return max(rate.messages - reserved, 1)
 
 
-class RateWindow:
+class RatePeriod:
     """The arrivals that count against the rates of a destination. Times are monotonic, and lists are in order."""
 
     def __init__(self) -> None:
@@ -43,13 +43,13 @@ class RateWindow:
         self.unanswered_us: list[int] = []
         """The assumed arrivals of this node's attempts that ended without an answer. They are not in ``own_us``."""
         self.peers_us: dict[Process, Sequence[int]] = {}
-        self.period_us = 0
+        self.length_us = 0
         """The longest period of any rate that was passed to :meth:`keep_for`; 0 if the destination has no rate."""
         self._arrivals_max = _KEPT_MIN
 
     def keep_for(self, rate: Rate) -> None:
         """From now on, remember enough arrivals to tell when ``rate`` has capacity."""
-        self.period_us = max(self.period_us, int(rate.per_s * 1e6))
+        self.length_us = max(self.length_us, int(rate.per_s * 1e6))
         # Twice as many arrivals are kept as the rate allows. If all attempts of one period fail, their arrivals are
         # removed, and the older ones are needed again.
         self._arrivals_max = max(self._arrivals_max, 2 * rate.messages)

@@ -1,15 +1,15 @@
-"""What the health says of integrations agrees with what the services got."""
+"""What the health check says of integrations agrees with what the services got."""
 
 import pytest
 
 from amfast.notify.health import failing
-from tests.blackbox.health_truth import check
+from tests.blackbox.health_check_truth import check
 
 
 @pytest.mark.parametrize(
     ("scenario", "seed"), [("outages", 1), ("outages", 16), ("oncall", 1), ("oncall", 2)]
 )
-def test_the_health_names_the_integrations_that_fail_and_no_others(scenario, seed):
+def test_the_health_check_names_the_integrations_that_fail_and_no_others(scenario, seed):
     untruths, verdicts = check(scenario, seed)
     assert untruths == []
     assert verdicts["unknown"] < verdicts.total() / 10

@@ -25,7 +25,9 @@ def node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCapt
     return GuardedNode(tmp_path, monkeypatch, caplog)
 
 
-def test_the_health_warns_of_refused_senders_and_of_a_token_that_no_rule_names(node: GuardedNode) -> None:
+def test_the_health_check_warns_of_refused_senders_and_of_a_token_that_no_rule_names(
+    node: GuardedNode,
+) -> None:
     rules = [{"users": ["promethues"], "may": ["send"]}, {"anybody": True, "may": ["read"]}]
 
     @node.with_rules({"tokens": {"prometheus": {"file": "prometheus"}}, "rules": rules})
@@ -38,7 +40,7 @@ def test_the_health_warns_of_refused_senders_and_of_a_token_that_no_rule_names(n
 
 
 @pytest.mark.parametrize(("agent", "tries"), [("Prometheus/2.42.0", 1), ("vmalert", 3)])
-def test_the_health_fails_for_a_refused_prometheus_and_for_any_sender_that_keeps_trying(
+def test_the_health_check_fails_for_a_refused_prometheus_and_for_any_sender_that_keeps_trying(
     node: GuardedNode, agent: str, tries: int
 ) -> None:
     async def problems() -> list[str]:
@@ -56,7 +58,7 @@ def test_the_health_fails_for_a_refused_prometheus_and_for_any_sender_that_keeps
         assert await problems() == []
 
 
-def test_the_health_fails_while_a_sidecar_cannot_reload(node: GuardedNode) -> None:
+def test_the_health_check_fails_while_a_sidecar_cannot_reload(node: GuardedNode) -> None:
     @node.with_rules(TWO_TOKENS)
     async def _() -> None:
         for _ in range(3):
@@ -81,7 +83,7 @@ def test_a_wrong_path_of_a_sender_and_an_expression_in_only_are_named_for_what_t
         assert "is no regular expression" in node.warnings()
 
 
-def test_the_health_says_that_the_proxy_is_not_recognised(node: GuardedNode) -> None:
+def test_the_health_check_says_that_the_proxy_is_not_recognised(node: GuardedNode) -> None:
     @node.with_rules(TWO_TOKENS | {"proxy": PROXY | {"as": ["bot", "prometheus"]}})
     async def _() -> None:
         statuses = [
@@ -120,7 +122,9 @@ def test_a_proxy_that_sends_another_header_is_told_which_is_missing(
         assert "people from" in (await node.ask("GET", "/api/v2/cluster", None, [*own, *SAM])).text
 
 
-def test_the_health_fails_while_the_key_of_the_gossip_would_not_survive_a_restart(node: GuardedNode) -> None:
+def test_the_health_check_fails_while_the_key_of_the_gossip_would_not_survive_a_restart(
+    node: GuardedNode,
+) -> None:
     folder = make_shared_files(node.folder / "gossip")
     key = (folder / "gossip.pem").read_text()
 
@@ -163,7 +167,7 @@ def test_a_misspelt_name_of_a_token_shows_in_the_reload_and_in_the_refusal(node:
         assert "no groups" not in refusal
 
 
-def test_the_health_is_well_again_once_the_refused_user_gets_through(node: GuardedNode) -> None:
+def test_the_health_check_is_well_again_once_the_refused_user_gets_through(node: GuardedNode) -> None:
     @node.with_rules(TWO_TOKENS | {"rules": [{"users": ["bot"], "may": ["send", "read", "reload"]}]})
     async def _() -> None:
         sender = [bearer("prometheus"), "User-Agent: Prometheus/3"]
@@ -190,7 +194,7 @@ def test_a_token_ends_the_failure_of_its_address_unless_the_refusals_go_on(node:
             )
 
 
-def test_the_health_is_well_again_once_anybody_may_send(node: GuardedNode) -> None:
+def test_the_health_check_is_well_again_once_anybody_may_send(node: GuardedNode) -> None:
     @node.with_rules(TWO_TOKENS)
     async def _() -> None:
         assert (await node.ask("POST", "/api/v2/alerts", [], ["User-Agent: Prometheus/3"])).status == 401

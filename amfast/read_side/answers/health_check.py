@@ -14,25 +14,25 @@ from amfast import __version__
 from amfast.cluster.peer import Peer
 from amfast.cluster.questions import Question, Topic, Unanswered
 from amfast.config.integration_digests import service_digest
-from amfast.model.cluster_health import (
+from amfast.model.duplication import Duplication
+from amfast.model.health_check import (
     LINE_CHARS_MAX,
     LISTED_MAX,
     SHARING_IS_OFF,
     AbsentPeer,
-    ClusterHealth,
     FailingIntegration,
     Finding,
     Flood,
+    HealthCheckResult,
     MemberHealth,
     Report,
 )
-from amfast.model.duplication import Duplication
 from amfast.model.metric import Measured
 from amfast.model.stranded import Stranded
 from amfast.model.timestamp import NS
 from amfast.model.wire import Nothing
 from amfast.notify.reading.health import IntegrationHealth
-from amfast.read_side.answers.health_findings import conclude
+from amfast.read_side.answers.health_check_findings import conclude
 from amfast.read_side.answers.in_force import InForce
 from amfast.read_side.answers.member_clocks import MemberClocks
 from amfast.read_side.answers.member_settings import with_settings
@@ -48,7 +48,7 @@ ASKED_MAX: Final = 64
 """At most this many members are asked at a time."""
 _ERROR_CHARS_MAX: Final = 300
 _NAMED_GROUPS_MAX: Final = 3
-_REPORT: Final = Question(KIND, 3.0, Nothing, Report, Topic.HEALTH, answer_bytes_max=512 << 10)
+_REPORT: Final = Question(KIND, 3.0, Nothing, Report, Topic.HEALTH_CHECK, answer_bytes_max=512 << 10)
 _REPEATED_NS: Final = 300 * NS
 """A sender repeats an alert within this time, so that one which does not fit is dropped again."""
 _FILES: Final = {
@@ -80,8 +80,8 @@ class MemoryTroubles(Protocol):
     def warnings(self) -> Iterator[str]: ...
 
 
-class Health:
-    """Finds the health of the cluster. ``disks`` are the parts that write files.
+class HealthCheck:
+    """Checks the health of the cluster. ``disks`` are the parts that write files.
 
     ``limited_ns`` gives the time at which the limit per alertname has last dropped an alert.
     """
@@ -128,7 +128,7 @@ class Health:
             self._clocks.serve(clock_was_set)
             tasks.keep(self._clocks.watch)
 
-    async def of_cluster(self) -> ClusterHealth:
+    async def of_cluster(self) -> HealthCheckResult:
         """Ask all live members, and return what their reports and the silences of this node show."""
         health = await self._of_members()
         return replace(health, warnings=(*self._silence_warnings(), *health.warnings))
@@ -140,7 +140,7 @@ class Health:
             (flood for report in reports for flood in report.floods), key=lambda flood: flood.ago_ms
         )
 
-    async def _of_members(self) -> ClusterHealth:
+    async def _of_members(self) -> HealthCheckResult:
         peer = self._peer
         if peer is None or self._clocks is None:
             alone = MemberHealth("", "", 0, "answered", await self._report())
@@ -169,7 +169,7 @@ class Health:
 
     async def _report(self) -> Report:
         backlogs = await self._in_force.backlogs()
-        missing_files = await self.missing_files.look()
+        missing_files = await self.missing_files.poll()
         peer = self._peer
         now_us = self._clock.monotonic_us()
         receivers = self._in_force.config.receivers

@@ -1,4 +1,4 @@
-"""Members that continue a series of silences, together or apart."""
+"""Members that continue a recurring silence, together or apart."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import logging
 from amfast.model.silence import REPEAT, UNTIL, MatcherSpec, Silence
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.mute.silences import Silences
-from amfast.oncall.series import Series
+from amfast.oncall.recurring_silences import RecurringSilences
 from amfast.runtime.slices import exhaust
 from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock
@@ -24,7 +24,7 @@ class Member:
         self.silences = Silences(
             clock=clock, retention_ns=5 * DAY_S * NS, new_id=lambda: str(next(ids)), log=log
         )
-        self.series = Series(self.silences, clock, log)
+        self.recurring_silences = RecurringSilences(self.silences, clock, log)
 
     def plan(self, days: int = 30) -> None:
         """Silence for an hour each day, from an hour after now."""
@@ -46,11 +46,11 @@ def meet(*members: Member) -> None:
         for member in members:
             for other in members:
                 member.silences.merge(marshalled(other.silences))
-            exhaust(member.series.check())
+            exhaust(member.recurring_silences.check())
 
 
 async def run_apart(clock: VirtualClock, hours: float, *members: Member) -> None:
     for _ in range(int(hours * 2)):
         await clock.sleep(1800)
         for member in members:
-            exhaust(member.series.check())
+            exhaust(member.recurring_silences.check())

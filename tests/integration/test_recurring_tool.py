@@ -1,4 +1,4 @@
-"""The silence commands of amfast-tool against a real node, for a series whose window runs."""
+"""The silence commands of amfast-tool against a real node, for a recurring silence whose window runs."""
 
 from __future__ import annotations
 
@@ -51,23 +51,23 @@ def exported(run: Run) -> list[dict[str, Any]]:
 
 
 @pytest.mark.usefixtures("terminal")
-def test_windows_are_skipped_and_finished_and_the_end_of_the_series_is_said_once(run: Run) -> None:
-    series_id = add(run)
-    assert add(run) == series_id
-    assert run("skip", series_id[:8]).startswith("Skipped the window")
-    assert "The next is" in run("finish", series_id)
-    said = run("expire", series_id, exported(run)[-1]["id"])
-    assert said == f"The recurring silence {series_id} has ended, with all its windows.\n"
+def test_windows_are_skipped_and_finished_and_the_end_of_the_recurring_silence_is_said_once(run: Run) -> None:
+    recurring_id = add(run)
+    assert add(run) == recurring_id
+    assert run("skip", recurring_id[:8]).startswith("Skipped the window")
+    assert "The next is" in run("finish", recurring_id)
+    said = run("expire", recurring_id, exported(run)[-1]["id"])
+    assert said == f"The recurring silence {recurring_id} has ended, with all its windows.\n"
 
 
-def test_a_last_day_before_the_next_window_says_that_the_series_has_ended(run: Run) -> None:
+def test_a_last_day_before_the_next_window_says_that_the_recurring_silence_has_ended(run: Run) -> None:
     until = f"--until={datetime.now(UTC) + timedelta(days=1):%Y-%m-%d}"
-    series_id = run(
+    recurring_id = run(
         "add", "job=a", "--repeat=daily 02:00-02:01 UTC", "--until=2199-01-01", "-c", "x"
     ).split()[0]
-    assert "has ended" not in run("update", series_id, "--until=2198-01-01")
-    run("skip", series_id, series_id, series_id)
-    assert f"The recurring silence {series_id} has ended" in run("update", series_id, until)
+    assert "has ended" not in run("update", recurring_id, "--until=2198-01-01")
+    run("skip", recurring_id, recurring_id, recurring_id)
+    assert f"The recurring silence {recurring_id} has ended" in run("update", recurring_id, until)
 
 
 _WEEKLY = "add", "job=a", "--repeat=tue 02:00-04:00 UTC", "--until=2199-01-01", "-c", "x"
@@ -83,56 +83,56 @@ def test_the_default_duration_still_passes_beside_a_repetition_but_not_without_a
 
 
 @pytest.mark.usefixtures("terminal")
-def test_a_new_series_says_its_first_window_so_that_swapped_times_show(run: Run) -> None:
+def test_a_new_recurring_silence_says_its_first_window_so_that_swapped_times_show(run: Run) -> None:
     assert "Its first window is from" in run(*_WEEKLY)
     assert "Its first window is from" not in run(*_WEEKLY)
 
 
-def test_an_update_to_end_now_keeps_the_series(run: Run) -> None:
-    series_id = add(run)
-    run("update", series_id, "--end=now")
+def test_an_update_to_end_now_keeps_the_recurring_silence(run: Run) -> None:
+    recurring_id = add(run)
+    run("update", recurring_id, "--end=now")
     assert " repeats daily" in run("query")
 
 
-def test_a_file_restores_one_series_when_forced_and_when_its_windows_have_passed(
+def test_a_file_restores_one_recurring_silence_when_forced_and_when_its_windows_have_passed(
     run: Run, tmp_path: Path
 ) -> None:
-    series_id, file = add(run), tmp_path / "silences.json"
+    recurring_id, file = add(run), tmp_path / "silences.json"
     running, pending = exported(run)
     pending["matchers"][0]["value"] = "b"
     passed = {"startsAt": "2020-01-01T00:00:00Z", "endsAt": "2020-01-01T01:00:00Z"}
     for flags, span in (["--force"], {}), ([], passed):
-        run("expire", series_id)
+        run("expire", recurring_id)
         file.write_text(json.dumps([pending | span, running | span]))
         run("import", *flags, str(file))
-        assert {window["annotations"]["amfast_origin"] for window in exported(run)} == {series_id}
+        assert {window["annotations"]["amfast_origin"] for window in exported(run)} == {recurring_id}
         assert run("query").count(" repeats daily") == 1
 
 
 @pytest.mark.usefixtures("terminal")
-def test_an_update_reaches_the_series_when_its_first_window_is_over(run: Run) -> None:
-    series_id = add(run)
+def test_an_update_reaches_the_recurring_silence_when_its_first_window_is_over(run: Run) -> None:
+    recurring_id = add(run)
     assert "exists already" in run("add", "job=a", *schedule_flags(exported(run)[0]), "-c", "x")
-    run("update", series_id, "--until=2198-01-01")
+    run("update", recurring_id, "--until=2198-01-01")
     assert [window["annotations"]["amfast_until"] for window in exported(run)] == ["2198-01-01"] * 2
-    run("finish", series_id)
+    run("finish", recurring_id)
     eventually(lambda: len(exported(run)) == 1, "the window has ended")
-    assert "The times are for the next window" in run("update", series_id, "-c", "newer", "--duration=3h")
+    assert "The times are for the next window" in run("update", recurring_id, "-c", "newer", "--duration=3h")
     (window,) = exported(run)
     length = datetime.fromisoformat(window["endsAt"]) - datetime.fromisoformat(window["startsAt"])
     assert (window["comment"], length) == ("newer", timedelta(hours=3))
-    run("update", series_id[:8], "--repeat=2nd tue 02:00-02:01 UTC")
+    run("update", recurring_id[:8], "--repeat=2nd tue 02:00-02:01 UTC")
     assert run("query").count(" repeats ") == 1
     assert " repeats 2nd tue 02:00-02:01 UTC until 2198-01-01" in run("query")
 
 
 def test_another_schedule_leaves_the_running_window_alone_and_the_next_one_skipped(run: Run) -> None:
-    series_id = add(run)
-    run("skip", series_id)
+    recurring_id = add(run)
+    run("skip", recurring_id)
     before = exported(run)
     start, end = (datetime.fromisoformat(before[1][name]) for name in ("startsAt", "endsAt"))
     end += timedelta(minutes=5)
-    run("update", series_id, f"--repeat=daily {start:%H:%M}-{end:%H:%M} UTC")
+    run("update", recurring_id, f"--repeat=daily {start:%H:%M}-{end:%H:%M} UTC")
     assert [datetime.fromisoformat(window["endsAt"]) for window in exported(run)] == [
         datetime.fromisoformat(before[0]["endsAt"]),
         end,
@@ -143,47 +143,49 @@ def schedule_flags(window: dict[str, Any]) -> list[str]:
     return [f"--{name}={window['annotations'][f'amfast_{name}']}" for name in ("repeat", "until")]
 
 
-def test_a_query_by_any_id_shows_the_series_until_it_has_ended(run: Run) -> None:
-    series_id = add(run)
+def test_a_query_by_any_id_shows_the_recurring_silence_until_it_has_ended(run: Run) -> None:
+    recurring_id = add(run)
     next_id = exported(run)[1]["id"]
     assert " repeats daily" in run("query", f"--id={next_id}")
     assert run("query", "-q", f"--id={next_id}").split() == [next_id]
-    run("finish", series_id)
+    run("finish", recurring_id)
     eventually(lambda: len(exported(run)) == 1, "the window has ended")
-    for name in series_id, series_id[:8]:
-        assert f"{next_id} of the series {series_id} repeats daily" in run("query", f"--id={name}")
-    assert json.loads(run("query", "--output=json", f"--id={series_id}")) == exported(run)
-    assert run("query", "-q", "--expired", f"--id={series_id}").split() == [series_id]
-    assert run("query", "-q", "job=b", f"--id={series_id}") == ""
-    run("expire", series_id)
-    assert run("query", "-q", f"--id={series_id}") == ""
+    for name in recurring_id, recurring_id[:8]:
+        assert f"{next_id} of the series {recurring_id} repeats daily" in run("query", f"--id={name}")
+    assert json.loads(run("query", "--output=json", f"--id={recurring_id}")) == exported(run)
+    assert run("query", "-q", "--expired", f"--id={recurring_id}").split() == [recurring_id]
+    assert run("query", "-q", "job=b", f"--id={recurring_id}") == ""
+    run("expire", recurring_id)
+    assert run("query", "-q", f"--id={recurring_id}") == ""
 
 
-def test_a_query_finds_a_series_whose_first_window_is_no_longer_stored(run: Run, tmp_path: Path) -> None:
+def test_a_query_finds_a_recurring_silence_whose_first_window_is_no_longer_stored(
+    run: Run, tmp_path: Path
+) -> None:
     run("expire", add(run))
     window = json.loads(run("query", "--expired", "--output=json"))[0]
-    series_id, window_id = "11111111-1111-4111-8111-111111111111", "22222222-2222-4222-8222-222222222222"
+    recurring_id, window_id = "11111111-1111-4111-8111-111111111111", "22222222-2222-4222-8222-222222222222"
     window["annotations"] = {
         "amfast_repeat": "daily 00:00-24:00 UTC",
         "amfast_until": "2199-01-01",
-        "amfast_origin": series_id,
+        "amfast_origin": recurring_id,
     }
     file = tmp_path / "silences.json"
     file.write_text(
         json.dumps([window | {"id": window_id, "endsAt": f"{datetime.now(UTC) + timedelta(hours=1):%FT%TZ}"}])
     )
     run("import", str(file))
-    assert series_id not in run("query", "-q") + run("query", "-q", "--expired")
-    for name in series_id, series_id[:8]:
-        assert f"of the series {series_id} repeats daily" in run("query", f"--id={name}")
+    assert recurring_id not in run("query", "-q") + run("query", "-q", "--expired")
+    for name in recurring_id, recurring_id[:8]:
+        assert f"of the series {recurring_id} repeats daily" in run("query", f"--id={name}")
 
 
 def test_a_window_that_has_passed_since_the_export_does_not_replace_the_next(
     run: Run, tmp_path: Path
 ) -> None:
-    series_id, file = add(run), tmp_path / "silences.json"
+    recurring_id, file = add(run), tmp_path / "silences.json"
     running, pending = exported(run)
-    run("expire", series_id)
+    run("expire", recurring_id)
     pending |= {"startsAt": "2099-01-01T00:00:00.000Z", "endsAt": "2099-01-01T01:00:00.000Z"}
     file.write_text(
         json.dumps(
@@ -194,36 +196,38 @@ def test_a_window_that_has_passed_since_the_export_does_not_replace_the_next(
     assert [window["startsAt"] for window in exported(run)] == [pending["startsAt"]]
 
 
-def test_an_import_gives_an_ended_series_its_prolonged_window_back(run: Run, tmp_path: Path) -> None:
-    series_id, file = add(run), tmp_path / "silences.json"
-    run("update", series_id, "--duration=30h")
+def test_an_import_gives_an_ended_recurring_silence_its_prolonged_window_back(
+    run: Run, tmp_path: Path
+) -> None:
+    recurring_id, file = add(run), tmp_path / "silences.json"
+    run("update", recurring_id, "--duration=30h")
     before = exported(run)
     file.write_text(json.dumps(before))
-    run("expire", series_id)
+    run("expire", recurring_id)
     for _ in range(2):
         run("import", str(file))
         assert [window["endsAt"] for window in exported(run)] == [window["endsAt"] for window in before]
-    run("expire", series_id)
+    run("expire", recurring_id)
     assert exported(run) == []
 
 
-def test_an_import_restores_an_ended_series_whose_window_was_moved_but_an_update_does_not(
+def test_an_import_restores_an_ended_recurring_silence_whose_window_was_moved_but_an_update_does_not(
     run: Run, tmp_path: Path
 ) -> None:
-    series_id, file = run(*_WEEKLY).split()[0], tmp_path / "silences.json"
+    recurring_id, file = run(*_WEEKLY).split()[0], tmp_path / "silences.json"
     start = datetime.fromisoformat(exported(run)[-1]["startsAt"]) + timedelta(hours=3)
     moved = f"--start={start:%FT%TZ}", f"--end={start + timedelta(hours=2):%FT%TZ}"
     window_id = exported(run)[-1]["id"]
     run("update", window_id, *moved)
     before = exported(run)
     file.write_text(json.dumps(before))
-    run("expire", series_id)
+    run("expire", recurring_id)
     assert "a silence of its own" in run("update", window_id, *moved)
     assert " repeats " not in run("query")
     run("expire", exported(run)[0]["id"])
     for _ in range(2):
         run("import", str(file))
-        assert f"of the series {series_id} repeats" in run("query")
+        assert f"of the series {recurring_id} repeats" in run("query")
         assert [window["endsAt"] for window in exported(run)] == [window["endsAt"] for window in before]
 
 
@@ -234,36 +238,38 @@ def let_a_window_run_out(run: Run, window_id: str) -> None:
 
 
 @pytest.mark.parametrize("longer", ["--duration=20m", "--duration=8d", "--end=in 20m"])
-def test_the_id_of_a_series_prolongs_a_later_window_that_the_work_has_overrun(run: Run, longer: str) -> None:
+def test_the_id_of_a_recurring_silence_prolongs_a_later_window_that_the_work_has_overrun(
+    run: Run, longer: str
+) -> None:
     start = datetime.now(UTC) + timedelta(days=2)
-    series_id = run(*_WEEKLY[:2], f"--repeat={start:%a} 02:00-04:00 UTC", *_WEEKLY[3:]).split()[0]
-    let_a_window_run_out(run, series_id)
+    recurring_id = run(*_WEEKLY[:2], f"--repeat={start:%a} 02:00-04:00 UTC", *_WEEKLY[3:]).split()[0]
+    let_a_window_run_out(run, recurring_id)
     let_a_window_run_out(run, exported(run)[0]["id"])
     (next_window,) = exported(run)
-    said = run("update", series_id, longer)
+    said = run("update", recurring_id, longer)
     running, pending = exported(run)
     assert f"To change the next one, name {pending['id']}" in said
     assert (running["status"]["state"], pending["startsAt"]) == ("active", next_window["startsAt"])
 
 
 def test_a_prolonged_window_can_be_shortened_again_and_finished(run: Run) -> None:
-    series_id = add(run)
-    run("update", series_id, "--end=in 4s")
+    recurring_id = add(run)
+    run("update", recurring_id, "--end=in 4s")
     eventually(lambda: len(exported(run)) == 1, "the window has ended")
-    run("update", series_id, "--end=in 2h")
-    run("update", series_id, "--end=in 10m")
+    run("update", recurring_id, "--end=in 2h")
+    run("update", recurring_id, "--end=in 10m")
     running, _ = exported(run)
     assert datetime.fromisoformat(running["endsAt"]) < datetime.now(UTC) + timedelta(minutes=11)
-    assert run("finish", series_id).startswith("Finished")
+    assert run("finish", recurring_id).startswith("Finished")
 
 
 def test_hours_after_a_window_an_end_is_for_the_next_one(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
-    series_id = add(run)
-    run("update", series_id, "--end=in 4s")
+    recurring_id = add(run)
+    run("update", recurring_id, "--end=in 4s")
     eventually(lambda: len(exported(run)) == 1, "the window has ended")
     hours_later = datetime.now(UTC) + timedelta(hours=4)
     monkeypatch.setattr(times, "now", lambda: Time(int(hours_later.timestamp()) * NS))
-    said = run("update", series_id, f"--end={hours_later - timedelta(hours=1):%H:%M} UTC")
+    said = run("update", recurring_id, f"--end={hours_later - timedelta(hours=1):%H:%M} UTC")
     assert "The times are for the next window" in said
     assert [window["status"]["state"] for window in exported(run)] == ["pending"]
 
@@ -277,123 +283,123 @@ def test_a_time_without_a_day_is_on_the_day_of_the_window(
     run: Run, flags: list[str], hours: tuple[int, int]
 ) -> None:
     day = datetime.now(UTC) + timedelta(days=3)
-    series_id = run(*_WEEKLY[:2], f"--repeat={day:%a} 21:00-23:00 UTC", *_WEEKLY[3:]).split()[0]
-    assert "It lasts from" in run("update", series_id, *flags)
+    recurring_id = run(*_WEEKLY[:2], f"--repeat={day:%a} 21:00-23:00 UTC", *_WEEKLY[3:]).split()[0]
+    assert "It lasts from" in run("update", recurring_id, *flags)
     (window,) = exported(run)
     assert [window[edge][:13] for edge in ("startsAt", "endsAt")] == [f"{day:%F}T{hour}" for hour in hours]
 
 
 def test_a_time_that_has_just_passed_is_not_taken_for_tomorrow_s(run: Run) -> None:
-    series_id, now = add(run), datetime.now(UTC)
+    recurring_id, now = add(run), datetime.now(UTC)
     passed, later = (f"{now + timedelta(minutes=minutes):%H:%M} UTC" for minutes in (-2, 90))
-    run("update", series_id, f"--start={passed}", f"--end={later}")
+    run("update", recurring_id, f"--start={passed}", f"--end={later}")
     assert exported(run)[0]["status"]["state"] == "active"
-    run("update", series_id, f"--end={passed}")
+    run("update", recurring_id, f"--end={passed}")
     eventually(lambda: [window["status"]["state"] for window in exported(run)] == ["pending"], "it has ended")
 
 
 @pytest.mark.usefixtures("terminal")
 def test_the_times_of_a_later_day_name_the_window_that_they_move(run: Run) -> None:
-    series_id = run(*_WEEKLY).split()[0]
-    run("skip", series_id)
+    recurring_id = run(*_WEEKLY).split()[0]
+    run("skip", recurring_id)
     start = datetime.fromisoformat(exported(run)[0]["startsAt"])
-    said = run("update", series_id, f"--start={start + timedelta(days=9):%FT%TZ}", "--duration=1h")
+    said = run("update", recurring_id, f"--start={start + timedelta(days=9):%FT%TZ}", "--duration=1h")
     assert f"The window of {start.astimezone():%A %F %H:%M}" in said
-    assert "Its first window is from" in run("update", series_id, "--repeat=tue 04:00-02:00 UTC")
+    assert "Its first window is from" in run("update", recurring_id, "--repeat=tue 04:00-02:00 UTC")
 
 
 def test_a_weekday_that_makes_a_window_last_for_days_is_taken_with_a_warning(run: Run) -> None:
-    series_id = run(*_WEEKLY).split()[0]
-    run("skip", series_id)
-    assert "Warning: the window now mutes for 75 hours" in run("update", series_id, "--end=fri 05:00 UTC")
+    recurring_id = run(*_WEEKLY).split()[0]
+    run("skip", recurring_id)
+    assert "Warning: the window now mutes for 75 hours" in run("update", recurring_id, "--end=fri 05:00 UTC")
 
 
-def test_a_last_day_before_any_window_ends_the_series_unless_it_is_long_past(run: Run) -> None:
+def test_a_last_day_before_any_window_ends_the_recurring_silence_unless_it_is_long_past(run: Run) -> None:
     today = datetime.now(UTC)
     repeat = f"--repeat={today + timedelta(days=4):%a} 02:00-04:00 UTC"
-    series_id = run("add", "job=a", repeat, "--until=2199-01-01", "-c", "x").split()[0]
+    recurring_id = run("add", "job=a", repeat, "--until=2199-01-01", "-c", "x").split()[0]
     with pytest.raises(AssertionError, match="no window"):
-        run("update", series_id, "--until=2020-01-01")
-    assert "has ended" in run("update", series_id, f"--until={today + timedelta(days=1):%Y-%m-%d}")
+        run("update", recurring_id, "--until=2020-01-01")
+    assert "has ended" in run("update", recurring_id, f"--until={today + timedelta(days=1):%Y-%m-%d}")
 
 
-def test_the_id_of_an_ended_series_names_the_window_that_still_runs(run: Run) -> None:
-    series_id = add(run)
+def test_the_id_of_an_ended_recurring_silence_names_the_window_that_still_runs(run: Run) -> None:
+    recurring_id = add(run)
     # With other matchers the running window has an ID of its own, as every window but the first has.
     running = exported(run)[0] | {"matchers": [{"name": "job", "value": "b", "isRegex": False}]}
     with NamedTemporaryFile("w") as file:
         json.dump([running], file)
         file.flush()
         run("import", file.name)
-    run("update", series_id, f"--until={datetime.now(UTC):%F}")
+    run("update", recurring_id, f"--until={datetime.now(UTC):%F}")
     if len(exported(run)) > 1:  # Just after midnight the next window begins on the same day.
-        run("skip", series_id)
+        run("skip", recurring_id)
     (running,) = exported(run)
-    assert running["id"] != series_id
-    assert running["id"] in run("query", f"--id={series_id}")
+    assert running["id"] != recurring_id
+    assert running["id"] in run("query", f"--id={recurring_id}")
     end = f"{datetime.now(UTC) + timedelta(minutes=10):%FT%T}"
-    run("update", series_id, f"--end={end}Z")
+    run("update", recurring_id, f"--end={end}Z")
     assert [(window["id"], window["endsAt"][:19]) for window in exported(run)] == [(running["id"], end)]
     with pytest.raises(AssertionError, match="names no recurring silence that goes on"):
-        run("update", series_id, "--until=2199-01-01")
+        run("update", recurring_id, "--until=2199-01-01")
 
 
-def test_a_series_that_is_planned_again_while_its_last_window_runs_stays_one(run: Run) -> None:
-    series_id = add(run)
-    run("update", series_id, f"--until={datetime.now(UTC):%F}")
+def test_a_recurring_silence_that_is_planned_again_while_its_last_window_runs_stays_one(run: Run) -> None:
+    recurring_id = add(run)
+    run("update", recurring_id, f"--until={datetime.now(UTC):%F}")
     if len(exported(run)) > 1:
-        run("skip", series_id)
-    assert add(run) == series_id
+        run("skip", recurring_id)
+    assert add(run) == recurring_id
     assert [window["status"]["state"] for window in exported(run)] == ["active", "pending"]
-    run("expire", series_id)
+    run("expire", recurring_id)
     assert exported(run) == []
 
 
-def test_a_last_window_that_is_extended_after_its_end_stays_in_its_series(run: Run) -> None:
-    series_id = add(run)
-    run("update", series_id, f"--until={datetime.now(UTC):%F}")
+def test_a_last_window_that_is_extended_after_its_end_stays_in_its_recurring_silence(run: Run) -> None:
+    recurring_id = add(run)
+    run("update", recurring_id, f"--until={datetime.now(UTC):%F}")
     if len(exported(run)) > 1:
-        run("skip", series_id)
-    run("finish", series_id)
+        run("skip", recurring_id)
+    run("finish", recurring_id)
     eventually(lambda: exported(run) == [], "the window is over")
     for minutes in 20, 10:
         end = f"{datetime.now(UTC) + timedelta(minutes=minutes):%FT%T}"
-        run("update", series_id, f"--end={end}Z")
+        run("update", recurring_id, f"--end={end}Z")
         assert [window["endsAt"][:19] for window in exported(run)] == [end]
-    run("expire", series_id)
+    run("expire", recurring_id)
     assert exported(run) == []
 
 
-def test_the_id_of_a_series_that_is_over_names_its_last_window(run: Run) -> None:
-    series_id = add(run)
+def test_the_id_of_a_recurring_silence_that_is_over_names_its_last_window(run: Run) -> None:
+    recurring_id = add(run)
     with NamedTemporaryFile("w") as file:
         json.dump([exported(run)[0] | {"matchers": [{"name": "job", "value": "b", "isRegex": False}]}], file)
         file.flush()
         run("import", file.name)
     eventually(lambda: exported(run)[0]["startsAt"] < f"{datetime.now(UTC):%FT%T}", "the window has run")
-    run("expire", series_id)
-    run("update", series_id, f"--end={datetime.now(UTC) + timedelta(minutes=10):%FT%T}Z")
+    run("expire", recurring_id)
+    run("update", recurring_id, f"--end={datetime.now(UTC) + timedelta(minutes=10):%FT%T}Z")
     assert [silence["matchers"][0]["value"] for silence in exported(run)] == ["b"]
 
 
-def test_an_update_that_brings_an_ended_series_back_says_so(run: Run) -> None:
-    series_id = add(run)
+def test_an_update_that_brings_an_ended_recurring_silence_back_says_so(run: Run) -> None:
+    recurring_id = add(run)
     end = exported(run)[0]["endsAt"]
-    run("expire", series_id)
-    assert "repeats again until 2199-01-01" in run("update", series_id, f"--end={end}")
+    run("expire", recurring_id)
+    assert "repeats again until 2199-01-01" in run("update", recurring_id, f"--end={end}")
 
 
 def test_a_window_that_is_moved_back_says_which_skipped_one_mutes_again(run: Run) -> None:
-    series_id = run(*_WEEKLY).split()[0]
+    recurring_id = run(*_WEEKLY).split()[0]
     if exported(run)[0]["status"]["state"] == "active":
-        run("finish", series_id)
-    run("skip", series_id)
+        run("finish", recurring_id)
+    run("skip", recurring_id)
     first = exported(run)[-1]
-    run("skip", series_id)
+    run("skip", recurring_id)
     second = exported(run)[-1]
     back = first["id"], f"--start={first['startsAt']}", f"--end={first['endsAt']}"
     assert "had been skipped" not in run("update", *back)
-    run("skip", series_id, series_id)
+    run("skip", recurring_id, recurring_id)
     said = run("update", *back)
     assert f"the windows from {second['startsAt']} on had been skipped, and mute again" in said
 

@@ -1,6 +1,6 @@
-"""Asks the nodes for the cluster's health while a plan runs, and holds the answers to what the services got.
+"""Asks the nodes for the cluster's health check while a plan runs, and holds the answers to what the services got.
 
-``python -m tests.blackbox.health_truth SCENARIO FIRST LAST`` runs seeds, and counts the verdicts.
+``python -m tests.blackbox.health_check_truth SCENARIO FIRST LAST`` runs seeds, and counts the verdicts.
 """
 
 from __future__ import annotations
@@ -78,9 +78,9 @@ def untruths(record: Record, answers: list[Answer]) -> Iterator[str]:
             )
             knows_all = all(reports) and not health["absent"]
             if not is_named and knows_all and _is_failing(requests, asked_s):
-                yield f"at {asked_s} s {outlet} is failing, and the health does not say so"
+                yield f"at {asked_s} s {outlet} is failing, and the health check does not say so"
             if is_named and knows_all and not _may_be_failing(requests, unrecorded, asked_s):
-                yield f"at {asked_s} s {outlet} works, and the health calls it failing"
+                yield f"at {asked_s} s {outlet} works, and the health check calls it failing"
 
 
 def _named_outlets(record: Record) -> Iterator[tuple[tuple[str, str], Outlet]]:
@@ -126,7 +126,7 @@ def _may_be_failing(requests: list[Request], unrecorded: list[Span], asked_s: fl
 
 
 def check(scenario: str, seed: int) -> tuple[list[str], Counter[str]]:
-    """Return the untruths of a run, and how often the health gave each verdict."""
+    """Return the untruths of a run, and how often the health check gave each verdict."""
     record, answers = play_and_ask(SCENARIOS[scenario](Random(f"{scenario}/{seed}")), seed)
     return list(untruths(record, answers)), Counter(answer.health["health"] for answer in answers)
 
