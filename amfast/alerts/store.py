@@ -15,7 +15,7 @@ from amfast._ext.alerts.grouping import Places
 from amfast._ext.alerts.table import StoredAlert, Table, Watcher
 from amfast._ext.runtime.allocator import give_back
 from amfast.alerts.alertname_limit import AlertnameLimit
-from amfast.alerts.incidents import Incidents
+from amfast.alerts.episodes import Episodes
 from amfast.alerts.recent import RecentAlerts
 from amfast.alerts.senders import SenderFaults
 from amfast.alerts.unconfirmed import UnconfirmedAlerts
@@ -107,7 +107,7 @@ class AlertStore:
         self.admission = Admission(
             self.table, budget or MemoryBudget(None, clock), clock, log, self._name_limit
         )
-        self.incidents = Incidents(self.table, clock, budget or MemoryBudget(None, clock))
+        self.episodes = Episodes(self.table, clock, budget or MemoryBudget(None, clock))
         self._per_alertname_max = per_alertname_max
         self._names_in_metrics = names_in_metrics
         self._saved_limit = 0
@@ -457,7 +457,7 @@ class AlertStore:
         """
         count = await self._remove_resolved(0, only_idle=False)
         await self._free_removed()
-        await self.incidents.forget_ended()
+        await self.episodes.forget_ended()
         return count
 
     async def collect_idle(self) -> None:
@@ -468,7 +468,7 @@ class AlertStore:
         if len(self) > MANY_ALERTS and await self._remove_resolved(IDLE_NS, only_idle=True):
             await self._free_removed()
         await self._pass_on_freed()
-        await self.incidents.forget_ended()
+        await self.episodes.forget_ended()
 
     async def _remove_resolved(self, age_ns: int, *, only_idle: bool) -> int:
         count = 0

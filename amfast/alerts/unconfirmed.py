@@ -133,7 +133,7 @@ class UnconfirmedAlerts:
 
     def _is_repeated(self, stored: StoredAlert, reported_ns: int, *, is_from_disk: bool) -> bool:
         """Whether an alert was reported more than once, or looks like those of Prometheus."""
-        if 0 < stored.incident_began_ns < reported_ns - _SAME_REPORT_NS:
+        if 0 < stored.episode_began_ns < reported_ns - _SAME_REPORT_NS:
             return True
         _, _, (starts_ns, _), _, (updated_ns, _), url, is_timeout = stored.fields()
         # A lease makes any end a timeout. Then only its start shows that an alert was posted without times.

@@ -40,7 +40,7 @@ class Topic(Enum):
     HEARTBEATS = auto()
     HEALTH_CHECK = auto()
     """The state of the node, and digests of its settings."""
-    INCIDENTS = auto()
+    EPISODES = auto()
     CLOCK = auto()
 
 

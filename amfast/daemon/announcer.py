@@ -14,7 +14,7 @@ from copy import replace
 from typing import Final, NamedTuple
 
 from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
-from amfast.alerts.incidents import Incidents
+from amfast.alerts.episodes import Episodes
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.flush import DetachedGroup
 from amfast.dispatch.route import Route
@@ -27,7 +27,7 @@ from amfast.model.silence import Silence
 from amfast.notify.log.record import Record
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.reading.channel_groups import supposed_notification
-from amfast.notify.reading.receipts import of_present_incidents, receipts_of
+from amfast.notify.reading.receipts import of_present_episodes, receipts_of
 from amfast.notify.reading.supposed_group import StandingClock, supposed_group
 from amfast.notify.sending.delivery import Delivery
 from amfast.notify.sending.message import kept_texts
@@ -66,12 +66,12 @@ class Announcer:
     def __init__(
         self,
         queries: AlertQueries,
-        incidents: Incidents,
+        episodes: Episodes,
         alerts_of: Callable[[Silence], Awaitable[Sequence[Labels]]],
         clock: Clock,
     ) -> None:
         self._queries = queries
-        self._incidents = incidents
+        self._episodes = episodes
         self._alerts_of = alerts_of
         self._clock = clock
         self._replies = Replies()
@@ -126,15 +126,15 @@ class Announcer:
             )
 
     async def _told(self, alerts: _Acknowledged, dispatcher: Dispatcher) -> AsyncIterator[_Told]:
-        """Find the integrations that announce, and that have got some of the alerts in their present incidents."""
+        """Find the integrations that announce, and that have got some of the alerts in their present episodes."""
         pipelines = dict(dispatcher.pipelines())
         by_group: dict[tuple[Route, tuple[str, ...]], list[int]] = defaultdict(list)
         began_ns, starts_ns = dict.fromkeys(alerts, 0), {}
         for hashed, (labels, _) in alerts.items():
             for route in dispatcher.root.match(labels):
                 by_group[route, route.group_values(labels)].append(hashed)
-            if (alert := self._incidents.alert(label_fingerprint(labels))) is not None:
-                began_ns[hashed], starts_ns[hashed] = alert.incident_began_ns, alert.starts_at_ns
+            if (alert := self._episodes.alert(label_fingerprint(labels))) is not None:
+                began_ns[hashed], starts_ns[hashed] = alert.episode_began_ns, alert.starts_at_ns
             await self._clock.pause()
         for (route, values), hashes in by_group.items():
             if not isinstance(pipeline := pipelines[route.options.receiver], Pipeline):
@@ -145,7 +145,7 @@ class Announcer:
                 key = delivery.key_of(route.group_key(route.group_labels(values)), route.options.receiver)
                 receipts = receipts_of(delivery, key, hashes)
                 if got := frozenset[int]().union(
-                    *[of_present_incidents(delivery, receipt, began_ns, starts_ns) for receipt in receipts]
+                    *[of_present_episodes(delivery, receipt, began_ns, starts_ns) for receipt in receipts]
                 ):
                     record = delivery.context.nflog.record_of(key)
                     yield _Told(route, pipeline, delivery, record, got, alerts[min(got)][0])
@@ -157,7 +157,7 @@ class Announcer:
         now_ns = clock.now_ns()
         group = dispatcher.group_of(route, told.labels)
         if group is None or not len(group.rows):
-            # The alerts are in a gap of their incidents, and their group has ended.
+            # The alerts are in a gap of their episodes, and their group has ended.
             standing = StandingClock(clock, now_ns)
             group = held.enter_context(supposed_group(told.labels, route, route.options, pipeline, standing))
         flush = group.flush_at(now_ns, 0, DetachedGroup())

@@ -176,8 +176,8 @@ class App:
         self._set_callbacks()
 
     def _build_on_call(self) -> OnCall:
-        incidents, peers = self._store.incidents, self._options.cluster_peer
-        return OnCall(self._queries, incidents, self._peer, self._extra, self._clock, peers=peers)
+        episodes, peers = self._store.episodes, self._options.cluster_peer
+        return OnCall(self._queries, episodes, self._peer, self._extra, self._clock, peers=peers)
 
     def _build_folder(self, environment: Environment) -> DataFolder:
         clock, nflog = self._clock, self._nflog
@@ -257,7 +257,7 @@ class App:
         )
         self._maintenance.trust_clock()  # The times of restored alerts and groups are judged by it.
         restored = await self._restoring.restore(self._folder, config, self._tasks)
-        if restored.alerts and not restored.has_incidents:
+        if restored.alerts and not restored.has_episodes:
             # Nothing says for how long these alerts were muted. Unless the present mutes count for the past
             # too, an alert that was muted all along would escalate as soon as it pages.
             self._muting.in_force.note(config, 0)
@@ -563,7 +563,7 @@ class App:
             history=self._answers.history,
             members=self._answers.for_cluster(self.explain, status, self._explain_thread),
             retest=Retests(coordinator, self._recording, self._clock, url).retest,
-            fate=Fates(self._answers.history, self._store.incidents.alert, self._clock),
+            fate=Fates(self._answers.history, self._store.episodes.alert, self._clock),
         )
         measured: list[Measured] = [
             self,

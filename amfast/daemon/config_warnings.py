@@ -22,7 +22,7 @@ _WATCHDOG: Final = {"alertname": "Watchdog", "severity": "none"}
 _WITHOUT_SEVERITY: Final = (*USUAL_HEARTBEATS, "InfoInhibitor")
 """The usual rule sets give these alerts the severity ``none``, so one with another severity is no sample."""
 _SAMPLES_MAX: Final = 100
-"""So many alerts are routed for each route to a lead. A reload has to stay quick with hundreds of teams."""
+"""So many alerts are routed for each route that escalates. A reload has to stay quick with hundreds of teams."""
 _VARYING_IN_REMINDERS: Final = (SILENCE_LABEL, "created_by")
 _ANY_OF: Final = 'for one of several values, write one matcher such as name=~"a|b"'
 
@@ -36,7 +36,7 @@ class Findings(NamedTuple):
 
 
 def examine(config: Config, root: Route) -> Findings:
-    """Check a configuration. A node does so in a thread, as the work grows with the leads times the routes."""
+    """Check a configuration. A node does so in a thread, as the work grows with the escalations times the routes."""
     nets = SafetyNets(config, root)
     return Findings(nets.warnings(), nets.holes(), nets.heartbeat_routes)
 
@@ -48,15 +48,17 @@ class SafetyNets:
         self._config = config
         self._root = root
         self._notifying = {receiver.name for receiver in config.receivers if receiver.integrations}
-        self._leads = {receiver.name for receiver in config.receivers if receiver.extra.min_age_ns}
-        self._pagers = self._notifying - self._leads
-        self._paths = {path[-1]: path for path in _paths(root)} if self._leads else {}
+        self._escalation_receivers = {
+            receiver.name for receiver in config.receivers if receiver.extra.min_age_ns
+        }
+        self._pagers = self._notifying - self._escalation_receivers
+        self._paths = {path[-1]: path for path in _paths(root)} if self._escalation_receivers else {}
         self._beside = {
             route: list(_beside(path))
             for route, path in self._paths.items()
-            if route.options.receiver in self._leads
+            if route.options.receiver in self._escalation_receivers
         }
-        """For each route to a lead, the other routes that may take its alerts."""
+        """For each route to an escalation receiver, the other routes that may take its alerts."""
         self.heartbeat_routes = dict.fromkeys(self._find_heartbeat_routes())
         """The routes that take a heartbeat, as far as the configuration shows its labels."""
 
@@ -143,14 +145,15 @@ class SafetyNets:
 
     def _unreached_escalations(self) -> Iterator[str]:
         """An escalation needs two routes for the same alerts, and the first has to let them go on."""
-        leads = self._leads
-        if not leads:
+        if not self._escalation_receivers:
             return
         for parent in self._root.walk():
             escalating = {
                 route
                 for route in parent.children
-                if any(descendant.options.receiver in leads for descendant in route.walk())
+                if any(
+                    descendant.options.receiver in self._escalation_receivers for descendant in route.walk()
+                )
             }
             if not escalating:
                 continue
@@ -164,19 +167,19 @@ class SafetyNets:
                         break
 
     def _shadowed_escalations(self) -> Iterator[str]:
-        """``continue`` leads to the next sibling, and never back to a lead who is the receiver of the root."""
-        lead = self._root.options.receiver
+        """``continue`` leads to the next sibling, and never back to an escalation receiver at the root."""
+        escalation_receiver = self._root.options.receiver
         children = self._root.children
-        if lead not in self._leads:
+        if escalation_receiver not in self._escalation_receivers:
             return
         for position, route in enumerate(children):
             reached = {
                 descendant.options.receiver for later in children[position:] for descendant in later.walk()
             }
-            if route.options.receiver in self._pagers and self._leads.isdisjoint(reached):
+            if route.options.receiver in self._pagers and self._escalation_receivers.isdisjoint(reached):
                 yield (
-                    f"the alerts of the route {route.name} to {route.options.receiver!r} never escalate to {lead!r}, "
-                    "as the root's receiver gets only what no route takes: "
+                    f"the alerts of the route {route.name} to {route.options.receiver!r} never escalate to "
+                    f"{escalation_receiver!r}, as the root's receiver gets only what no route takes: "
                     "give it continue: true, and put the route that escalates after it"
                 )
 
@@ -187,7 +190,7 @@ class SafetyNets:
         for route, beside in self._beside.items():
             if not (ancestors := self._paths[route][:-1]):
                 continue
-            pager, lead = ancestors[-1].options.receiver, route.options.receiver
+            pager, escalation_receiver = ancestors[-1].options.receiver, route.options.receiver
             receivers_beside = {neighbour.options.receiver for neighbour in beside}
             inherited = [matcher for parent in ancestors for matcher in parent.matchers]
             # A parent that only bundles routes inherits a receiver, which nobody has meant for its alerts.
@@ -208,27 +211,32 @@ class SafetyNets:
                 victim = f"nobody is notified at once of one such as {format_labels(labels)}"
             else:
                 continue
-            yield f"the route {route.name} takes alerts for {lead!r}, which has a min_age, and {victim}: {advice}"
+            yield (
+                f"the route {route.name} takes alerts for {escalation_receiver!r}, which has a min_age, "
+                f"and {victim}: {advice}"
+            )
 
-    def _reaching_no_pager(self, lead: Route) -> Labels | None:
-        """Find an alert that reaches a lead but no pager, such as one without a team where each team has a pager.
+    def _reaching_no_pager(self, escalation: Route) -> Labels | None:
+        """Find an alert that escalates but reaches no pager, such as one without a team where each team has a pager.
 
         The plainest alert of the route is tried first. Its labels are then varied by the matchers of its pagers, and
         by those of the routes that notify nobody.
         """
-        path_matchers = [matcher for route in self._paths[lead] for matcher in route.matchers]
+        path_matchers = [matcher for route in self._paths[escalation] for matcher in route.matchers]
         if (plainest := next(samples(path_matchers, []), None)) is None:
             return None
         pagers = [route for route in self._root.match(plainest) if route.options.receiver in self._pagers]
         deciding = [related.matchers for route in pagers for related in (*self._paths[route], *route.walk())]
         deciding += [
-            route.matchers for route in self._beside[lead] if route.options.receiver not in self._notifying
+            route.matchers
+            for route in self._beside[escalation]
+            if route.options.receiver not in self._notifying
         ]
         for labels in islice(samples(path_matchers, deciding), _SAMPLES_MAX):
             if labels["alertname"] in _WITHOUT_SEVERITY and labels.get("severity", "none") != "none":
                 continue
             routes = self._root.match(labels)
-            if lead in routes and self._pagers.isdisjoint(route.options.receiver for route in routes):
+            if escalation in routes and self._pagers.isdisjoint(route.options.receiver for route in routes):
                 return labels
         return None
 
@@ -236,21 +244,21 @@ class SafetyNets:
         """An alert waits for the pager's first or next flush, and ages meanwhile."""
         min_ages_ns = {receiver.name: receiver.extra.min_age_ns for receiver in self._config.receivers}
         for route in self._beside:
-            lead = route.options.receiver
+            escalation_receiver = route.options.receiver
             waits_ns = _shortest_waits_ns(self._pagers_beside(route), route)
             setting, wait_ns = max(waits_ns, key=itemgetter(1), default=("", 0))
-            if min_ages_ns[lead] <= wait_ns:
+            if min_ages_ns[escalation_receiver] <= wait_ns:
                 yield (
-                    f"{lead!r} may be notified before anybody can acknowledge, as its min_age is no longer than the "
-                    f"pager's {setting} of {format_duration(wait_ns)}: make min_age at least twice that"
+                    f"{escalation_receiver!r} may be notified before anybody can acknowledge, as its min_age is no "
+                    f"longer than the pager's {setting} of {format_duration(wait_ns)}: make min_age at least twice that"
                 )
 
-    def _pagers_beside(self, lead: Route) -> list[Route]:
-        """The routes that notify at once of the alerts of a lead's route."""
-        return [route for route in self._beside[lead] if route.options.receiver in self._pagers]
+    def _pagers_beside(self, escalation: Route) -> list[Route]:
+        """The routes that notify at once of the alerts of a route that escalates."""
+        return [route for route in self._beside[escalation] if route.options.receiver in self._pagers]
 
     def _restless_escalations(self) -> Iterator[str]:
-        """Time intervals hold for one route only, so those of the pager do not stop the age of the lead's alerts."""
+        """Time intervals hold for one route only, so those of the pager do not stop the age for an escalation."""
         for route in self._beside:
             pagers = [] if _has_quiet_times(route) else self._pagers_beside(route)
             if pagers and _are_quiet_together(pagers):
@@ -342,14 +350,14 @@ def _has_quiet_times(route: Route) -> bool:
     return bool(route.mute_time_intervals or route.active_time_intervals)
 
 
-def _shortest_waits_ns(pagers: Sequence[Route], lead: Route) -> Iterator[tuple[str, int]]:
+def _shortest_waits_ns(pagers: Sequence[Route], escalation: Route) -> Iterator[tuple[str, int]]:
     """For each shift of the pagers, the shortest ``group_interval`` and ``group_wait`` of those that notify in it."""
     hours = {pager: (pager.active_time_intervals, pager.mute_time_intervals) for pager in pagers}
-    lead_hours = lead.active_time_intervals, lead.mute_time_intervals
+    escalation_hours = escalation.active_time_intervals, escalation.mute_time_intervals
     # A route without intervals belongs to every shift, and makes one of its own only if there is no other.
     shifts = dict.fromkeys(filter(any, hours.values())) or dict.fromkeys(hours.values())
-    if lead_hours in shifts:
-        shifts = {lead_hours: None}
+    if escalation_hours in shifts:
+        shifts = {escalation_hours: None}
     for shift in shifts:
         on_duty = [pager.options for pager in pagers if hours[pager] in (shift, ((), ()))]
         yield "group_interval", min(options.group_interval_ns for options in on_duty)

@@ -7,7 +7,7 @@ from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
 from typing import Literal, NamedTuple
 
 from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
-from amfast.alerts.incidents import Incidents
+from amfast.alerts.episodes import Episodes
 from amfast.config.receivers.common import block_of
 from amfast.dispatch.route import Route
 from amfast.model.labels import Labels
@@ -29,7 +29,7 @@ class _Routed(NamedTuple):
     hashes: set[int]
 
     def last_words(self, began_ns: Mapping[int, int]) -> Iterator[tuple[LastWord, frozenset[int]]]:
-        """What people take the alerts for. One that was last sent as firing seems to fire on, in any incident."""
+        """What people take the alerts for. One that was last sent as firing seems to fire on, in any episode."""
         for integration in (*self.receiver.integrations, *self.receiver.stand_ins):
             for receipt in integration.receipts(self.group_key, self.hashes):
                 yield "muted", receipt.muted
@@ -46,9 +46,9 @@ class _Routed(NamedTuple):
 class HeardAlerts:
     """Acknowledgements and escalations both depend on who has heard of an alert."""
 
-    def __init__(self, queries: AlertQueries, incidents: Incidents, clock: Clock) -> None:
+    def __init__(self, queries: AlertQueries, episodes: Episodes, clock: Clock) -> None:
         self._queries = queries
-        self._incidents = incidents
+        self._episodes = episodes
         self._clock = clock
 
     async def not_notified(self, alerts: Sequence[Labels]) -> CancelledNotifications:
@@ -59,8 +59,8 @@ class HeardAlerts:
         deliverable: set[int] = set()
         began_ns, starts_ns = dict.fromkeys(by_hash, 0), {}
         for hashed, labels in by_hash.items():
-            if (alert := self._incidents.alert(label_fingerprint(labels))) is not None:
-                began_ns[hashed], starts_ns[hashed] = alert.incident_began_ns, alert.starts_at_ns
+            if (alert := self._episodes.alert(label_fingerprint(labels))) is not None:
+                began_ns[hashed], starts_ns[hashed] = alert.episode_began_ns, alert.starts_at_ns
             await self._clock.pause()
         async for _, group_key, receiver, hashes in self._by_group(by_hash):
             for integration in (*receiver.integrations, *receiver.stand_ins):
@@ -68,7 +68,7 @@ class HeardAlerts:
                 for receipt in integration.receipts(group_key, hashes):
                     heard[receiver.name] |= integration.told(receipt, began_ns, starts_ns)
                     if is_first and integration.send_resolved and not receipt.fires:
-                        # After a resolution it gets the next incident although that is acknowledged.
+                        # After a resolution it gets the next episode although that is acknowledged.
                         heard[receiver.name] |= receipt.alerts
             if receiver.integrations:
                 deliverable.update(hashes)
@@ -98,7 +98,7 @@ class HeardAlerts:
     async def last_words(
         self, alerts: Mapping[int, Labels], began_ns: Mapping[int, int]
     ) -> tuple[Mapping[int, set[LastWord]], set[int]]:
-        """By the hash of each alert that was notified, what its receivers have last got of its present incident.
+        """By the hash of each alert that was notified, what its receivers have last got of its present episode.
 
         Also gives the hashes of those that a receiver with a ``min_age`` has last got as firing.
         """
@@ -113,9 +113,9 @@ class HeardAlerts:
         return last_words, escalated
 
     async def unpaged(self, alerts: Mapping[int, tuple[Labels, int]]) -> set[int]:
-        """The alerts that a pager on duty would have got, but of whose incidents none has heard.
+        """The alerts that a pager on duty would have got, but of whose episodes none has heard.
 
-        Each is given by its hash, with the begin of its incident. A pager that fails may have been sent anything.
+        Each is given by its hash, with the begin of its episode. A pager that fails may have been sent anything.
         """
         intervals = self._queries.intervals
         now_ns = self._clock.now_ns()
@@ -132,9 +132,9 @@ class HeardAlerts:
         return watched - paged
 
     async def handed_over(self, alerts: Mapping[int, tuple[Labels, int]], change_ns: int) -> set[int]:
-        """The alerts that a lead with time intervals has got. They are given as for :meth:`unpaged`.
+        """The alerts that an escalation receiver with time intervals has got. They come as for :meth:`unpaged`.
 
-        Only a forecast asks before the change. It assumes that the alerts keep firing, so that lead will get them.
+        Only a forecast asks before the change. It assumes that the alerts keep firing, so that receiver will get them.
         """
         if change_ns > self._clock.now_ns():
             return set(alerts)

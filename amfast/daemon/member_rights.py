@@ -29,9 +29,9 @@ class MemberRights:
     def refusal(self, topic: Topic, member: LiveMember) -> str:
         """Return why a member gets no answer about a topic now, or an empty text if it gets one."""
         match topic:
-            case Topic.INCIDENTS | Topic.CLOCK:
-                # Escalations depend on incidents, and the notification log gives every member fingerprints and times.
-                # A member may also end an incident, which is less than it can do by gossiping a silence.
+            case Topic.EPISODES | Topic.CLOCK:
+                # Escalations depend on episodes, and the notification log gives every member fingerprints and times.
+                # A member may also end an episode, which is less than it can do by gossiping a silence.
                 return ""
             case Topic.HEALTH_CHECK:
                 return self._exposure()

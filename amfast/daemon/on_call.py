@@ -8,14 +8,14 @@ from functools import partial
 from typing import Final
 
 from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
-from amfast.alerts.incidents import Incidents
+from amfast.alerts.episodes import Episodes
 from amfast.cluster.peer import Peer
 from amfast.config.extra import Extra
 from amfast.daemon.alertmanager_members import AlertmanagerMembers
 from amfast.daemon.announcer import Announcer
 from amfast.daemon.heard_alerts import HeardAlerts
 from amfast.daemon.parts import logger
-from amfast.daemon.peer_incidents import PeerIncidents
+from amfast.daemon.peer_episodes import PeerEpisodes
 from amfast.dispatch.flush import TIMER_RESOLUTION_US
 from amfast.matching.matcher import Matcher
 from amfast.model.duration import format_duration
@@ -37,7 +37,7 @@ from amfast.oncall.acknowledgements import (
     TakenBack,
 )
 from amfast.oncall.announcements import Announcement
-from amfast.oncall.incident_ends import IncidentEnds, no_peers
+from amfast.oncall.episode_ends import EpisodeEnds, no_peers
 from amfast.oncall.recurring_edits import RecurringEdits
 from amfast.oncall.recurring_silences import Planned, RecurringSilences
 from amfast.read_side.queries.alert_queries import AlertQueries
@@ -62,7 +62,7 @@ class OnCall:
     def __init__(
         self,
         queries: AlertQueries,
-        incidents: Incidents,
+        episodes: Episodes,
         peer: Peer | None,
         extra: Callable[[], Extra],
         clock: Clock,
@@ -71,10 +71,10 @@ class OnCall:
     ) -> None:
         silences = queries.mutes.silences
         self._queries = queries
-        self._incidents = incidents
+        self._episodes = episodes
         self._extra = extra
         self._clock = clock
-        self._peers = None if peer is None else PeerIncidents(incidents, peer, clock)
+        self._peers = None if peer is None else PeerEpisodes(episodes, peer, clock)
         ask_peers = no_peers if self._peers is None else self._peers.view
         self._alertmanagers = AlertmanagerMembers(peer, clock, has_peers=bool(peers))
         self._acknowledgements = Acknowledgements(
@@ -82,11 +82,11 @@ class OnCall:
         )
         self.on_posted = self._acknowledgements.on_posted
         alerts_of = partial(self._acknowledgements.alerts_of, self._labels_of)
-        self._announcer = Announcer(queries, incidents, alerts_of, clock)
+        self._announcer = Announcer(queries, episodes, alerts_of, clock)
         self._tasks: Tasks | None = None
-        self._incident_ends = IncidentEnds(silences, incidents, self._matching, ask_peers, clock)
-        self.release_ended = self._incident_ends.check_alerts
-        self.heard = HeardAlerts(queries, incidents, clock)
+        self._episode_ends = EpisodeEnds(silences, episodes, self._matching, ask_peers, clock)
+        self.release_ended = self._episode_ends.check_alerts
+        self.heard = HeardAlerts(queries, episodes, clock)
         self._recurring_silences = RecurringSilences(silences, clock, logger("silences"))
         self.recurring_edits = RecurringEdits(silences, self._recurring_silences, clock)
 
@@ -94,37 +94,37 @@ class OnCall:
         """Begin the periodic work, after the saved alerts are read and before others are taken."""
         self._tasks = tasks
         if self._peers is not None and cluster is not None:
-            self._peers.begin(tasks, cluster, self._on_older_incidents)
-        await self._incident_ends.poll()  # The first report may already begin another incident.
+            self._peers.begin(tasks, cluster, self._on_older_episodes)
+        await self._episode_ends.poll()  # The first report may already begin another episode.
         silences = self._queries.mutes.silences
         rounds = Rounds(self._clock, CHECK_INTERVAL_S, silences.changed)
-        alerts_changed.listen(lambda: rounds.wake() if self._incident_ends.is_watching else None)
+        alerts_changed.listen(lambda: rounds.wake() if self._episode_ends.is_watching else None)
         tasks.watch(rounds, self._check)
 
-    async def _on_older_incidents(self) -> None:
+    async def _on_older_episodes(self) -> None:
         await self._queries.wait_loaded()
         dispatcher = self._queries.dispatcher
         if dispatcher is None:
             return
         for groups in batches(list(dispatcher.groups())):
             for group in groups:
-                group.on_older_incidents()
+                group.on_older_episodes()
             await self._clock.pause()
 
     async def _check(self) -> float:
-        """Continue the recurring silences, and release the acknowledged alerts whose incidents are over.
+        """Continue the recurring silences, and release the acknowledged alerts whose episodes are over.
 
-        If an incident ends before the next check, this waits for it, as the alert may fail again a moment later.
+        If an episode ends before the next check, this waits for it, as the alert may fail again a moment later.
         """
         while True:
             await in_steps(self._recurring_silences.check(), self._clock.pause)
-            is_undecided = await self._incident_ends.check()
-            if (until_end_s := self._incident_ends.next_end_s()) >= CHECK_INTERVAL_S:
+            is_undecided = await self._episode_ends.check()
+            if (until_end_s := self._episode_ends.next_end_s()) >= CHECK_INTERVAL_S:
                 return 0.0 if is_undecided else self._rest_s(until_end_s)
             await self._clock.sleep(max(until_end_s + TIMER_RESOLUTION_US / 1e6, _CHECK_SPACING_S))
 
     def _rest_s(self, until_end_s: float) -> float:
-        """The time until a window or an acknowledgement begins, or until the last check before an incident ends."""
+        """The time until a window or an acknowledgement begins, or until the last check before an episode ends."""
         silences = self._queries.mutes.silences
         now_ns = self._clock.now_ns()
         changes_ns = (
@@ -132,7 +132,7 @@ class OnCall:
             silences.next_change_ns(silences.kinds.acknowledgements, now_ns),
         )
         rest_s = (min(filter(None, changes_ns), default=now_ns) - now_ns) / NS
-        return min(rest_s, until_end_s - CHECK_INTERVAL_S) if self._incident_ends.is_watching else rest_s
+        return min(rest_s, until_end_s - CHECK_INTERVAL_S) if self._episode_ends.is_watching else rest_s
 
     async def acknowledge(
         self,
@@ -160,7 +160,7 @@ class OnCall:
         silences, earlier = await self._acknowledgements.make(
             alerts, author, comment, self._allowed_ns(at_most_ns), user, grants
         )
-        await self._incident_ends.poll()
+        await self._episode_ends.poll()
         ringing = await self.heard.still_ringing(alerts)
         other_authors = sorted({silence.created_by for silence in earlier} - {author})
         recovered = len({*map(id, in_gaps)} & {*map(id, alerts)})
@@ -208,10 +208,10 @@ class OnCall:
         await self._acknowledgements.end(silence_id, self._labels_of, user, grants)
 
     def _labels_of(self, fingerprint: int) -> Labels | None:
-        """The labels of an acknowledged alert, which the table may have removed in a gap of its incident."""
-        alert = self._incidents.alert(fingerprint)
+        """The labels of an acknowledged alert, which the table may have removed in a gap of its episode."""
+        alert = self._episodes.alert(fingerprint)
         if alert is None:
-            return self._incident_ends.labels.get(fingerprint)
+            return self._episode_ends.labels.get(fingerprint)
         return alert.labels
 
     async def unacknowledge(
@@ -229,7 +229,7 @@ class OnCall:
         active_ids = silences.active(tuple(silences.kinds.acknowledgements))
         for silence in filter(None, map(silences.get, active_ids)):
             for fingerprint in silence.named_alerts or ():
-                alert = self._incidents.alert(fingerprint)
+                alert = self._episodes.alert(fingerprint)
                 labels = self._labels_of(fingerprint)
                 is_firing = alert is not None and alert.ends_at_ns > self._clock.now_ns()
                 if labels is not None and not is_firing and self._is_selected(labels, selection):
@@ -349,13 +349,13 @@ class OnCall:
         paged = []
         unmuted = {}
         began_ns = {}
-        for alert in await self._incidents.in_gaps():
+        for alert in await self._episodes.in_gaps():
             if self._is_selected(labels := alert.labels, selection):
                 muting = silences.active((await silences.search(labels, label_key(labels)))[0])
                 if not muting:
                     hashed = alert_hash(labels)
                     unmuted[hashed] = labels
-                    began_ns[hashed] = alert.incident_began_ns
+                    began_ns[hashed] = alert.episode_began_ns
                 elif with_acknowledged and all(map(silences.kinds.acknowledgements.__contains__, muting)):
                     paged.append(labels)
             await self._clock.pause()

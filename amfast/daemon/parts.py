@@ -166,8 +166,8 @@ def saved_alerts(
     contents = Contents(store.dump, store.restore, timers, nflog.rows, nflog.restore_rows)
     contents = replace(
         contents,
-        incidents=store.incidents.dump,
-        take_incidents=store.incidents.merge,
+        episodes=store.episodes.dump,
+        take_episodes=store.episodes.merge,
         recent=store.recent,
         limit=store.limit,
         take_limit=store.restore_limit,

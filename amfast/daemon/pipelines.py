@@ -69,11 +69,11 @@ class PipelineBuilder:
                 self._log.info("Receiver not built, no route uses it", extra={"attrs": attrs})
         if missing := used - targets.keys():
             raise AmfastError(f"routes name receivers that are not there: {', '.join(sorted(missing))}")
-        for lead, kinds in _colliding_kinds_of_leads(config, root).items():
-            suffix = f" (escalation to {lead})"
-            targets[lead] = [
+        for name, kinds in _colliding_kinds_of_escalations(config, root).items():
+            suffix = f" (escalation to {name})"
+            targets[name] = [
                 target._replace(key_suffix=suffix) if target.integration.kind in kinds else target
-                for target in targets[lead]
+                for target in targets[name]
             ]
         colliding = _with_colliding_fallback(config, root)
         return {
@@ -159,10 +159,10 @@ def _with_colliding_fallback(config: Config, root: Route) -> set[str]:
     return {name for (_, notified), names in senders.items() if len(names) > 1 for name in names - {notified}}
 
 
-def _colliding_kinds_of_leads(config: Config, root: Route) -> dict[str, set[str]]:
+def _colliding_kinds_of_escalations(config: Config, root: Route) -> dict[str, set[str]]:
     """By receiver with a ``min_age``, the services at which its incident could be that of another receiver.
 
-    Such a service would drop the escalation as a copy, and the lead's resolution would close the pager's incident.
+    Such a service would drop the escalation as a copy, and its resolution would close the pager's incident.
     """
     receivers = {receiver.name: receiver for receiver in config.receivers}
     senders: dict[tuple[str, str], set[str]] = defaultdict(set)

@@ -36,8 +36,8 @@ class Restoring:
         """Read the saved alerts, and compare them with the notification log as it is now."""
         restored = await folder.restore_alerts()
         self._store.unconfirmed.note_start(restored.pauses)
-        if restored.saved_at_ns and not restored.has_incidents:
-            self._store.incidents.assume_starts()
+        if restored.saved_at_ns and not restored.has_episodes:
+            self._store.episodes.assume_starts()
         if not restored.alerts:
             self.news.close()
             return restored

@@ -37,7 +37,7 @@ def spacing_ns(min_age_ns: int) -> int:
 
 
 def call_gap_ns(min_age_ns: int, interval_us: int) -> int:
-    """For how long after a lead's last message the further alerts of that group get no extra flush."""
+    """For how long after its last escalation the further alerts of a group get no extra flush."""
     return min(min_age_ns, interval_us * 1000)
 
 

@@ -176,8 +176,8 @@ class GroupSchedule:
         is_extra = self._awaited is Awaited.EXTRA_FLUSH and self.timer.is_next_extra
         return self._unusual.fired if is_extra else NO_HASHES
 
-    def on_older_incidents(self) -> None:
-        """Incidents have turned out to be older: flush soon if an escalation is awaited, as that may be due."""
+    def on_older_episodes(self) -> None:
+        """Episodes have turned out to be older: flush soon if an escalation is awaited, as that may be due."""
         now_us = self._shared.context.clock.monotonic_us()
         if self._shared.pipeline.min_age_ns and not self.escalation.has_begun:
             self.flush_by(now_us)
@@ -324,7 +324,7 @@ class GroupSchedule:
 
     def _flush_for_further(self, alert: StoredAlert, now_ns: int, waited_us: int) -> None:
         """Flush when an alert may escalate beside one that has. One that came of age in a gap has to fire a while."""
-        aged_ns = alert.incident_began_ns + self._shared.pipeline.min_age_ns
+        aged_ns = alert.episode_began_ns + self._shared.pipeline.min_age_ns
         rested_us = self._rested_us()
         if aged_ns >= now_ns:
             due_us = self._shared.context.clock.monotonic_us() + (aged_ns - now_ns) // 1000
@@ -349,15 +349,15 @@ class GroupSchedule:
         """Flush when an alert reaches ``min_age``, as no regular flush may see it firing.
 
         Before a first escalation, also flush after ``paged_ns`` as the pager's group would, because only a flush
-        notices a mute. An alert that is old enough waits as long, so that the lead is spared the pager's blips.
+        notices a mute. An alert that is old enough waits as long, so that the pager's blips do not escalate.
         """
         min_age_ns = self._shared.pipeline.min_age_ns
         escalation = self.escalation
-        wait_ns = min_age_ns - max(now_ns - alert.incident_began_ns, 0)
+        wait_ns = min_age_ns - max(now_ns - alert.episode_began_ns, 0)
         is_quiet = escalation.is_quiet(now_ns, min_age_ns)
         if wait_ns < 0:
             if not is_quiet or alert_hash(alert.labels) in escalation.acknowledged:
-                return  # A flapping alert must not call the lead more often than the pager.
+                return  # A flapping alert must not escalate more often than it pages.
             wait_ns = paged_ns
         elif is_quiet:
             wait_ns = min(wait_ns, max(paged_ns, spacing_ns(min_age_ns)))

@@ -20,9 +20,9 @@ Muting = Callable[[tuple[str, ...], tuple[str, ...], int], tuple[str, ...]]
 
 
 class Pagers(Struct, frozen=True):
-    """The routes that are ``paging`` beside the route of a ``lead``."""
+    """The routes that are ``paging`` beside ``escalation``, the route to an escalation receiver."""
 
-    lead: Route
+    escalation: Route
     paging: Sequence[Route]
     rota: Rota
     muting: Muting
@@ -30,7 +30,7 @@ class Pagers(Struct, frozen=True):
 
     @property
     def group_wait_ns(self) -> int:
-        """The lead's own ``group_wait``, kept between the shortest and the longest of the routes on duty.
+        """The escalation's own ``group_wait``, kept between the shortest and the longest of the routes on duty.
 
         The node cannot know which of those routes pages and which only writes to a channel.
         """
@@ -40,13 +40,13 @@ class Pagers(Struct, frozen=True):
             for route in self.paging
             if not self.muting(route.active_time_intervals, route.mute_time_intervals, now_ns)
         ]
-        routes = on_duty or self.paging or [self.lead]
+        routes = on_duty or self.paging or [self.escalation]
         waits_ns = [route.options.group_wait_ns for route in routes]
-        return min(max(self.lead.options.group_wait_ns, min(waits_ns)), max(waits_ns))
+        return min(max(self.escalation.options.group_wait_ns, min(waits_ns)), max(waits_ns))
 
     @property
     def group_interval_ns(self) -> int:
-        return min(route.options.group_interval_ns for route in self.paging or [self.lead])
+        return min(route.options.group_interval_ns for route in self.paging or [self.escalation])
 
 
 class PagerBook:
@@ -95,8 +95,8 @@ class PagerBook:
         return Pagers(route, paging, rota, self._muting, now_ns)
 
 
-def _rota_of(lead: Route, min_ages_ns: Mapping[Route, int], paging: Sequence[Route]) -> Rota:
-    """The hours around a lead. ``min_ages_ns`` has all routes that take an alert."""
+def _rota_of(escalation: Route, min_ages_ns: Mapping[Route, int], paging: Sequence[Route]) -> Rota:
+    """The hours around the route to an escalation receiver. ``min_ages_ns`` has all routes that take an alert."""
     by_receiver: dict[str, tuple[Shift, ...]] = defaultdict(tuple)
     for route in paging:
         by_receiver[route.options.receiver] += (route.shift,)
@@ -105,8 +105,8 @@ def _rota_of(lead: Route, min_ages_ns: Mapping[Route, int], paging: Sequence[Rou
         for route, min_age_ns in min_ages_ns.items()
         if min_age_ns
         and (route.active_time_intervals or route.mute_time_intervals)
-        and (route.key, route.options.receiver) != (lead.key, lead.options.receiver)
+        and (route.key, route.options.receiver) != (escalation.key, escalation.options.receiver)
     ]
-    quicker = {route.shift for route in reliefs if min_ages_ns[route] <= min_ages_ns[lead]}
+    quicker = {route.shift for route in reliefs if min_ages_ns[route] <= min_ages_ns[escalation]}
     shifts = tuple(route.shift for route in reliefs)
     return Rota(tuple(by_receiver.values()), shifts, tuple(shift for shift in shifts if shift not in quicker))

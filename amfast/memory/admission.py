@@ -288,5 +288,5 @@ class Admission:
 
     def _remove(self, stored: StoredAlert) -> None:
         stored.forget()
-        self._table.set_aside.pop(stored.fingerprint, None)  # Its incident would take further memory.
+        self._table.set_aside.pop(stored.fingerprint, None)  # Its episode would take further memory.
         self.shed_rows[stored.row] = stored

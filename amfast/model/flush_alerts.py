@@ -122,8 +122,8 @@ class Alerts(Protocol):
         """When each alert has ended. One that fires gets ``of_firing_ns``."""
         ...
 
-    def incidents_ns(self, start: int, count: int, /) -> list[int]:
-        """When the incidents of ``count`` alerts from the position ``start`` began."""
+    def episodes_ns(self, start: int, count: int, /) -> list[int]:
+        """When the episodes of ``count`` alerts from the position ``start`` began."""
         ...
 
     def restored(self, before_ns: int, except_for: Container[int], /) -> list[tuple[int, int, int, int]]:

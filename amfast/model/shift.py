@@ -25,14 +25,14 @@ class Shift(NamedTuple):
 
 
 class Rota(NamedTuple):
-    """The hours of the other routes that take an alert of a lead, which is a receiver with a ``min_age``."""
+    """The hours of the other routes that take an alert of an escalation receiver, which is one with a ``min_age``."""
 
     pagers: tuple[tuple[Shift, ...], ...] = ()
     """For each receiver without a ``min_age``, the hours of its routes."""
     reliefs: tuple[Shift, ...] = ()
-    """The other routes to leads that have time intervals."""
+    """The other routes to escalation receivers that have time intervals."""
     slower: tuple[Shift, ...] = ()
-    """Those of them with a longer ``min_age``. One that stays on duty beside the lead is a later step."""
+    """Those of them with a longer ``min_age``. One that stays on duty beside this receiver is a later step."""
 
 
 NO_ROTA: Final = Rota()

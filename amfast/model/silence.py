@@ -21,7 +21,7 @@ ACKNOWLEDGED: Final = "amfast_acknowledged"
 NAMED: Final = "amfast_alerts"
 """This annotation has the fingerprints of the alerts that somebody has acknowledged, with spaces between them."""
 RELEASED: Final = "amfast_released"
-"""This annotation has those of them whose incidents have ended since."""
+"""This annotation has those of them whose episodes have ended since."""
 DEADLINE: Final = "amfast_deadline"
 """An acknowledgement that a later one has ended keeps its deadline in this annotation, in case that one is undone."""
 NO_COMMENT: Final = "Acknowledged"
@@ -126,7 +126,7 @@ class Silence(Struct, frozen=True):
         """What a client has posted, with the alerts that the acknowledgement ``old`` names.
 
         The client may know no annotations, or may have read them before the node released an alert. Whoever
-        posts an ended acknowledgement again acknowledges the present incidents of its alerts.
+        posts an ended acknowledgement again acknowledges the present episodes of its alerts.
         """
         if list(map(set, old.matcher_sets)) != list(map(set, self.matcher_sets)):
             # After an edit of its matchers, it holds for all alerts that they match.

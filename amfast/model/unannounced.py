@@ -16,9 +16,9 @@ class Hindrance(StrEnum):
     HELD_BACK = "held_back"
     """No flush that found it firing has let it pass."""
     MIN_AGE = "min_age"
-    """Its whole incident was shorter than the receiver's ``min_age``."""
+    """Its whole episode was shorter than the receiver's ``min_age``."""
     NOT_ESCALATED = "not_escalated"
-    """Its incident was long enough, but was partly muted, or had to keep its distance from another escalation."""
+    """Its episode was long enough, but was partly muted, or had to keep its distance from another escalation."""
     NO_NEWS = "no_news"
     """An integration without ``send_resolved`` still had an earlier firing as open."""
     NAMED_AS_OVER = "named_as_over"
@@ -55,7 +55,7 @@ class GroupWaits(NamedTuple):
         }
         return WhyUnannounced(cause, settings_ns[cause])
 
-    def cause_of(self, incident_ns: int, starts_ns: int, ends_ns: int, now_ns: int) -> Hindrance | None:
+    def cause_of(self, episode_ns: int, starts_ns: int, ends_ns: int, now_ns: int) -> Hindrance | None:
         """The cause for an alert that is over and that nobody has got or is owed; None if the group cannot know it.
 
         Senders repeat a resolution for a quarter of an hour, so a group also gets alerts that it never had firing.
@@ -63,12 +63,12 @@ class GroupWaits(NamedTuple):
         since_ns = self.flushed_ns or now_ns - self.group_wait_ns
         if ends_ns <= max(since_ns, starts_ns, self.started_ns):
             return None
-        if 0 < ends_ns - incident_ns < self.min_age_ns:
+        if 0 < ends_ns - episode_ns < self.min_age_ns:
             return Hindrance.MIN_AGE
         if self.flushed_ns is None:
             # A group does not wait for an alert that is older than group_wait when it comes, as after a reload.
             return Hindrance.GROUP_WAIT if starts_ns > since_ns - self.group_wait_ns else None
-        if max(starts_ns, incident_ns) > since_ns:
+        if max(starts_ns, episode_ns) > since_ns:
             # Only a new group_wait puts a flush off, in a group that has lived on just for muted resolutions.
             is_put_off = self.group_interval_ns < self.group_wait_ns <= now_ns - since_ns
             return Hindrance.GROUP_WAIT if is_put_off else Hindrance.GROUP_INTERVAL

@@ -322,7 +322,7 @@ class Inhibitor:
     def key_for(self, key: int, began_ns: int) -> int:
         """The key with which to ask about an alert. With its own key, it counts as new.
 
-        ``began_ns`` is the later one of its start and that of its incident, as a sender may name any start.
+        ``began_ns`` is the later one of its start and that of its episode, as a sender may name any start.
         """
         return key + _OLD_KEYS if began_ns < self.old_before_ns else key
 
@@ -338,7 +338,7 @@ class Inhibitor:
             for member in cohort:
                 position, _, starts_ns = member
                 is_old = (
-                    starts_ns < old_before_ns and alerts.stored_at(position).incident_began_ns < old_before_ns
+                    starts_ns < old_before_ns and alerts.stored_at(position).episode_began_ns < old_before_ns
                 )
                 (old if is_old else new).append(member)
             parts += [(part[0][1] + offset, part) for part, offset in ((old, _OLD_KEYS), (new, 0)) if part]

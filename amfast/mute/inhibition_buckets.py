@@ -47,7 +47,7 @@ class SourceAlert(Protocol):
     def starts_at_ns(self) -> int: ...
 
     @property
-    def incident_began_ns(self) -> int: ...
+    def episode_began_ns(self) -> int: ...
 
     @property
     def ends_at_ns(self) -> int: ...
@@ -98,9 +98,9 @@ class InhibitionSources(OrderedDict[int, InhibitionSource]):
         """Add a source, and return whether it is the latest."""
         self[source.key] = source
         source.filed_in.append(self)
-        # The sender's start is believed only within the incident, as it may be much older. An alert that is posted
+        # The sender's start is believed only within the episode, as it may be much older. An alert that is posted
         # with nothing but an end has that as its start, and inhibits at once all the same.
-        began_ns = max(source.alert.starts_at_ns, source.alert.incident_began_ns)
+        began_ns = max(source.alert.starts_at_ns, source.alert.episode_began_ns)
         self.since_ns = min(self.since_ns, began_ns, now_ns)
         if source.is_after(self.latest):
             self.latest = source

@@ -26,17 +26,17 @@ from amfast.runtime.settling import SettlingCluster
 from amfast.runtime.tracing import CurrentTracer
 
 ReleaseEnded = Callable[[Iterable[tuple[Labels, Sequence[str]]]], Awaitable[bool]]
-"""See :meth:`amfast.oncall.incident_ends.IncidentEnds.check_alerts`."""
-Incidents = Mapping[int, tuple[Labels, int]]
-"""By their hashes, the labels of some alerts and when their incidents began."""
+"""See :meth:`amfast.oncall.episode_ends.EpisodeEnds.check_alerts`."""
+Episodes = Mapping[int, tuple[Labels, int]]
+"""By their hashes, the labels of some alerts and when their episodes began."""
 
 
 class Heard(Protocol):
     """See :class:`amfast.daemon.heard_alerts.HeardAlerts`."""
 
-    async def unpaged(self, alerts: Incidents, /) -> set[int]: ...
+    async def unpaged(self, alerts: Episodes, /) -> set[int]: ...
 
-    async def handed_over(self, alerts: Incidents, change_ns: int, /) -> set[int]: ...
+    async def handed_over(self, alerts: Episodes, change_ns: int, /) -> set[int]: ...
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,7 +58,7 @@ class DeliveryContext:
     can_escalate: Callable[[Labels], bool] = lambda _labels: False
     """Whether a route takes an alert to a receiver with a ``min_age``."""
     is_on_call: Callable[[Labels], bool] = lambda _labels: False
-    """Whether an alert can escalate, or somebody has acknowledged it in an earlier incident."""
+    """Whether an alert can escalate, or somebody has acknowledged it in an earlier episode."""
     heard: Heard | None = None
     """Knows what the receivers of other routes have got."""
     release_ended: ReleaseEnded | None = None

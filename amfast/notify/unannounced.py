@@ -57,8 +57,8 @@ class Departures:
         is_news_to_some = unknown - no_news.intersection(*stale)
         for first in range(0, len(alerts), STEP_ITEMS):
             hashes = alerts.hashes[first : first + STEP_ITEMS]
-            times_ns = alerts.incidents_ns(first, len(hashes)), alerts.starts_ns(first, len(hashes))
-            for position, (alert_hash, incident_ns, starts_ns) in enumerate(
+            times_ns = alerts.episodes_ns(first, len(hashes)), alerts.starts_ns(first, len(hashes))
+            for position, (alert_hash, episode_ns, starts_ns) in enumerate(
                 zip(hashes, *times_ns, strict=True), first
             ):
                 if alert_hash not in unknown and alert_hash not in no_news:
@@ -67,7 +67,7 @@ class Departures:
                 # An entry from after the end may have replaced that of a page. Its writer has judged the alert.
                 if not logged_ns < ends_ns <= alerts.now_ns:
                     continue
-                cause = self._waits.cause_of(incident_ns, starts_ns, ends_ns, now_ns)
+                cause = self._waits.cause_of(episode_ns, starts_ns, ends_ns, now_ns)
                 if cause and alert_hash in no_news:
                     self._by_cause[Hindrance.NO_NEWS].append(alert_hash)
                 may_have_passed = (

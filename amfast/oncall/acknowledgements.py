@@ -1,7 +1,7 @@
 """Makes acknowledgements and takes them back (docs/on-call.md).
 
 An acknowledgement is a silence that *names* its alerts by their fingerprints. It mutes no other alert that fulfils its
-matchers, which are there for Go members and karma. ``incident_ends.py`` releases each alert when its incident is over.
+matchers, which are there for Go members and karma. ``episode_ends.py`` releases each alert when its episode is over.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from typing import Final, NamedTuple
 
 from amfast._ext.alerts.fingerprint import label_fingerprint
 from amfast.matching.matcher import Matcher
-from amfast.model.incident import QUIET_S
+from amfast.model.episode import QUIET_S
 from amfast.model.labels import Labels, label_key
 from amfast.model.own_alerts import reminded_of
 from amfast.model.permission import Grants
@@ -345,7 +345,7 @@ class Acknowledgements:
         }
         wish = _going_on(silence)
         rests = await self._covering(wish, list(firing.values()), released)
-        # The labels of an alert in a gap of its incident are not at hand, so it keeps the old matchers.
+        # The labels of an alert in a gap of its episode are not at hand, so it keeps the old matchers.
         if in_gap := (named or frozenset()).difference(gone, firing):
             rests.append(wish.naming(in_gap))
         return rests

@@ -3,7 +3,7 @@
 The file has a header line, then frames. The first byte of a frame gives its kind: ``M`` has the time of writing, ``P``
 earlier downtimes, ``R`` some rows of the alert table, ``G`` the next flushes of some groups, ``O`` muted alerts whose
 resolved notifications are pending, ``S`` the times of some resolutions, ``K`` the limit per alertname, ``I`` some
-incidents, ``N`` alerts that were notified, ``D`` alerts against which the log has spoken, ``C`` the hash of the
+episodes, ``N`` alerts that were notified, ``D`` alerts against which the log has spoken, ``C`` the hash of the
 configuration. The empty ``E`` is the end.
 """
 
@@ -73,9 +73,9 @@ class Contents(Struct, frozen=True):
     """This is like ``rows``, for the resolutions that a node has to know if it shares alerts."""
     take_resolutions: Callable[[bytes], None] = lambda _frame: None
     """This restores such a frame. It raises ValueError."""
-    incidents: Callable[[int], tuple[int, bytes]] = lambda _start: (0, b"")
-    """This is like ``rows``, for the incidents."""
-    take_incidents: Callable[[bytes], object] = lambda _frame: None
+    episodes: Callable[[int], tuple[int, bytes]] = lambda _start: (0, b"")
+    """This is like ``rows``, for the episodes."""
+    take_episodes: Callable[[bytes], object] = lambda _frame: None
     """This restores such a frame, after the alerts. It raises ValueError."""
     recent: RecentRows | None = None
     """These alerts go into a file of their own at once, and ``take_rows`` restores them too."""
@@ -109,8 +109,8 @@ class Restored(Struct):
     """The timers were set under the configuration with this hash. It is 0 if the file does not say."""
     notified: dict[_StoredKey, list[int]] = field(default_factory=dict)
     doubted_ns: dict[int, int] = field(default_factory=dict)
-    has_incidents: bool = False
-    """Whether the file says when incidents began, which the file of recent alerts does not."""
+    has_episodes: bool = False
+    """Whether the file says when episodes began, which the file of recent alerts does not."""
     is_complete: bool = False
     skipped_frames: int = 0
     """So many found no room in memory."""
@@ -225,8 +225,8 @@ class AlertsFile:
         elif kind == b"S":
             self._contents.take_resolutions(body)
         elif kind == b"I":
-            restored.has_incidents = True
-            self._contents.take_incidents(body)
+            restored.has_episodes = True
+            self._contents.take_episodes(body)
         elif kind == b"E":
             restored.is_complete = True
         else:
@@ -376,7 +376,7 @@ class AlertsFile:
         if self._pauses:
             yield b"P" + json.dumps(self._pauses).encode()
         yield from (b"R" + rows for rows in _slices(self._contents.rows))
-        yield from (b"I" + records for records in _slices(self._contents.incidents))
+        yield from (b"I" + records for records in _slices(self._contents.episodes))
         yield from (b"S" + records for records in _slices(self._contents.resolutions) if records)
         # The hash comes before the timers, so that a reload in between does not give old timers a new hash.
         if config_hash := self._contents.config_hash():

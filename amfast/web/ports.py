@@ -97,7 +97,7 @@ class GroupSortKey(NamedTuple):
     """The place of a row in the summary, as a cursor has it."""
 
     quiet: int
-    """This is 1 if the group has no active or acknowledged alert. For an incident it is the number of its stage."""
+    """This is 1 if the group has no active or acknowledged alert. For a problem it is the number of its stage."""
     mildness: int
     age_ns: int
     id: str
@@ -119,11 +119,11 @@ class SummaryPage(Struct, frozen=True):
     alerts: int = 0
     states: frozenset[str] = frozenset()
     """If this is not empty, only groups with an alert in one of these states are listed."""
-    as_incidents: bool = False
+    as_problems: bool = False
     """Whether alerts that several receivers get are one row."""
     with_heartbeats: bool = True
     is_folded: bool = False
-    """Whether many incidents of one name and severity are one row."""
+    """Whether many problems of one name and severity are one row."""
 
 
 class LabelsAsked(Struct, frozen=True):

@@ -8,7 +8,7 @@ A run has four steps, and only the second touches a node:
    through ``wire.py``. The result is a ``Record`` of what was posted, what people did and what the services got.
 3. ``facts.py`` works out when each alert fired, ``flushes.py`` when Alertmanager would have sent it, and ``debts.py``
    what each integration was owed from when until when. ``destination.py`` says when a service could have taken it,
-   ``incidents.py`` when an alert was acknowledged or old enough for a lead, and ``notice_truth.py`` how the alerts
+   ``episodes.py`` when an alert was acknowledged or old enough to escalate, and ``notice_truth.py`` how the alerts
    stood when a channel got a notice, whose words ``notice_reader.py`` reads.
 4. Each function of ``rules.py``, ``on_call_rules.py`` and ``notice_rules.py`` holds the record to one sentence.
 

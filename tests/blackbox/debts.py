@@ -100,7 +100,7 @@ class _Account:
             since_s, is_exact = self._escalated_s(alert, span.begin_s), False
         else:
             since_s, is_exact = self._due(span.begin_s)
-        pages_again = span.begin_s in destination.incidents[alert].pages_again_s
+        pages_again = span.begin_s in destination.episodes[alert].pages_again_s
         if pages_again and (repeated_s := self._repeated_s(alert, span.begin_s)) > self._facts.latest_flush_s(
             span.begin_s
         ):
@@ -153,9 +153,9 @@ class _Account:
         """Return by when an alert is escalated. A further one keeps a gap after the last message of its group."""
         facts, destination = self._facts, self._destination
         gathered_s = aged_s + destination.receiver.min_age_s * GATHERING_SHARE + NEWS_S
-        incidents = destination.incidents[alert]
-        # A node that was stopped for long takes the incident to be younger, and leaves it to the next in turn.
-        if touches(incidents.long_stops(), around(incidents.possible, aged_s).begin_s, aged_s):
+        episodes = destination.episodes[alert]
+        # A node that was stopped for long takes the episode to be younger, and leaves it to the next in turn.
+        if touches(episodes.long_stops(), around(episodes.possible, aged_s).begin_s, aged_s):
             gathered_s += facts.setup.turn_s
         gap_s = min(facts.setup.group_interval_s, destination.receiver.min_age_s)
         calls_s = [
@@ -207,9 +207,7 @@ class _Account:
         ]
         too_late = within([*destination.down, *failures], [Span(facts.retried_s(ended_s))])
         too_late.append(Span(destination.named_as_over_s(alert, ended_s)))
-        for span in without(
-            facts.quiet(alert), [*too_late, *destination.incidents[alert].maybe_acknowledged]
-        ):
+        for span in without(facts.quiet(alert), [*too_late, *destination.episodes[alert].maybe_acknowledged]):
             if span.begin_s == ended_s:
                 yield from self._owed("over", alert, span, ended_s, False)
 
@@ -287,7 +285,7 @@ class _Account:
             or touches(destination.down, born_s, flush.at_s)
             or any(touches(facts.silenced[alert], born_s, flush.at_s) for alert in facts.members[self._group])
         )
-        # A lead's group is also flushed when an alert comes of age, which may end it early.
+        # An escalation receiver's group is also flushed when an alert comes of age, which may end it early.
         is_out_of_turn = not destination.receiver.team or destination.receiver.min_age_s
         if is_out_of_turn or (holds_back and not flush.is_in_first_life):
             return latest_s, False

@@ -8,8 +8,8 @@ from functools import cached_property
 from math import ceil, inf
 from typing import Final
 
+from tests.blackbox.episodes import Episodes
 from tests.blackbox.facts import NEWS_S, Facts
-from tests.blackbox.incidents import Incidents
 from tests.blackbox.kinds import Period, periods_kept
 from tests.blackbox.plan import Alert, Outage, Outlet, Receiver
 from tests.blackbox.record import Notice, Request
@@ -32,7 +32,7 @@ class Destination:
         self.facts = facts
         self.receiver = receiver
         self.outlet = outlet
-        self.incidents = {alert: Incidents(facts, alert) for alert in facts.firing}
+        self.episodes = {alert: Episodes(facts, alert) for alert in facts.firing}
         self.periods = periods_kept(receiver, outlet)
         self.requests = [request for request in facts.record.requests if request.outlet == outlet]
         self.messages = [request for request in self.requests if request.outcome == "accepted"]
@@ -190,23 +190,23 @@ class Destination:
 
     def unmuted(self, alert: Alert) -> list[Span]:
         """Return the times in which the alert fires, and is neither silenced nor acknowledged."""
-        return without(self.facts.audible(alert), self.incidents[alert].maybe_acknowledged)
+        return without(self.facts.audible(alert), self.episodes[alert].maybe_acknowledged)
 
     def wanted(self, alert: Alert) -> list[Span]:
         """Return the times in which the alert is unmuted, and old enough for the receiver."""
         if not self.receiver.min_age_s:
             return self.unmuted(alert)
-        return within(self.unmuted(alert), self.incidents[alert].surely_aged(self.receiver.min_age_s))
+        return within(self.unmuted(alert), self.episodes[alert].surely_aged(self.receiver.min_age_s))
 
     def relapses(self, alert: Alert) -> list[Span]:
-        """Return the times in which the alert fires again within an incident whose end was announced."""
+        """Return the times in which the alert fires again within an episode whose end was announced."""
         told = self.told_firing(alert)
         return [
             span
             for span in self.facts.audible(alert)
             if not touches(told, span.begin_s + NEWS_S, span.begin_s + NEWS_S)
             and self.was_told_within(
-                alert, around(self.incidents[alert].sure, span.begin_s).begin_s, span.begin_s
+                alert, around(self.episodes[alert].sure, span.begin_s).begin_s, span.begin_s
             )
         ]
 

@@ -20,7 +20,7 @@ from typing import Any, Final
 from urllib.parse import urlencode
 
 from amfast.model.coverage import Coverage
-from amfast.model.incident import QUIET_S
+from amfast.model.episode import QUIET_S
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.programs.virtual.defects import listening
 from amfast.programs.virtual.loop import START_NS
@@ -158,10 +158,10 @@ class _Witness:
         self._counts["alerts of which something is not known"] += any(
             map(_NOT_KNOWN.search, explained["sentences"])
         )
-        firing_s, incident_s = self._beginnings_s()
+        firing_s, episode_s = self._beginnings_s()
         coverage = Coverage.from_json(explained["coverage"])
-        if coverage is None or not coverage.has_record(_ns(incident_s), _ns(firing_s)):
-            incident_s = firing_s  # No node can know of a firing that was over before its record.
+        if coverage is None or not coverage.has_record(_ns(episode_s), _ns(firing_s)):
+            episode_s = firing_s  # No node can know of a firing that was over before its record.
         for sentence in explained["sentences"]:
             if said := _NOT_KNOWN.search(sentence):
                 why = re.sub(r"\S+\dZ|node\d|the node(?= st)", "…", said["why"].split(". ")[0].rstrip("."))
@@ -173,7 +173,7 @@ class _Witness:
                 )
                 if not self._has_got(said["name"], said["at"], is_firing=not is_of_end):
                     yield sentence
-            denials = (_WAS_NOT, incident_s), *((pattern, firing_s) for pattern in _NOT_THIS_TIME)
+            denials = (_WAS_NOT, episode_s), *((pattern, firing_s) for pattern in _NOT_THIS_TIME)
             for pattern, since_s in denials:
                 if said := pattern.search(sentence):
                     self._counts["was not notified"] += 1
@@ -244,8 +244,8 @@ class _Witness:
         ]
 
     def _beginnings_s(self) -> tuple[float, float]:
-        """When the last firing was first posted, and the first firing of its incident."""
-        firing_s = incident_s = 0.0
+        """When the last firing was first posted, and the first firing of its episode."""
+        firing_s = episode_s = 0.0
         starts_s, ends_s = None, -QUIET_S
         for post in self._record.posts:
             if post.alert != self._alert or post.at_s > self._asked_s:
@@ -253,9 +253,9 @@ class _Witness:
             if post.is_firing and post.starts_s != starts_s:
                 firing_s, starts_s = post.at_s, post.starts_s
                 if firing_s - ends_s > QUIET_S - _NEAR_S:
-                    incident_s = firing_s
+                    episode_s = firing_s
             ends_s = post.ends_s
-        return firing_s, incident_s
+        return firing_s, episode_s
 
 
 def _outlets_by_name(setup: Setup) -> dict[str, Outlet]:

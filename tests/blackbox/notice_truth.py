@@ -94,7 +94,7 @@ class Truth:
             facts.firing[alert], self._last_word(alert).at_s, self.notice.at_s
         ):
             return True
-        # A lead and a fallback count only what they have got or wait for.
+        # An escalation receiver and a fallback count only what they have got or wait for.
         is_for_channel = (receiver.team and not receiver.min_age_s) or "firing" in self._owed[alert]
         return bool(is_for_channel) and not self._may_be_muted(alert)
 
@@ -135,10 +135,10 @@ class Truth:
         return is_repeated or not covers(self.destination.unmuted(alert), told_s, self.notice.at_s)
 
     def _may_be_for_channel(self, alert: Alert) -> bool:
-        """Return whether an alert may be old enough for a lead, or missing where a fallback stands in."""
+        """Return whether an alert may be old enough to escalate, or missing where a fallback stands in."""
         receiver = self.destination.receiver
         if receiver.min_age_s:
-            return touches(self.destination.incidents[alert].maybe_aged(receiver.min_age_s), *self._moment)
+            return touches(self.destination.episodes[alert].maybe_aged(receiver.min_age_s), *self._moment)
         known_s = self.notice.at_s - PATIENCE_S
         return bool(receiver.team) or any(
             not primary.believes_firing(alert, known_s) or touches(primary.troubled, *self._moment)
@@ -186,9 +186,9 @@ class Truth:
         )
 
     def _is_muted(self, alert: Alert) -> bool:
-        mutes = [*self._facts.surely_silenced[alert], *self.destination.incidents[alert].surely_acknowledged]
+        mutes = [*self._facts.surely_silenced[alert], *self.destination.episodes[alert].surely_acknowledged]
         return covers(mutes, *self._moment)
 
     def _may_be_muted(self, alert: Alert) -> bool:
-        mutes = [*self._facts.silenced[alert], *self.destination.incidents[alert].maybe_acknowledged]
+        mutes = [*self._facts.silenced[alert], *self.destination.episodes[alert].maybe_acknowledged]
         return touches(mutes, *self._moment)

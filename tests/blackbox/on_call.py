@@ -36,12 +36,12 @@ _RHYTHMS_S: Final = (
     (150, 330),
     (250, 420),
 )
-"""An alert fires and rests for so long. The last three rests lie around the five minutes that end an incident."""
+"""An alert fires and rests for so long. The last three rests lie around the five minutes that end an episode."""
 _DISKS: Final = (("1", "1"), ("2", "2"), ("1", "2"), ("1", ""), ("2", "1"))
 """These are hosts and disks. Matchers for the first two fit the third too, and those for the fourth the first."""
 _DEEDS: Final = ("ack", "ack", "ack ack", "ack undo", "ack undo", "ack ack undo", "ack undo ack")
 _LEAD: Final = Outlet(Server("lead", "webhook"))
-_SECOND_LEAD: Final = Outlet(Server("deputy", "webhook"))
+_DEPUTY: Final = Outlet(Server("deputy", "webhook"))
 _LENGTHS_S: Final = {1: 1800, 2: 1000, 3: 800}
 """A run of more nodes is shorter, so that it costs about the same."""
 _PROBE_INTERVAL_S: Final = 10
@@ -76,7 +76,7 @@ def _minutes(random: Random, plan: Plan, most: int) -> Span:
 
 
 def spreading(random: Random) -> Plan:
-    """An outage spreads over 20 hosts, and nobody answers. One integration of the lead may be dead."""
+    """An outage spreads over 20 hosts, and nobody answers. One integration of the escalation receiver may be dead."""
     plan = Plan(_setup(random, random.choice((1, 2))), end_s=900)
     step_s = random.uniform(3, 25)
     for number in range(20):
@@ -88,10 +88,10 @@ def spreading(random: Random) -> Plan:
 
 def _setup(random: Random, nodes: int) -> Setup:
     pager = Outlet(Server("pager", "webhook"), send_resolved=random.random() < 0.75)
-    leads = random.choice(((_LEAD,), (_LEAD,), (_SECOND_LEAD, _LEAD)))
+    outlets = random.choice(((_LEAD,), (_LEAD,), (_DEPUTY, _LEAD)))
     receivers = (
         Receiver("ops", "ops", (pager,), random.choice((None, SPARE)), random.choice((30, 120, 240))),
-        Receiver("lead", "ops", leads, min_age_s=random.choice((120, 300, 600 if nodes == 1 else 200))),
+        Receiver("lead", "ops", outlets, min_age_s=random.choice((120, 300, 600 if nodes == 1 else 200))),
         Receiver("db", "db", (Outlet(Server("db", "webhook")),)),
     )
     return Setup(

@@ -55,7 +55,7 @@ def _round_s(facts: Facts) -> float:
 
 
 def acknowledged(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
-    """An acknowledged incident is neither repeated nor escalated."""
+    """An acknowledged episode is neither repeated nor escalated."""
     for message in destination.messages:
         if not message.resolved and all(_is_settled(destination, alert, message) for alert in message.firing):
             alert = message.firing[0]
@@ -65,11 +65,11 @@ def acknowledged(destination: Destination, _debts: Sequence[Debt]) -> Iterator[C
 
 def _is_settled(destination: Destination, alert: Alert, message: Request) -> bool:
     """Return whether the alert is acknowledged, and so no reason for this message."""
-    incidents, at_s = destination.incidents[alert], message.at_s
-    if not covers(incidents.surely_acknowledged, at_s - NEWS_S, at_s):
+    episodes, at_s = destination.episodes[alert], message.at_s
+    if not covers(episodes.surely_acknowledged, at_s - NEWS_S, at_s):
         return False
     last_word = destination.last_word(alert, at_s)
-    if last_word is None or last_word.at_s < around(incidents.possible, at_s).begin_s:
+    if last_word is None or last_word.at_s < around(episodes.possible, at_s).begin_s:
         return destination.receiver.min_age_s > 0
     # One relapse follows the fallback's resolution, and ``heard`` demands it.
     if any(span.end_s == at_s for span in destination.outdated_by_spare(alert)):
@@ -87,16 +87,16 @@ def _is_settled(destination: Destination, alert: Alert, message: Request) -> boo
 
 
 def early(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
-    """A lead hears of no incident that is younger than ``min_age`` without its muted time."""
+    """An escalation receiver hears of no episode that is younger than ``min_age`` without its muted time."""
     if not (min_age_s := destination.receiver.min_age_s):
         return
-    for alert, incidents in destination.incidents.items():
-        aged = incidents.maybe_aged(min_age_s)
+    for alert, episodes in destination.episodes.items():
+        aged = episodes.maybe_aged(min_age_s)
         for message in destination.naming(alert):
             # A page that comes after the end of its alert must have been due before.
             firing = destination.facts.ended(alert, message.at_s)
             fired_s = message.at_s if firing is None else firing.end_s
-            incident_s = around(incidents.possible, fired_s).begin_s
+            episode_s = around(episodes.possible, fired_s).begin_s
             if alert in message.resolved:
                 attempts = (request for request in destination.requests if request.at_s < message.at_s)
                 if not any(alert in request.firing for request in attempts):
@@ -105,9 +105,11 @@ def early(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complain
                     )
             elif not (
                 touches(aged, fired_s, fired_s + NEWS_S)
-                or destination.was_told_within(alert, incident_s, message.at_s)
+                or destination.was_told_within(alert, episode_s, message.at_s)
             ):
-                text = f"{alert.name} was escalated before its incident of {incident_s:.1f} was {min_age_s} s old"
+                text = (
+                    f"{alert.name} was escalated before its episode of {episode_s:.1f} was {min_age_s} s old"
+                )
                 yield Complaint(message.at_s, alert, text)
 
 
@@ -120,7 +122,7 @@ def marked(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
 
 
 def spaced(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
-    """Only a regular flush calls a lead again within the shorter of ``group_interval`` and ``min_age``."""
+    """Only a regular flush escalates again within the shorter of ``group_interval`` and ``min_age``."""
     facts = destination.facts
     if not destination.receiver.min_age_s:
         return
@@ -161,12 +163,12 @@ def spaced(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
 
 
 def _cannot_wait(destination: Destination, earlier: Request, message: Request, interval_s: float) -> bool:
-    """Return whether a lead's message has a resolution, a relapse, or an alert that was due a whole interval ago."""
+    """Return whether an escalation has a resolution, a relapse, or an alert that was due a whole interval ago."""
     if message.resolved or any(destination.facts.ended(alert, message.at_s) for alert in earlier.firing):
         return True
     min_age_s, due_s = destination.receiver.min_age_s, message.at_s - interval_s
     return any(
-        touches(destination.incidents[alert].maybe_aged(min_age_s), due_s, due_s + NEWS_S)
+        touches(destination.episodes[alert].maybe_aged(min_age_s), due_s, due_s + NEWS_S)
         for alert in message.firing
         if alert not in earlier.firing
     )
@@ -192,7 +194,7 @@ def handed(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
             mutes = [
                 *facts.chosen[alert],
                 *facts.doubtful[alert],
-                *destination.incidents[alert].maybe_acknowledged,
+                *destination.episodes[alert].maybe_acknowledged,
             ]
             if due_s >= min(outage.end_s, facts.record.end_s) or touches(mutes, failed_s, due_s):
                 continue

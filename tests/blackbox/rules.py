@@ -288,7 +288,7 @@ def _is_new(destination: Destination, alert: Alert, at_s: float) -> bool:
     message = destination.last_word(alert, at_s)
     if message is None or alert in message.resolved:
         return True
-    has_paged_again = any(message.at_s < end_s <= at_s for end_s in destination.incidents[alert].ends_s)
+    has_paged_again = any(message.at_s < end_s <= at_s for end_s in destination.episodes[alert].ends_s)
     return has_paged_again or not covers(destination.facts.audible(alert), message.at_s, at_s)
 
 
@@ -413,7 +413,7 @@ def fallback(destination: Destination, debts: Sequence[Debt]) -> Iterator[Compla
             due_s = max(due_s, _after(debt.until_s, facts.setup.group_interval_s + slack_s, facts.unsteady))
             stays_quiet = covers(facts.quiet(debt.alert), debt.until_s, due_s) and due_s < facts.record.end_s
             stays_quiet &= not touches(
-                destination.incidents[debt.alert].maybe_acknowledged, debt.until_s, due_s
+                destination.episodes[debt.alert].maybe_acknowledged, debt.until_s, due_s
             )
             if stays_quiet and not any(
                 told.was_told_within(debt.alert, 0, due_s) for told in (spare, destination)
@@ -511,7 +511,7 @@ def needless(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Compl
         settles_s = 3 * setup.group_interval_s if facts.is_over_limit(group) else NEWS_S
         changes_s = list(facts.changes_s[group])
         for alert in facts.members[group]:
-            changes_s += [*destination.incidents[alert].ends_s, *(span.end_s for span in facts.lent[alert])]
+            changes_s += [*destination.episodes[alert].ends_s, *(span.end_s for span in facts.lent[alert])]
         for earlier, message in pairwise(messages):
             if message.at_s - earlier.at_s >= setup.repeat_interval_s - NEWS_S:
                 continue
@@ -526,7 +526,7 @@ def needless(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Compl
                 or _is_retry(destination, message)
                 or _is_out_of_step(facts, group, message.at_s)
             )
-            # A fallback and a lead are notified out of turn, so their groups are in step only by chance.
+            # Fallbacks and escalations are sent out of turn, so their groups are in step only by chance.
             if has_crossed and (
                 may_collide or destination.receiver.min_age_s or not destination.receiver.team
             ):
@@ -579,7 +579,7 @@ def _has_crossed_another(messages: Sequence[Request], message: Request) -> bool:
 
 def _comes_late(destination: Destination, alert: Alert, at_s: float) -> bool:
     """Return whether an alert can be news to a destination, although it has not changed since the last message."""
-    # For a fallback and a lead it is a change too that a further alert has waited long enough.
+    # For a fallback and an escalation receiver it is a change too that a further alert has waited long enough.
     if not destination.receiver.team or destination.receiver.min_age_s:
         return _is_new(destination, alert, at_s)
     # The last message may have been that of a peer, which never had this alert as due.
@@ -592,7 +592,7 @@ def _comes_late(destination: Destination, alert: Alert, at_s: float) -> bool:
     if any(0 <= at_s - change_s <= setup.group_interval_s + setup.turn_s for change_s in setup.day or ()):
         return _is_new(destination, alert, at_s)
     # An acknowledgement that is undone at once may have held back the first message of an alert.
-    return bool(destination.incidents[alert].maybe_acknowledged) and not destination.believes_firing(
+    return bool(destination.episodes[alert].maybe_acknowledged) and not destination.believes_firing(
         alert, at_s
     )
 

@@ -107,7 +107,7 @@ def customers(random: Random) -> Plan:
 
 
 def escalated(random: Random) -> Plan:
-    """Nobody answers the pages of a storm, so that it reaches a channel which is the lead."""
+    """Nobody answers the pages of a storm, so that it reaches a channel which is the escalation receiver."""
     channel = _channel(random)
     plan = _plan(
         random, channel, Receiver("ops", "ops", (PAGER,)), Receiver("lead", "ops", (channel,), min_age_s=30)

@@ -82,7 +82,7 @@ def test_only_an_undo_after_30_s_pages_again(undone_s: float, if_quiet: set[str]
 
 
 @pytest.mark.parametrize(("at_s", "rules"), [(390, {"early"}), (400, set()), (410, set()), (420, {"flows"})])
-def test_a_lead_is_told_at_min_age_and_a_short_gap_does_not_set_that_back(
+def test_an_escalation_receiver_is_told_at_min_age_and_a_short_gap_does_not_set_that_back(
     at_s: float, rules: set[str]
 ) -> None:
     story = Story(min_age_s=300)
@@ -96,7 +96,7 @@ def test_a_lead_is_told_at_min_age_and_a_short_gap_does_not_set_that_back(
     ("again_s", "if_quiet", "if_told"),
     [(490, {"flows"}, set()), (510, set(), set()), (520, set(), {"early"})],
 )
-def test_an_incident_ends_between_300_and_315_s_after_its_alert(
+def test_an_episode_ends_between_300_and_315_s_after_its_alert(
     again_s: float, if_quiet: set[str], if_told: set[str]
 ) -> None:
     story = Story(min_age_s=600)
@@ -124,7 +124,7 @@ def test_only_a_long_stop_may_count_towards_no_age(stopped_s: float, rules: set[
     assert story.broken() == rules
 
 
-def test_a_lead_gets_no_resolution_of_what_was_never_escalated() -> None:
+def test_an_escalation_receiver_gets_no_resolution_of_what_was_never_escalated() -> None:
     story = Story(min_age_s=300)
     story.gets(230, story.fires(end_s=200), "resolved")
     assert story.broken() == {"early", "bygone"}
@@ -154,7 +154,9 @@ def test_a_further_escalation_waits_only_for_the_gap_after_the_last(
 
 
 @pytest.mark.parametrize(("at_s", "rules"), [(450, {"spaced"}), (480, set())])
-def test_only_a_regular_flush_calls_the_lead_within_the_gap(at_s: float, rules: set[str]) -> None:
+def test_only_a_regular_flush_calls_the_escalation_receiver_within_the_gap(
+    at_s: float, rules: set[str]
+) -> None:
     story = Story(min_age_s=300)
     first = story.fires()
     story.gets(400, first)
@@ -165,7 +167,9 @@ def test_only_a_regular_flush_calls_the_lead_within_the_gap(at_s: float, rules: 
 
 @pytest.mark.parametrize(("min_age_s", "at_s"), [(0, FLUSH_S), (300, 400)])
 @pytest.mark.parametrize("is_escalation", [False, True])
-def test_only_a_message_to_a_lead_is_marked(min_age_s: int, at_s: float, is_escalation: bool) -> None:
+def test_only_a_message_to_an_escalation_receiver_is_marked(
+    min_age_s: int, at_s: float, is_escalation: bool
+) -> None:
     story = Story(min_age_s=min_age_s)
     story.gets(at_s, story.fires())
     story.record.requests[0].is_escalation = is_escalation

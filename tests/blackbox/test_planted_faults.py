@@ -39,7 +39,7 @@ from tests.support.predictions import leave_all_to_the_rules
 SEED = 1
 OPS = Receiver("ops", "ops", (PAGER,))
 WITH_FALLBACK = (replace(OPS, fallback=SPARE),)
-WITH_LEAD = (OPS, Receiver("lead", "ops", (Outlet(Server("lead", "webhook")),), min_age_s=200))
+WITH_ESCALATION = (OPS, Receiver("lead", "ops", (Outlet(Server("lead", "webhook")),), min_age_s=200))
 
 
 def firing(*spans: Span, routed: tuple[Receiver, ...] = (OPS,), nodes: int = 1) -> Plan:
@@ -138,24 +138,24 @@ def test_an_escalation_at_half_the_age_is_noticed() -> None:
     def twice_the_age(reading, now_ns, _downtimes):
         return 2 * (reading.age_ns + now_ns - reading.at_ns)
 
-    with noticed(firing(Span(100), routed=WITH_LEAD), "early", "n0 was escalated before") as fault:
+    with noticed(firing(Span(100), routed=WITH_ESCALATION), "early", "n0 was escalated before") as fault:
         fault.setattr(Reading, "advanced", twice_the_age)
 
 
 def test_an_escalation_that_waits_for_the_regular_flush_is_noticed() -> None:
-    with noticed(firing(Span(100), routed=WITH_LEAD), "urgent", "n0 (critical, firing") as fault:
+    with noticed(firing(Span(100), routed=WITH_ESCALATION), "urgent", "n0 (critical, firing") as fault:
         fault.setattr(Group, "flush_by", lambda *_: None)
 
 
-def test_a_resolution_of_what_the_lead_never_got_is_noticed() -> None:
+def test_a_resolution_of_what_the_escalation_receiver_never_got_is_noticed() -> None:
     def all_notified(_pipeline, _flush, alerts):
         return Background(alerts, frozenset(alerts.hashes), frozenset(), 0, {})
 
-    plan = firing(Span(100), Span(330, 380), routed=WITH_LEAD)
+    plan = firing(Span(100), Span(330, 380), routed=WITH_ESCALATION)
     with noticed(plan, "early", "n1 was sent as resolved, but never escalated") as fault:
         # A stage and a rule each hold back the resolution of an alert that was too young.
         fault.setattr(Pipeline, "_background", all_notified)
-        without_choice(fault, rules._drop_unknown_to_lead)
+        without_choice(fault, rules._drop_unknown_to_escalation)
 
 
 def test_an_acknowledgement_that_runs_out_without_a_page_is_noticed() -> None:

@@ -455,7 +455,9 @@ def test_a_notice_leaves_the_oldest_messages(replaced_since_s: float, is_right: 
 
 
 @pytest.mark.parametrize(("role", "is_counted"), [("chat", True), ("lead", False), ("fallback", False)])
-def test_a_lead_and_a_fallback_count_only_what_they_have_got_or_wait_for(role: str, is_counted: bool) -> None:
+def test_an_escalation_receiver_and_a_fallback_count_only_what_they_have_got_or_wait_for(
+    role: str, is_counted: bool
+) -> None:
     for said in (1, 2):
         story = Story("msteamsv2", min_age_s=120 if role == "lead" else 0)
         story.gets(230, story.fires(rule="Down"))

@@ -173,7 +173,7 @@ def test_a_real_node_meets_the_expectations_of_the_examples(
 def test_a_real_node_meets_the_expectations_of_acknowledgements_fallbacks_and_min_age(
     plays: list[Play], port: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    # An acknowledgement has ten minutes to arrive before the lead is notified, which must do on a busy machine.
+    # An acknowledgement has ten minutes to arrive before the alert escalates, which must do on a busy machine.
     monkeypatch.setitem(globals(), "SCALE", max(SCALE, 0.5 / 60))
     receivers = yaml.safe_load((FOLDER / "amfast.yml").read_text())["receivers"]
     for one in receivers.values():

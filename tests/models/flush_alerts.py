@@ -87,7 +87,7 @@ class PlainAlerts:
     def starts_ns(self, start: int, count: int) -> list[int]:
         return [one.starts_at.ns for one in self.alerts[start : start + count]]
 
-    incidents_ns = starts_ns
+    episodes_ns = starts_ns
 
     def ends_ns(self, of_firing_ns: int) -> list[int]:
         return [one.ends_at_ns if one.resolved_at(self.now_ns) else of_firing_ns for one in self.alerts]

@@ -27,7 +27,7 @@ class Source(Alert):
         return self.starts_at.ns
 
     @property
-    def incident_began_ns(self) -> int:
+    def episode_began_ns(self) -> int:
         return self.starts_at.ns
 
 

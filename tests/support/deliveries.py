@@ -96,7 +96,7 @@ class Team:
         self.pipeline = Pipeline([], [self.pager], self.context, settings, min_age_ns)
         (self.first,) = self.pipeline.deliveries
         self.began_s = 0.0
-        """When the incidents of the alerts in the next flushes began."""
+        """When the episodes of the alerts in the next flushes began."""
 
     @property
     def stand_in(self) -> Delivery:

@@ -1,4 +1,4 @@
-"""Configurations with a pager and a lead, alerts for them, and what each receiver got."""
+"""Configurations with a pager and an escalation receiver, alerts for them, and what each receiver got."""
 
 from __future__ import annotations
 

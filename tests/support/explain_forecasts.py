@@ -96,7 +96,7 @@ class Forecasts:
                 tuple(map(app.silences.get, app.silences.matching(one.labels, one.key))),  # pending ones too
                 bool(
                     queries.mutes.inhibiting(
-                        one.labels, one.key, None, max(one.starts_at_ns, one.incident_began_ns)
+                        one.labels, one.key, None, max(one.starts_at_ns, one.episode_began_ns)
                     )
                 ),
             )

@@ -14,7 +14,7 @@ from libc.string cimport memcpy
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize
 from cpython.unicode cimport PyUnicode_DecodeUTF8
 
-from amfast._ext.alerts.incident cimport Incident, end_micros, micros
+from amfast._ext.alerts.episode cimport Episode, end_micros, micros
 from amfast._ext.codec.fnv cimport FNV_START, fnv_part
 from amfast._ext.codec.instant cimport ZERO_S, Instant, instant_of, is_before, is_unset
 from amfast._ext.messages.message cimport Text, reserve
@@ -302,7 +302,7 @@ def end_restored(StoredAlert stored not None, at_ns):
     cdef Instant at = instant_of(at_ns, row.ends.offset_s)
     if is_before(&row.updated, &at):
         row.ends = at
-        row.incident.until_us = micros(&at)
+        row.episode.until_us = micros(&at)
         if is_before(&at, &row.starts):
             row.starts = at
         if stored.table.on_shortened is not None:
@@ -372,15 +372,15 @@ cdef bint _restore_row(Table table, _Slice pairs, Reader* reader, Lease* lease) 
     if url:
         form.url = pairs.ids[url - 1]
         table.pool.pairs[form.url].refs += 1
-    # The saved incident follows in a frame of its own, and may have begun earlier.
-    table.rows[id].incident = Incident(min(micros(&loaded.updated), lease.now_ns // 1000), end_micros(&loaded.ends))
+    # The saved episode follows in a frame of its own, and may have begun earlier.
+    table.rows[id].episode = Episode(min(micros(&loaded.updated), lease.now_ns // 1000), end_micros(&loaded.ends))
     if end_micros(&loaded.ends) <= micros(&lease.saved) + lease.longest_ns // 1000:
         # Its sender repeats it, and may have resolved it at any time since the file was written.
-        table.rows[id].incident.until_us = min(
+        table.rows[id].episode.until_us = min(
             end_micros(&loaded.ends), max(micros(&lease.saved), micros(&loaded.updated))
         )
     if end_micros(&loaded.ends) <= micros(&loaded.updated):
-        table.rows[id].incident.began_us = 0  # A resolution alone does not show that the alert has ever fired here.
+        table.rows[id].episode.began_us = 0  # A resolution alone does not show that the alert has ever fired here.
     is_lent = _lend(&loaded, lease)
     table.rows[id].starts, table.rows[id].ends, table.rows[id].updated = loaded.starts, loaded.ends, loaded.updated
     table._set_timeout(id, is_lent or flags & FLAG_TIMEOUT)

@@ -145,7 +145,7 @@ cdef class Snapshot:
             if with_texts:
                 seen = &self.seen[i]
                 seen.starts, seen.ends, seen.updated = row.starts, row.ends, row.updated
-                seen.began_us = row.incident.began_us
+                seen.began_us = row.episode.began_us
                 seen.has_ended = not is_unset(&row.ends) and not is_before(&self.now, &row.ends)
                 seen.is_timeout = self.table.states[self.rows[i]] & TIMEOUT
                 seen.is_restored = self.table.states[self.rows[i]] & RESTORED
@@ -258,7 +258,7 @@ cdef bint is_only_repeated(Snapshot snapshot, Snapshot earlier, uint32_t i) noex
         has_ended == seen.has_ended
         and ((state & RESTORED) != 0) == (seen.is_restored != 0)
         and ((state & TIMEOUT) != 0) == (seen.is_timeout != 0)
-        and row.incident.began_us == seen.began_us
+        and row.episode.began_us == seen.began_us
         and memcmp(&seen.starts, &row.starts, sizeof(Instant)) == 0
         and form.url == seen.url
         and form.notes_size == seen.notes_size
@@ -537,7 +537,7 @@ cdef class SnapshotAlerts:
             for i in range(self.size)
         ]
 
-    def incidents_ns(self, uint32_t start, uint32_t count):
+    def episodes_ns(self, uint32_t start, uint32_t count):
         cdef Seen* seen = self._seen()
         cdef uint32_t i
         return [seen[self._index(i)].began_us * 1000 for i in range(start, min(self.size, start + count))]

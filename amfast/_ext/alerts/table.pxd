@@ -3,7 +3,7 @@
 from cpython.ref cimport PyObject
 from libc.stdint cimport int64_t, uint8_t, uint16_t, uint32_t, uint64_t
 
-from amfast._ext.alerts.incident cimport Incident
+from amfast._ext.alerts.episode cimport Episode
 from amfast._ext.codec.instant cimport Instant
 from amfast._ext.containers.numbers cimport Numbers
 from amfast._ext.alerts.pool cimport RECYCLED_KNOWN, PairNumbers, Pool, numbers_of
@@ -34,7 +34,7 @@ cdef struct Row:
     uint32_t* labels  # pairs in name order; NULL for a row that is free
     PyObject* silenced  # a tuple of silence ids that match, NULL for none
     PyObject* inhibited  # a tuple of fingerprints in hexadecimal, NULL for none
-    Incident incident
+    Episode episode
     uint32_t labels_size
     uint32_t current_form  # the form with the current annotations and URL
     uint32_t forms  # the first of its forms
@@ -201,7 +201,7 @@ cdef class Table:
     cdef int _note_if_short(self, uint32_t id, Instant* ended, Instant* now) except -1
     cdef int _forget(self, uint32_t id) except -1
     cdef dict _texts(self, const uint32_t* pairs, uint32_t size)
-    cdef tuple incident_of(self, uint32_t id)
+    cdef tuple episode_of(self, uint32_t id)
     cdef tuple fields(self, uint32_t id)
     cdef StoredAlert look_at(self, uint32_t id)
     cdef size_t first_behind(self, uint64_t fingerprint, uint32_t row) noexcept

@@ -74,10 +74,10 @@ class Table:
     """The list ``recent`` grows no longer than this, which is 0 at first."""
     repeated_within_s: int
     quiet_us: int
-    """An incident ends when its alert has not fired for this long."""
+    """An episode ends when its alert has not fired for this long."""
     @property
     def set_aside(self) -> dict[int, tuple[int, int, bool]]:
-        """By fingerprint, the incidents of alerts that are not stored, as in ``model/incident.py``, in microseconds."""
+        """By fingerprint, the episodes of alerts that are not stored, as in ``model/episode.py``, in microseconds."""
     all_are_sources: bool
     """Whether every alert may be a source of an inhibition rule, and not only those with a marked pair."""
 
@@ -169,8 +169,8 @@ class StoredAlert:
         """Labels, annotations, start, end, update (each in ns and offset in s), URL, whether the end is a timeout."""
 
     @property
-    def incident_began_ns(self) -> int:
-        """When the alert's last incident began; 0 if it has not fired."""
+    def episode_began_ns(self) -> int:
+        """When the alert's last episode began; 0 if it has not fired."""
 
     @property
     def updated_at_ns(self) -> int: ...

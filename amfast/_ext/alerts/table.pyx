@@ -7,7 +7,7 @@ from libc.stdint cimport INT64_MAX, int64_t, uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport free, malloc, realloc
 from libc.string cimport memcmp, memcpy, memset
 
-from amfast._ext.alerts.incident cimport SET_ASIDE_MAX, begins_anew, end_micros, follow_report, micros, undo_cut
+from amfast._ext.alerts.episode cimport SET_ASIDE_MAX, begins_anew, end_micros, follow_report, micros, undo_cut
 from amfast._ext.codec.instant cimport Instant, instant_of, is_before, is_unset, later, total_ns
 from amfast._ext.containers.numbers cimport (
     is_roomy, numbers_empty, numbers_end, numbers_free, numbers_give, numbers_make_room, numbers_take,
@@ -244,8 +244,8 @@ cdef class Table:
             self.order_size += 1
         self.states[id] = (self.states[id] & ~<int>KNOWN_TO_FIRE) | STORED | ORDERED
         self.stored += 1
-        if self.set_aside and (incident := self.set_aside.pop(self.rows[id].fingerprint, None)):
-            self.rows[id].incident.began_us, self.rows[id].incident.until_us, _ = incident
+        if self.set_aside and (episode := self.set_aside.pop(self.rows[id].fingerprint, None)):
+            self.rows[id].episode.began_us, self.rows[id].episode.until_us, _ = episode
         self.watcher.stored(id)
         if self.order_size - self.sorted_size > TAIL_MAX:
             self.sort_order()
@@ -286,7 +286,7 @@ cdef class Table:
         if not is_stored:
             self._store(id)
         row = &self.rows[id]
-        is_anew = is_restored and begins_anew(&row.incident, &reported.starts, &reported.ends, now, self.quiet_us)
+        is_anew = is_restored and begins_anew(&row.episode, &reported.starts, &reported.ends, now, self.quiet_us)
         cdef bint may_merge = is_stored and not (self.watcher.is_copying or is_anew)
         if may_merge and overlap(row, reported):
             merge_times(row, reported, now, was_timeout)
@@ -296,8 +296,8 @@ cdef class Table:
             row.rules_seen = 0 if is_before(&row.starts, &reported.starts) else row.rules_seen
             row.starts, row.ends = reported.starts, reported.ends
         self._set_timeout(id, reported.is_timeout)
-        undo_cut(&row.incident, &reported.starts, &reported.ends, &ended if is_stored and not is_restored else now, now)
-        follow_report(&row.incident, &row.starts, &row.ends, now, self.states[id] & RESTORED, self.quiet_us)
+        undo_cut(&row.episode, &reported.starts, &reported.ends, &ended if is_stored and not is_restored else now, now)
+        follow_report(&row.episode, &row.starts, &row.ends, now, self.states[id] & RESTORED, self.quiet_us)
         self.states[id] &= ~<int>RESTORED
         row.changes += 1
         if is_stored and self.on_shortened is not None and is_before(&row.ends, &ended):
@@ -524,8 +524,8 @@ cdef class Table:
             if not self.states[id] & STORED or not has_ended(row, &at):
                 continue
             if row.groups == 0 and (not only_idle or is_before(&row.updated, &at)):
-                if max(row.incident.until_us, micros(&row.ends)) + self.quiet_us <= micros(&at):
-                    row.incident.began_us = 0  # It has ended, and need not be set aside.
+                if max(row.episode.until_us, micros(&row.ends)) + self.quiet_us <= micros(&at):
+                    row.episode.began_us = 0  # It has ended, and need not be set aside.
                 self._forget(id)
                 removed += 1
         if end < self.rows_size:
@@ -543,8 +543,8 @@ cdef class Table:
     cdef int _forget(self, uint32_t id) except -1:
         self.states[id] &= ~<int>STORED
         self.stored -= 1
-        if self.rows[id].incident.began_us and len(self.set_aside) < SET_ASIDE_MAX:
-            self.set_aside[self.rows[id].fingerprint] = self.incident_of(id)
+        if self.rows[id].episode.began_us and len(self.set_aside) < SET_ASIDE_MAX:
+            self.set_aside[self.rows[id].fingerprint] = self.episode_of(id)
         self.watcher.forgotten(id)
         self.states[id] &= ~<int>HEARD
         if self.on_forgotten is not None:
@@ -557,9 +557,9 @@ cdef class Table:
         for id in range(start, end):
             if self.states[id] & STORED:
                 self.watcher.moved(id)
-                if self.rows[id].incident.began_us:
-                    self.rows[id].incident.began_us += step_ns // 1000
-                    self.rows[id].incident.until_us += step_ns // 1000
+                if self.rows[id].episode.began_us:
+                    self.rows[id].episode.began_us += step_ns // 1000
+                    self.rows[id].episode.until_us += step_ns // 1000
             if self.rows[id].labels != NULL and self.states[id] & TIMEOUT:
                 self.rows[id].ends = later(&self.rows[id].ends, step_ns)
                 if step_ns < 0 and self.states[id] & STORED and self.on_shortened is not None:
@@ -696,12 +696,12 @@ cdef class Table:
             texts[self.pool.name_texts[self.pool.pairs[pairs[i]].name]] = self.pool.value_text(pairs[i])
         return texts
 
-    cdef tuple incident_of(self, uint32_t id):
-        """Return a row's incident as ``set_aside`` keeps it. A restored alert counts as firing until its end."""
+    cdef tuple episode_of(self, uint32_t id):
+        """Return a row's episode as ``set_aside`` keeps it. A restored alert counts as firing until its end."""
         cdef Row* row = &self.rows[id]
         cdef int64_t lease_end_us = end_micros(&row.ends) if self.states[id] & RESTORED else 0
-        cdef int64_t until_us = max(row.incident.until_us, lease_end_us)
-        return row.incident.began_us, until_us, has_ended(row, &row.updated)
+        cdef int64_t until_us = max(row.episode.until_us, lease_end_us)
+        return row.episode.began_us, until_us, has_ended(row, &row.updated)
 
     cdef tuple fields(self, uint32_t id):
         """Return the labels, annotations, start, end, update and URL of an alert, and whether its end is a timeout."""
@@ -772,8 +772,8 @@ cdef class StoredAlert:
         return self.table.rows[self.row].lent_s
 
     @property
-    def incident_began_ns(self):
-        return self.table.rows[self.row].incident.began_us * 1000
+    def episode_began_ns(self):
+        return self.table.rows[self.row].episode.began_us * 1000
 
     @property
     def is_restored(self):

@@ -17,7 +17,7 @@ class _Matcher(Protocol):
     ) -> tuple[str, ...] | None:
         """What inhibits an alert. :func:`ask_rules_again` is to be called with the row when that may change.
 
-        ``began_ns`` is the later one of the alert's start and that of its incident.
+        ``began_ns`` is the later one of the alert's start and that of its episode.
         """
 
 class _Searches(_Matcher, Protocol):

@@ -449,7 +449,7 @@ cdef class Listing:
                     self.table.rows[id].marks |= marks
                 if marks & TARGET:
                     row = &self.table.rows[id]
-                    began_ns = max(total_ns(&row.starts), <object>row.incident.began_us * 1000)
+                    began_ns = max(total_ns(&row.starts), <object>row.episode.began_us * 1000)
                     muter_ids = self.searches.inhibiting(labels, self.table.key_of(id), id, began_ns)
                     if muter_ids is None:
                         return False

@@ -43,5 +43,5 @@ class NameCounts:
         """Read the alerts of a part that are still there. If this returns None, let the event loop run and repeat it.
 
         The first result has for each label its number of values, and the three most frequent ones with their counts.
-        The second has for each spot the hashes of the active alerts, and when each acknowledged one's incident began.
+        The second has for each spot the hashes of the active alerts, and when each acknowledged one's episode began.
         """

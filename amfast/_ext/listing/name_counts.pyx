@@ -216,7 +216,7 @@ cdef class NameCounts:
             alerts = self.alerts_by_spot[spot] = (array("Q"), {})
             self.listing.effort += OBJECT_EFFORT
         if (<const char*>self.counted)[id] - 1 == ACKNOWLEDGED:
-            (<dict>alerts[1])[row_hash(self.pool, row)] = row.incident.began_us * 1000
+            (<dict>alerts[1])[row_hash(self.pool, row)] = row.episode.began_us * 1000
             if row.silenced != NULL:
                 self.acknowledgements.update(<tuple>row.silenced)
         else:

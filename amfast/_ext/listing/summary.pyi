@@ -76,7 +76,7 @@ class SummaryWriter:
     ) -> bool:
         """Sort a group's alerts into the active and the acknowledged ones of these spots; False if some remain.
 
-        Each is entered by its hash in the notification log, with the time at which its incident began.
+        Each is entered by its hash in the notification log, with the time at which its episode began.
         """
 
     def compare(

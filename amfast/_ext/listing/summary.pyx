@@ -451,7 +451,7 @@ cdef class SummaryWriter:
             if state == ACTIVE or state == ACKNOWLEDGED:
                 row = &self.table.rows[id]
                 alert_hash = row_hash(self.table.pool, row)
-                alerts[state == ACKNOWLEDGED][alert_hash] = row.incident.began_us * 1000
+                alerts[state == ACKNOWLEDGED][alert_hash] = row.episode.began_us * 1000
         self.at = 0
         return True
 

@@ -13,7 +13,7 @@ cdef struct Seen:
     Instant starts
     Instant ends
     Instant updated
-    int64_t began_us  # of its incident
+    int64_t began_us  # of its episode
     size_t first  # the index of its first pair; labels come before annotations, each in name order
     uint32_t labels_size
     uint32_t notes_size

@@ -101,7 +101,7 @@ class Case(NamedTuple):
 
     @property
     def is_first_to_hear(self) -> bool:
-        """Whether the integration gets all alerts of its route, unlike a lead or a fallback."""
+        """Whether the integration gets all alerts of its route, unlike an escalation receiver or a fallback."""
         return not (self.role.is_fallback or self.flush.is_escalation)
 
     @property

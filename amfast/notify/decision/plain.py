@@ -7,7 +7,7 @@ A case is plain by its structure: nothing in ``Flush.unusual`` is set, and its r
 and of earlier resolutions. So a new field of either sends its flushes to the rules without a change here.
 
 For example, the entry has db1 and db2 as firing. While both fire, nothing is due. If db3 joins them, or db2 ends, that
-is the news. But if db2 fires with a later start than the entry, only the rules know whether it is a new incident.
+is the news. But if db2 fires with a later start than the entry, only the rules know whether it is a new episode.
 
 **The rules are the only authority.** In the tests they run behind every prediction, and have to agree
 (``tests/support/predictions.py``).

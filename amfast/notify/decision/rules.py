@@ -221,7 +221,7 @@ def _debts(first: Case, stand_in: Partner, lost: Hashes) -> Hashes:
     owed = lost - record.told_or_owed
     if not stand_in.role.send_resolved:
         # Its entry keeps an alert as firing after the end, and says nothing of a later outage.
-        signs_ns = latest(terms.incidents_ns(first.alerts, lost), first.record.recovered_ns(lost))
+        signs_ns = latest(terms.episodes_ns(first.alerts, lost), first.record.recovered_ns(lost))
         owed |= terms.later_than(signs_ns, record.at_ns).intersection(record.firing) - record.owed
     sent_ns = record.recovered_ns(owed)
     ends = terms.ends_ns(first.alerts, sent_ns).items()
@@ -238,7 +238,7 @@ def _debts(first: Case, stand_in: Partner, lost: Hashes) -> Hashes:
 def _add_acknowledged(case: Case) -> Case:
     """An acknowledged alert stays in the messages, or its group could seem resolved while somebody works on it.
 
-    A lead or a fallback gets only those that it knows, since the others must not escalate.
+    An escalation receiver or a fallback gets only those that it knows, since the others must not escalate.
     """
     if (acknowledged := case.flush.unusual.acknowledged) is None:
         return case
@@ -317,8 +317,8 @@ def _hold_cut_off(case: Case) -> Case:
     return case.noting(record.with_pending(held & record.told)).without(held)
 
 
-def _drop_unknown_to_lead(case: Case) -> Case:
-    """A lead gets no resolution of an alert that has escalated only to another of its integrations."""
+def _drop_unknown_to_escalation(case: Case) -> Case:
+    """An escalation receiver gets no resolution of an alert that has escalated only to another of its integrations."""
     if not (case.alerts.resolved and case.flush.is_escalation):
         return case
     return case.without(
@@ -399,16 +399,16 @@ def _drop_refused(case: Case) -> Case:
 
 
 def begun_anew(case: Case) -> Hashes:
-    """A new incident is news. Alertmanager leaves it to the next repeat.
+    """A new episode is news. Alertmanager leaves it to the next repeat.
 
     Without ``send_resolved`` that is an everyday case, so it stays so unless somebody is on call for the alert, or
     Alertmanager's entry would lack it.
     """
     if case.role.send_resolved:
-        return terms.new_incidents(case, case.alerts)
+        return terms.new_episodes(case, case.alerts)
     if case.role.is_fallback or case.record.entry is None:
         return NO_HASHES
-    on_call = terms.new_incidents(case, case.alerts, case.node.is_on_call)
+    on_call = terms.new_episodes(case, case.alerts, case.node.is_on_call)
     return on_call | _back_after_late_page(case) | _back_among_copies(case)
 
 
@@ -740,7 +740,7 @@ CHOICE: Final[Sequence[Callable[[Case], Case]]] = (
     _hold_maybe_inhibited,
     _hold_unconfirmed,
     _hold_cut_off,
-    _drop_unknown_to_lead,
+    _drop_unknown_to_escalation,
     _drop_old_resolutions,
     drop_named,
     _announce_or_give_up,

@@ -1,4 +1,4 @@
-"""The terms in which the rules speak of alerts, such as *relapse* and *new incident*."""
+"""The terms in which the rules speak of alerts, such as *relapse* and *new episode*."""
 
 from __future__ import annotations
 
@@ -29,8 +29,9 @@ def are_put_off(case: Case, resolved: Hashes) -> bool:
     Alertmanager drops a muted resolution at the first flush after the end, so it would send none of them now.
     But it has one again that was reported since, and Prometheus repeats resolutions for 15 minutes.
 
-    The record does not say why a resolution is pending. That of a lead may have waited for a young alert, and that of
-    an alert which has run out for its sender. They do not count, as an incident that stays open rings nobody.
+    The record does not say why a resolution is pending. That of an escalation receiver may have waited for a young
+    alert, and that of an alert which has run out for its sender. They do not count, as an incident that stays open
+    rings nobody.
     """
     flush = case.flush
     if flush.is_escalation or not resolved <= case.record.pending - flush.unusual.lingering:
@@ -41,12 +42,12 @@ def are_put_off(case: Case, resolved: Hashes) -> bool:
     return all(alert.ends_at_ns - RESOLVED_WITHIN_NS <= alert.updated_at_ns < flushed_ns for alert in stored)
 
 
-def incidents_ns(alerts: Alerts, hashes: Collection[int]) -> dict[int, int]:
-    """When the present incidents of some alerts began."""
+def episodes_ns(alerts: Alerts, hashes: Collection[int]) -> dict[int, int]:
+    """When the present episodes of some alerts began."""
     if not hashes:
         return {}
     chosen = only(alerts, hashes)
-    return dict(zip(chosen.hashes, chosen.incidents_ns(0, len(chosen)), strict=True))
+    return dict(zip(chosen.hashes, chosen.episodes_ns(0, len(chosen)), strict=True))
 
 
 def later_than(times_ns: Times, limit_ns: int) -> Hashes:
@@ -96,17 +97,17 @@ def covers(partial: Partial, flush: Flush, alerts: Alerts) -> bool:
     firing = frozenset(alerts.firing)
     if firing - acknowledged and abs(flush.now_ns - partial.at_ns) > flush.repeat_interval_ns:
         return False
-    # Without send_resolved, no mail has shown the end of an alert's last incident.
-    if firing & reminders(flush, partial.at_ns) or later_than(incidents_ns(alerts, firing), partial.at_ns):
+    # Without send_resolved, no mail has shown the end of an alert's last episode.
+    if firing & reminders(flush, partial.at_ns) or later_than(episodes_ns(alerts, firing), partial.at_ns):
         return False
     return firing.issubset(partial.firing) and set(partial.resolved).issuperset(alerts.resolved)
 
 
-def new_incidents(case: Case, alerts: Alerts, is_wanted: Callable[[Labels], bool] = bool) -> Hashes:
-    """The alerts of a new incident that the entry still has as firing, because no resolution was sent.
+def new_episodes(case: Case, alerts: Alerts, is_wanted: Callable[[Labels], bool] = bool) -> Hashes:
+    """The alerts of a new episode that the entry still has as firing, because no resolution was sent.
 
-    A node that senders reach late takes old alerts for new incidents, so their starts have to be later too. Only a
-    fallback goes by the incident alone: there a copy is better than an outage hidden by a start that is used again.
+    A node that senders reach late takes old alerts for new episodes, so their starts have to be later too. Only a
+    fallback goes by the episode alone: there a copy is better than an outage hidden by a start that is used again.
     """
     if (entry := case.record.entry) is None:
         return NO_HASHES
@@ -118,9 +119,9 @@ def new_incidents(case: Case, alerts: Alerts, is_wanted: Callable[[Labels], bool
     return frozenset(
         alert_hash
         for alert_hash, began_ns, alert in zip(
-            later.hashes, later.incidents_ns(0, len(later)), later, strict=True
+            later.hashes, later.episodes_ns(0, len(later)), later, strict=True
         )
-        if node.restored.is_new_incident(began_ns, alert.starts_at.ns, entry.timestamp_ns, node.started_ns)
+        if node.restored.is_new_episode(began_ns, alert.starts_at.ns, entry.timestamp_ns, node.started_ns)
         and is_wanted(alert.labels)
     )
 
@@ -128,7 +129,7 @@ def new_incidents(case: Case, alerts: Alerts, is_wanted: Callable[[Labels], bool
 def relapses(case: Case) -> Hashes:
     """The acknowledged alerts that fire, although "resolved" may be the last word that people have of them.
 
-    For a lead or a fallback, a resolution counts only if it was sent during the alert's present incident.
+    For an escalation or a fallback, a resolution counts only if it was sent during the alert's present episode.
     """
     if (acknowledged := case.flush.unusual.acknowledged) is None:
         return NO_HASHES
@@ -138,23 +139,23 @@ def relapses(case: Case) -> Hashes:
         undelivered = undelivered.union(*[relapses(case.of(first)) for first in case.firsts])
     hashes = (undelivered & acknowledged.firing) - record.told
     if not case.role.send_resolved:
-        corrections = _within_incidents(acknowledged, to_correct(case, acknowledged.firing))
+        corrections = _within_episodes(acknowledged, to_correct(case, acknowledged.firing))
         return hashes.union(corrections, undelivered and undelivered & over_for_fallback(case))
     maybe_resolved = record.unlogged_ends.union(() if record.partial is None else record.partial.resolved)
     sent_ns = record.recovered_ns(acknowledged.firing)
     hashes = hashes.union(
         overlooked(case),
         acknowledged.firing & maybe_resolved,
-        sent_ns if case.is_first_to_hear else _within_incidents(acknowledged, sent_ns),
+        sent_ns if case.is_first_to_hear else _within_episodes(acknowledged, sent_ns),
     )
     if case.role.is_fallback and case.firsts:
         return hashes - _left_to_firsts(case, among(sent_ns, hashes - undelivered))
     return hashes
 
 
-def _within_incidents(acknowledged: Acknowledged, sent_ns: Times) -> list[int]:
-    incidents = incidents_ns(acknowledged.among, sent_ns).items()
-    return [alert_hash for alert_hash, began_ns in incidents if began_ns <= sent_ns[alert_hash]]
+def _within_episodes(acknowledged: Acknowledged, sent_ns: Times) -> list[int]:
+    episodes = episodes_ns(acknowledged.among, sent_ns).items()
+    return [alert_hash for alert_hash, began_ns in episodes if began_ns <= sent_ns[alert_hash]]
 
 
 def _left_to_firsts(case: Case, sent_ns: Times) -> Hashes:
@@ -209,7 +210,7 @@ def over_for_fallback(case: Case) -> Hashes:
     sent_ns = latest(
         *[first.record.recovered_ns(alerts.firing) for first in case.firsts if first.role.send_resolved]
     )
-    return new_incidents(case, alerts) | later_than(sent_ns, case.record.at_ns)
+    return new_episodes(case, alerts) | later_than(sent_ns, case.record.at_ns)
 
 
 def resolved_only_at_fallback(case: Case) -> Hashes:

@@ -75,7 +75,7 @@ class OldestAlerts(Struct, frozen=True):
         for start in range(0, len(firing), _STEP):
             await self.clock.pause()
             mutes = self._mutes(firing, start)
-            for position, began_ns in enumerate(firing.incidents_ns(start, _STEP), start):
+            for position, began_ns in enumerate(firing.episodes_ns(start, _STEP), start):
                 reading = readings.get(firing.hashes[position]) if readings else None
                 if reading is None or reading.at_ns < began_ns:
                     by_mutes[mutes.get(position)][began_ns] = position

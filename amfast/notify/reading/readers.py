@@ -26,7 +26,7 @@ from amfast.notify.log.nflog import COLLISION_NS
 from amfast.notify.log.writer import writer_of
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.reading.health import SeenAttempt, seen_attempt
-from amfast.notify.reading.receipts import Receipt, of_present_incidents, receipts_of
+from amfast.notify.reading.receipts import Receipt, of_present_episodes, receipts_of
 from amfast.notify.sending.delivery import Delivery
 from amfast.notify.sending.outgoing_state import THROTTLED_MAX_US
 from amfast.runtime.slices import batches
@@ -77,8 +77,8 @@ class IntegrationReader:
     def told(
         self, receipt: Receipt, began_ns: Mapping[int, int], starts_ns: Mapping[int, int]
     ) -> frozenset[int]:
-        """See :func:`of_present_incidents`."""
-        return of_present_incidents(self._delivery, receipt, began_ns, starts_ns)
+        """See :func:`of_present_episodes`."""
+        return of_present_episodes(self._delivery, receipt, began_ns, starts_ns)
 
     def named_ns(self, group_key: str, alert_hash: int) -> int:
         """When a notice has last named an alert as over; 0 if the log knows of none."""

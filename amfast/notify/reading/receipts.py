@@ -1,7 +1,7 @@
 """Says what an integration has got of an alert, when, and how sure that is. These rules hold for all who ask.
 
-* An alert that the log's entry has as firing was sent then. That counts unless its incident has surely begun later.
-* One that this entry or an earlier one has as resolved had ended by then. That counts if its incident had begun.
+* An alert that the log's entry has as firing was sent then. That counts unless its episode has surely begun later.
+* One that this entry or an earlier one has as resolved had ended by then. That counts if its episode had begun.
 * One that was sent as firing and is left out since, as under a silence, counts although the time is not known.
 * One that is still owed, or was only in an attempt without an answer, does not count. A mute does not change that.
 """
@@ -46,7 +46,7 @@ class Receipt(NamedTuple):
     """Those of the alerts that have been muted since."""
 
     def is_before(self, began_ns: Mapping[int, int]) -> bool:
-        """Whether one of the alerts has, as far as this node has seen, begun a new incident since."""
+        """Whether one of the alerts has, as far as this node has seen, begun a new episode since."""
         return self.at_ns is not None and max(map(began_ns.__getitem__, self.alerts)) > self.at_ns
 
 
@@ -83,13 +83,13 @@ def receipts_of(delivery: Delivery, key: Key, hashes: Iterable[int]) -> list[Rec
     return [receipt for receipt in receipts if receipt.alerts]
 
 
-def of_present_incidents(
+def of_present_episodes(
     delivery: Delivery, receipt: Receipt, began_ns: Mapping[int, int], starts_ns: Mapping[int, int]
 ) -> frozenset[int]:
-    """The alerts for whose present incidents a receipt counts. ``starts_ns`` are the starts that their senders name.
+    """The alerts for whose present episodes a receipt counts. ``starts_ns`` are the starts that their senders name.
 
-    An incident begins when amfast first has the alert, which after a move from Alertmanager is later than its page.
-    So the sender's start has to be later too, as it has for a new page. Only a fallback goes by the incident alone.
+    An episode begins when amfast first has the alert, which after a move from Alertmanager is later than its page.
+    So the sender's start has to be later too, as it has for a new page. Only a fallback goes by the episode alone.
     """
     if (at_ns := receipt.at_ns) is None or not receipt.is_before(began_ns):
         return receipt.alerts if receipt.is_sure else frozenset()
@@ -100,7 +100,7 @@ def of_present_incidents(
     return receipt.alerts.difference(
         alert
         for alert in (receipt.alerts if delivery.logged_as else later)
-        if context.restored.is_new_incident(
+        if context.restored.is_new_episode(
             began_ns[alert], starts_ns.get(alert, 0), at_ns, context.started_ns
         )
     )

@@ -10,7 +10,7 @@ from amfast.dispatch.flush import Flush
 from amfast.model.notification import Need, Notification
 from amfast.notify.decision.case import Case
 from amfast.notify.decision.due import FIRST, Due
-from amfast.notify.decision.terms import new_incidents, old_resolutions, relapses, reminders
+from amfast.notify.decision.terms import new_episodes, old_resolutions, relapses, reminders
 from amfast.notify.log.receiver_data import (
     ACKNOWLEDGED_AT,
     ALL_LISTED_AT,
@@ -135,7 +135,7 @@ def _still_known(first: Case) -> dict[int, Need]:
     ``first`` describes the original integration. Somebody already knows of these alerts, so they are less important if
     the message has to be shortened.
     """
-    paged = frozenset(first.alerts.firing).intersection(first.record.firing) - new_incidents(
+    paged = frozenset(first.alerts.firing).intersection(first.record.firing) - new_episodes(
         first, first.alerts
     )
     reminded = paged & reminders(first.flush, first.record.at_ns)

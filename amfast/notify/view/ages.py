@@ -1,7 +1,7 @@
 """Counts the age of alerts for a receiver with ``min_age`` (docs/on-call.md, Escalate).
 
-The age is that of the alert's incident, without the time in which it was muted. Most alerts are never muted, and need
-nothing but their incident. For the others a *reading* says how old they were at the flush that found a mute begun or
+The age is that of the alert's episode, without the time in which it was muted. Most alerts are never muted, and need
+nothing but their episode. For the others a *reading* says how old they were at the flush that found a mute begun or
 ended. An alert that fires from 10:00 and is silenced from 10:05 to 11:00 may have the reading "5 minutes at 10:07,
 muted" and then "7 minutes at 11:02". With a ``min_age`` of 15 minutes it is due at 11:10.
 
@@ -14,7 +14,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 
-from amfast.model.incident import QUIET_S
+from amfast.model.episode import QUIET_S
 from amfast.model.span import UNKNOWN_STOP_NS, Span
 from amfast.model.timestamp import NS
 from amfast.notify.log.formats import READINGS_KEPT_NS, readings_entry, readings_in

@@ -15,8 +15,8 @@ from amfast.dispatch.flush import (
     spacing_ns,
 )
 from amfast.model.duration import format_duration
+from amfast.model.episode import QUIET_S
 from amfast.model.flush_alerts import Alerts
-from amfast.model.incident import QUIET_S
 from amfast.model.news import only
 from amfast.model.notification import ESCALATION_LABEL
 from amfast.model.span import Span
@@ -83,7 +83,7 @@ class MinAge(Stage):
             due_ns |= await self._after_swap_ns(flush, alerts, due_ns)
         if due_ns and not is_escalated:
             old_enough = {alert_hash for alert_hash, at_ns in due_ns.items() if at_ns <= now_ns}
-            # If the lead is called for one of them anyway, the others must not wait for the next flush.
+            # If one of them escalates anyway, the others must not wait for the next flush.
             # So they are put off only if all of them are spared.
             if (
                 old_enough
@@ -130,21 +130,21 @@ class MinAge(Stage):
         return flush.now_ns if flush.group.escalation.has_young else None
 
     async def _after_swap_ns(self, flush: Flush, alerts: Alerts, due_ns: Mapping[int, int]) -> dict[int, int]:
-        """The new times of the alerts that a relief was called for, if the lead has come with another pager."""
+        """The new times of the alerts that a relief was called for, if this receiver has come with another pager."""
         stops = Stops(self._muters.intervals, flush, flush.now_ns - self._min_age_ns)
-        incidents = {}
+        episodes = {}
         change_ns = 0
         for positions in batches(range(len(alerts))):
             for position in positions:
                 alert_hash = alerts.hashes[position]
                 swapped_ns = stops.swapped_ns(alerts, position)
                 if alert_hash in due_ns and due_ns[alert_hash] < swapped_ns:
-                    incidents[alert_hash] = alerts.labels_at(position), alerts.incidents_ns(position, 1)[0]
+                    episodes[alert_hash] = alerts.labels_at(position), alerts.episodes_ns(position, 1)[0]
                     change_ns = swapped_ns
             await self._context.clock.pause()
-        if not incidents or (heard := self._context.heard) is None:
+        if not episodes or (heard := self._context.heard) is None:
             return {}
-        return dict.fromkeys(await heard.handed_over(incidents, change_ns), change_ns + self._min_age_ns)
+        return dict.fromkeys(await heard.handed_over(episodes, change_ns), change_ns + self._min_age_ns)
 
     async def _spared_until_ns(self, flush: Flush, alerts: Alerts, old: set[int]) -> dict[int, int]:
         """For the ``old`` alerts that no pager has heard of: when their present firing has lasted for ``group_wait``.
@@ -154,7 +154,7 @@ class MinAge(Stage):
         aged = only(alerts, frozenset(old))
         blips = {}
         ends_ns = {}
-        times_ns = zip(aged.incidents_ns(0, len(aged)), aged.starts_ns(0, len(aged)), strict=True)
+        times_ns = zip(aged.episodes_ns(0, len(aged)), aged.starts_ns(0, len(aged)), strict=True)
         for position, (began_ns, starts_ns) in enumerate(times_ns):
             if began_ns < starts_ns <= flush.now_ns and flush.pager_of is not None:
                 labels = aged.labels_at(position)
@@ -222,7 +222,7 @@ class MinAge(Stage):
     async def _readings(self, flush: Flush, background: Background, unmuted: Alerts) -> dict[int, Reading]:
         """The age of each alert. This also saves the readings that mutes have changed.
 
-        It does so for resolved alerts too, because an incident may be made of blips that no flush sees firing.
+        It does so for resolved alerts too, because an episode may be made of blips that no flush sees firing.
         What has escalated is left out, or the receiver could be notified that the whole group is resolved.
         """
         nflog = self._context.nflog
@@ -271,7 +271,7 @@ class MinAge(Stage):
                     room -= alert_hash not in saved
             await self._context.clock.pause()
         if resolved := changed.keys() & alerts.resolved:
-            # A peer may have the next incident already, and would take a reading from now for one of that.
+            # A peer may have the next episode already, and would take a reading from now for one of that.
             for alert_hash in await self._ended_by(only(alerts, resolved), now_ns - QUIET_S * NS):
                 del changed[alert_hash]
         if changed or (saved and ages.are_expiring(nflog, key, now_ns)):
@@ -299,7 +299,7 @@ class MinAge(Stage):
             flushed_ns = downtimes[-1][0] - flush.interval_us * 1000
         earlier = {}
         for start in range(0, len(alerts), STEP_ITEMS):
-            for position, began_ns in enumerate(alerts.incidents_ns(start, STEP_ITEMS), start):
+            for position, began_ns in enumerate(alerts.episodes_ns(start, STEP_ITEMS), start):
                 if not began_ns or _is_escalated(background, alerts.hashes[position], began_ns):
                     continue
                 reading = saved.get(alerts.hashes[position])
@@ -322,7 +322,7 @@ def _not_before(mutes: Iterable[Span], since_ns: int) -> Iterator[Span]:
 
 
 def _is_escalated(background: Background, alert_hash: int, began_ns: int) -> bool:
-    """Whether the receiver has got the alert's present incident, perhaps from a peer that did not know of a mute.
+    """Whether the receiver has got the alert's present episode, perhaps from a peer that did not know of a mute.
 
     The resolution that one integration has got says more than the old entry of another that has failed since.
     """

@@ -29,8 +29,8 @@ from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.alerts.table import Table
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.alert import LEASE_NS
+from amfast.model.episode import QUIET_S
 from amfast.model.flush_alerts import Alerts
-from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels
 from amfast.model.news import only
 from amfast.model.timestamp import NS
@@ -161,17 +161,17 @@ class RestoredAlerts(Struct, frozen=True):
         return self.downtimes[-1][1] + int(REPEATED_S * NS)
 
     def continues(self, since_ns: int) -> bool:
-        """Whether the node still follows the incidents of a time: its files are younger, and its stops were short."""
+        """Whether the node still follows the episodes of a time: its files are younger, and its stops were short."""
         return bool(self.downtimes) and all(
             since_ns <= saved_ns and started_ns - saved_ns < REPEATED_S * NS
             for saved_ns, started_ns in self.downtimes
             if since_ns < started_ns
         )
 
-    def is_new_incident(self, began_ns: int, starts_ns: int, notified_ns: int, started_ns: int) -> bool:
-        """Whether an incident surely began after a notification. ``starts_ns`` is the start that its sender names.
+    def is_new_episode(self, began_ns: int, starts_ns: int, notified_ns: int, started_ns: int) -> bool:
+        """Whether an episode surely began after a notification. ``starts_ns`` is the start that its sender names.
 
-        A process may lack alerts that fired all along, and would take them for new incidents in its first minutes.
+        A process may lack alerts that fired all along, and would take them for new episodes in its first minutes.
         """
         quiet_ns = QUIET_S * NS
         if began_ns < started_ns:  # The last process or a peer has seen it begin.
@@ -179,7 +179,7 @@ class RestoredAlerts(Struct, frozen=True):
         unsure_ns = 0 if self.continues(notified_ns) else quiet_ns
         if began_ns > max(notified_ns, started_ns + unsure_ns):
             return True
-        # No saved incident can have lasted until this time. An alert without a start starts when it is received.
+        # No saved episode can have lasted until this time. An alert without a start starts when it is received.
         unsaved_ns = started_ns
         if self.downtimes:
             unsaved_ns = min(started_ns, self.downtimes[-1][0] + quiet_ns)

@@ -1,8 +1,8 @@
-"""Says how a lead's alerts age over changes of shifts (docs/development/design.md, Escalation).
+"""Says how alerts age for an escalation over changes of shifts (docs/development/design.md, Escalation).
 
-An alert ages while the lead's route, a twin of it or a relief is on duty, so no change puts a first call off. One that
-the relief was called for goes to the new lead at once, unless the pager is *swapped* too, as for that of another time
-zone. That pager then gets a ``min_age`` to answer.
+An alert ages while the escalation receiver's route, a twin of it or a relief is on duty, so no change puts a first call
+off. One that the relief was called for goes to the new escalation receiver at once, unless the pager is *swapped* too,
+as for that of another time zone. That pager then gets a ``min_age`` to answer.
 
 Nothing tells a pager from a chat. So a receiver that comes on duty counts as a swap if another goes, or none stays.
 """
@@ -21,7 +21,7 @@ from amfast.model.timestamp import NS
 from amfast.notify.view.stage import TimeIntervals
 
 _OVERLAP_NS: Final = 3600 * NS
-"""A slower lead who stays this long after the change is a later step. One who leaves sooner hands over."""
+"""A slower relief that stays this long after the change is a later step. One that leaves sooner hands over."""
 
 
 class _Turns(NamedTuple):
@@ -46,7 +46,7 @@ class Stops:
         return self._turns_of(alerts, position).stopped if self._quiet else ()
 
     def swapped_ns(self, alerts: Alerts, position: int) -> int:
-        """When the lead's shift began, if a receiver of the alert was swapped for another then; otherwise 0."""
+        """When the escalation's shift began, if a receiver of the alert was swapped for another then; otherwise 0."""
         return self._turns_of(alerts, position).swapped_ns if self._quiet else 0
 
     def _turns_of(self, alerts: Alerts, position: int) -> _Turns:

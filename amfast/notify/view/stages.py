@@ -151,8 +151,8 @@ class _IntervalStage(Stage):
 
 
 def _begun_after(alerts: Alerts, at_ns: int) -> list[int]:
-    incidents_ns = alerts.incidents_ns(0, len(alerts))
-    return [position for position, began_ns in enumerate(incidents_ns) if began_ns > at_ns]
+    episodes_ns = alerts.episodes_ns(0, len(alerts))
+    return [position for position, began_ns in enumerate(episodes_ns) if began_ns > at_ns]
 
 
 def _has_group(twin: Shift, flush: Flush, alerts: Alerts) -> bool:
@@ -237,7 +237,7 @@ class SilenceStage(_MuteStage):
         silences = self._muters.silences
         release_ended = None if self._context is None else self._context.release_ended
         acknowledged_by, ends_ns = await silences.acknowledged(alerts, flush.now_ns)
-        # The first flush of a new incident may come before the periodic check has released its alert.
+        # The first flush of a new episode may come before the periodic check has released its alert.
         if release_ended is not None and await release_ended(
             (alerts.labels_at(position), silence_ids) for position, silence_ids in acknowledged_by.items()
         ):

@@ -327,7 +327,7 @@ class DryNode:
             if bodies := [_body(change) for change in changes]:
                 self.app.store.post(json.dumps(bodies).encode(), FAR_NS)
                 if self.now_ns < past.begin_ns + NS:  # These alerts have fired before the replay began.
-                    self.app.store.incidents.assume_starts()
+                    self.app.store.episodes.assume_starts()
             with suppress(StopIteration):
                 at_ns, following = next(moments)
                 self._loop.call_at(self._loop_us(at_ns) / 1e6, post, list(following))

@@ -43,14 +43,18 @@ def untried(old: Config, new: Config) -> dict[str, str]:
         before, after = _ends(old, roots[0], regions), _ends(new, roots[1], regions)
         search = _RouteComparison(regions, [regions.of(target) for target in targets])
         reasons = {name: next(search.reasons(before[name], after[name]), "") for name in {**before, **after}}
-        leads = {receiver.name for receiver in new.receivers if receiver.extra.min_age_ns}
+        escalations = {receiver.name for receiver in new.receivers if receiver.extra.min_age_ns}
         doubted = [name for name, reason in reasons.items() if reason]
-        for lead in [name for name in leads if reasons.get(name) == ""]:
+        for escalation in [name for name in escalations if reasons.get(name) == ""]:
             changed = (
-                name for name in doubted if search.differs_within(after[lead], before[name], after[name])
+                name
+                for name in doubted
+                if search.differs_within(after[escalation], before[name], after[name])
             )
             if (pager := next(changed, None)) is not None:
-                reasons[lead] = f"its escalations go by the routes of {pager}, which differ for its alerts"
+                reasons[escalation] = (
+                    f"its escalations go by the routes of {pager}, which differ for its alerts"
+                )
     except TooIntricateError:
         reasons = {route.options.receiver: "the routes are too intricate to compare" for route in routes}
     return {name: reason for name, reason in reasons.items() if reason}

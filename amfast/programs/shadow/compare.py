@@ -217,7 +217,9 @@ class _Pairing:
         """The firings whose incident only amfast has closed, each with its integration, as far as they are judged."""
         self.across_edits = across_edits(observed)
         """What the edits show of news. A case whose own judgement says more takes its finding out."""
-        self._leads = {receiver.name for receiver in config.receivers if receiver.extra.min_age_ns}
+        self._escalation_receivers = {
+            receiver.name for receiver in config.receivers if receiver.extra.min_age_ns
+        }
         self._is_amfast = "+amfast" in states[-1].version
         self._root = build_routes(config.route)
         self._watched_root = file.watched_routes
@@ -252,7 +254,7 @@ class _Pairing:
         routes = self._watched_root.match(firing.labels)
         for whom in sorted({whom for whom, _ in (*firing.told, *by_amfast)}):
             receiver = whom.rpartition("/")[0]
-            waits_for_age = receiver in self._leads and not self._is_amfast
+            waits_for_age = receiver in self._escalation_receivers and not self._is_amfast
             if waits_for_age and receiver not in firing.receivers:
                 continue  # This is an escalation, which Alertmanager cannot have.
             own = self._send_resolved.get(whom)
@@ -322,7 +324,9 @@ class _Pairing:
 
     def held_back(self) -> list[str]:
         """See :attr:`ShadowVerdict.held_back`."""
-        return [] if self._is_amfast else sorted(self._leads & self._reached & self._watched.receivers.keys())
+        if self._is_amfast:
+            return []
+        return sorted(self._escalation_receivers & self._reached & self._watched.receivers.keys())
 
     def notified(self) -> frozenset[str]:
         """See :attr:`ShadowVerdict.notified`."""
@@ -391,5 +395,5 @@ class _Pairing:
         called = Judgement(NewsOutcome.SAME)
         for firing, told in rehearsed.told.items():
             for (whom, what), at_ns in told.items():
-                if what is Told.FIRING and whom.rpartition("/")[0] in self._leads:
+                if what is Told.FIRING and whom.rpartition("/")[0] in self._escalation_receivers:
                     yield NewsFinding(whom, what, firing.labels, firing.told.get((whom, what)), at_ns, called)

@@ -20,7 +20,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Final, NamedTuple
 
-from amfast.model.incident import QUIET_S
+from amfast.model.episode import QUIET_S
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
 from amfast.programs.shadow.observed import NEVER_NS, Told, WatchedFiring

@@ -18,7 +18,7 @@ from amfast._ext.alerts.table import StoredAlert
 from amfast.history.query import HistoryQuery, NoHistory, TooMuch
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.entry_kinds import CHANGES
-from amfast.model.incident import QUIET_S
+from amfast.model.episode import QUIET_S
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.runtime.clock import Clock
 from amfast.web.ports import HistoryReader

@@ -55,7 +55,7 @@ def is_of_earlier_firing(about: AlertFacts, last: ex.LastNotification | None) ->
     return last is not None and last.fires and (last.at_ns or 0) < last_arrival_ns(about)
 
 
-def is_of_earlier_incident(about: AlertFacts, name: tuple[str, str], last: ex.LastNotification) -> bool:
+def is_of_earlier_episode(about: AlertFacts, name: tuple[str, str], last: ex.LastNotification) -> bool:
     """Whether the log has an alert that is over as firing only because an old resolution was not delivered."""
     if not about.is_over or about.past is None or name in about.past.notified_earlier:
         return False
@@ -79,9 +79,9 @@ def would_be_recorded(about: AlertFacts, resolution: ex.LastNotification) -> boo
 
 def was_only_attempted(past: ex.LastFiring, name: tuple[str, str]) -> bool:
     """Whether a resolution is owed only because an attempt without an answer may have arrived."""
-    incidents = list(filter(None, (past, past.previous)))
-    was_paged = any(name in incident.notified_first for incident in incidents)
-    return not was_paged and any(name in incident.unanswered for incident in incidents)
+    episodes = list(filter(None, (past, past.previous)))
+    was_paged = any(name in episode.notified_first for episode in episodes)
+    return not was_paged and any(name in episode.unanswered for episode in episodes)
 
 
 def last_arrival_ns(about: AlertFacts) -> int:

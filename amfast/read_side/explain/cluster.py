@@ -121,7 +121,7 @@ def _differences(alert: Any, node: str, peer_alert: Any) -> Iterator[str]:  # no
 
 def _earlier_notifications(alert: Any, node: str, peer_alert: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
     """Yield a sentence where another node's group flushes first, as it may after one of the nodes was replaced."""
-    leads = {group["receiver"]["name"] for group in alert["groups"] if group.get("minAge")}
+    escalation_receivers = {group["receiver"]["name"] for group in alert["groups"] if group.get("minAge")}
     integrations = dict(_integrations(alert))
     for key, peer_integration in _integrations(peer_alert):
         integration = integrations.get(key)
@@ -131,7 +131,7 @@ def _earlier_notifications(alert: Any, node: str, peer_alert: Any) -> Iterator[s
             continue  # One of the two means a first notification, and the other a repeat.
         own_ns = parse_rfc3339(integration["nextTold"]["at"]).ns
         peer_ns = parse_rfc3339(peer_integration["nextTold"]["at"]).ns
-        is_escalation = key[0] in leads and not integration["lastTold"]
+        is_escalation = key[0] in escalation_receivers and not integration["lastTold"]
         margin_ns = _ESCALATION_EARLIER_NS if is_escalation else _EARLIER_NS
         if peer_ns < own_ns - margin_ns:
             yield f"{node} expects to notify {key[0]} earlier, at {moment(peer_ns)}."

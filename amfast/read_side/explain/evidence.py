@@ -1,7 +1,7 @@
 """Reads the history for one request of explain, and says what a missing entry proves.
 
 An entry proves that somebody was notified. That nobody was is proved only by a record without holes, from the beginning
-of the alert's incident until its last notification can have been answered. :meth:`Evidence.doubt` names the first hole.
+of the alert's episode until its last notification can have been answered. :meth:`Evidence.doubt` names the first hole.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from amfast.history.query import LAST_NS, HistoryQuery, NoHistory, TooMuch
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.coverage import Coverage, Gap
 from amfast.model.entry_kinds import CHANGES, OF_FLUSHES, TEST_REASON
-from amfast.model.incident import QUIET_S
+from amfast.model.episode import QUIET_S
 from amfast.model.labels import Labels, make_labels
 from amfast.model.members import NONSENSE
 from amfast.model.silence import Silence
@@ -61,7 +61,7 @@ class Evidence(Struct):
     """When a made-up alert with the labels was sent as firing, and to which receiver. The latest is first."""
 
     def is_too_short(self, since_ns: int) -> bool:
-        """Whether the page may lack entries of an incident that is known back to a time."""
+        """Whether the page may lack entries of an episode that is known back to a time."""
         return self.unread_ns > max(since_ns - QUIET_S * NS, 0)
 
     def doubt(self, since_ns: int, ends_ns: int) -> str:
@@ -124,12 +124,12 @@ class Inquiry:
         return self._shared
 
     async def of_alert(self, labels: Labels, fingerprint: str, since_ns: int | None) -> Evidence:
-        """A page that reaches back to the beginning of an alert's last incident and to ``since_ns``, if one can."""
+        """A page that reaches back to the beginning of an alert's last episode and to ``since_ns``, if one can."""
         shared = await self.of_all()
         _, past = shared.alerts.get(fingerprint, (labels, LastFiring()))
         needed_ns = min(past.since_ns or 0, since_ns or past.since_ns or 0)
         if past.ends_at_ns is not None and not past.was_notified and past.previous is None:
-            needed_ns = 0  # An earlier incident may have been notified.
+            needed_ns = 0  # An earlier episode may have been notified.
         if not shared.is_too_short(needed_ns) or self._own_pages >= _OWN_PAGES_MAX:
             return shared
         self._own_pages += 1
@@ -185,7 +185,7 @@ def _evidence_in(
     for fingerprint, of_alert in mentions.items():
         past = past_of(of_alert)
         if past.lacks_start and past.since_ns is not None and evidence.unread_ns:
-            # The incident reaches into the entries that were not read.
+            # The episode reaches into the entries that were not read.
             past.since_ns = min(past.since_ns, evidence.unread_ns)
         evidence.alerts[fingerprint] = make_labels(of_alert[0].alert["labels"]), past
         yield

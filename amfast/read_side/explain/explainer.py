@@ -24,9 +24,9 @@ from amfast.matching.search_thread import SearchThread
 from amfast.memory.budget import MemoryBudget, room_bytes
 from amfast.memory.estimates import FORECAST_ALERT_BYTES
 from amfast.model.alert import NEVER_NS
+from amfast.model.episode import QUIET_S
 from amfast.model.group_name import id_of
 from amfast.model.health_check import Flood
-from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, label_key, make_labels
 from amfast.model.silence import Silence
 from amfast.model.span import Span
@@ -42,8 +42,8 @@ from amfast.read_side.explain import explanation as ex
 from amfast.read_side.explain.alert_facts import (
     AlertFacts,
     has_unasked,
+    is_of_earlier_episode,
     is_of_earlier_firing,
-    is_of_earlier_incident,
     is_resolved_by_sender,
     is_resolved_late,
     known_end_ns,
@@ -263,7 +263,7 @@ class _Explainer:
             if silence and silence.state(now_ns) != "expired"
         ]
         if self._at_ns is not None:
-            # An alert that begins to fire has a new incident, which nobody has acknowledged.
+            # An alert that begins to fire has a new episode, which nobody has acknowledged.
             stored = [silence for silence in stored if silence.named_alerts is None]
         silences = tuple(self._silences(stored))
         dispatcher = self._dispatcher
@@ -310,7 +310,7 @@ class _Explainer:
             state="absent" if alert is None else stored_state,
             starts_at_ns=None if alert is None else alert.starts_at_ns,
             ends_at_ns=ends_at_ns,
-            incident_began_ns=self._incident_began_ns(labels),
+            episode_began_ns=self._episode_began_ns(labels),
             silences=silences,
             inhibited=await self._inhibited(labels, alert),
             groups=tuple(groups),
@@ -353,10 +353,10 @@ class _Explainer:
         )
 
     def _since_ns(self, labels: Labels, alert: StoredAlert | None) -> int | None:
-        """From when a stored alert may have been notified: in this firing, or in its last incident if it is over."""
+        """From when a stored alert may have been notified: in this firing, or in its last episode if it is over."""
         if alert is None:
             return None
-        began_ns = self._incident_began_ns(labels)
+        began_ns = self._episode_began_ns(labels)
         if began_ns is None:
             return alert.starts_at_ns
         if began_ns < alert.starts_at_ns <= self._now_ns < alert.ends_at_ns:
@@ -374,8 +374,8 @@ class _Explainer:
             and past.ends_at_ns + NS // 1000 <= alert.starts_at_ns
         ):
             # The history, which has only milliseconds, has missed a firing that was very short.
-            is_same_incident = alert.starts_at_ns < min(past.ends_at_ns + QUIET_S * NS, alert.ends_at_ns)
-            past = past.before_blip() if is_same_incident else None
+            is_same_episode = alert.starts_at_ns < min(past.ends_at_ns + QUIET_S * NS, alert.ends_at_ns)
+            past = past.before_blip() if is_same_episode else None
         if not about.is_over:
             doubt = evidence.doubt(about.since_ns or 0, about.now_ns)
             return about._replace(evidence=evidence, past=past, doubt=doubt)
@@ -406,11 +406,11 @@ class _Explainer:
         is_doubted_by_history = about.past is not None and about.past.ends_at_ns is not None
         return None if is_doubted_by_history else "expiry"
 
-    def _incident_began_ns(self, labels: Labels) -> int | None:
-        incident = self._parts.store.incidents.of(label_fingerprint(labels))
-        if incident is None or self._at_ns is not None:
+    def _episode_began_ns(self, labels: Labels) -> int | None:
+        episode = self._parts.store.episodes.of(label_fingerprint(labels))
+        if episode is None or self._at_ns is not None:
             return None
-        return incident.began_ns
+        return episode.began_ns
 
     def _wall_ns(self, monotonic_us: int | None) -> int | None:
         clock = self._parts.clock
@@ -463,7 +463,7 @@ class _Explainer:
     async def _inhibited(self, labels: Labels, alert: StoredAlert | None) -> ex.ExplainedInhibition | None:
         inhibitor, key = self._parts.inhibitor(), label_key(labels)
         if alert is not None:
-            key = inhibitor.key_for(key, max(alert.starts_at_ns, alert.incident_began_ns))
+            key = inhibitor.key_for(key, max(alert.starts_at_ns, alert.episode_began_ns))
         verdict, _ = await inhibitor.search(labels, key)
         if verdict is None:
             return None
@@ -601,15 +601,15 @@ class _Explainer:
         is_unrecorded = (about.is_there or about.past is not None) and name not in past.notified
         doubt = ""
         if is_unrecorded and last is not None and last.at_ns is None and name not in past.notified_earlier:
-            # The log owes a resolution for an earlier incident, or after an attempt that may have arrived.
+            # The log owes a resolution for an earlier episode, or after an attempt that may have arrived.
             doubt = about.doubt
             if not doubt and integration.send_resolved and name in past.unanswered:
                 doubt = UNANSWERED
         if is_unrecorded and about.is_over and is_of_earlier_firing(about, last) and has_unasked(about):
             doubt = about.doubt  # The member that could not be asked may have a later entry.
-        # A page in the log counts as a record, unless it is left over from an earlier incident.
+        # A page in the log counts as a record, unless it is left over from an earlier episode.
         is_unrecorded &= not (last and last.fires) or (
-            integration.send_resolved and is_of_earlier_incident(about, name, last)
+            integration.send_resolved and is_of_earlier_episode(about, name, last)
         )
         named_ns = _named_ns(about, integration, group_key) if about.is_over and is_unrecorded else 0
         if is_unrecorded and not named_ns:
@@ -682,10 +682,8 @@ class _Explainer:
         if last and last.at_ns is None and not about.is_over and was_only_attempted(past, name):
             last = None
         if last and last.has_only_changes:
-            incidents = filter(None, (past, past.previous))
-            listed = (
-                (incident.notified_earlier | incident.notified_last).get(name) for incident in incidents
-            )
+            episodes = filter(None, (past, past.previous))
+            listed = ((episode.notified_earlier | episode.notified_last).get(name) for episode in episodes)
             return next(filter(None, listed), last)
         if (last is None or last.at_ns is None) and not about.is_over:
             return past.notified_last.get(name, last)

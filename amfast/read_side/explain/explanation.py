@@ -262,18 +262,18 @@ class LastFiring(Struct):
     arrived_ns: int = 0
     """When the start was recorded."""
     since_ns: int | None = None
-    """From when its incident may have been notified."""
+    """From when its episode may have been notified."""
     expired_ns: int = 0
-    """When an earlier firing of its incident has last expired; 0 if none has."""
+    """When an earlier firing of its episode has last expired; 0 if none has."""
     first_resolutions: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """The first resolution that each integration has got since the last firing began."""
-    has_unread_incidents: bool = False
-    """Whether the search for an earlier incident that was more than a blip has stopped before the oldest."""
+    has_unread_episodes: bool = False
+    """Whether the search for an earlier episode that was more than a blip has stopped before the oldest."""
     first_starts_ns: int = 0
-    """The start that the sender gave to the earliest firing of its incident."""
+    """The start that the sender gave to the earliest firing of its episode."""
     lacks_start: bool = False
-    """Whether the entries that were read begin in the middle of a firing of its incident."""
-    incident_began_ns: int | None = None
+    """Whether the entries that were read begin in the middle of a firing of its episode."""
+    episode_began_ns: int | None = None
     """When it was first recorded as firing after its last long gap."""
     notified: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """The first notification of each integration that had the alert as firing."""
@@ -284,9 +284,9 @@ class LastFiring(Struct):
     partly_notified: dict[tuple[str, str], str] = field(default_factory=dict)
     """Those of the errors with which some recipients have got the message."""
     errors_earlier: dict[tuple[str, str], str] = field(default_factory=dict)
-    """The last error of each integration in the earlier firings of the same incident."""
+    """The last error of each integration in the earlier firings of the same episode."""
     errors_before_page: dict[tuple[str, str], str] = field(default_factory=dict)
-    """The last error of each integration before its first notification of the incident."""
+    """The last error of each integration before its first notification of the episode."""
     resolution_errors: dict[tuple[str, str], str] = field(default_factory=dict)
     """The last error of each integration in notifying its resolution."""
     unanswered: set[tuple[str, str]] = field(default_factory=set)
@@ -296,9 +296,9 @@ class LastFiring(Struct):
     unannounced: dict[str, WhyUnannounced] = field(default_factory=dict)
     """By receiver, the cause that its group has recorded."""
     messages: list[PastMessage] = field(default_factory=list)
-    """The notifications of its incident whose nodes are known, the earliest first."""
+    """The notifications of its episode whose nodes are known, the earliest first."""
     unanswered_attempts: list[UnansweredAttempt] = field(default_factory=list)
-    """Those of its incident. Of a node's attempts that fail alike, the history has only the first."""
+    """Those of its episode. Of a node's attempts that fail alike, the history has only the first."""
     named_ns: dict[tuple[str, str], int] = field(default_factory=dict)
     """When a notice has named it as over to an integration."""
     no_news: set[str] = field(default_factory=set)
@@ -306,7 +306,7 @@ class LastFiring(Struct):
     muted_groups: dict[str, tuple[str, ...]] = field(default_factory=dict)
     """By the id of a group, the time intervals that a flush has found to mute it while the alert fired."""
     first_muted: dict[str, tuple[int, tuple[str, ...]]] = field(default_factory=dict)
-    """The same for the whole incident, with the time of the first such flush."""
+    """The same for the whole episode, with the time of the first such flush."""
     given_up: set[tuple[str, str]] = field(default_factory=set)
     """The integrations for which its page is recorded as lost."""
     told_of_end: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
@@ -314,30 +314,30 @@ class LastFiring(Struct):
     mutes: dict[str, PastMute] = field(default_factory=dict)
     """What a flush has found to mute it while it fired, in words such as ``silenced by ada``."""
     mutes_earlier: dict[str, PastMute] = field(default_factory=dict)
-    """The same for the earlier firings of its incident."""
+    """The same for the earlier firings of its episode."""
     every_mute: dict[tuple[str, int | None], PastMute] = field(default_factory=dict)
-    """All mutes of its incident by their words and their start, as one cause may mute it twice."""
+    """All mutes of its episode by their words and their start, as one cause may mute it twice."""
     words_by_silence: dict[str, str] = field(default_factory=dict)
     """By the id of a silence, the words under which a flush first found it. It may have been edited since."""
     notified_earlier: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
-    """As ``notified``, for the latest earlier firing of the same incident that each has got."""
+    """As ``notified``, for the latest earlier firing of the same episode that each has got."""
     notified_first: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
-    """As ``notified``, for the whole incident."""
+    """As ``notified``, for the whole episode."""
     still_open: set[tuple[str, str]] = field(default_factory=set)
     """Those of these integrations that got no resolution before the last firing began."""
     previous: LastFiring | None = None
-    """If nobody was notified of this incident, the latest earlier one that was notified, has failed or was muted."""
+    """If nobody was notified of this episode, the latest earlier one that was notified, has failed or was muted."""
 
     @property
     def was_notified(self) -> bool:
-        """Whether anybody was notified of its incident."""
+        """Whether anybody was notified of its episode."""
         return bool(self.notified or self.notified_earlier)
 
     def before_blip(self) -> LastFiring:
-        """The past of a further firing of the incident, which was too short for the history."""
+        """The past of a further firing of the episode, which was too short for the history."""
         return LastFiring(
             since_ns=self.since_ns,
-            incident_began_ns=self.incident_began_ns,
+            episode_began_ns=self.episode_began_ns,
             previous=self.previous,
             errors_earlier=self.errors_earlier | self.errors,
             unanswered=self.unanswered,
@@ -399,8 +399,8 @@ class Explanation(Struct, frozen=True):
     groups: tuple[ExplainedGroup, ...]
     turn: Turn | None
     """This node's turn; None for a node on its own."""
-    incident_began_ns: int | None = None
-    """When the alert's last incident began; None if the node knows of none."""
+    episode_began_ns: int | None = None
+    """When the alert's last episode began; None if the node knows of none."""
     past: LastFiring | None = None
     unknown: Unknown | None = None
     """This is set if the labels are those of the question, and not of an alert."""

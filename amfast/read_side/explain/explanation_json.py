@@ -18,7 +18,7 @@ def as_json(about: ex.Explanation) -> dict[str, object]:
         "endsAt": _time(about.ends_at_ns),
         "fingerprint": about.fingerprint,
         "groups": [_group(about, group) for group in about.groups],
-        "incidentBeganAt": _time(about.incident_began_ns),
+        "incidentBeganAt": _time(about.episode_began_ns),
         "inhibitedBy": _inhibited(about.inhibited) if about.inhibited else None,
         "labels": dict(about.labels),
         "lastFiring": _last_firing(about.past) if about.past else None,

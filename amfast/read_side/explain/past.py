@@ -1,4 +1,4 @@
-"""Follows an alert through entries of the history, by its fingerprint, back to the beginning of its last incident."""
+"""Follows an alert through entries of the history, by its fingerprint, back to the beginning of its last episode."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import Any, Final, NamedTuple
 from amfast.model.alert import NEVER_NS
 from amfast.model.duration import parse_duration
 from amfast.model.entry_kinds import MUTED_GROUPS, MUTES, NOTIFICATIONS, OF_FLUSHES
-from amfast.model.incident import QUIET_S
+from amfast.model.episode import QUIET_S
 from amfast.model.outcome_words import CUT, ENDED_IN_LINE, NEVER_ARRIVED, NEVER_CONFIRMED
 from amfast.model.silence import Silence
 from amfast.model.timestamp import NS, parse_rfc3339
@@ -26,7 +26,7 @@ from amfast.read_side.explain.explanation import (
 from amfast.read_side.explain.roles import is_fallback
 
 _QUIET_NS: Final = QUIET_S * NS
-_INCIDENTS_MAX: Final = 20
+_EPISODES_MAX: Final = 20
 """So many earlier episodes are searched for one that was more than a blip."""
 _ECHO_NS: Final = 90 * NS
 """A sender repeats an alert within this time."""
@@ -56,7 +56,7 @@ def may_have_fired_ns(starts_ns: int, arrived_ns: int) -> int:
     """From when a record is needed of an alert that has arrived with an older start.
 
     A node that is new gets alerts that its predecessor has notified. One that has gone without an alert for as long as
-    ends an incident takes it for new, whatever start the sender names.
+    ends an episode takes it for new, whatever start the sender names.
     """
     return min(max(starts_ns, arrived_ns - _QUIET_NS), arrived_ns)
 
@@ -65,12 +65,12 @@ def past_of(mentions: Sequence[Mention]) -> LastFiring:
     """Read the mentions of one alert, which come the latest first. Raises the errors of ``NONSENSE``."""
     course = [mention for mention in mentions if mention.kind != "unannounced"]
     corrected = _with_late_pages(_without_echoes(_with_own_ends(course)))
-    past, older = _last_incident(corrected)
+    past, older = _last_episode(corrected)
     _note_causes(past, [mention for mention in mentions if mention.kind == "unannounced"])
-    for _ in range(_INCIDENTS_MAX):
+    for _ in range(_EPISODES_MAX):
         if not older or past.was_notified:
             break
-        previous, older = _last_incident(older)
+        previous, older = _last_episode(older)
         if previous.was_notified or previous.errors or previous.errors_earlier:
             past.previous = previous
             break
@@ -79,7 +79,7 @@ def past_of(mentions: Sequence[Mention]) -> LastFiring:
             past.previous = previous
             break
     else:
-        past.has_unread_incidents = bool(older)
+        past.has_unread_episodes = bool(older)
     return past
 
 
@@ -137,8 +137,8 @@ def _with_late_pages(mentions: Sequence[Mention]) -> list[Mention]:
     return corrected[::-1]
 
 
-def _last_incident(mentions: Sequence[Mention]) -> tuple[LastFiring, Sequence[Mention]]:
-    """What the mentions have of the last incident, and those of the ones before it."""
+def _last_episode(mentions: Sequence[Mention]) -> tuple[LastFiring, Sequence[Mention]]:
+    """What the mentions have of the last episode, and those of the ones before it."""
     past = LastFiring()
     events = [mention for mention in mentions if mention.kind not in OF_FLUSHES]
     last, *earlier = firings = _firings(events)
@@ -164,11 +164,11 @@ def _last_incident(mentions: Sequence[Mention]) -> tuple[LastFiring, Sequence[Me
         and not mention.entry["error"].startswith((NEVER_ARRIVED, NEVER_CONFIRMED))
     ]
     past.lacks_start = not any(mention.kind == "fired" for mention in firings[-1])
-    past.incident_began_ns = _incident_began_ns(events[: sum(map(len, firings))])
+    past.episode_began_ns = _episode_began_ns(events[: sum(map(len, firings))])
     _note_mutes(past, [mention for mention in reversed(mentions) if mention.kind in MUTES])
     for mention in mentions:
-        is_in_incident = (past.since_ns or 0) <= mention.at_ns < (past.ends_at_ns or NEVER_NS)
-        if mention.kind in MUTED_GROUPS and is_in_incident:
+        is_in_episode = (past.since_ns or 0) <= mention.at_ns < (past.ends_at_ns or NEVER_NS)
+        if mention.kind in MUTED_GROUPS and is_in_episode:
             group_id = mention.entry["group"]["id"]
             intervals = tuple(mention.entry["by"]["timeIntervals"])
             past.first_muted[group_id] = mention.at_ns, intervals
@@ -180,7 +180,7 @@ def _last_incident(mentions: Sequence[Mention]) -> tuple[LastFiring, Sequence[Me
 
 
 def _firings(mentions: Sequence[Mention]) -> list[list[Mention]]:
-    """Split mentions into the firings of the last incident. Each reaches from a start to just before the next."""
+    """Split mentions into the firings of the last episode. Each reaches from a start to just before the next."""
     firings: list[list[Mention]] = [[]]
     began_ns: int | None = None
     """This is set from a firing's start until the firing before it is reached."""
@@ -219,8 +219,8 @@ def _take_resolutions(firing: list[Mention]) -> list[Mention]:
     return taken
 
 
-def _incident_began_ns(mentions: Sequence[Mention]) -> int | None:
-    """For escalations, a long gap begins a new incident whatever start the sender names."""
+def _episode_began_ns(mentions: Sequence[Mention]) -> int | None:
+    """For escalations, a long gap begins a new episode whatever start the sender names."""
     began_ns = None
     for mention in mentions:
         if mention.kind == "fired":
@@ -282,7 +282,7 @@ def _note_resolution(past: LastFiring, mention: Mention) -> None:
 
 
 def _note_earlier(past: LastFiring, firings: Sequence[Sequence[Mention]]) -> None:
-    """Add the firings of the incident before the last one, which come the latest first."""
+    """Add the firings of the episode before the last one, which come the latest first."""
     was_told_of_end, unanswered = set(), set()
     for firing in firings:
         notified: dict[tuple[str, str], LastNotification] = {}
@@ -341,7 +341,7 @@ def _note_mutes(past: LastFiring, mutes: Sequence[Mention]) -> None:
             mute = past.words_by_silence.setdefault(by["silence"], mute)
         start_ns = _ns(start) if start else None
         if start_ns and mention.kind == "inhibited":
-            # Before the incident, an alert of another name may have been the source.
+            # Before the episode, an alert of another name may have been the source.
             start_ns = max(start_ns, past.since_ns)
         times = PastMute(mention.at_ns, start_ns, ends_ns, mention.silence is not None)
         is_of_last_firing = mention.at_ns >= past.arrived_ns - _BATCH_NS
@@ -372,7 +372,7 @@ def add_unrecorded_silences(past: LastFiring, fingerprint: int, silences: Iterab
     """Add the silences that have mattered to the last firing although no flush has recorded them.
 
     A flush records only one cause, and may not have come at all. So a silence counts if it held from the start beside
-    another mute, or has taken over from one. It also counts if it has kept the incident from growing old enough to
+    another mute, or has taken over from one. It also counts if it has kept the episode from growing old enough to
     escalate, and an acknowledgement counts in any case.
     """
     ends_ns = past.ends_at_ns or 0
@@ -381,10 +381,10 @@ def add_unrecorded_silences(past: LastFiring, fingerprint: int, silences: Iterab
     for silence in sorted(silences, key=lambda silence: silence.starts_at_ns):
         is_acknowledgement = silence.is_acknowledgement
         began_ns = silence.acknowledged_at_ns if is_acknowledgement else silence.starts_at_ns
-        is_of_other_incident = is_acknowledgement and (
+        is_of_other_episode = is_acknowledgement and (
             began_ns < since_ns or not silence.has_named(fingerprint)
         )
-        if is_of_other_incident or silence.starts_at_ns >= ends_ns or silence.ends_at_ns <= past.arrived_ns:
+        if is_of_other_episode or silence.starts_at_ns >= ends_ns or silence.ends_at_ns <= past.arrived_ns:
             continue
         muted_until_ns = max((mute.known_end_ns for mute in past.mutes.values()), default=0)
         times = PastMute(max(began_ns, past.arrived_ns), began_ns, silence.ends_at_ns, is_end_known=True)

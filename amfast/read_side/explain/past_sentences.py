@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 
 from amfast.model.alert import NEVER_NS
 from amfast.model.duration import format_duration
-from amfast.model.incident import QUIET_S
+from amfast.model.episode import QUIET_S
 from amfast.model.timestamp import NS
 from amfast.read_side.explain.evidence import hole_in, period_of
 from amfast.read_side.explain.explanation import (
@@ -99,11 +99,11 @@ def past_sentences(about: Explanation, ending: Iterable[str]) -> Iterator[str]:
     yield from _earlier_expiry(past)
     yield from _late_arrival(about, past)
     yield from _gap_before_page(about, past)
-    if not was_muted_earlier and about.incident_began_ns is None and _began_earlier(past):
-        yield f"It had fired already at {moment(past.incident_began_ns or 0)}, within the same episode."
+    if not was_muted_earlier and about.episode_began_ns is None and _began_earlier(past):
+        yield f"It had fired already at {moment(past.episode_began_ns or 0)}, within the same episode."
     if past.previous is not None and not past.was_notified:
-        yield _previous_incident(past.previous)
-    elif past.has_unread_incidents:
+        yield _previous_episode(past.previous)
+    elif past.has_unread_episodes:
         yield "It had many earlier episodes, of which only the latest were looked at; the history has all."
     yield from _later_gap(about, past)
 
@@ -145,7 +145,7 @@ def _gap_before_page(about: Explanation, past: LastFiring) -> Iterator[str]:
     late_ns = [
         first.at_ns or 0 for name, first in past.notified_first.items() if _was_late(past, name[0], first)
     ]
-    began_ns = past.incident_began_ns or past.arrived_ns
+    began_ns = past.episode_began_ns or past.arrived_ns
     if late_ns and began_ns and about.coverage is not None:
         for gap in islice(about.coverage.gaps_within(began_ns, max(late_ns)), 1):
             yield f"{EARLIER_MISSING}: the history has no record {period_of(gap)}."
@@ -177,7 +177,7 @@ def late_pages(about: Explanation) -> Iterator[str]:
 
 def _start_before_record(about: Explanation, past: LastFiring) -> Iterator[str]:
     """A node that has lost its files notifies an old alert anew, which must not read as its first, late page."""
-    arrived_ns = past.arrived_ns or about.incident_began_ns
+    arrived_ns = past.arrived_ns or about.episode_began_ns
     starts_ns = about.starts_at_ns
     if about.coverage is None or not (arrived_ns and starts_ns) or arrived_ns - starts_ns <= ARRIVAL_NS:
         return
@@ -232,19 +232,19 @@ def _early_resolutions(about: Explanation, past: LastFiring, ends_ns: int) -> It
 
 
 def _began_earlier(past: LastFiring) -> bool:
-    return past.incident_began_ns is not None and past.incident_began_ns + ARRIVAL_NS < past.arrived_ns
+    return past.episode_began_ns is not None and past.episode_began_ns + ARRIVAL_NS < past.arrived_ns
 
 
 def _was_late(past: LastFiring, receiver: str, first: LastNotification) -> bool:
-    """Whether the first notification of an incident came later than its routes would have sent it in a new group."""
+    """Whether the first notification of an episode came later than its routes would have sent it in a new group."""
     waits_ns = [
         max(route.group_wait_ns, route.min_age_ns) for route in past.routes if route.receiver == receiver
     ]
-    began_ns = min(past.incident_began_ns or past.arrived_ns, past.since_ns or past.arrived_ns)
+    began_ns = min(past.episode_began_ns or past.arrived_ns, past.since_ns or past.arrived_ns)
     return (first.at_ns or 0) > began_ns + min(waits_ns, default=0) + ON_TIME_NS
 
 
-def _previous_incident(past: LastFiring) -> str:
+def _previous_episode(past: LastFiring) -> str:
     pages = past.notified_first
     facts = [f"{as_object(name)} was notified{notified_at(first)}" for name, first in pages.items()]
     errors = past.errors_earlier | past.errors
@@ -337,7 +337,7 @@ def _awaits_resolution(integration: ExplainedIntegration) -> bool:
 def _earlier_page(
     about: Explanation, past: LastFiring, name: tuple[str, str], lack: _Unrecorded | None, *, is_open: bool
 ) -> Iterator[str]:
-    """The notification of an integration that has got only earlier firings of the incident."""
+    """The notification of an integration that has got only earlier firings of the episode."""
     whom = as_object(name)
     page = past.notified_earlier[name]
     but = _of_last_firing(lack, is_open=is_open)
@@ -367,11 +367,11 @@ def _error_of_delay(past: LastFiring, name: tuple[str, str]) -> str:
 def _first_page(
     about: Explanation, past: LastFiring, name: tuple[str, str], named: LastNotification
 ) -> Iterator[str]:
-    """The first notification of the incident unless it is named already, and what may have made it late."""
+    """The first notification of the episode unless it is named already, and what may have made it late."""
     whom = as_object(name)
     first = past.notified_first.get(name, named)
     if first.at_ns != named.at_ns:
-        # The record may begin within the incident, so this is not called the first.
+        # The record may begin within the episode, so this is not called the first.
         yield f"{as_subject(name)} was notified already{notified_at(first)}, before the alert ended and came back."
     notified_ns = first.at_ns or 0
     if _was_late(past, name[0], first) and (delays := _delays(about, past, name, first)):
@@ -384,7 +384,7 @@ def _first_page(
 def _delays(
     about: Explanation, past: LastFiring, name: tuple[str, str], first: LastNotification
 ) -> list[str]:
-    """The mutes before the first notification of an incident, its lack of a route, its wait and its failure."""
+    """The mutes before the first notification of an episode, its lack of a route, its wait and its failure."""
     delays = _mutes_found(past, name[0], 0, (first.at_ns or 0) - NS)
     routed_then = {route.receiver for route in past.routes if route.has_integrations}
     is_routed_now = any(group.receiver == name[0] and group.integrations for group in about.groups)
@@ -489,7 +489,7 @@ def _not_notified(name: str | None, lack: _Unrecorded) -> str:
 
 
 def _of_last_firing(lack: _Unrecorded | None, *, is_open: bool) -> str:
-    """What follows the notification of an earlier firing of the incident."""
+    """What follows the notification of an earlier firing of the episode."""
     if lack is None:
         return ""
     if lack.doubt:

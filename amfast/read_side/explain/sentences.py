@@ -11,8 +11,8 @@ from typing import Final
 
 from amfast.matching.matcher import format_matchers
 from amfast.model.duration import format_duration
+from amfast.model.episode import QUIET_S
 from amfast.model.goquote import quote
-from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels
 from amfast.model.silence import NO_COMMENT
 from amfast.model.timestamp import NS
@@ -74,7 +74,7 @@ def _all(about: Explanation) -> Iterator[str]:
     yield from _restored(about)
     if about.state == "firing" and (about.starts_at_ns or 0) > about.now_ns + _CLOCKS_NS:
         yield f"It fires already, although its sender has put its start at {moment(about.starts_at_ns or 0)}."
-    yield from _incident(about)
+    yield from _episode(about)
     since_ns, until_ns = about.firing_ns or (about.now_ns, about.now_ns)
     delay = about.delay
     if about.now_ns < delay.until_ns or delay.since_ns <= since_ns < until_ns < delay.until_ns:
@@ -316,9 +316,9 @@ def _assumed_labels(about: Explanation) -> str:
     return f"This assumes no other labels than {{{labels}}}{routes}."
 
 
-def _incident(about: Explanation) -> Iterator[str]:
-    """An incident is named if it did not begin with the alert, or if a further blip could still escalate."""
-    if (began_ns := about.incident_began_ns) is None:
+def _episode(about: Explanation) -> Iterator[str]:
+    """An episode is named if it did not begin with the alert, or if a further blip could still escalate."""
+    if (began_ns := about.episode_began_ns) is None:
         return
     over_ns = 0 if about.firing_ns is None else about.firing_ns[1] + QUIET_S * NS
     if about.now_ns < over_ns and any(group.min_age_ns for group in about.groups):
@@ -484,7 +484,7 @@ def _not_yet(
         route = f" by the route {format_matchers(group.matchers)}" if twice else ""
         return f"{name} has not been notified yet{route}: {why}."
     starts_ns = min(about.starts_at_ns or 0, about.now_ns)
-    has_fired_before = (about.incident_began_ns or about.now_ns) + _CLOCKS_NS < starts_ns
+    has_fired_before = (about.episode_began_ns or about.now_ns) + _CLOCKS_NS < starts_ns
     which = "of this firing " if has_fired_before else ""
     return f"Nobody has been notified {which}yet: {why}."
 

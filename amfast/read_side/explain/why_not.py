@@ -11,7 +11,7 @@ from copy import replace
 from typing import Final
 
 from amfast.model.duration import format_duration
-from amfast.model.incident import QUIET_S
+from amfast.model.episode import QUIET_S
 from amfast.model.timestamp import NS
 from amfast.model.unannounced import GroupWaits, Hindrance, WhyUnannounced
 from amfast.read_side.explain.evidence import hole_in, period_of
@@ -57,7 +57,7 @@ _REST_UNKNOWN: Final = "for the rest of its time the cause is not known"
 def why_not(
     about: Explanation, past: LastFiring, group: ExplainedGroup, integration: ExplainedIntegration
 ) -> str:
-    """What is known to have kept an incident from an integration; empty if nothing is."""
+    """What is known to have kept an episode from an integration; empty if nothing is."""
     name = group.receiver, integration.name
     reason = _of_last_firing(about, past, group, integration)
     if name in past.errors_earlier and name not in past.errors and name not in past.notified_earlier:
@@ -75,7 +75,7 @@ def with_doubt_about_start(about: Explanation) -> Explanation:
     past = about.past
     if past is None or about.coverage is None:
         return about
-    began_ns = past.incident_began_ns or past.arrived_ns
+    began_ns = past.episode_began_ns or past.arrived_ns
     hole = ""
     if began_ns:
         hole = hole_in(about.coverage, began_ns - QUIET_S * NS, began_ns)
@@ -199,8 +199,8 @@ def _before_leaving(
         return None
     timers_ns = group.group_wait_ns, group.group_interval_ns, group.repeat_interval_ns
     waits = GroupWaits(group.flushed_at_ns, *timers_ns, group.min_age_ns)
-    incident_ns = about.incident_began_ns or past.incident_began_ns or about.firing_ns[0]
-    cause = waits.cause_of(incident_ns, *about.firing_ns, about.now_ns)
+    episode_ns = about.episode_began_ns or past.episode_began_ns or about.firing_ns[0]
+    cause = waits.cause_of(episode_ns, *about.firing_ns, about.now_ns)
     return None if cause is None else waits.with_setting(cause)
 
 
@@ -243,10 +243,10 @@ def _of_unmuted_time(why: WhyUnannounced | None) -> str:
 def _words(about: Explanation, past: LastFiring, why: WhyUnannounced) -> str:
     setting = format_duration(why.setting_ns)
     length_ns = _length_ns(about)
-    is_of_incident = (
-        why.cause is Hindrance.MIN_AGE and (past.incident_began_ns or past.arrived_ns) < past.arrived_ns
+    is_of_episode = (
+        why.cause is Hindrance.MIN_AGE and (past.episode_began_ns or past.arrived_ns) < past.arrived_ns
     )
-    if why.cause in _OF_SHORT_FIRING and not is_of_incident and 0 < length_ns < why.setting_ns:
+    if why.cause in _OF_SHORT_FIRING and not is_of_episode and 0 < length_ns < why.setting_ns:
         return _OF_SHORT_FIRING[why.cause].format(format_duration(length_ns // NS * NS), setting)
     return _WORDS[why.cause].format(setting)
 

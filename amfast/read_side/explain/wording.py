@@ -10,7 +10,7 @@ from amfast.model.timestamp import NS, Time, format_nano
 from amfast.read_side.explain.explanation import LastNotification
 
 ARRIVAL_NS: Final = 60 * NS
-"""An alert may take this long to arrive. An incident that began this close to its start needs no mention."""
+"""An alert may take this long to arrive. An episode that began this close to its start needs no mention."""
 ON_TIME_NS: Final = 20 * NS
 """A notification that comes this long after it was due, as after a peer wait, needs no reason."""
 LISTED_MAX: Final = 5

@@ -15,12 +15,12 @@ from amfast._ext.containers.hash_table import HashTable
 from amfast.dispatch.group import Group
 from amfast.notify.reading.readers import IntegrationReader, ReceiverReader
 from amfast.read_side.queries.group_delivery import as_undelivered
-from amfast.read_side.queries.incident_rows import IncidentRow
-from amfast.read_side.queries.incident_stories import IncidentStage, Stories
+from amfast.read_side.queries.problem_rows import ProblemRow
+from amfast.read_side.queries.problem_stories import ProblemStage, Stories
 from amfast.runtime.slices import STEP_ITEMS
 
 SpotAlerts = tuple[Sequence[int], Mapping[int, int]]
-"""The hashes of some active alerts, and those of acknowledged ones with the times at which their incidents began."""
+"""The hashes of some active alerts, and those of acknowledged ones with the times at which their episodes began."""
 _STATES: Final = ("undelivered", "queued", "waiting", "notified", "acknowledged")
 """A row is in the first of these states that any of its alerts is in, at any integration."""
 _UNDELIVERED, _QUEUED, _WAITING, _NOTIFIED, _ACKNOWLEDGED = range(len(_STATES))
@@ -47,14 +47,14 @@ class FoldDelivery:
         """A large group may have a spot in thousands of rows, each of which would copy its entry of the log."""
 
     @property
-    def stage(self) -> IncidentStage:
+    def stage(self) -> ProblemStage:
         if self._rows[_UNDELIVERED]:
-            return IncidentStage.UNDELIVERED
+            return ProblemStage.UNDELIVERED
         if self._escalated:
-            return IncidentStage.ESCALATED
+            return ProblemStage.ESCALATED
         if any(self._rows[:_ACKNOWLEDGED]):
-            return IncidentStage.UNACKNOWLEDGED
-        return IncidentStage.ACKNOWLEDGED if self._rows[_ACKNOWLEDGED] else IncidentStage.QUIET
+            return ProblemStage.UNACKNOWLEDGED
+        return ProblemStage.ACKNOWLEDGED if self._rows[_ACKNOWLEDGED] else ProblemStage.QUIET
 
     def fields(self) -> dict[str, object]:
         """See web/openapi.yml, Fold."""
@@ -73,7 +73,7 @@ class FoldDelivery:
         }
 
     def add(
-        self, rows: Iterable[IncidentRow], by_spot: Mapping[tuple[GroupRows, ...], SpotAlerts]
+        self, rows: Iterable[ProblemRow], by_spot: Mapping[tuple[GroupRows, ...], SpotAlerts]
     ) -> Generator[None]:
         """Count rows, in steps. ``by_spot`` has the fold's alerts."""
         work = 0
@@ -146,7 +146,7 @@ class FoldDelivery:
         self, receiver: ReceiverReader, integration: IntegrationReader, group: Group, *, has_all: bool
     ) -> int:
         """The state of alerts that an integration lacks, or that it ``has_all`` while their repeat is on its way."""
-        # A lead, and a receiver in its quiet time, lack alerts as they should.
+        # An escalation receiver, and a receiver in its quiet time, lack alerts as they should.
         is_due = not (has_all or receiver.min_age_ns or group.rows.muted_by)
         if group.is_flushing or group.has_failed:
             if not has_all and integration.is_queued(group):

@@ -21,8 +21,8 @@ from msgspec import Struct, field
 from amfast._ext.listing.name_counts import NameCounts
 from amfast.dispatch.group import Group
 from amfast.read_side.queries.fold_delivery import FoldDelivery
-from amfast.read_side.queries.incident_rows import IncidentRow
-from amfast.read_side.queries.incident_stories import IncidentStage, Stories
+from amfast.read_side.queries.problem_rows import ProblemRow
+from amfast.read_side.queries.problem_stories import ProblemStage, Stories
 from amfast.runtime.slices import batches
 
 FOLDED_FROM: Final = 5
@@ -43,7 +43,7 @@ class _AlikeRows(NamedTuple):
 
     Such a row, as of a whole namespace, is a summary already, and would turn into many folds.
     """
-    rows: list[IncidentRow]
+    rows: list[ProblemRow]
 
 
 class Fold(Struct, eq=False, dict=True):
@@ -53,11 +53,11 @@ class Fold(Struct, eq=False, dict=True):
     """Its number in :class:`NameCounts`."""
     name: str
     severity: str
-    firing: list[IncidentRow] = field(default_factory=list)
+    firing: list[ProblemRow] = field(default_factory=list)
     """The rows with an active or acknowledged alert of the fold."""
-    quiet: list[IncidentRow] = field(default_factory=list)
+    quiet: list[ProblemRow] = field(default_factory=list)
     """The rows whose alerts of the fold are all muted."""
-    stage: IncidentStage = IncidentStage.QUIET
+    stage: ProblemStage = ProblemStage.QUIET
     numbers: dict[str, object] = field(default_factory=dict)
     """Its groups, counted by how far their notifications are (web/openapi.yml, Fold)."""
     acknowledgements: tuple[str, ...] = ()
@@ -71,7 +71,7 @@ class Fold(Struct, eq=False, dict=True):
         return hashlib.sha256(repr((self.name, self.severity)).encode()).hexdigest()[:16]
 
     @cached_property
-    def example(self) -> IncidentRow:
+    def example(self) -> ProblemRow:
         """One of the fold's rows, which is the same on all nodes."""
         return min(self.firing or self.quiet, key=attrgetter("group.id"))
 
@@ -90,7 +90,7 @@ def may_fold(groups: Iterable[Group]) -> Generator[None, None, bool]:
 
 
 def folded(
-    rows: Iterable[IncidentRow], counts: NameCounts, stories: Stories
+    rows: Iterable[ProblemRow], counts: NameCounts, stories: Stories
 ) -> Generator[None, None, tuple[list[Fold], set[Group]]]:
     """Find the folds among some rows, in steps. Also gives the groups whose rows these folds replace."""
     while not counts.sort():
@@ -119,7 +119,7 @@ def folded(
     return list(folds.values()), replaced
 
 
-def _alike_rows(rows: Iterable[IncidentRow], counts: NameCounts) -> Generator[None, None, list[_AlikeRows]]:
+def _alike_rows(rows: Iterable[ProblemRow], counts: NameCounts) -> Generator[None, None, list[_AlikeRows]]:
     by_parts: dict[tuple[tuple[int, bool], ...], _AlikeRows] = {}
     for batch in batches(rows):
         for row in batch:

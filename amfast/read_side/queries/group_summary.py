@@ -27,8 +27,8 @@ from amfast.model.timestamp import Time, format_ms
 from amfast.mute.silences import Silences
 from amfast.read_side.queries.folds import Fold, folded, labels_of, may_fold
 from amfast.read_side.queries.group_delivery import ActiveAlerts, GroupDeliveries
-from amfast.read_side.queries.incident_rows import IncidentRow, incident_rows
-from amfast.read_side.queries.incident_stories import IncidentStage, Stories
+from amfast.read_side.queries.problem_rows import ProblemRow, problem_rows
+from amfast.read_side.queries.problem_stories import ProblemStage, Stories
 from amfast.read_side.queries.worst_spots import keep_worst_spots
 from amfast.runtime.slices import STEP_ITEMS, emptying
 from amfast.web.ports import STATES, AlertFilter, GroupSortKey, SummaryPage
@@ -70,7 +70,7 @@ class _Row(NamedTuple):
     counts: tuple[int, ...]
     severity: str
     offset_s: int
-    incident: IncidentRow | None
+    problem: ProblemRow | None
     fold: Fold | None = None
     """If this is set, the row stands for the fold, and its group is only an example."""
 
@@ -102,15 +102,15 @@ def summarize(
     summary = SummaryWriter(listing, states, is_wanted, passing, left_out)
     while not summary.begin():
         yield None
-    with sources.budget.claim(summary.spots_size * SPOT_BYTES if page.as_incidents else 0) as granted_bytes:
+    with sources.budget.claim(summary.spots_size * SPOT_BYTES if page.as_problems else 0) as granted_bytes:
         stories = Stories(summary, sources.dispatcher, sources.deliveries)
         total: dict[str, int] = {}
-        if page.as_incidents:
+        if page.as_problems:
             spots_max = room_bytes(granted_bytes) // SPOT_BYTES
             omitted = yield from keep_worst_spots(summary, states.severities, spots_max)
-            incidents = yield from incident_rows(summary, groups, stories.receiver_of)
+            problems = yield from problem_rows(summary, groups, stories.receiver_of)
             heap, count = yield from _heap_of_rows(
-                summary, states.severities, incidents.items(), page, stories
+                summary, states.severities, problems.items(), page, stories
             )
             total["omitted"] = omitted
         else:
@@ -143,24 +143,24 @@ def summarize(
 def _heap_of_rows(
     summary: SummaryWriter,
     severities: Sequence[str],
-    candidates: Iterable[tuple[Group, IncidentRow | None]],
+    candidates: Iterable[tuple[Group, ProblemRow | None]],
     page: SummaryPage,
     stories: Stories,
 ) -> Generator[None, None, tuple[list[_Row], int]]:
     """Return the rows that may be on a page, and the number of all.
 
-    An incident has the worst stage that it may be in, which is cheap to find. So all of them may be on the page.
+    A problem has the worst stage that it may be in, which is cheap to find. So all of them may be on the page.
     """
     heap: list[_Row] = []
     count = 0
-    after = None if page.as_incidents else page.after and page.after.order(1)
+    after = None if page.as_problems else page.after and page.after.order(1)
     state_positions = [position for position, state in enumerate(STATES) if state in page.states]
     mildness = [-rank_of(severity) for severity in severities]
-    for number, (group, incident) in enumerate(candidates, 1):
+    for number, (group, problem) in enumerate(candidates, 1):
         if number % STEP_ITEMS == 0:
             yield None
-        if incident is not None and incident.without:
-            tally = summary.of_part(group.rows, incident.spots)
+        if problem is not None and problem.without:
+            tally = summary.of_part(group.rows, problem.spots)
         else:
             tally = summary.of_group(group.rows)
         if not tally or (state_positions and not any(tally[0][position] for position in state_positions)):
@@ -168,16 +168,16 @@ def _heap_of_rows(
         count += 1
         counts, severity, starts_ns, offset_s = tally
         active, _, _, _, acknowledged = counts
-        if incident is None:
+        if problem is None:
             stage = 0 if active or acknowledged else 1
         elif active:
-            stage = stories.stage_at_worst(incident)
+            stage = stories.stage_at_worst(problem)
         else:
-            stage = IncidentStage.ACKNOWLEDGED if acknowledged else IncidentStage.QUIET
+            stage = ProblemStage.ACKNOWLEDGED if acknowledged else ProblemStage.QUIET
         order = not (active or acknowledged), mildness[severity], stage, -starts_ns, group.id, number
         if after is None or order[:5] > after:
-            heappush(heap, _Row(*order, group, counts, severities[severity], offset_s, incident))
-        if incident is None and len(heap) > 2 * page.limit + STEP_ITEMS:
+            heappush(heap, _Row(*order, group, counts, severities[severity], offset_s, problem))
+        if problem is None and len(heap) > 2 * page.limit + STEP_ITEMS:
             heap = nsmallest(page.limit + 1, heap)
     return heap, count
 
@@ -191,8 +191,8 @@ def _in_states(counted: bytearray, states: Collection[str]) -> bytes:
 
 def _with_folds(heap: list[_Row], names: NameCounts, stories: Stories) -> Generator[None, None, list[_Row]]:
     """Return a heap in which folds stand in place of their rows."""
-    incidents = (row.incident for row in heap if row.incident is not None)
-    folds, replaced = yield from folded(incidents, names, stories)
+    problems = (row.problem for row in heap if row.problem is not None)
+    folds, replaced = yield from folded(problems, names, stories)
     if not folds:
         return heap
     rows = [row for row in heap if row.group not in replaced]
@@ -210,13 +210,13 @@ def _with_folds(heap: list[_Row], names: NameCounts, stories: Stories) -> Genera
 def _first_rows(heap: list[_Row], page: SummaryPage, stories: Stories) -> Generator[None, None, list[_Row]]:
     """Take the rows of a page from the heap, and one more if there is a next page."""
     rows: list[_Row] = []
-    after = page.after.order(IncidentStage.QUIET) if page.after and page.as_incidents else None
+    after = page.after.order(ProblemStage.QUIET) if page.after and page.as_problems else None
     while heap and len(rows) <= page.limit:
         row = heappop(heap)
         if heap and len(heap) % STEP_ITEMS == 0:
             yield None
-        if row.incident is not None and row.fold is None and row.stage < IncidentStage.UNACKNOWLEDGED:
-            stage = yield from stories.stage(row.incident)
+        if row.problem is not None and row.fold is None and row.stage < ProblemStage.UNACKNOWLEDGED:
+            stage = yield from stories.stage(row.problem)
             if stage > row.stage:
                 heappush(heap, row._replace(stage=stage))
                 continue
@@ -289,7 +289,7 @@ def _all_shown(
         size += len(shown[-1]) if shown else 0
         if size >= size_max:
             break
-        part = row.incident if row.incident is not None and row.incident.without else None
+        part = row.problem if row.problem is not None and row.problem.without else None
         parting = sorted({name for route in part.without for name in route.asked_labels}) if part else ()
         while (shared := summary.compare(row.group.rows, part.spots if part else None, parting)) is None:
             yield None
@@ -302,13 +302,13 @@ def _all_shown(
             fields["acknowledgement"] = _latest(sources.silences.stored(active))
         shown.append(_with_fields(_shown(row, shared or _NOTHING_SHARED), fields))
     for number, row in enumerate(rows[: len(shown)]):
-        if row.incident is None:
+        if row.problem is None:
             alerts = ActiveAlerts(row.counts[0], -row.age_ns)
             delivery = yield from sources.deliveries.of(sources.dispatcher, row.group, alerts)
             shown[number] = _with_fields(shown[number], delivery)
         elif row.fold is None:
-            receivers = yield from stories.receivers(row.incident)
-            delivery = {"stage": IncidentStage(row.stage).name.lower(), "receivers": receivers}
+            receivers = yield from stories.receivers(row.problem)
+            delivery = {"stage": ProblemStage(row.stage).name.lower(), "receivers": receivers}
             shown[number] = _with_fields(shown[number], delivery)
     return shown
 
@@ -318,14 +318,14 @@ def _label_fields(
 ) -> dict[str, object]:
     """The fields that say how a row's alerts are routed and differ. ``summary`` has just compared them."""
     fields: dict[str, object] = {}
-    if row.incident is not None and row.incident.without:
-        fields["without"] = sorted(route.public_id for route in row.incident.without)
+    if row.problem is not None and row.problem.without:
+        fields["without"] = sorted(route.public_id for route in row.problem.without)
         fields["routedBy"] = {
             name: sorted(values)
             for name, values in summary.values_by_name.items()
             if 0 < len(values) <= _ROUTED_VALUES_MAX
         }
-    elif shared and row.incident is not None:
+    elif shared and row.problem is not None:
         common = json.loads(shared[0])
         if asked := asked_labels.intersection(common):
             fields["routedBy"] = {name: [common[name]] for name in sorted(asked)}

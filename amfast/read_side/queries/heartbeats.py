@@ -1,4 +1,4 @@
-"""Finds the heartbeats, which always fire and therefore are no incidents."""
+"""Finds the heartbeats, which always fire and therefore are no problems."""
 
 from __future__ import annotations
 

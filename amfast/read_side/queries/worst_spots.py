@@ -1,6 +1,6 @@
 """Chooses the alerts that get rows when a flood has more groups than the node can afford to make rows of.
 
-A few spots (see ``incident_rows.py``) of each name come first, so that the flood becomes a fold and hides no other
+A few spots (see ``problem_rows.py``) of each name come first, so that the flood becomes a fold and hides no other
 alert. The worst follow. Among equals it takes those from before the flood, and the latest, which came in spite of it.
 """
 

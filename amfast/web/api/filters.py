@@ -174,14 +174,14 @@ def read_page(params: Params) -> SummaryPage:
     cursor = None
     if match:
         cursor = GroupSortKey(int(match[1]), -int(match[2]), -int(match[3]), match[4])
-    as_incidents = bool(params.many("incidents")) and params.flag("incidents")
-    with_heartbeats = not as_incidents or bool(params.last("id"))
+    as_problems = bool(params.many("incidents")) and params.flag("incidents")
+    with_heartbeats = not as_problems or bool(params.last("id"))
     if params.many("heartbeats"):
         with_heartbeats = params.flag("heartbeats")
     is_folded = bool(params.many("fold")) and params.flag("fold")
-    if is_folded and (alerts or params.last("id") or not as_incidents):
+    if is_folded and (alerts or params.last("id") or not as_problems):
         raise BadParameter("fold needs incidents=true, and takes neither alerts nor id")
-    return SummaryPage(limit, cursor, alerts, states, as_incidents, with_heartbeats, is_folded)
+    return SummaryPage(limit, cursor, alerts, states, as_problems, with_heartbeats, is_folded)
 
 
 def receiver_filter(

@@ -1,4 +1,4 @@
-# An undone silence was taken for the beginning of the present one, and the lead was called late.
+# An undone silence was taken for the beginning of the present one, and the escalation receiver was called late.
 ---
 seed: 3859
 plan: !Plan

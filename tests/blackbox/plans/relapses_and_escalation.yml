@@ -1,5 +1,5 @@
-# An acknowledged relapse was lost, an old resolution called the lead, the end of an acknowledgement paged twice, and
-# an integration got the resolution of an alert that only another one had.
+# An acknowledged relapse was lost, an old resolution called the escalation receiver, the end of an acknowledgement
+# paged twice, and an integration got the resolution of an alert that only another one had.
 ---
 seed: 303
 plan: !Plan

@@ -1,4 +1,4 @@
-# A cut-off node believed in a window that was called off, and the lead was called late.
+# A cut-off node believed in a window that was called off, and the escalation receiver was called late.
 ---
 seed: 937172
 plan: !Plan

@@ -1,4 +1,4 @@
-"""The link of a notification leads to its own incident, where the person on call can act."""
+"""The link of a notification leads to its own problem, where the person on call can act."""
 
 from __future__ import annotations
 
@@ -80,7 +80,7 @@ def test_the_link_of_a_resolved_group_neither_shows_nor_silences_the_alerts_of_a
     expect(page.get_by_role("button", name='Without host=~"db1|db2"')).to_be_visible()
 
 
-def test_an_incident_is_acknowledged_in_a_gap_of_its_alert(installation: Installation, page: Page) -> None:
+def test_a_problem_is_acknowledged_in_a_gap_of_its_alert(installation: Installation, page: Page) -> None:
     installation.post_alerts(list(map(ended, notified(installation, "flapping", "db1"))))
     follow_link(page, installation, "flapping")
     page.get_by_role("button", name="Acknowledge the problem").click()
@@ -387,7 +387,7 @@ def test_a_link_whose_host_has_recovered_acknowledges_it_and_the_other_hosts_wit
     expect(page.locator(".of-link")).to_contain_text("Acknowledged by ada")
 
 
-def test_in_a_gap_the_rest_of_a_partly_acknowledged_incident_can_be_acknowledged(
+def test_in_a_gap_the_rest_of_a_partly_acknowledged_problem_can_be_acknowledged(
     installation: Installation, page: Page
 ) -> None:
     alerts = notified(installation, "partly", "db1", "db2")
@@ -485,7 +485,7 @@ def test_the_link_of_a_warning_that_has_become_critical_leads_on(
     expect(page.locator(".view")).to_contain_text("but for the severity: 1 alert, critical")
 
 
-def test_a_host_that_other_receivers_get_is_no_part_of_the_incident_of_a_link(
+def test_a_host_that_other_receivers_get_is_no_part_of_the_problem_of_a_link(
     installation: Installation, page: Page
 ) -> None:
     recovered, _ = notified(installation, "routed", "db1", "web1")

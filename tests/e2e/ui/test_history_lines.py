@@ -24,7 +24,7 @@ def recorded(installation: Installation, event: str) -> list[Any]:
 
 
 @pytest.fixture(scope="module")
-def incident(installation: Installation) -> Installation:
+def troubled(installation: Installation) -> Installation:
     """All nodes have failed to notify an alert and were reloaded, and ada has acknowledged the alert."""
     installation.sink.plan(*[Answer(503)] * 1000)
     installation.post_alert(alert("refused"))
@@ -41,9 +41,9 @@ def incident(installation: Installation) -> Installation:
     [("group?receiver=people&filter=case%3Drefused", ".history li"), ("history", ".entries li")],
 )
 def test_a_failure_and_an_acknowledgement_are_shown_once_with_their_nodes(
-    incident: Installation, page: Page, view: str, lines: str
+    troubled: Installation, page: Page, view: str, lines: str
 ) -> None:
-    page.goto(f"{incident.url}/#/{view}")
+    page.goto(f"{troubled.url}/#/{view}")
     expect(page.locator(lines, has_text="alert fired")).to_be_visible()
     (failure,) = page.locator(lines, has_text="status code 503").all()
     expect(failure).to_contain_text(NODES)
@@ -51,17 +51,17 @@ def test_a_failure_and_an_acknowledgement_are_shown_once_with_their_nodes(
     expect(acknowledgement).to_contain_text(re.compile("1 alert acknowledged by ada, until .* · am-1"))
 
 
-def test_a_reload_of_all_nodes_is_shown_once(incident: Installation, page: Page) -> None:
-    page.goto(f"{incident.url}/#/history")
+def test_a_reload_of_all_nodes_is_shown_once(troubled: Installation, page: Page) -> None:
+    page.goto(f"{troubled.url}/#/history")
     expect(page.locator(".entries li", has_text="configuration was loaded")).to_contain_text([NODES])
 
 
 def test_a_terminal_gets_each_line_once_and_a_pipe_gets_all_entries(
-    incident: Installation, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+    troubled: Installation, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def lines(word: str, *, is_terminal: bool) -> list[str]:
         monkeypatch.setattr("sys.stdout.isatty", lambda: is_terminal)
-        main([f"--alertmanager.url={incident.url}", "history"])
+        main([f"--alertmanager.url={troubled.url}", "history"])
         return [line for line in capsys.readouterr().out.splitlines() if word in line]
 
     for word in ("tries again", "reloaded"):
@@ -71,10 +71,10 @@ def test_a_terminal_gets_each_line_once_and_a_pipe_gets_all_entries(
     assert len(lines("by ada", is_terminal=False)) == 2
 
 
-def test_the_failure_of_a_fallback_is_marked_as_that(incident: Installation, page: Page) -> None:
-    failed = recorded(incident, "failed")[0] | {"fallbackFor": "pager"}
+def test_the_failure_of_a_fallback_is_marked_as_that(troubled: Installation, page: Page) -> None:
+    failed = recorded(troubled, "failed")[0] | {"fallbackFor": "pager"}
     page.route("**/history?*", lambda route: route.fulfill(json={"entries": [failed], "next": None}))
-    page.goto(f"{incident.url}/#/history")
+    page.goto(f"{troubled.url}/#/history")
     assert "could not be notified as the fallback of pager: " in page.locator(".entries li").inner_text()
 
 

@@ -1,4 +1,4 @@
-"""The list tells the story of each incident, and shows each person what concerns them."""
+"""The list tells the story of each problem, and shows each person what concerns them."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A night of incidents on the page: acknowledgements, failures, and alerts that are gone without being resolved."""
+"""A night of problems on the page: acknowledgements, failures, and alerts that are gone without being resolved."""
 
 from __future__ import annotations
 
@@ -123,7 +123,9 @@ def test_a_row_and_its_group_say_when_they_escalate(nodes: Installation, visitor
         assert faults(page) == []
 
 
-def test_a_row_names_the_lead_whose_shift_is_about_to_begin(nodes: Installation, visitor: Visitor) -> None:
+def test_a_row_names_the_escalation_receiver_whose_shift_is_about_to_begin(
+    nodes: Installation, visitor: Visitor
+) -> None:
     now = datetime.now(UTC)
     minutes = [now + timedelta(minutes=number) for number in range(-1, 10)]
     # One range for each minute, so that the shift may last past midnight.
@@ -134,13 +136,13 @@ def test_a_row_names_the_lead_whose_shift_is_about_to_begin(nodes: Installation,
         }
         for at in minutes
     ]
-    leads = """\
+    escalations = """\
   - {matchers: [case=relieved], receiver: pager, continue: true}
   - {matchers: [case=relieved], receiver: lead, continue: true, active_time_intervals: [now]}
   - {matchers: [case=relieved], receiver: night, mute_time_intervals: [now]}
 """
     intervals = json.dumps([{"name": "now", "time_intervals": [{"times": times}]}])
-    nodes.reload(f"{CONFIG.replace('receivers:', f'{leads}receivers:')}time_intervals: {intervals}\n")
+    nodes.reload(f"{CONFIG.replace('receivers:', f'{escalations}receivers:')}time_intervals: {intervals}\n")
     try:
         nodes.post_alerts([alert("relieved", severity="critical")])
         expect(visitor.open(nodes.url).locator(".row")).to_contain_text("Escalates to night at")

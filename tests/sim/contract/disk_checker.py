@@ -150,7 +150,7 @@ class DiskChecker:
             # longer.
             is_comparable = now_ns < due_ns < longest_ns and name in timers
             moved_s = (max(timers.get(name, 0), ready_ns) - max(due_ns, ready_ns)) / 10**9
-            # A group of the lead may flush earlier, to find the alerts that have become old enough.
+            # A group of the escalation receiver may flush earlier, to find the alerts that have become old enough.
             is_early = moved_s < 0 and promises.min_age_s > 0
             if is_comparable and abs(moved_s) > _CLOSE_S and not is_early:
                 self._violations.add(

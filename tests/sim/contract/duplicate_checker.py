@@ -120,13 +120,13 @@ class RepeatedNotifications:
         has_new_resolution = not resolutions <= last.resolved
         is_repeat_due = notification.time_us - last.time_us >= repeat_us
         rules = [rule for sender in self._world.senders for rule in sender.rules]
-        has_new_incident = any(
+        has_new_episode = any(
             rule.fingerprint in notification.firing and rule.returned_s * MILLION > last.time_us
             for rule in rules
         )
         return (
             has_new_firing
-            or has_new_incident
+            or has_new_episode
             or resolves_group
             or has_new_resolution
             or is_repeat_due

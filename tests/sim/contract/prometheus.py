@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from math import floor
 
 from amfast._ext.alerts.fingerprint import label_fingerprint
-from amfast.model.incident import QUIET_S
+from amfast.model.episode import QUIET_S
 from amfast.model.labels import make_labels
 from amfast.model.timestamp import Time, format_nano
 from amfast.programs.virtual.loop import START_NS
@@ -34,7 +34,7 @@ class Rule:
     sent_s: float = -1e9
     fired_s: float = 0.0
     returned_s: float = 0.0
-    """At this time the alert last fired again after so long a pause that a new incident began."""
+    """At this time the alert last fired again after so long a pause that a new episode began."""
 
     def __post_init__(self) -> None:
         self.fingerprint = f"{label_fingerprint(make_labels(self.labels)):016x}"

@@ -114,7 +114,7 @@ class Interruption:
 
 @pytest.fixture
 def nodes(monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture) -> Iterator[Nodes]:
-    for module in ("alert_queries", "group_summary", "incident_rows"):
+    for module in ("alert_queries", "group_summary", "problem_rows"):
         monkeypatch.setattr(f"amfast.read_side.queries.{module}.STEP_ITEMS", 2)
     with Nodes(config("before"), 2, extra=EXTRA.replace("NAME", "before")) as started:
         started.post(*labels(15))

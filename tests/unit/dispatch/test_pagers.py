@@ -29,7 +29,7 @@ NOON_NS, MIDNIGHT_NS = 12 * 3600 * NS, 24 * 3600 * NS
 
 
 def pagers(receivers=tuple(ROUTES), at_ns=None):
-    """What the lead takes from the routes to these receivers. It is noon."""
+    """What the escalation receiver takes from the routes to these receivers. It is noon."""
     pipelines = {
         name: SimpleNamespace(has_receivers=name != "nobody", min_age_ns=MIN_AGES_S.get(name, 0) * NS)
         for name in ROUTES
@@ -43,15 +43,15 @@ def pagers(receivers=tuple(ROUTES), at_ns=None):
 
 
 @pytest.mark.parametrize(("at_ns", "wait_s"), [(None, 10), (MIDNIGHT_NS, 40)])
-def test_the_lead_waits_as_long_as_the_pager_on_duty(at_ns, wait_s):
+def test_the_escalation_receiver_waits_as_long_as_the_pager_on_duty(at_ns, wait_s):
     timers = pagers(at_ns=at_ns)
     assert (timers.group_wait_ns, timers.group_interval_ns) == (wait_s * NS, 120 * NS)
 
 
-def test_the_lead_waits_as_long_as_a_pager_off_duty_if_there_is_no_other():
+def test_the_escalation_receiver_waits_as_long_as_a_pager_off_duty_if_there_is_no_other():
     assert pagers(["lead", "night"]).group_wait_ns == 40 * NS
 
 
-def test_other_leads_with_hours_are_reliefs_and_those_with_a_higher_min_age_are_told_apart():
+def test_other_escalations_with_hours_are_reliefs_and_those_with_a_higher_min_age_are_told_apart():
     day, night = ROUTES["deputy"].shift, ROUTES["director"].shift
     assert pagers(["lead", "deputy", "director"]).rota == Rota((), (day, night), (night,))

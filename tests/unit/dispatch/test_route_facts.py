@@ -40,7 +40,9 @@ def dispatcher():
     return run_virtual(main)
 
 
-def test_only_a_lead_takes_the_timers_of_other_routes_and_it_is_relieved_by_no_pager_nor_itself(dispatcher):
+def test_only_an_escalation_receiver_takes_the_timers_of_other_routes_and_it_is_relieved_by_no_pager_nor_itself(
+    dispatcher,
+):
     routes = dispatcher.root.children
     pager, _, lead, _ = (dispatcher.pager_of(child, routes) for child in routes)
     assert (pager.group_interval_ns, lead.group_interval_ns) == (300 * NS, 60 * NS)

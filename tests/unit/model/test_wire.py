@@ -8,7 +8,7 @@ import pytest
 from msgspec import Struct, inspect
 
 from amfast.cluster.questions import Question
-from amfast.daemon import integration_changes, own_alerts, peer_incidents
+from amfast.daemon import integration_changes, own_alerts, peer_episodes
 from amfast.history import lookups
 from amfast.history.counting import HistoryCounts
 from amfast.history.descriptions import Descriptions
@@ -80,7 +80,7 @@ def test_an_untyped_part_may_have_only_what_json_has(value):
 
 
 def test_no_declared_value_travels_by_position():
-    modules = integration_changes, own_alerts, peer_incidents, cluster_answers, health_check, member_clocks
+    modules = integration_changes, own_alerts, peer_episodes, cluster_answers, health_check, member_clocks
     questions = [
         value for module in modules for value in vars(module).values() if isinstance(value, Question)
     ]

@@ -103,7 +103,7 @@ def test_explain_and_the_summary_name_the_escalation_of_whichever_route_makes_it
 
 @pytest.mark.parametrize("lead_wait", ["30s", "5m"])
 @pytest.mark.parametrize(("begin_s", "is_paged"), [(60, True), (NIGHT_S + 60, False)], ids=["day", "night"])
-def test_the_lead_is_spared_the_same_blips_as_the_pager_on_duty(begin_s, is_paged, lead_wait):
+def test_the_escalation_receiver_is_spared_the_same_blips_as_the_pager_on_duty(begin_s, is_paged, lead_wait):
     routes = f"""\
   - {{receiver: pager, continue: true, active_time_intervals: [day]}}
   - {{receiver: pager, continue: true, mute_time_intervals: [day], group_wait: 5m}}
@@ -150,7 +150,7 @@ def test_a_twin_that_no_alert_reaches_for_lack_of_continue_is_not_on_duty():
         assert got(nodes) == [(NIGHT_S + 900, 1, 0)]
 
 
-TWO_LEADS = SHIFTS.replace("{receiver: lead, mute", "{receiver: night, mute").replace(
+TWO_ESCALATIONS = SHIFTS.replace("{receiver: lead, mute", "{receiver: night, mute").replace(
     "receivers:\n", 'receivers:\n- {name: night, webhook_configs: [{url: "http://night/"}]}\n'
 )
 TWO_AGES = "receivers: {lead: {min_age: 15m}, night: {min_age: 20m}}"
@@ -158,16 +158,18 @@ TWO_AGES = "receivers: {lead: {min_age: 15m}, night: {min_age: 20m}}"
 
 @pytest.mark.parametrize("count", [1, 2])
 @pytest.mark.parametrize(("begin_s", "called_s"), [(NIGHT_S - 600, NIGHT_S + 600), (100, NIGHT_S)])
-def test_an_alert_keeps_its_age_when_the_lead_of_the_night_takes_over(begin_s, called_s, count):
-    with Nodes(TWO_LEADS, count, "pager lead night", TWO_AGES) as nodes:
+def test_an_alert_keeps_its_age_when_the_escalation_receiver_of_the_night_takes_over(
+    begin_s, called_s, count
+):
+    with Nodes(TWO_ESCALATIONS, count, "pager lead night", TWO_AGES) as nodes:
         nodes.until(begin_s)
         nodes.post(A, ends_in_s=9000)
         nodes.until(NIGHT_S + 1500)
         assert got(nodes, "night") == [(called_s, 1, 0)]
 
 
-def test_the_lead_of_the_night_does_not_count_an_acknowledgement_of_the_day():
-    with Nodes(TWO_LEADS, 1, "pager lead night", TWO_AGES) as nodes:
+def test_the_escalation_receiver_of_the_night_does_not_count_an_acknowledgement_of_the_day():
+    with Nodes(TWO_ESCALATIONS, 1, "pager lead night", TWO_AGES) as nodes:
         nodes.until(600)
         nodes.post(A, ends_in_s=9000)
         nodes.until(900)
@@ -176,8 +178,8 @@ def test_the_lead_of_the_night_does_not_count_an_acknowledgement_of_the_day():
         assert (got(nodes), got(nodes, "night")) == ([], [(900 + 2400 + 900, 1, 0)])
 
 
-def test_a_lead_who_is_always_on_duty_is_no_shift_before_that_of_the_next_step():
-    config = TWO_LEADS.replace(", active_time_intervals: [day]", "")
+def test_an_escalation_receiver_that_is_always_on_duty_is_no_shift_before_that_of_the_next_step():
+    config = TWO_ESCALATIONS.replace(", active_time_intervals: [day]", "")
     with Nodes(config, 1, "pager lead night", TWO_AGES) as nodes:
         nodes.post(A, ends_in_s=9000)
         nodes.until(NIGHT_S + 1500)
@@ -211,9 +213,9 @@ def test_twins_whose_groups_differ_only_by_a_label_that_the_alerts_lack_repeat_n
     ],
     ids=["a chat for the night", "a pager for both shifts", "no pager", "hours of another name"],
 )
-def test_the_new_lead_is_called_at_once_unless_the_pager_changes_too(routes, called_s):
+def test_the_new_escalation_receiver_is_called_at_once_unless_the_pager_changes_too(routes, called_s):
     pagers = "".join(f"  - {route[:-1]}, matchers: [host=a], continue: true}}\n" for route in routes)
-    config = TWO_LEADS.replace("  - {receiver: pager, continue: true}\n", pagers).replace(
+    config = TWO_ESCALATIONS.replace("  - {receiver: pager, continue: true}\n", pagers).replace(
         "receivers:\n", 'receivers:\n- {name: abroad, webhook_configs: [{url: "http://abroad/"}]}\n'
     )
     config = config.replace(
@@ -228,21 +230,24 @@ def test_the_new_lead_is_called_at_once_unless_the_pager_changes_too(routes, cal
 
 
 @pytest.mark.parametrize(
-    ("config", "lead", "min_age_s"),
-    [(TWO_LEADS, "night", 1200), (SHIFTS.replace("lead, mute", "lead, group_by: [host], mute"), "lead", 900)],
-    ids=["another lead", "other groups"],
+    ("config", "receiver", "min_age_s"),
+    [
+        (TWO_ESCALATIONS, "night", 1200),
+        (SHIFTS.replace("lead, mute", "lead, group_by: [host], mute"), "lead", 900),
+    ],
+    ids=["another receiver", "other groups"],
 )
 def test_the_night_does_not_count_a_silence_of_the_morning_that_the_node_has_forgotten(
-    config, lead, min_age_s
+    config, receiver, min_age_s
 ):
-    extra = TWO_AGES if lead == "night" else EXTRA
+    extra = TWO_AGES if receiver == "night" else EXTRA
     with Nodes(config.replace("09:00", "11:00"), 1, "pager lead night", extra) as nodes:
         nodes.silence("host=a", for_s=3600)
         nodes.post(A, ends_in_s=20_000)
         nodes.until(3600)
         nodes.silence("host=a", for_s=8400)
         nodes.until(14_000)
-        assert got(nodes, lead) == [(pytest.approx(12_000 + min_age_s, abs=1), 1, 0)]
+        assert got(nodes, receiver) == [(pytest.approx(12_000 + min_age_s, abs=1), 1, 0)]
 
 
 @pytest.mark.parametrize(
@@ -264,7 +269,7 @@ def test_the_next_region_takes_over_only_the_age_of_a_young_alert(chat, begin_s,
 - {name: abroad, webhook_configs: [{url: "http://abroad/"}]}
 - {name: chat, webhook_configs: [{url: "http://chat/"}]}
 """
-    config = TWO_LEADS.replace("  - {receiver: pager, continue: true}\n", pagers)
+    config = TWO_ESCALATIONS.replace("  - {receiver: pager, continue: true}\n", pagers)
     with Nodes(
         config.replace("receivers:\n", f"receivers:\n{more}"), 1, "pager abroad chat lead night", TWO_AGES
     ) as nodes:
@@ -275,12 +280,12 @@ def test_the_next_region_takes_over_only_the_age_of_a_young_alert(chat, begin_s,
         assert got(nodes, "night") == [(pytest.approx(called_s, abs=1), 1, 0)]
 
 
-def test_an_alert_that_the_last_lead_never_got_does_not_wait_for_the_next_pager():
+def test_an_alert_that_the_last_escalation_receiver_never_got_does_not_wait_for_the_next_pager():
     chats = """\
   - {receiver: pager, continue: true, active_time_intervals: [day]}
   - {receiver: abroad, continue: true, mute_time_intervals: [day]}
 """
-    config = TWO_LEADS.replace("  - {receiver: pager, continue: true}\n", chats).replace(
+    config = TWO_ESCALATIONS.replace("  - {receiver: pager, continue: true}\n", chats).replace(
         "receivers:\n", 'receivers:\n- {name: abroad, webhook_configs: [{url: "http://abroad/"}]}\n'
     )
     with Nodes(config, 1, "pager abroad lead night", TWO_AGES.replace("20m", "15m")) as nodes:
@@ -297,15 +302,15 @@ def test_a_pager_with_other_matchers_at_night_is_the_same_pager():
   - {receiver: pager, continue: true, active_time_intervals: [day]}
   - {receiver: pager, continue: true, mute_time_intervals: [day], matchers: [host=a]}
 """
-    config = TWO_LEADS.replace("  - {receiver: pager, continue: true}\n", pagers)
+    config = TWO_ESCALATIONS.replace("  - {receiver: pager, continue: true}\n", pagers)
     with Nodes(config, 1, "pager lead night", TWO_AGES) as nodes:
         nodes.post(A, ends_in_s=9000)
         nodes.until(NIGHT_S + 1500)
         assert got(nodes, "night") == [(NIGHT_S, 1, 0)]
 
 
-def test_the_summary_says_before_the_change_when_the_lead_of_the_night_is_called():
-    with Nodes(TWO_LEADS, 1, "pager lead night", TWO_AGES) as nodes:
+def test_the_summary_says_before_the_change_when_the_escalation_receiver_of_the_night_is_called():
+    with Nodes(TWO_ESCALATIONS, 1, "pager lead night", TWO_AGES) as nodes:
         nodes.until(NIGHT_S - 600)
         nodes.post(A, ends_in_s=9000)
         nodes.pass_s(100)

@@ -145,7 +145,7 @@ def test_the_fallback_gets_it_in_the_quiet_time_although_it_has_ended(interval, 
         assert any(resolved for _, _, resolved in got(nodes, "sms"))
 
 
-def test_the_fallback_gets_it_in_the_quiet_time_although_a_new_incident_has_begun(config):
+def test_the_fallback_gets_it_in_the_quiet_time_although_a_new_episode_has_begun(config):
     with Nodes(config, 1, "pager sms", FALLBACK.replace("2m", "10m")) as nodes:
         nodes.receivers["pager"].mode = "fails"
         post_to_be_due(nodes, QUIET_S - 75)

@@ -1,4 +1,4 @@
-"""When a lead with a ``min_age`` of one minute is called. Times are seconds after 08:00, and A fires from second 40."""
+"""When alerts escalate with a ``min_age`` of one minute. Times are seconds after 08:00, and A fires from second 40."""
 
 from contextlib import contextmanager
 from copy import replace
@@ -180,11 +180,11 @@ def test_an_inhibition_around_a_short_silence_is_left_out_as_a_whole_after_a_res
 
 @pytest.mark.parametrize("is_inhibited", [True, False], ids=["inhibited", "outside its hours"])
 def test_the_time_that_an_alert_was_muted_under_an_earlier_version_does_not_count(is_inhibited, monkeypatch):
-    """Such a version has logged no ages, and its file of alerts has no incidents."""
+    """Such a version has logged no ages, and its file of alerts has no episodes."""
     restore = Restoring.restore
 
     async def as_of_earlier_version(*arguments):
-        return replace(await restore(*arguments), has_incidents=False)
+        return replace(await restore(*arguments), has_episodes=False)
 
     monkeypatch.setattr(Restoring, "restore", as_of_earlier_version)
     with firing("pager lead" if is_inhibited else "pager@night lead@night", interval="10s") as nodes:
@@ -246,7 +246,7 @@ def test_a_long_downtime_that_ends_in_a_silence_counts_only_if_a_peer_was_up(cou
         assert called_s >= earliest_s
 
 
-def test_an_alert_does_not_age_before_the_hours_of_its_only_lead():
+def test_an_alert_does_not_age_before_the_hours_of_its_only_escalation_receiver():
     with firing("pager lead@night", interval="10s") as nodes:
         nodes.until(200)
         assert got(nodes) == [(NIGHT_S + 60, 1, 0)]
@@ -270,13 +270,13 @@ def test_an_alert_keeps_its_age_at_the_change_of_shifts(relief):
         ("chat pager@day abroad@night", 60),
     ],
 )
-def test_the_next_lead_is_called_at_the_change_unless_a_pager_is_swapped_then(pagers, wait_s):
+def test_the_next_escalation_receiver_is_called_at_the_change_unless_a_pager_is_swapped_then(pagers, wait_s):
     with firing(f"{pagers} first@day lead@night") as nodes:
         nodes.until(NIGHT_S + 70)
         assert (got(nodes, "first"), got(nodes)) == ([(100, 1, 0)], [(NIGHT_S + wait_s, 1, 0)])
 
 
-def test_a_young_alert_does_not_keep_the_next_lead_from_being_called_on_time_after_a_swap():
+def test_a_young_alert_does_not_keep_the_next_escalation_receiver_from_being_called_on_time_after_a_swap():
     with firing("pager@day abroad@night first@day lead@night") as nodes:
         nodes.until(80)
         nodes.post(B, {**B, "host": "muted"})
@@ -292,7 +292,7 @@ def test_an_alert_that_has_ended_before_a_swap_does_not_disturb_the_call_for_ano
         assert got(nodes) == [(NIGHT_S + 60, 1, 0)]
 
 
-def test_the_next_lead_does_not_count_an_inhibition_of_the_last_shift_that_a_reload_has_forgotten():
+def test_the_next_escalation_receiver_does_not_count_an_inhibition_of_the_last_shift_that_a_reload_has_forgotten():
     with firing("pager first@day lead@night", interval="10s", min_age="90s") as nodes:
         nodes.post(OUTAGE, ends_in_s=30)
         nodes.until(100)
@@ -313,7 +313,7 @@ def test_an_alert_that_comes_of_age_in_a_gap_beside_a_young_one_escalates_after_
 
 
 @pytest.mark.parametrize("begins_s", [130, 140, 150])
-def test_a_further_alert_that_flaps_between_the_flushes_does_not_keep_calling_the_lead(begins_s):
+def test_a_further_alert_that_flaps_between_the_flushes_does_not_keep_escalating(begins_s):
     with firing(interval="40s") as nodes:
         for at_s in range(begins_s, 800, 40):
             nodes.until(at_s)

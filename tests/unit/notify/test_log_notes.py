@@ -111,7 +111,7 @@ def test_a_debt_lasts_until_a_day_after_the_next_flush_although_another_is_paid(
 
 @pytest.mark.parametrize(
     ("since_the_stop", "unannounced", "pending"),
-    [("nothing", "a", "c"), ("a message", "", ""), ("new incidents", "", "")],
+    [("nothing", "a", "c"), ("a message", "", ""), ("new episodes", "", "")],
 )
 def test_a_group_takes_over_what_a_stopped_node_owed_unless_that_is_outdated_or_silenced(
     team, since_the_stop, unannounced, pending
@@ -126,7 +126,7 @@ def test_a_group_takes_over_what_a_stopped_node_owed_unless_that_is_outdated_or_
     team.pass_s(10)
     if since_the_stop == "a message":
         team.hear_from_peer("d")
-    elif since_the_stop == "new incidents":
+    elif since_the_stop == "new episodes":
         team.began_s = team.clock.elapsed_s
     team.context.outbox.inheritance.take_debts(KEY, *team.flush("-a d", silenced="b c"))
     assert team.nflog.record_of(KEY).owed == hashes(unannounced)

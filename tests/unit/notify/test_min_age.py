@@ -22,7 +22,7 @@ EDITED = CONFIG.replace("{receiver: lead}", "{receiver: lead, matchers: [host!=z
 
 
 @pytest.mark.parametrize("count", [1, 3])
-def test_the_lead_is_notified_once_and_on_time_and_then_of_the_resolution(count):
+def test_the_escalation_receiver_is_notified_once_and_on_time_and_then_of_the_resolution(count):
     with firing(count=count) as nodes:
         nodes.until(1200)
         nodes.post(A, ends_in_s=0)
@@ -41,7 +41,7 @@ def test_an_alert_that_joins_an_escalated_group_escalates_at_its_own_time(config
         assert got(nodes) == [(1100, 1, 0), (2100, 2, 0)]
 
 
-def test_an_old_start_does_not_wake_the_lead_with_the_pager():
+def test_an_old_start_does_not_wake_the_escalation_receiver_with_the_pager():
     with Nodes(HOURLY, 1, "pager lead sms", EXTRA) as nodes:
         nodes.until(BEGIN_S)
         nodes.post(A, began_s=5000)
@@ -72,7 +72,7 @@ def test_the_age_survives_the_replacement_of_all_nodes_one_by_one():
         assert got(nodes) == [(1100, 1, 0)]
 
 
-def test_a_restart_begins_no_incident_for_an_alert_of_which_only_the_resolution_is_known():
+def test_a_restart_begins_no_episode_for_an_alert_of_which_only_the_resolution_is_known():
     with Nodes(CONFIG, 1, "pager lead sms", EXTRA) as nodes:
         nodes.post(B, ends_in_s=0)
         nodes.restart(0)
@@ -118,7 +118,7 @@ def test_a_flapping_alert_that_comes_of_age_in_a_gap_escalates_when_it_fires_aga
         assert got(nodes)[0] == (1180, 1, 0)
 
 
-def test_a_long_stop_does_not_wake_the_lead_with_the_pager():
+def test_a_long_stop_does_not_wake_the_escalation_receiver_with_the_pager():
     with firing() as nodes:
         nodes.loop.at(nodes.loop.now_us, nodes.nodes[0].stop, lambda: None)
         nodes.until(2000)
@@ -244,7 +244,7 @@ def test_the_pager_hears_of_an_alert_that_rests_at_every_flush_if_somebody_is_on
 
 @pytest.mark.parametrize("count", [1, 3])
 @pytest.mark.parametrize("period_s", [120, 180, 300])
-def test_pager_and_lead_hear_of_an_alert_that_only_some_flushes_find_resolved(period_s, count):
+def test_pager_and_escalation_receiver_hear_of_an_alert_that_only_some_flushes_find_resolved(period_s, count):
     with firing(CONFIG.replace("7m", "1m"), count, EXTRA.replace("15m", "2m")) as nodes:
         nodes.until(473)
         for _ in range(8):
@@ -290,7 +290,7 @@ def test_the_working_integration_does_not_wait_a_long_interval_beside_a_failing_
         assert got(nodes) == [(1100, 1, 0), (2000, 2, 0)]
 
 
-def test_the_lead_gets_no_resolution_of_an_alert_that_was_too_short():
+def test_the_escalation_receiver_gets_no_resolution_of_an_alert_that_was_too_short():
     with firing() as nodes:
         nodes.until(1200)
         nodes.post(B)
@@ -304,7 +304,7 @@ def test_the_lead_gets_no_resolution_of_an_alert_that_was_too_short():
         )
 
 
-def test_the_lead_gets_no_resolution_of_an_old_alert_that_was_silenced_until_its_end():
+def test_the_escalation_receiver_gets_no_resolution_of_an_old_alert_that_was_silenced_until_its_end():
     with firing() as nodes:
         nodes.silence("host=b", for_s=1500)
         nodes.post(B)
@@ -398,7 +398,7 @@ def test_each_alert_stops_ageing_when_its_own_silence_begins():
         assert got(nodes) == [(3000 + 100, 1, 0)]
 
 
-def test_blips_that_are_too_short_for_the_pager_call_the_lead_once_at_most():
+def test_blips_that_are_too_short_for_the_pager_call_the_escalation_receiver_once_at_most():
     with Nodes(CONFIG.replace("30s", "2m"), 1, "pager lead sms", EXTRA) as nodes:
         flap(nodes, A, 60, 240, 15)
         assert got(nodes, "pager") == []
@@ -406,7 +406,7 @@ def test_blips_that_are_too_short_for_the_pager_call_the_lead_once_at_most():
 
 
 @pytest.mark.parametrize("muted_by", ["silence", "inhibition"])
-def test_the_long_interval_of_the_lead_does_not_prolong_a_mute(muted_by):
+def test_the_long_interval_of_the_escalation_receiver_does_not_prolong_a_mute(muted_by):
     with firing(CONFIG.replace("{receiver: lead}", "{receiver: lead, group_interval: 1h}")) as nodes:
         if muted_by == "silence":
             nodes.silence("host=a", for_s=120)
@@ -444,7 +444,7 @@ def test_the_resolution_of_a_long_acknowledged_alert_is_notified_although_all_di
 
 
 @pytest.mark.parametrize("pager_wait", ["10s", "2m"])
-def test_blips_call_the_lead_hardly_more_often_than_the_pager_whose_route_has_another_wait(pager_wait):
+def test_blips_escalate_hardly_more_often_than_they_call_the_pager_whose_route_has_another_wait(pager_wait):
     config = CONFIG.replace("continue: true", f"continue: true, group_wait: {pager_wait}")
     with Nodes(config, 1, "pager lead sms", EXTRA) as nodes:
         flap(nodes, A, 40, 130, 28)
@@ -506,7 +506,7 @@ def test_a_restart_between_a_deadline_and_the_next_flush_does_not_put_the_escala
         assert got(nodes)[0][0] == pytest.approx(BEGIN_S + 900 + 360, abs=1)
 
 
-def test_blips_that_only_a_quick_channel_gets_do_not_call_the_lead():
+def test_blips_that_only_a_quick_channel_gets_do_not_call_the_escalation_receiver():
     routes = (
         "{receiver: sms, continue: true}, {receiver: pager, group_wait: 2m, continue: true},"
         " {receiver: lead, group_wait: 2m}"
@@ -518,7 +518,7 @@ def test_blips_that_only_a_quick_channel_gets_do_not_call_the_lead():
         assert got(nodes, "pager") == got(nodes) == []
 
 
-def test_a_quick_channel_with_a_long_interval_does_not_delay_the_lead_after_a_mute():
+def test_a_quick_channel_with_a_long_interval_does_not_delay_the_escalation_receiver_after_a_mute():
     chat = "{receiver: sms, group_wait: 1s, group_interval: 1h, continue: true}"
     config = CONFIG.replace("{receiver: lead}", chat + ", {receiver: lead, group_interval: 25m}")
     with firing(config.replace("7m", "1m")) as nodes:
@@ -528,7 +528,7 @@ def test_a_quick_channel_with_a_long_interval_does_not_delay_the_lead_after_a_mu
         assert BEGIN_S + 1500 <= got(nodes)[0][0] <= BEGIN_S + 1560
 
 
-def test_a_slow_route_between_pager_and_lead_does_not_keep_a_flapping_alert_from_escalating():
+def test_a_slow_route_between_pager_and_escalation_receiver_does_not_keep_a_flapping_alert_from_escalating():
     chat = "{receiver: sms, group_wait: 5m, group_interval: 30m, continue: true}, {receiver: lead}"
     with Nodes(CONFIG.replace("{receiver: lead}", chat), 1, "pager lead sms", EXTRA) as nodes:
         flap(nodes, A, 240, 480, 4)
@@ -536,7 +536,7 @@ def test_a_slow_route_between_pager_and_lead_does_not_keep_a_flapping_alert_from
 
 
 @pytest.mark.parametrize("count", [1, 3])
-def test_a_new_incident_that_began_under_a_silence_pages_and_escalates_after_a_restart(count):
+def test_a_new_episode_that_began_under_a_silence_pages_and_escalates_after_a_restart(count):
     with firing(count=count) as nodes:
         nodes.until(1200)
         nodes.silence("host=a", for_s=1800)
@@ -550,7 +550,7 @@ def test_a_new_incident_that_began_under_a_silence_pages_and_escalates_after_a_r
         assert [len(got(nodes, name)) for name in ("pager", "lead")] == [2, 2]
 
 
-def test_acknowledging_does_not_call_a_fallback_that_had_an_earlier_incident():
+def test_acknowledging_does_not_call_a_fallback_that_had_an_earlier_episode():
     with firing(extra="receivers: {pager: {fallback: sms, fallback_after: 1m}}") as nodes:
         nodes.receivers["pager"].mode = "fails"
         nodes.until(400)
@@ -580,7 +580,7 @@ def test_an_acknowledgement_stops_the_escalation_and_its_end_repeats_nothing_els
         assert got(nodes) == [(1100, 1, 0), (3300, 2, 0)]
 
 
-def test_a_lead_who_was_notified_is_paged_with_the_pager_at_the_deadline_of_an_acknowledgement():
+def test_an_escalation_receiver_that_was_notified_is_paged_with_the_pager_at_the_deadline_of_an_acknowledgement():
     with firing() as nodes:
         nodes.until(1200)
         acknowledge(nodes, "a", "20m")
@@ -636,7 +636,7 @@ def test_a_storm_is_escalated_in_few_notifications_and_each_as_explain_says():
             assert int(at_s) == next(time_s for time_s, count, _ in got(nodes) if count > host + 1)
 
 
-def test_the_fallback_of_the_lead_gets_the_alert_and_its_resolution():
+def test_the_fallback_of_the_escalation_receiver_gets_the_alert_and_its_resolution():
     with firing(extra="receivers: {lead: {min_age: 15m, fallback: sms, fallback_after: 1m}}") as nodes:
         nodes.receivers["lead"].mode = "fails"
         nodes.until(1300)
@@ -646,7 +646,7 @@ def test_the_fallback_of_the_lead_gets_the_alert_and_its_resolution():
         assert got(nodes, "sms")[0][0] == 1160
 
 
-def test_explain_says_when_the_lead_is_notified():
+def test_explain_says_when_the_escalation_receiver_is_notified():
     with firing() as nodes:
         nodes.until(300)
         _, (explained,) = nodes.explain("alertname=Down")
@@ -690,7 +690,7 @@ def test_replay_gives_what_a_node_sends(seed):
     )
 
 
-def test_only_the_messages_of_the_lead_say_that_they_are_escalations():
+def test_only_the_messages_of_the_receiver_with_a_min_age_say_that_they_are_escalations():
     pager, lead = Hook(), Hook()
 
     async def main(clock):
@@ -705,7 +705,9 @@ def test_only_the_messages_of_the_lead_say_that_they_are_escalations():
 
 @pytest.mark.parametrize("count", [1, 3])
 @pytest.mark.parametrize("alert", [A, B], ids=["the same host", "another host"])
-def test_the_next_outage_escalates_in_time_although_the_lead_has_a_long_group_interval(alert, count):
+def test_the_next_outage_escalates_in_time_although_the_escalation_receiver_has_a_long_group_interval(
+    alert, count
+):
     with firing(CONFIG.replace("{receiver: lead}", "{receiver: lead, group_interval: 1h}"), count) as nodes:
         nodes.until(1200)
         nodes.post(A, ends_in_s=0)

@@ -1,4 +1,4 @@
-"""When an alert that an integration has got is news to it again: new incidents, relapses and reminders."""
+"""When an alert that an integration has got is news to it again: new episodes, relapses and reminders."""
 
 from functools import partial
 
@@ -9,7 +9,7 @@ from amfast.dispatch.flush import finished
 from amfast.model.notification import NotifyError
 from amfast.model.timestamp import NS
 from amfast.notify.decision.due import ALL_RESOLVED, MORE_FIRING, REPEAT, SOME_RESOLVED, Due
-from amfast.notify.decision.terms import new_incidents, reminders
+from amfast.notify.decision.terms import new_episodes, reminders
 from tests.support.alerts import alert, at
 from tests.support.deliveries import ESCALATION, KEY, Team, hashes, team_with
 from tests.support.flush_alerts import OneGroup
@@ -18,19 +18,19 @@ from tests.support.states import marshalled
 RENAMED = '{}/{team="db"}:{}'
 
 
-def begin_next_incident(team: Team) -> None:
+def begin_next_episode(team: Team) -> None:
     team.pass_s(1000)
     team.began_s = team.clock.elapsed_s
 
 
-# New incidents
+# New episodes
 
 
 @pytest.mark.parametrize(
     ("send_resolved", "is_on_call", "to_pager", "to_fallback"),
     [(True, False, 2, 2), (False, False, 1, 1), (False, True, 2, 1)],
 )
-def test_a_new_incident_whose_last_was_never_resolved_pages_with_resolutions_or_if_somebody_is_on_call(
+def test_a_new_episode_whose_last_was_never_resolved_pages_with_resolutions_or_if_somebody_is_on_call(
     send_resolved, is_on_call, to_pager, to_fallback
 ):
     with team_with(
@@ -39,12 +39,12 @@ def test_a_new_incident_whose_last_was_never_resolved_pages_with_resolutions_or_
         for is_due in (True, False):
             team.deliver("a")
             team.deliver("a", to=team.stand_in, is_fallback_due=is_due)
-            begin_next_incident(team)
+            begin_next_episode(team)
         assert (team.pager.messages, team.sms.messages) == (["a"] * to_pager, ["a"] * to_fallback)
         assert not team.pager.notifications[-1].known_firing
 
 
-def test_a_late_alert_with_an_old_start_is_a_new_incident_only_to_a_fallback():
+def test_a_late_alert_with_an_old_start_is_a_new_episode_only_to_a_fallback():
     with team_with(fallback_resolves=True) as team:
         team.deliver("a")
         team.hear_from_peer("a", key=team.stand_in.key_of("{}:{}", "team"))
@@ -52,8 +52,8 @@ def test_a_late_alert_with_an_old_start_is_a_new_incident_only_to_a_fallback():
         group.post(alert(i="a", ends=20))
         group.post(alert(i="a"), now_ns=at(1000).ns)
         flush, alerts = team.flush()[0], group.snapshot(at(1010).ns).alerts()
-        assert new_incidents(team.first.case(flush, alerts), alerts) == hashes("")
-        assert new_incidents(team.stand_in.case(flush, alerts), alerts) == hashes("a")
+        assert new_episodes(team.first.case(flush, alerts), alerts) == hashes("")
+        assert new_episodes(team.stand_in.case(flush, alerts), alerts) == hashes("a")
 
 
 def test_an_alert_that_is_news_again_beside_a_known_one_continues_the_incident_of_their_group():
@@ -65,7 +65,7 @@ def test_an_alert_that_is_news_again_beside_a_known_one_continues_the_incident_o
         assert team.sms.notifications[-1].reason == MORE_FIRING
 
 
-def test_in_its_first_minutes_a_process_takes_no_alert_for_a_new_incident():
+def test_in_its_first_minutes_a_process_takes_no_alert_for_a_new_episode():
     with team_with() as team:
         team.deliver("a")
         team.pass_s(60)
@@ -113,17 +113,17 @@ def test_an_acknowledgement_that_ends_while_a_message_lists_it_is_still_reminded
 
 
 @pytest.mark.parametrize(
-    ("route_labels", "is_next_incident", "relapses"),
+    ("route_labels", "is_next_episode", "relapses"),
     [({}, True, ["a"]), (ESCALATION, False, ["a"]), (ESCALATION, True, [])],
 )
-def test_an_acknowledged_relapse_always_pages_but_escalates_only_within_its_incident(
-    route_labels, is_next_incident, relapses
+def test_an_acknowledged_relapse_always_pages_but_escalates_only_within_its_episode(
+    route_labels, is_next_episode, relapses
 ):
     with team_with() as team:
         for alerts in ("a", "-a"):
             team.deliver(alerts, route_labels=route_labels)
-        if is_next_incident:
-            begin_next_incident(team)
+        if is_next_episode:
+            begin_next_episode(team)
         team.deliver(acknowledged="a", route_labels=route_labels)
         assert team.pager.messages == ["a", "-a", *relapses]
 

@@ -48,7 +48,9 @@ def test_a_group_stays_open_while_the_cold_start_holds_one_of_its_alerts():
 @pytest.mark.parametrize(
     ("does_it_escalate", "messages"), [(True, [(1, 0), (1, 1)]), (False, [(1, 0), (0, 1)])]
 )
-def test_a_lead_is_not_told_that_all_is_over_beside_an_alert_that_is_too_young(does_it_escalate, messages):
+def test_an_escalation_receiver_is_not_told_that_all_is_over_beside_an_alert_that_is_too_young(
+    does_it_escalate, messages
+):
     with Nodes(ROUTE, extra="receivers: {team: {min_age: 10m}}") as nodes:
         nodes.post(A)
         nodes.pass_s(700)
@@ -107,7 +109,7 @@ def test_a_resolution_that_its_sender_repeats_after_the_mute_goes_out_as_with_al
         assert said(nodes) == [(2, 0), (0, 1)]
 
 
-def test_short_alerts_in_a_row_keep_the_incident_of_a_lead_open_for_one_min_age_and_explain_says_why():
+def test_short_alerts_in_a_row_keep_the_incident_of_an_escalation_receiver_open_for_one_min_age_and_explain_says_why():
     with Nodes(ROUTE, extra="receivers: {team: {min_age: 10m}}") as nodes:
         nodes.post(A)
         nodes.pass_s(700)

@@ -244,7 +244,7 @@ def test_a_relapse_is_mailed_after_a_resolution_that_the_server_has_not_confirme
         assert boxes.subjects[BOB][-2:] == ["1 resolved", "1 firing"]
 
 
-def test_without_send_resolved_the_others_hear_of_the_next_incident_of_an_alert(boxes: Mailboxes) -> None:
+def test_without_send_resolved_the_others_hear_of_the_next_episode_of_an_alert(boxes: Mailboxes) -> None:
     with Nodes(CONFIG.replace("send_resolved: true", "send_resolved: false")) as nodes:
         fire(nodes, ONE, TWO)
         resolve(nodes, ONE)

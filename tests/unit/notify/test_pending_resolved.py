@@ -95,7 +95,7 @@ def test_an_alert_that_fires_again_before_the_silence_is_over_has_no_resolution_
         await clock.sleep(40)
         whole.node.muted = {"1"}
         whole.say("1", ends=40)
-        await clock.sleep(295)  # A flush has seen it resolved, and its incident has not ended.
+        await clock.sleep(295)  # A flush has seen it resolved, and its episode has not ended.
         whole.say("1", starts=335)
         whole.node.muted = set()
         await clock.sleep(600)

@@ -40,7 +40,7 @@ def entry_with(firing: str, at_s: float) -> EntryFields:
         ([(200, 400), (500, 510)], False),
     ],
 )
-def test_a_node_follows_the_incidents_of_a_time_if_its_files_are_younger_and_its_stops_short(
+def test_a_node_follows_the_episodes_of_a_time_if_its_files_are_younger_and_its_stops_short(
     downtimes_s, continues
 ):
     assert down(*downtimes_s).continues(at(100).ns) == continues
@@ -56,12 +56,10 @@ def test_a_node_follows_the_incidents_of_a_time_if_its_files_are_younger_and_its
         pytest.param(500, 1400, True, id="well after a long stop"),
     ],
 )
-def test_an_incident_is_new_only_if_its_alert_cannot_have_fired_all_along(saved_s, began_s, is_new):
+def test_an_episode_is_new_only_if_its_alert_cannot_have_fired_all_along(saved_s, began_s, is_new):
     began_ns = at(began_s).ns
     restored = down((saved_s, 1000))
-    assert (
-        restored.is_new_incident(began_ns, began_ns, notified_ns=at(0).ns, started_ns=at(1000).ns) == is_new
-    )
+    assert restored.is_new_episode(began_ns, began_ns, notified_ns=at(0).ns, started_ns=at(1000).ns) == is_new
 
 
 @pytest.mark.parametrize(("received_s", "trusted"), [(90, "bc"), (110, "abc")])

@@ -36,13 +36,13 @@ def calls(nodes, receiver):
 
 
 @pytest.mark.parametrize("count", [1, 2])
-def test_the_lead_is_not_called_for_an_alert_that_nobody_could_acknowledge(count):
+def test_the_escalation_receiver_is_not_called_for_an_alert_that_nobody_could_acknowledge(count):
     with begun(count=count) as nodes:
         flap(nodes, A, FIRING_S, PERIOD_S, 10)
         assert (calls(nodes, "pager"), calls(nodes, "lead")) == ([], [])
 
 
-def test_the_lead_is_called_when_such_a_blip_lasts_for_group_wait():
+def test_the_escalation_receiver_is_called_when_such_a_blip_lasts_for_group_wait():
     with begun() as nodes:
         flap(nodes, A, FIRING_S, PERIOD_S, 4)
         nodes.post(A)
@@ -50,7 +50,7 @@ def test_the_lead_is_called_when_such_a_blip_lasts_for_group_wait():
         assert calls(nodes, "lead") == [880 + 120]
 
 
-def test_a_blip_escalates_on_time_if_the_pager_has_got_its_incident():
+def test_a_blip_escalates_on_time_if_the_pager_has_got_its_episode():
     with begun() as nodes:
         flap(nodes, A, 150, PERIOD_S, 1)
         flap(nodes, A, FIRING_S, PERIOD_S, 5)
@@ -58,7 +58,7 @@ def test_a_blip_escalates_on_time_if_the_pager_has_got_its_incident():
 
 
 @pytest.mark.parametrize("mode", ["fails", "hangs"])
-def test_a_blip_escalates_on_time_if_the_pager_has_failed_to_get_its_incident(mode):
+def test_a_blip_escalates_on_time_if_the_pager_has_failed_to_get_its_episode(mode):
     with begun() as nodes:
         nodes.receivers["pager"].mode = mode
         flap(nodes, A, 150, PERIOD_S, 1)

@@ -81,7 +81,9 @@ def test_a_twin_is_on_duty_only_for_a_group_that_it_has_too(group_by, has_group)
 
 @pytest.mark.parametrize("flush_s", [-7200, 0, 1800])
 @pytest.mark.parametrize(("hours", "is_later_step"), [("day", False), ("long", True)])
-def test_every_flush_judges_a_slower_lead_by_the_hour_after_the_change(hours, is_later_step, flush_s):
+def test_every_flush_judges_a_slower_escalation_receiver_by_the_hour_after_the_change(
+    hours, is_later_step, flush_s
+):
     slower = (Shift(active=(hours,)),)
     pager = SimpleNamespace(rota=Rota(reliefs=slower, slower=slower))
     flush = flush_of(Shift(active=("night",)), at_s=flush_s, pager_of=lambda _: pager)

@@ -47,7 +47,7 @@ def test_a_later_step_with_longer_hours_is_no_relief(chat):
 
 
 @pytest.mark.parametrize(("hours", "min_age"), [("day", "30m"), ("late", "15m"), ("late", "30m")])
-def test_a_lead_who_leaves_or_is_of_the_same_step_hands_the_age_over(hours, min_age):
+def test_an_escalation_receiver_that_leaves_or_is_of_the_same_step_hands_the_age_over(hours, min_age):
     with nodes_with(f"pager first@{hours} lead@night", {"lead": "15m", "first": min_age}) as nodes:
         nodes.until(CHANGE_S - 600)
         nodes.post(A, ends_in_s=9000)
@@ -55,7 +55,7 @@ def test_a_lead_who_leaves_or_is_of_the_same_step_hands_the_age_over(hours, min_
         assert got(nodes) == [(CHANGE_S + 300, 1, 0)]
 
 
-def test_a_step_for_all_hours_does_not_put_off_the_first_call_to_a_lead():
+def test_a_step_for_all_hours_does_not_put_off_the_first_call_to_an_escalation_receiver():
     routes = "pager@day abroad@night second first@day lead@night"
     with nodes_with(routes, {"second": "5m", "first": "15m", "lead": "15m"}) as nodes:
         nodes.until(CHANGE_S - 1000)
@@ -66,7 +66,7 @@ def test_a_step_for_all_hours_does_not_put_off_the_first_call_to_a_lead():
         assert (got(nodes, "first"), got(nodes)) == ([], [(CHANGE_S + 60, 1, 0)])
 
 
-def test_the_forecast_for_the_next_region_expects_that_the_present_lead_is_called():
+def test_the_forecast_for_the_next_region_expects_that_the_present_escalation_receiver_is_called():
     with nodes_with("pager@day abroad@night first@day lead@night", {"first": "15m", "lead": "15m"}) as nodes:
         nodes.post(A, ends_in_s=9000)
         nodes.pass_s(100)
@@ -76,7 +76,7 @@ def test_the_forecast_for_the_next_region_expects_that_the_present_lead_is_calle
         assert (called_at[:19], got(nodes)) == ("2027-01-15T09:15:00", [(CHANGE_S + 900, 1, 0)])
 
 
-def test_the_next_pager_gets_its_time_although_the_last_lead_stays_a_little_longer():
+def test_the_next_pager_gets_its_time_although_the_last_escalation_receiver_stays_a_little_longer():
     with nodes_with("pager@day abroad@night first@late lead@night", {"first": "15m", "lead": "15m"}) as nodes:
         nodes.post(A, ends_in_s=9000)
         nodes.until(CHANGE_S + 1500)

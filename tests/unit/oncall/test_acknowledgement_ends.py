@@ -10,10 +10,10 @@ from amfast.model.silence import ACKNOWLEDGED, MatcherSpec, Silence
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.oncall.acknowledgements import AT_MOST_NS, Acknowledgements
 from amfast.oncall.coverage import CHARS_MAX, coverages
-from amfast.oncall.incident_ends import IncidentEnds, PeersView, no_peers
+from amfast.oncall.episode_ends import EpisodeEnds, PeersView, no_peers
 from tests.support.alert_side import AlertSide
 from tests.support.virtual import run_virtual
-from tests.unit.oncall.incidents import member_of
+from tests.unit.oncall.episodes import member_of
 from tests.unit.oncall.stored_alerts import post
 
 DB, WEB = ({"alertname": "Down", "team": team} for team in ("db", "web"))
@@ -26,7 +26,7 @@ class Desk(AlertSide):
     def __init__(self, clock, ask_peers=no_peers):
         super().__init__(clock)
         self.acknowledgements = Acknowledgements(self.silences, self.matching, clock)
-        self.ends = IncidentEnds(self.silences, self.store.incidents, self.matching, ask_peers, clock)
+        self.ends = EpisodeEnds(self.silences, self.store.episodes, self.matching, ask_peers, clock)
 
     async def matching(self, matchers):
         firing = [alert.labels for alert in self.store if alert.ends_at_ns > self.clock.now_ns()]
@@ -93,9 +93,9 @@ def test_an_alert_that_has_only_expired_is_released_once_all_members_confirm_it(
     run_virtual(main)
 
 
-@pytest.mark.parametrize(("since_s", "is_next_incident"), [(0, True), (700, False)])
-def test_a_node_that_has_missed_the_incident_releases_at_a_flush_what_has_begun_since(
-    since_s, is_next_incident
+@pytest.mark.parametrize(("since_s", "is_next_episode"), [(0, True), (700, False)])
+def test_a_node_that_has_missed_the_episode_releases_at_a_flush_what_has_begun_since(
+    since_s, is_next_episode
 ):
     async def main(clock):
         desk = Desk(clock)
@@ -103,13 +103,13 @@ def test_a_node_that_has_missed_the_incident_releases_at_a_flush_what_has_begun_
         await desk.check_after(600)
         assert desk.holds(silence_id)
         desk.fire(DB, since_s=since_s)
-        assert await desk.ends.check_alerts([(DB, [silence_id])]) == is_next_incident
-        assert desk.holds(silence_id) != is_next_incident
+        assert await desk.ends.check_alerts([(DB, [silence_id])]) == is_next_episode
+        assert desk.holds(silence_id) != is_next_episode
 
     run_virtual(main)
 
 
-def test_an_incident_is_watched_through_a_gap_without_asking_the_members():
+def test_an_episode_is_watched_through_a_gap_without_asking_the_members():
     async def ask_peers(fingerprints):
         raise AssertionError(f"The members are asked about {fingerprints}.")
 
@@ -126,7 +126,7 @@ def test_an_incident_is_watched_through_a_gap_without_asking_the_members():
 
 
 @pytest.mark.parametrize("is_of_karma", [True, False])
-def test_one_that_names_no_alerts_ends_with_its_last_incident_unless_it_is_karmas(is_of_karma):
+def test_one_that_names_no_alerts_ends_with_its_last_episode_unless_it_is_karmas(is_of_karma):
     async def main(clock):
         desk = Desk(clock)
         desk.fire(DB, for_s=60)

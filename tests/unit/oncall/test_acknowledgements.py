@@ -15,7 +15,7 @@ from amfast.mute.large_silences import compile_sets
 from amfast.oncall.coverage import coverages
 from tests.sim.contract.node import ContractNode
 from tests.support.nodes import Nodes
-from tests.unit.oncall.incidents import CONFIG, DB1, DB2, DB3, SELDOM, WORSE, ack, after, path, states
+from tests.unit.oncall.episodes import CONFIG, DB1, DB2, DB3, SELDOM, WORSE, ack, after, path, states
 
 
 @pytest.fixture

@@ -172,7 +172,9 @@ def test_the_line_goes_into_the_thread_unless_it_is_about_several() -> None:
 
 
 @pytest.mark.parametrize(("for_s", "hosts"), [(100, []), (400, ["slack"])])
-def test_the_channel_of_a_lead_hears_of_it_only_after_the_escalation(for_s: int, hosts: list[str]) -> None:
+def test_the_channel_of_an_escalation_receiver_hears_of_it_only_after_the_escalation(
+    for_s: int, hosts: list[str]
+) -> None:
     receivers = {"team": {"webhook_configs": [{"url": "http://hook/"}]}, "other": SLACK}
     with Channels(receivers, {"other": {**ON, "min_age": "5m"}}, routes=BOTH_ROUTES) as channels:
         channels.page(DB1, for_s=for_s)
@@ -215,7 +217,7 @@ def test_karma_is_announced_but_neither_renewals_nor_silences() -> None:
         assert "The acknowledgement of HostDown (db1) by ada was taken back" in line.text
 
 
-def test_neither_a_renewal_nor_the_deadline_nor_the_end_of_the_incident_is_announced() -> None:
+def test_neither_a_renewal_nor_the_deadline_nor_the_end_of_the_episode_is_announced() -> None:
     with Channels({"team": SLACK}, {"team": ON}) as channels:
         channels.page(DB1, WEB1)
         channels.acknowledge(atMost="10m")

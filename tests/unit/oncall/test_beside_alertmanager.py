@@ -9,7 +9,7 @@ import pytest
 
 from amfast.model.error_code import ERROR_HEADER
 from tests.support.nodes import Nodes
-from tests.unit.oncall.incidents import ADA, DB1, DB2, SELDOM, ack, active, path, post_silence, states
+from tests.unit.oncall.episodes import ADA, DB1, DB2, SELDOM, ack, active, path, post_silence, states
 
 LATER, SOONER = "2027-01-15T18:00:00Z", "2027-01-15T09:00:00Z"
 

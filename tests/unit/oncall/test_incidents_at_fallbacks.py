@@ -57,7 +57,9 @@ def test_it_opens_one_incident_and_closes_it_if_it_gets_resolutions(
 
 
 @pytest.mark.parametrize("loses_min_age", [False, True])
-def test_a_lead_in_the_account_of_the_pager_has_an_incident_of_its_own(monkeypatch, loses_min_age) -> None:
+def test_an_escalation_receiver_in_the_account_of_the_pager_has_an_incident_of_its_own(
+    monkeypatch, loses_min_age
+) -> None:
     events = []
 
     async def request(*_: object, body: bytes, **__: object) -> Answer:

@@ -1,4 +1,4 @@
-"""A node that has missed the end of an incident does not take the next one for it."""
+"""A node that has missed the end of an episode does not take the next one for it."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import pytest
 from amfast._ext.alerts.fingerprint import label_fingerprint
 from amfast.model.timestamp import NS
 from tests.support.nodes import Nodes
-from tests.unit.oncall.incidents import DB1, DB2, QUIET, ack, after, post_silence, states
+from tests.unit.oncall.episodes import DB1, DB2, QUIET, ack, after, post_silence, states
 
 pytestmark = pytest.mark.usefixtures("without_sharing")
 OF_0_3 = {"amfast_acknowledged": "2027-01-15T08:00:30.000Z"}
@@ -24,13 +24,13 @@ def resolve_at_the_first_node_only(nodes: Nodes) -> None:
 def test_deaf_members_do_not_join_two_outages(count: int, gc_s: float) -> None:
     with Nodes(QUIET, count, gc_s=gc_s) as nodes:
         resolve_at_the_first_node_only(nodes)
-        incidents = [node.app.store.incidents for node in nodes.nodes]
-        first_ns = incidents[0].of(label_fingerprint(DB1)).began_ns
+        episodes = [node.app.store.episodes for node in nodes.nodes]
+        first_ns = episodes[0].of(label_fingerprint(DB1)).began_ns
         nodes.pass_s(330)
         nodes.post(DB1, only=0)
         assert after(nodes, 11) == [("1", "")]
         assert after(nodes, 500) == []
-        assert {(known.of(label_fingerprint(DB1)).began_ns - first_ns) // NS for known in incidents} == {370}
+        assert {(known.of(label_fingerprint(DB1)).began_ns - first_ns) // NS for known in episodes} == {370}
 
 
 def test_a_member_that_was_told_of_a_resolution_does_not_unlearn_it_from_one_that_was_not_told_yet() -> None:

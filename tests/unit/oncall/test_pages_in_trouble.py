@@ -217,7 +217,9 @@ def test_after_a_rollout_one_node_sends_the_fallback_what_never_arrived(change, 
 
 
 @pytest.mark.parametrize("other", ["lead", "sms"])
-def test_an_acknowledgement_names_a_new_outage_whose_last_one_went_to_the_lead_or_the_fallback(other):
+def test_an_acknowledgement_names_a_new_outage_whose_last_one_went_to_the_escalation_receiver_or_the_fallback(
+    other,
+):
     config = (CONFIG if other == "lead" else ONLY_PAGER).replace('pager/"', 'pager/", send_resolved: false')
     with Nodes(config.replace("7m", "5m"), 1, "pager lead sms", FALLBACK) as nodes:
         nodes.receivers["pager"].mode = "fails" if other == "sms" else "well"

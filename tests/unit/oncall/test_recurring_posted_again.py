@@ -18,7 +18,7 @@ from amfast.oncall.windows import day_of
 from amfast.runtime.slices import completed, exhaust
 from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, VirtualLoop
-from tests.unit.oncall.incidents import member_of
+from tests.unit.oncall.episodes import member_of
 
 HOUR_NS = 3600 * NS
 RUNS_NOW, RUNS_LATER = "daily 07:00-09:00 UTC", "daily 12:00-13:00 UTC"

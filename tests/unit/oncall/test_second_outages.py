@@ -59,7 +59,7 @@ def test_a_fallback_gets_it_while_the_pager_is_down(count, gap_s, mode_in_gap):
         assert counts(nodes, "sms") == [(2, 0), (2, 0)]
 
 
-def test_a_fallback_gets_no_relapse_within_an_incident_whose_resolution_nobody_has_got():
+def test_a_fallback_gets_no_relapse_within_an_episode_whose_resolution_nobody_has_got():
     with Nodes(without_resolutions("sms"), 1, "pager lead sms", FALLBACK) as nodes:
         nodes.receivers["pager"].mode = "fails"
         nodes.post(A, B)
@@ -124,10 +124,10 @@ def test_a_fallback_gets_the_acknowledged_relapse_that_a_dead_pager_is_owed():
         assert counts(nodes, "sms") == [(2, 0), (2, 0)]
 
 
-@pytest.mark.parametrize("has_lead", [False, True])
-def test_a_fallback_does_not_get_it_beside_a_pager_that_works_again(has_lead):
+@pytest.mark.parametrize("has_escalation", [False, True])
+def test_a_fallback_does_not_get_it_beside_a_pager_that_works_again(has_escalation):
     config, extra = without_resolutions("sms"), FALLBACK
-    if has_lead:
+    if has_escalation:
         config = config.replace(
             "[{receiver: pager}]", "[{receiver: pager, continue: true}, {receiver: lead}]"
         )
@@ -186,7 +186,7 @@ def test_a_crash_keeps_it_for_the_fallback_although_the_pager_has_got_the_end_of
         assert counts(nodes, "sms") == [(1, 0), (0, 1)]
 
 
-def test_an_acknowledgement_takes_a_paged_alert_in_a_gap_although_the_lead_has_its_earlier_resolution():
+def test_an_acknowledgement_takes_a_paged_alert_in_a_gap_although_the_escalation_receiver_has_its_earlier_resolution():
     with Nodes(CONFIG, 1, "pager lead sms", "receivers: {lead: {min_age: 15m}}") as nodes:
         nodes.post(A, ends_in_s=1200)
         nodes.until(3000)

@@ -8,7 +8,7 @@ import pytest
 
 from tests.sim.contract.node import ContractNode
 from tests.support.nodes import Nodes
-from tests.unit.oncall.incidents import DB1, DB2, DB3, SELDOM, ack, active, after, path, post_silence
+from tests.unit.oncall.episodes import DB1, DB2, DB3, SELDOM, ack, active, after, path, post_silence
 
 
 def authors(nodes: Nodes, node: int = 0) -> list[str]:

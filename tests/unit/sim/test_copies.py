@@ -66,7 +66,7 @@ def test_a_second_resolution_is_a_copy_even_if_the_alert_has_fired_in_between(wo
 
 
 @pytest.mark.parametrize(("returned_s", "count"), [(2200, 0), (1900, 1)])
-def test_a_new_incident_is_no_copy_although_nobody_heard_the_last_one_end(world, returned_s, count):
+def test_a_new_episode_is_no_copy_although_nobody_heard_the_last_one_end(world, returned_s, count):
     alert = alert_with(world, returned_s=returned_s)
     assert too_many(world, (2000, 0, alert, ""), (2300, 0, alert, "")) == count
 

@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from amfast.oncall import incident_ends, recurring_silences
+from amfast.oncall import episode_ends, recurring_silences
 from tests.sim.contract.promises import Promises
 from tests.sim.contract.run import run
 
@@ -14,8 +14,8 @@ PROMISES = Promises(2, 5, 120, 3600, 3, 10, maintenance_s=300, answer_s=2, evalu
 
 
 BROKEN = {
-    "has not ended": (8, incident_ends, "LINGER_S", 3000),
-    "was ended while": (1, incident_ends.IncidentEnds, "_is_quiet", lambda *_: True),
+    "has not ended": (8, episode_ends, "LINGER_S", 3000),
+    "was ended while": (1, episode_ends.EpisodeEnds, "_is_quiet", lambda *_: True),
     "has not made the successor": (1, recurring_silences.RecurringSilences, "_continue", lambda *_: None),
     "has the windows": (1, recurring_silences, "was_expired", lambda _silence: False),
 }

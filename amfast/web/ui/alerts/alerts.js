@@ -1,5 +1,5 @@
 /**
- * The alerts that fire, in one row for each incident or storm. The worst comes first.
+ * The alerts that fire, in one row for each problem or storm. The worst comes first.
  */
 
 import { alertsAddress, readAddress, STATES } from "../common/address.js";

@@ -1,5 +1,5 @@
 /**
- * One row for an incident: how bad it is, what it is about, where, since when, and who is on it. It leads to the group.
+ * One row for a problem: how bad it is, what it is about, where, since when, and who is on it. It leads to the group.
  * In a storm, a row may be a fold of many groups, and leads to the list of these.
  */
 

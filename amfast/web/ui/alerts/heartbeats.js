@@ -14,8 +14,8 @@ const ROWS = 1000;
  * @param {api.AlertSelection} selection
  */
 export async function matchersOfHeartbeats({ matchers = [], receiver }) {
-  const [all, incidents] = await withAndWithout({ matchers, receiver }, 1);
-  const counts = new Map(incidents.total.severities.map(({ severity, alerts }) => [severity, sumOf(alerts)]));
+  const [all, problems] = await withAndWithout({ matchers, receiver }, 1);
+  const counts = new Map(problems.total.severities.map(({ severity, alerts }) => [severity, sumOf(alerts)]));
   const severities = all.total.severities.filter(({ severity, alerts }) => sumOf(alerts) > (counts.get(severity) ?? 0));
   if (severities.length === 0) {
     return [];

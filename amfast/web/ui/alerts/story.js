@@ -79,7 +79,7 @@ export function storyOfFold({
 }) {
   const namesWith = (/** @type {"undelivered" | "muted" | "toEscalate"} */ state) =>
     receivers.flatMap((receiver) => (receiver[state] ? receiver.name : [])).join(", ");
-  const [muted, leads] = [namesWith("muted"), namesWith("toEscalate")];
+  const [muted, toEscalate] = [namesWith("muted"), namesWith("toEscalate")];
   const paged = receivers.filter((receiver) => receiver.notified || receiver.queued || receiver.waiting);
   const together = { name: `${paged.length} receivers`, notified, queued, waiting: waiting - unrouted };
   const part = (/** @type {number} */ count, /** @type {string} */ words, attributes = {}) =>
@@ -92,7 +92,7 @@ export function storyOfFold({
     escalated > 0 && h("span", { class: "escalated" }, h("b", {}, "Escalated"), ` (${withCommas(escalated)})`),
     ...(paged.length > RECEIVERS_NAMED ? [together] : paged).map(progressAt),
     muted !== "" && h("span", {}, `Muted for ${muted}`, detail(" by a time interval")),
-    leads !== "" && h("span", {}, `Escalates to ${leads}`, detail(" unless somebody acknowledges")),
+    toEscalate !== "" && h("span", {}, `Escalates to ${toEscalate}`, detail(" unless somebody acknowledges")),
     part(unrouted, "routed to nobody"),
     acknowledgedUntil &&
       h(

@@ -221,11 +221,11 @@ export function query({ matchers = [], words = [], receiver = "", shown = {}, st
  * @returns {Promise<Summary>}
  */
 export function summary(selection, { limit = 50, isLive = false, mayFold = false } = {}) {
-  return incidents(query(selection, { limit, ...(mayFold && { fold: "true" }), ...(isLive && { live: "true" }) }));
+  return problems(query(selection, { limit, ...(mayFold && { fold: "true" }), ...(isLive && { live: "true" }) }));
 }
 
 /** @param {string} parameters */
-function incidents(parameters) {
+function problems(parameters) {
   return ask(`alerts/groups/summary?incidents=true&${parameters}`);
 }
 
@@ -238,7 +238,7 @@ function incidents(parameters) {
  */
 export function openGroups(selection, { limit, alerts, id, isLive }) {
   const extraParameters = { ...(id && { id }), limit, alerts, ...(isLive && { live: "true" }) };
-  return incidents(query(selection, extraParameters));
+  return problems(query(selection, extraParameters));
 }
 
 /**
@@ -397,7 +397,7 @@ export function changeWindow(action, id) {
  * @returns {Promise<Acknowledged[]>}
  */
 export function acknowledge(id, selection, createdBy, isConfirmed) {
-  // A group's alerts that have just recovered belong to its incident. Those of a fold are mostly in groups that are gone.
+  // A group's alerts that have just recovered belong to its problem. Those of a fold are mostly in groups that are gone.
   const inGaps = { [selection.isFold ? "onlyFiring" : "recovered"]: "true" };
   const extraParameters = { silenced: "false", inhibited: "false", ...inGaps, confirm: String(isConfirmed) };
   const parameters = queryOfRow(id, selection, extraParameters);
@@ -538,7 +538,7 @@ export function history(extraParameters, selection = {}) {
  * @typedef {object} GroupFate
  * @property {FormerAlert[]} alerts
  * @property {boolean} isCut whether the group may have had more alerts
- * @property {boolean} isInGap whether an alert has fired so recently that its incident goes on
+ * @property {boolean} isInGap whether an alert has fired so recently that its episode goes on
  * @property {{ at: string, by: "sender" | "expiry" | "unknown" } | null} end of the last alert, if all have ended
  * @property {string | null} unread why the history could not be asked
  * @property {string[]} [unasked] the members that could not be asked

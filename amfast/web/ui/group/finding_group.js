@@ -131,7 +131,7 @@ async function findFiring(selection, labels) {
 }
 
 /**
- * This asks for plain groups, because the row of an incident may stand for a group with other labels.
+ * This asks for plain groups, because the row of a problem may stand for a group with other labels.
  *
  * @param {api.AlertSelection} selection
  * @param {string} labels

@@ -6,7 +6,7 @@ import * as api from "../common/api.js";
 import { literal } from "../common/matchers.js";
 import { ask } from "../common/request.js";
 import { namedBy } from "./acknowledgement.js";
-import { matchersOf } from "./incident_record.js";
+import { matchersOf } from "./problem_record.js";
 
 /**
  * The active silences for an alertname, or all if there is none.

@@ -16,7 +16,7 @@ import { commentOf, namedBy } from "./acknowledgement.js";
 import { fingerprintIn, LOADED, receiverOfLink } from "./finding_group.js";
 import { coveringAll, naming, silencesOf } from "./gap_silences.js";
 import { differences } from "./group_alerts.js";
-import { matchersOf } from "./incident_record.js";
+import { matchersOf } from "./problem_record.js";
 import { formatTime, short, utc } from "../common/times.js";
 
 /** @typedef {import("../common/api.js").Group} Group */
@@ -27,15 +27,15 @@ import { formatTime, short, utc } from "../common/times.js";
  * @typedef {object} Fate
  * @property {string} id
  * @property {api.AlertSelection} selection selects the alerts of the group that the buttons are for
- * @property {FormerAlert[]} formerAlerts without those whose incident is over, while that of others goes on
+ * @property {FormerAlert[]} formerAlerts without those whose episode is over, while that of others goes on
  * @property {boolean} isOfOthers whether the alert of the link is not among them
  * @property {Texts} labels that the alerts had in common
  * @property {Matcher[]} matchers that select the alerts of the rows
  * @property {Group[]} moved the groups that have the alerts now
  * @property {Group[]} alike groups with the labels of the link, if nothing is known of its own alerts
  * @property {api.GroupFate["end"]} end
- * @property {boolean} isInGap whether the alerts have fired so recently that their incident goes on
- * @property {api.Silence[]} acknowledgements of that incident
+ * @property {boolean} isInGap whether the alerts have fired so recently that their episode goes on
+ * @property {api.Silence[]} acknowledgements of that episode
  * @property {api.Silence} [silence] that covers all its alerts
  * @property {boolean} isAllowed whether the user may act on any of the alerts
  * @property {string} silenceAddress empty if no label is known

@@ -1,5 +1,5 @@
 /**
- * One group as an incident: its summary, its links, who is on it, what each receiver has got, and its alerts.
+ * One group as a problem: its summary, its links, who is on it, what each receiver has got, and its alerts.
  */
 
 import { nowMs } from "../common/clock.js";

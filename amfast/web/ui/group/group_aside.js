@@ -23,7 +23,7 @@ const DAY_PAUSE_MS = 10_000;
  *
  * @param {HTMLElement} container
  * @param {string} id of the group
- * @param {HTMLElement} rest for a note on those alerts of the incident that the group lacks. The receivers follow it
+ * @param {HTMLElement} rest for a note on those alerts of the problem that the group lacks. The receivers follow it
  * @param {import("../common/matchers.js").Matcher[]} [matchers] for the labels of the group, if a link has them
  */
 export function aside(container, id, rest, matchers = []) {
@@ -85,7 +85,7 @@ async function showRest(container, group) {
 }
 
 /**
- * A page may have ended while its incident goes on as a warning. Such alerts may also be another team's, so this only
+ * A page may have ended while its problem goes on as a warning. Such alerts may also be another team's, so this only
  * leads to the list.
  *
  * @param {HTMLElement} container

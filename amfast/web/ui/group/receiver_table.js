@@ -9,7 +9,7 @@ import { h, show } from "../common/dom.js";
 import { alertCount } from "../common/labels.js";
 import { formatTime } from "../common/times.js";
 import { withTimes } from "../common/sentences.js";
-import { explanationOf } from "./incident_record.js";
+import { explanationOf } from "./problem_record.js";
 
 /** @typedef {{ text: string, note?: string, kind?: "problem" | "unknown" | "blank" }} Cell its times are the API's */
 /** @typedef {{ receiver: string, integration: string, cells: Cell[] }} Row */

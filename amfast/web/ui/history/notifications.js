@@ -8,7 +8,7 @@ import { alertCount, besides, labelList, nameOf, LOCATION_LABELS, shared } from 
 import { showUnasked, time } from "../common/sentences.js";
 import { whyOfEntry } from "../common/why.js";
 import { commentOf } from "../group/acknowledgement.js";
-import { ENTRIES_MAX, historyOf } from "../group/incident_record.js";
+import { ENTRIES_MAX, historyOf } from "../group/problem_record.js";
 import { paced } from "../group/pacing.js";
 import { attemptsOf, nodesOf, runs } from "./runs.js";
 

@@ -270,7 +270,7 @@ def test_a_test_that_ends_before_any_group_wait_gets_a_warning(
         ("acknowledgements: [{matchers: [alertname=HostDown], at: 5m}]", "{receiver: lead, count: 0}", False),
     ],
 )
-def test_a_lead_who_is_spared_only_by_the_end_of_the_test_gets_a_warning(
+def test_an_escalation_receiver_that_is_spared_only_by_the_end_of_the_test_gets_a_warning(
     run: Run, more: str, forbidden: str, is_warned: bool
 ) -> None:
     status, out = run(PAGE, "duration: 10m", more, f"notified: [{{receiver: pager}}, {forbidden}]")
@@ -278,7 +278,9 @@ def test_a_lead_who_is_spared_only_by_the_end_of_the_test_gets_a_warning(
     assert ("because lead would be notified later, at 15m" in out) == is_warned, out
 
 
-def test_a_lead_who_is_called_when_a_short_acknowledgement_runs_out_gets_a_warning(run: Run) -> None:
+def test_an_escalation_receiver_that_is_called_when_a_short_acknowledgement_runs_out_gets_a_warning(
+    run: Run,
+) -> None:
     status, out = run(PAGE, "acknowledgements: [{at: 5m, at_most: 30m}]", "notified: [{receiver: pager}]")
     assert status == 0, out
     assert "because lead would be notified later, at 35m" in out, out

@@ -241,7 +241,7 @@ def test_a_chosen_receiver_includes_its_fallback(tool: Replay) -> None:
 @pytest.mark.parametrize(
     "extra", ["receivers: {team: {fallback: mail, fallback_after: 2h}}", "silences: {max_duration: 9m}"]
 )
-def test_what_decides_when_a_fallback_or_a_lead_is_called_is_a_change_for_it(
+def test_what_decides_when_a_fallback_or_an_escalation_receiver_is_called_is_a_change_for_it(
     tool: Replay, extra: str
 ) -> None:
     Path("present.yml").write_text("receivers: {team: {fallback: mail}}" if "fallback" in extra else "{}")

@@ -193,8 +193,8 @@ def test_routes_are_merged_also_beside_a_third_that_takes_the_same_alerts():
 
 
 @pytest.mark.parametrize(("slower", "is_in_doubt"), [("page", True), ("info", False)])
-def test_a_lead_is_in_doubt_if_the_pager_waits_otherwise_for_its_alerts(slower, is_in_doubt):
-    def with_lead(*routes):
+def test_an_escalation_receiver_is_in_doubt_if_the_pager_waits_otherwise_for_its_alerts(slower, is_in_doubt):
+    def with_escalation(*routes):
         text = f"""
 route: {{receiver: chat, routes: [{{matchers: [severity=page], receiver: lead, continue: true}}, {", ".join(routes)}]}}
 receivers: [{{name: chat}}, {{name: pager}}, {{name: lead}}]"""
@@ -202,4 +202,6 @@ receivers: [{{name: chat}}, {{name: pager}}, {{name: lead}}]"""
 
     routes = {severity: to_pager(f"severity={severity}") for severity in ("page", "info")}
     changed = routes | {slower: routes[slower].replace("}", ", group_wait: 5m}")}
-    assert ("lead" in untried(with_lead(*routes.values()), with_lead(*changed.values()))) == is_in_doubt
+    assert (
+        "lead" in untried(with_escalation(*routes.values()), with_escalation(*changed.values()))
+    ) == is_in_doubt

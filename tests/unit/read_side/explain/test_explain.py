@@ -382,16 +382,16 @@ def test_a_restored_alert_that_prometheus_may_have_sent_is_not_repeated_until_it
 def test_a_node_that_knows_nothing_from_before_waits_for_what_may_inhibit():
     with started() as nodes:
         nodes.post(HOST_A, began_s=3600)
-        incident = "Its episode began at 08:00:30Z, when the cluster first had it as firing."
+        episode = "Its episode began at 08:00:30Z, when the cluster first had it as firing."
         assert explained(nodes) == [
             "It is not known whether page/webhook[0] has been notified: the history is switched off. "
             "No notification is recorded: until 08:02:00Z, the node waits for alerts that may inhibit it.",
-            incident,
+            episode,
         ]
         nodes.pass_s(100)
         assert explained(nodes) == [
             "page/webhook[0] was notified at 08:02:00Z; this repeats at 12:05:30Z.",
-            incident,
+            episode,
         ]
 
 

@@ -172,7 +172,7 @@ def test_an_alert_that_ends_before_min_age_says_so(nodes: Nodes) -> None:
     assert said(nodes)[0].endswith("it fired for only 10m, less than the min_age of 15m.")
 
 
-def test_min_age_is_compared_with_the_incident_and_not_with_an_old_start(nodes: Nodes) -> None:
+def test_min_age_is_compared_with_the_episode_and_not_with_an_old_start(nodes: Nodes) -> None:
     nodes.pass_s(900)
     nodes.post(SLOW, began_s=7200)
     nodes.pass_s(600.5)
@@ -181,7 +181,7 @@ def test_min_age_is_compared_with_the_incident_and_not_with_an_old_start(nodes: 
     assert f"Nobody was notified that it fired: {reason}." in said(nodes)
 
 
-def test_in_a_gap_the_age_is_that_of_the_incident_which_may_go_on(nodes: Nodes) -> None:
+def test_in_a_gap_the_age_is_that_of_the_episode_which_may_go_on(nodes: Nodes) -> None:
     nodes.pass_s(900)
     fire(nodes, SLOW, 20)
     nodes.pass_s(20)
@@ -193,7 +193,9 @@ def test_in_a_gap_the_age_is_that_of_the_incident_which_may_go_on(nodes: Nodes) 
     assert not any("goes on" in sentence for sentence in said(nodes))
 
 
-def test_in_a_gap_an_acknowledgement_is_the_reason_why_the_lead_was_not_notified(nodes: Nodes) -> None:
+def test_in_a_gap_an_acknowledgement_is_the_reason_why_the_escalation_receiver_was_not_notified(
+    nodes: Nodes,
+) -> None:
     nodes.pass_s(900)
     nodes.post(SLOW)
     nodes.request("POST", "/acknowledgements?filter=team%3Dslow", {"createdBy": "ada"})
@@ -205,7 +207,7 @@ def test_in_a_gap_an_acknowledgement_is_the_reason_why_the_lead_was_not_notified
 
 @pytest.mark.parametrize("blip_s", [0.01, 10])
 @pytest.mark.parametrize("gap_s", [280, 320])
-def test_the_page_for_an_earlier_firing_is_named_if_it_belongs_to_the_same_incident(
+def test_the_page_for_an_earlier_firing_is_named_if_it_belongs_to_the_same_episode(
     nodes: Nodes, gap_s: int, blip_s: float
 ) -> None:
     fire(nodes, PAGE, 320)
@@ -218,7 +220,7 @@ def test_the_page_for_an_earlier_firing_is_named_if_it_belongs_to_the_same_incid
     assert any(sentence.startswith(paged) for sentence in said(nodes)) == (gap_s < 300)
 
 
-def test_an_acknowledgement_that_has_ended_with_its_incident_is_still_the_reason(nodes: Nodes) -> None:
+def test_an_acknowledgement_that_has_ended_with_its_episode_is_still_the_reason(nodes: Nodes) -> None:
     nodes.pass_s(900)
     nodes.post(SLOW)
     nodes.request("POST", "/acknowledgements?filter=team%3Dslow", {"createdBy": "ada"})
@@ -267,7 +269,7 @@ def test_one_would_be_sent_in_spite_of_its_acknowledgement_after_a_resolution(no
 
 
 @pytest.mark.parametrize(("began_s", "has_flapped"), [(0, False), (7200, False), (0, True)])
-def test_the_beginning_of_the_incident_is_said_if_it_is_not_the_start(
+def test_the_beginning_of_the_episode_is_said_if_it_is_not_the_start(
     nodes: Nodes, began_s: int, has_flapped: bool
 ) -> None:
     assert answer(nodes)["incidentBeganAt"] is None
@@ -337,7 +339,7 @@ def test_a_window_that_is_no_silence_yet_counts_at_its_time(nodes: Nodes) -> Non
     ]
 
 
-def test_an_acknowledgement_does_not_cover_the_incident_of_another_time(nodes: Nodes) -> None:
+def test_an_acknowledgement_does_not_cover_the_episode_of_another_time(nodes: Nodes) -> None:
     nodes.post(PAGE)
     nodes.request("POST", "/acknowledgements?filter=instance=a", {"createdBy": "ada"})
     assert said(nodes, "filter=alertname=HostDown&at=2027-01-15T10:00:00Z") == [

@@ -40,7 +40,7 @@ def test_the_page_is_forecast_and_then_named_as_late(waiting: Nodes) -> None:
     assert "was notified at 08:11:00Z that it fired. It had ended by then." in text(waiting)
 
 
-def test_a_late_page_does_not_count_for_the_next_incident(waiting: Nodes) -> None:
+def test_a_late_page_does_not_count_for_the_next_episode(waiting: Nodes) -> None:
     waiting.until(725)
     waiting.post(HOST_A, ends_in_s=8)
     waiting.until(4000)

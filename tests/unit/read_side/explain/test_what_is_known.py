@@ -154,7 +154,7 @@ def test_a_page_just_before_a_kill_is_not_denied_if_the_sender_names_a_new_start
     assert not any(sentence.startswith(NOBODY) for sentence in said(nodes))
 
 
-def test_a_kill_before_the_incident_leaves_no_doubt(nodes: Nodes) -> None:
+def test_a_kill_before_the_episode_leaves_no_doubt(nodes: Nodes) -> None:
     nodes.crash(0)
     nodes.start(0)
     nodes.pass_s(30)
@@ -376,7 +376,7 @@ def test_a_silence_that_came_after_the_end_leaves_the_wait_as_the_reason(nodes: 
     ]
 
 
-def test_a_last_blip_does_not_hide_that_the_pager_failed_earlier_in_the_incident(nodes: Nodes) -> None:
+def test_a_last_blip_does_not_hide_that_the_pager_failed_earlier_in_the_episode(nodes: Nodes) -> None:
     nodes.receivers["pager"].mode = "fails"
     fire(nodes, PAGE, 2400)
     nodes.pass_s(100)
@@ -395,7 +395,7 @@ def test_an_alert_that_has_come_back_with_its_old_start_does_not_seem_to_be_noti
     assert "It arrived, or came back, only at 08:17:10Z." in said(nodes)
 
 
-def test_a_page_does_not_hide_that_the_pager_failed_earlier_in_the_incident(nodes: Nodes) -> None:
+def test_a_page_does_not_hide_that_the_pager_failed_earlier_in_the_episode(nodes: Nodes) -> None:
     nodes.receivers["pager"].mode = "fails"
     fire(nodes, PAGE, 2400)
     nodes.pass_s(100)

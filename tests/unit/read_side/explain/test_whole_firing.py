@@ -17,7 +17,7 @@ def nodes(tmp_path: Path) -> Iterator[Nodes]:
         yield nodes
 
 
-def test_the_page_of_an_incident_whose_resolution_has_failed_is_not_that_of_the_next(nodes: Nodes) -> None:
+def test_the_page_of_an_episode_whose_resolution_has_failed_is_not_that_of_the_next(nodes: Nodes) -> None:
     nodes.post(PAGE)
     nodes.pass_s(600)
     nodes.receivers["pager"].mode = "fails"
@@ -232,7 +232,7 @@ def test_a_mute_after_the_end_of_a_blip_is_neither_named_nor_counted(nodes: Node
     assert nodes.get("history/counts?steps=1")["muted"] == [0]
 
 
-def test_an_attempt_without_an_answer_in_an_earlier_incident_is_no_notification(nodes: Nodes) -> None:
+def test_an_attempt_without_an_answer_in_an_earlier_episode_is_no_notification(nodes: Nodes) -> None:
     nodes.receivers["pager"].mode = "hangs"
     fire(nodes, PAGE, 400)
     nodes.pass_s(900)

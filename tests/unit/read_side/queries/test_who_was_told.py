@@ -91,7 +91,7 @@ def test_an_attempt_without_an_answer_does_not_count_as_told() -> None:
         ("true", "fallback: sms, fallback_after: 1m", False),
     ],
 )
-def test_a_resolution_vouches_for_the_next_incident_only_where_that_is_sent_in_any_case(
+def test_a_resolution_vouches_for_the_next_episode_only_where_that_is_sent_in_any_case(
     send_resolved: str, settings: str, is_told: bool
 ) -> None:
     config = CONFIG.replace("true", send_resolved)

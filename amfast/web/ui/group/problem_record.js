@@ -35,7 +35,7 @@ export async function historyOf(id, group, { limit, alerts }) {
     { event: OF_RECEIVERS, limit: Math.min(limit * OTHERS, ENTRIES_MAX), alerts, ...(since && { since }) },
     { matchers: matchersOf(labels) },
   );
-  // Another team's group may have the same labels, so only a shared alert makes a group part of the incident.
+  // Another team's group may have the same labels, so only a shared alert makes a group part of the problem.
   const groupAlerts = [...(group?.worst ?? []), ...ownHistory.entries.flatMap((entry) => entry.alerts)];
   const fingerprints = new Set(groupAlerts.map(({ fingerprint }) => fingerprint));
   const sharing = alike.entries.filter((entry) =>

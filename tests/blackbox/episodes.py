@@ -1,6 +1,6 @@
-"""Works out the incidents of an alert, when they were acknowledged, and when they were old enough to escalate.
+"""Works out the episodes of an alert, when they were acknowledged, and when they were old enough to escalate.
 
-Seen from outside, some of these times have two values. An alert that returns after 305 s may be in its old incident or
+Seen from outside, some of these times have two values. An alert that returns after 305 s may be in its old episode or
 in a new one, and an acknowledgement that is made during a partition reaches some nodes late. So each is worked out
 twice. A rule that demands a message uses the value that asks for the fewest, and one that forbids a message uses the
 value that allows the most.
@@ -18,15 +18,15 @@ from tests.blackbox.plan import Acknowledgement, Alert, Undo
 from tests.blackbox.spans import Span, around, covers, joined, touches, within, without
 
 GAP_S: Final = 300.0
-"""An incident ends when its alert has not fired for this time."""
+"""An episode ends when its alert has not fired for this time."""
 NOTICED_S: Final = 15.0
-"""Nodes notice the end of an incident within this time."""
+"""Nodes notice the end of an episode within this time."""
 UNDO_S: Final = 30.0
 """An undo within this time notifies nobody."""
 
 
-class Incidents:
-    """The incidents of one alert."""
+class Episodes:
+    """The episodes of one alert."""
 
     def __init__(self, facts: Facts, alert: Alert) -> None:
         self._facts = facts
@@ -45,15 +45,15 @@ class Incidents:
         self._surely_firing = without(facts.firing[alert], [*unsaved, *resolved_unheard, *overwritten])
         self._maybe_firing = joined([*facts.firing[alert], *doubtful, *facts.lent[alert]])
         self.sure = _prolonged(self._surely_firing, GAP_S - NEWS_S)
-        """Each of these spans lies within one incident."""
-        # A node that was stopped may learn from ``startsAt`` that an incident has gone on meanwhile.
+        """Each of these spans lies within one episode."""
+        # A node that was stopped may learn from ``startsAt`` that an episode has gone on meanwhile.
         claimed = [Span(post.starts_s, min(post.at_s, post.ends_s)) for post in posts]
         self.possible = [
             Span(firing[0].begin_s, span.end_s)
             for span in _prolonged([*self._maybe_firing, *claimed], GAP_S + NOTICED_S + NEWS_S)
             if (firing := within(self._maybe_firing, [span]))
         ]
-        """Each incident lies within one of these spans."""
+        """Each episode lies within one of these spans."""
         self.maybe_acknowledged: list[Span] = []
         self.surely_acknowledged: list[Span] = []
         self.ends_s: list[float] = []
@@ -63,14 +63,14 @@ class Incidents:
         self._follow_answers()
 
     def maybe_aged(self, min_age_s: float) -> list[Span]:
-        """Return the times in which an incident may have reached an age."""
+        """Return the times in which an episode may have reached an age."""
         mutes = joined([*self._facts.surely_silenced[self._alert], *self.surely_acknowledged])
         # A mute that no flush sees may go unnoticed.
         noticed = [Span(self._flushed_s(mute.begin_s), mute.end_s) for mute in mutes]
         return list(_aged(self.possible, min_age_s, noticed))
 
     def surely_aged(self, min_age_s: float) -> list[Span]:
-        """Return the times in which an incident has reached an age."""
+        """Return the times in which an episode has reached an age."""
         mutes = [*self._facts.silenced[self._alert], *self.maybe_acknowledged]
         # A mute counts until the next flush after it.
         counted = [Span(mute.begin_s, self._flushed_s(self._end_known_s(mute))) for mute in mutes]
@@ -108,12 +108,12 @@ class Incidents:
                 self._follow(answer, answers[position + 1 :])
 
     def _follow(self, acknowledgement: Acknowledgement, later: list[Acknowledgement | Undo]) -> None:
-        """Note how long an acknowledgement holds: until its deadline, its incident's end, or the next answer."""
+        """Note how long an acknowledgement holds: until its deadline, its episode's end, or the next answer."""
         at_s, known_s = acknowledgement.at_s, self._facts.known_s(acknowledgement.at_s)
         deadline_s = at_s + acknowledgement.at_most_s
         ending = next((answer for answer in later if answer.at_s >= known_s and self._names(answer)), None)
-        incident_end_s = max(around(self.possible, at_s + shift_s).end_s for shift_s in (0, NEWS_S))
-        latest_s = min(deadline_s, incident_end_s, inf if ending is None else ending.at_s)
+        episode_end_s = max(around(self.possible, at_s + shift_s).end_s for shift_s in (0, NEWS_S))
+        latest_s = min(deadline_s, episode_end_s, inf if ending is None else ending.at_s)
         earliest_s = min(deadline_s, around(self.sure, at_s).end_s, *(answer.at_s for answer in later))
         is_first = not touches(self.maybe_acknowledged, at_s, at_s)
         outlasts_others = not touches(self.maybe_acknowledged, latest_s, inf)
@@ -153,12 +153,12 @@ def _prolonged(spans: Iterable[Span], by_s: float) -> list[Span]:
     return joined(Span(span.begin_s, span.end_s + by_s) for span in spans)
 
 
-def _aged(incidents: Iterable[Span], min_age_s: float, pauses: list[Span]) -> Iterator[Span]:
-    """Yield the rest of each incident after ``min_age_s`` of it have passed outside the pauses."""
-    for incident in incidents:
+def _aged(episodes: Iterable[Span], min_age_s: float, pauses: list[Span]) -> Iterator[Span]:
+    """Yield the rest of each episode after ``min_age_s`` of it have passed outside the pauses."""
+    for episode in episodes:
         missing_s = min_age_s
-        for span in without([incident], pauses):
+        for span in without([episode], pauses):
             if span.length_s >= missing_s:
-                yield Span(span.begin_s + missing_s, incident.end_s)
+                yield Span(span.begin_s + missing_s, episode.end_s)
                 break
             missing_s -= span.length_s

@@ -1,4 +1,4 @@
-# A node that had been down left out an alert that the lead had got, and a peer sent it anew.
+# A node that had been down left out an alert that the escalation receiver had got, and a peer sent it anew.
 ---
 seed: 43
 plan: !Plan

@@ -1,4 +1,4 @@
-"""Explain tells the whole incident: earlier pages, what came between them, and attempts that may have arrived."""
+"""Explain tells the whole episode: earlier pages, what came between them, and attempts that may have arrived."""
 
 from __future__ import annotations
 
@@ -210,7 +210,7 @@ def test_a_peer_does_not_claim_to_know_which_of_many_changes_were_listed(tmp_pat
         assert nodes.get("history?event=notified&filter=instance=a")["entries"][0]["onlyChanges"]
 
 
-def test_an_attempt_of_an_earlier_incident_may_have_arrived(nodes: Nodes) -> None:
+def test_an_attempt_of_an_earlier_episode_may_have_arrived(nodes: Nodes) -> None:
     nodes.receivers["pager"].mode = "hangs"
     fire(nodes, PAGE, 600)
     nodes.pass_s(3000)
@@ -319,7 +319,7 @@ def test_a_quick_restart_does_not_make_a_dead_sender_look_like_a_recovery(nodes:
     assert any(sentence.startswith("It expired because nobody repeated it.") for sentence in said(nodes))
 
 
-def test_the_first_page_and_the_start_of_an_incident_are_named_after_a_second_page(nodes: Nodes) -> None:
+def test_the_first_page_and_the_start_of_an_episode_are_named_after_a_second_page(nodes: Nodes) -> None:
     fire(nodes, PAGE, 200)
     nodes.pass_s(200)
     fire(nodes, PAGE, 600)
@@ -358,7 +358,7 @@ def test_a_silenced_blip_does_not_hide_the_outage_before_it(nodes: Nodes) -> Non
     )
 
 
-def test_an_earlier_incident_within_a_time_interval_is_named(nodes: Nodes) -> None:
+def test_an_earlier_episode_within_a_time_interval_is_named(nodes: Nodes) -> None:
     alert = {"alertname": "HostDown", "team": "day"}
     fire(nodes, alert, 600)
     nodes.pass_s(1000)
@@ -517,7 +517,7 @@ def test_the_silence_under_which_a_paged_alert_goes_on_flapping_is_named(nodes: 
     )
 
 
-def test_the_silence_between_two_pages_of_an_incident_is_named(nodes: Nodes) -> None:
+def test_the_silence_between_two_pages_of_an_episode_is_named(nodes: Nodes) -> None:
     fire(nodes, PAGE, 200)
     nodes.pass_s(200)
     nodes.silence("instance=a", for_s=7200)
@@ -529,7 +529,7 @@ def test_the_silence_between_two_pages_of_an_incident_is_named(nodes: Nodes) -> 
     )
 
 
-def test_an_incident_that_was_mostly_silenced_is_too_young_to_escalate(tmp_path: Path) -> None:
+def test_an_episode_that_was_mostly_silenced_is_too_young_to_escalate(tmp_path: Path) -> None:
     config = CONFIG.replace("receiver: lead, mute_time_intervals: [morning]", "receiver: lead")
     with Nodes(config, 1, "chat pager lead", EXTRA).with_histories(tmp_path) as nodes:
         nodes.silence("team=slow", for_s=7200)
@@ -625,7 +625,7 @@ def test_a_silence_that_was_over_when_the_page_was_due_is_not_named(tmp_path: Pa
         assert [sentence.split()[1] for sentence in before] == ["chat/webhook[0]"]
 
 
-def test_the_start_of_an_incident_is_said_once(nodes: Nodes) -> None:
+def test_the_start_of_an_episode_is_said_once(nodes: Nodes) -> None:
     nodes.silence("instance=a", for_s=8500)
     fire(nodes, PAGE, 8400)
     nodes.pass_s(200)
@@ -756,7 +756,7 @@ def test_a_new_node_invents_no_resolution_after_send_resolved_was_switched_on(tm
         assert not any("such an alert has ended" in sentence for sentence in said(nodes))
 
 
-def test_min_age_is_not_the_reason_for_a_relapse_whose_incident_was_old_enough(tmp_path: Path) -> None:
+def test_min_age_is_not_the_reason_for_a_relapse_whose_episode_was_old_enough(tmp_path: Path) -> None:
     config = "route: {receiver: lead}\nreceivers: [{name: lead, webhook_configs: [{url: 'http://lead/'}]}]"
     with Nodes(config, 1, "lead", "receivers: {lead: {min_age: 10m}}").with_histories(tmp_path) as nodes:
         nodes.until(150)

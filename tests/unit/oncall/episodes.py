@@ -1,4 +1,4 @@
-"""Incidents at whole nodes, and people who acknowledge or silence them."""
+"""Episodes at whole nodes, and people who acknowledge or silence them."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-# After an escalation and a change of shifts, the lead's next news waited for two intervals.
+# After an escalation and a change of shifts, its receiver's next news waited for two intervals.
 ---
 seed: 203
 plan: !Plan

@@ -1,4 +1,4 @@
-"""One lead has the alerts of two teams in one group. Each alert goes by the routes of its own team."""
+"""One escalation receiver has the alerts of two teams in one group. Each alert goes by the routes of its own team."""
 
 import pytest
 
@@ -40,7 +40,9 @@ def test_an_alert_that_its_pager_gets_escalates_although_a_calmer_team_has_opene
 
 
 @pytest.mark.parametrize("begin_s", [470, 590])
-def test_blips_that_their_pager_is_spared_call_no_lead_although_a_quicker_team_has_opened_the_group(begin_s):
+def test_blips_that_their_pager_is_spared_do_not_escalate_although_a_quicker_team_has_opened_the_group(
+    begin_s,
+):
     with Nodes(CONFIG, 1, RECEIVERS, EXTRA) as nodes:
         open_group(nodes, A)
         nodes.until(begin_s)
@@ -48,13 +50,13 @@ def test_blips_that_their_pager_is_spared_call_no_lead_although_a_quicker_team_h
         assert [counts for counts in got(nodes, "calm") + got(nodes) if counts[1]] == []
 
 
-def test_an_alert_keeps_its_age_although_the_first_of_its_group_has_no_lead_by_day():
-    leads = """\
+def test_an_alert_keeps_its_age_although_the_first_of_its_group_has_no_escalation_receiver_by_day():
+    escalations = """\
   - {receiver: day, matchers: [host=a], active_time_intervals: [day], continue: true}
   - {receiver: lead, mute_time_intervals: [day]}
 """
     extra = "receivers: {lead: {min_age: 15m}, day: {min_age: 15m}}"
-    with Nodes(CONFIG.replace("  - {receiver: lead}\n", leads), 1, RECEIVERS, extra) as nodes:
+    with Nodes(CONFIG.replace("  - {receiver: lead}\n", escalations), 1, RECEIVERS, extra) as nodes:
         nodes.post(B, ends_in_s=9000)
         nodes.until(1000)
         nodes.post(A, ends_in_s=9000)

@@ -1,11 +1,11 @@
-"""Has the amfast members agree on incidents (docs/development/gossip.md, Incidents).
+"""Has the amfast members agree on episodes (docs/development/gossip.md, Episodes).
 
-Members get the same reports and so come to the same incidents, unless one was down, is new, or has missed some. So
+Members get the same reports and so come to the same episodes, unless one was down, is new, or has missed some. So
 each fetches those of the others when they meet, and now and then. Only fingerprints and times are sent, as in the
 notification log, so this works whether or not alerts are shared.
 
 A member that has missed a resolution takes the alert for firing until it runs out. That would bridge the quiet time
-before the next incident, so a node tells a member of its resolutions before it fetches from it.
+before the next episode, so a node tells a member of its resolutions before it fetches from it.
 """
 
 from __future__ import annotations
@@ -16,18 +16,18 @@ from typing import Annotated, Final
 
 from msgspec import Meta, Struct
 
-from amfast.alerts.incidents import Incidents
+from amfast.alerts.episodes import Episodes
 from amfast.cluster.peer import Peer
 from amfast.cluster.questions import Question, Topic, Unanswered
 from amfast.cluster.requests import RequestError, understands_requests
 from amfast.model.wire import Natural, Nothing
-from amfast.oncall.incident_ends import PeersView
+from amfast.oncall.episode_ends import PeersView
 from amfast.runtime.clock import Clock
 from amfast.runtime.settling import SettlingCluster
 from amfast.runtime.tasks import Tasks
 
 FETCHED_EVERY_S: Final = 240.0
-"""This is less than the quiet time that ends an incident, so a node that lacks an alert keeps up with its incident."""
+"""This is less than the quiet time that ends an episode, so a node that lacks an alert keeps up with its episode."""
 TIMEOUT_S: Final = 3.0
 _RETRY_S: Final = 5.0
 _ATTEMPTS: Final = 6
@@ -37,13 +37,13 @@ _Fingerprint = Annotated[int, Meta(ge=0)]
 
 
 class _From(Struct, frozen=True):
-    """Asks for a part of a member's incidents."""
+    """Asks for a part of a member's episodes."""
 
     start: _Start
 
 
-class _IncidentSlice(Struct, frozen=True):
-    """A part of a member's incidents."""
+class _EpisodeSlice(Struct, frozen=True):
+    """A part of a member's episodes."""
 
     next_start: _Start
     written_ns: Annotated[int, Meta(gt=0, lt=1 << 62)]
@@ -52,13 +52,13 @@ class _IncidentSlice(Struct, frozen=True):
 
 
 class _Alerts(Struct, frozen=True):
-    """Asks for the incidents of some alerts."""
+    """Asks for the episodes of some alerts."""
 
     fingerprints: Annotated[Sequence[_Fingerprint], Meta(max_length=_ASKED_MAX)]
 
 
 class _Age(Struct, frozen=True):
-    """How long ago the incident of an alert began, and for how long the alert has not fired."""
+    """How long ago the episode of an alert began, and for how long the alert has not fired."""
 
     fingerprint: _Fingerprint
     began_ns: Natural
@@ -66,25 +66,25 @@ class _Age(Struct, frozen=True):
 
 
 class _Ages(Struct, frozen=True):
-    """The asked incidents that a member knows."""
+    """The asked episodes that a member knows."""
 
-    incidents: Annotated[list[_Age], Meta(max_length=_ASKED_MAX)]
-
-
-_RESOLVED: Final = Question("ask.incidents.resolved", TIMEOUT_S, _IncidentSlice, Nothing, Topic.INCIDENTS)
-_ALL: Final = Question("ask.incidents", TIMEOUT_S, _From, _IncidentSlice, Topic.INCIDENTS)
-_QUIET: Final = Question("ask.incidents.quiet", TIMEOUT_S, _Alerts, _Ages, Topic.INCIDENTS)
+    episodes: Annotated[list[_Age], Meta(max_length=_ASKED_MAX)]
 
 
-class PeerIncidents:
-    """Fetches the incidents of the other members, and answers them."""
+_RESOLVED: Final = Question("ask.episodes.resolved", TIMEOUT_S, _EpisodeSlice, Nothing, Topic.EPISODES)
+_ALL: Final = Question("ask.episodes", TIMEOUT_S, _From, _EpisodeSlice, Topic.EPISODES)
+_QUIET: Final = Question("ask.episodes.quiet", TIMEOUT_S, _Alerts, _Ages, Topic.EPISODES)
 
-    def __init__(self, incidents: Incidents, peer: Peer, clock: Clock) -> None:
-        self._incidents = incidents
+
+class PeerEpisodes:
+    """Fetches the episodes of the other members, and answers them."""
+
+    def __init__(self, episodes: Episodes, peer: Peer, clock: Clock) -> None:
+        self._episodes = episodes
         self._peer = peer
         self._clock = clock
         self._unasked: dict[str, int] = {}
-        """The members whose incidents are to be fetched, each with the attempts that are left."""
+        """The members whose episodes are to be fetched, each with the attempts that are left."""
         self._is_due = asyncio.Event()
 
     def begin(
@@ -93,14 +93,14 @@ class PeerIncidents:
         cluster: SettlingCluster,
         on_earlier: Callable[[], Awaitable[None]],
     ) -> None:
-        """Begin, once the saved incidents are read. ``on_earlier`` is awaited if some began earlier than was known."""
+        """Begin, once the saved episodes are read. ``on_earlier`` is awaited if some began earlier than was known."""
         self._peer.questions.serve(_ALL, self._answer_all)
         self._peer.questions.serve(_QUIET, self._answer_quiet)
         self._peer.questions.serve(_RESOLVED, self._take_resolved)
         self._peer.roster.watch(self._schedule)
 
         async def fetch_when_due() -> None:
-            # The first flushes need the incidents, so they are fetched at once. Only a limited number is kept while
+            # The first flushes need the episodes, so they are fetched at once. Only a limited number is kept while
             # their alerts are missing, so they are fetched again when the cluster has settled.
             await self._schedule_all()
             if await self._fetch_due():
@@ -128,7 +128,7 @@ class PeerIncidents:
             self._schedule(member.name)
 
     async def _fetch_due(self) -> int:
-        """Return the number of incidents that began earlier. A member that has just started may not answer yet."""
+        """Return the number of episodes that began earlier. A member that has just started may not answer yet."""
         earlier = 0
         due, self._unasked = self._unasked, {}
         roster = self._peer.roster
@@ -148,18 +148,18 @@ class PeerIncidents:
     async def _tell_resolved(self, name: str) -> None:
         start = -1
         while start:
-            start, records = self._incidents.dump_resolved(max(start, 0))
+            start, records = self._episodes.dump_resolved(max(start, 0))
             if records:
-                part = _IncidentSlice(start, self._clock.now_ns(), records)
+                part = _EpisodeSlice(start, self._clock.now_ns(), records)
                 answer = await self._peer.questions.ask(_RESOLVED, name, part)
                 if isinstance(answer, Unanswered):
                     raise RequestError(answer.reason)
             if start:
                 await self._clock.pause()
 
-    async def _take_resolved(self, part: _IncidentSlice) -> Nothing:
+    async def _take_resolved(self, part: _EpisodeSlice) -> Nothing:
         try:
-            self._incidents.merge_resolved(part.records, _skew_ns(self._clock.now_ns() - part.written_ns))
+            self._episodes.merge_resolved(part.records, _skew_ns(self._clock.now_ns() - part.written_ns))
         except ValueError as error:
             raise RequestError(str(error)) from None
         return Nothing()
@@ -171,24 +171,24 @@ class PeerIncidents:
             part = await self._peer.questions.ask(_ALL, name, _From(start))
             if isinstance(part, Unanswered):
                 raise RequestError(part.reason)
-            earlier += self._incidents.merge(part.records, _skew_ns(self._clock.now_ns() - part.written_ns))
+            earlier += self._episodes.merge(part.records, _skew_ns(self._clock.now_ns() - part.written_ns))
             if part.next_start <= start:
                 return earlier
             start = part.next_start
 
-    async def _answer_all(self, request: _From) -> _IncidentSlice:
-        next_start, records = self._incidents.dump(request.start)
-        return _IncidentSlice(next_start, self._clock.now_ns(), records)
+    async def _answer_all(self, request: _From) -> _EpisodeSlice:
+        next_start, records = self._episodes.dump(request.start)
+        return _EpisodeSlice(next_start, self._clock.now_ns(), records)
 
     async def view(self, fingerprints: Sequence[int]) -> PeersView:
-        """See :data:`amfast.oncall.incident_ends.AskPeers`."""
+        """See :data:`amfast.oncall.episode_ends.AskPeers`."""
         fingerprints = fingerprints[:_ASKED_MAX]
         replies = await self._peer.questions.ask_all(_QUIET, _Alerts(fingerprints))
         answers = [reply for reply in replies.values() if not isinstance(reply, Unanswered)]
         now_ns = self._clock.now_ns()
         times_by_alert: dict[int, list[tuple[int, int]]] = {fingerprint: [] for fingerprint in fingerprints}
         for answer in answers:
-            for age in answer.incidents:
+            for age in answer.episodes:
                 if age.fingerprint in times_by_alert:
                     times_by_alert[age.fingerprint].append((now_ns - age.began_ns, now_ns - age.quiet_ns))
         is_complete = len(answers) == len(replies) and not any(
@@ -199,9 +199,9 @@ class PeerIncidents:
     async def _answer_quiet(self, request: _Alerts) -> _Ages:
         now_ns = self._clock.now_ns()
         ages = [
-            _Age(fingerprint, max(now_ns - incident.began_ns, 0), max(now_ns - incident.fired_until_ns, 0))
+            _Age(fingerprint, max(now_ns - episode.began_ns, 0), max(now_ns - episode.fired_until_ns, 0))
             for fingerprint in request.fingerprints
-            if (incident := self._incidents.of(fingerprint)) is not None
+            if (episode := self._episodes.of(fingerprint)) is not None
         ]
         return _Ages(ages)
 

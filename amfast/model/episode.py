@@ -1,17 +1,17 @@
-"""The incident of an alert, which acknowledgements and escalation go by (docs/on-call.md)."""
+"""The episode of an alert, which acknowledgements and escalation go by (docs/on-call.md)."""
 
 from __future__ import annotations
 
 from typing import Final, NamedTuple
 
 QUIET_S: Final = 300
-"""An incident ends when its alert has not fired for this long."""
+"""An episode ends when its alert has not fired for this long."""
 
 
-class Incident(NamedTuple):
+class Episode(NamedTuple):
     """It begins when the cluster first has an alert as firing, and goes on through short gaps.
 
-    An alert that fires from 10:00 to 10:09, from 10:10 to 10:19 and from 10:30 on has two incidents. The first lasts
+    An alert that fires from 10:00 to 10:09, from 10:10 to 10:19 and from 10:30 on has two episodes. The first lasts
     from 10:00 to 10:24.
     """
 

@@ -1,4 +1,4 @@
-"""The summary lists each incident once and tells its story, in whole nodes on virtual time."""
+"""The summary lists each problem once and tells its story, in whole nodes on virtual time."""
 
 from __future__ import annotations
 
@@ -82,7 +82,9 @@ def test_a_row_tells_of_all_receivers_by_whichever_group_it_is_asked_for() -> No
 
 
 @pytest.mark.parametrize("pods", [1, 30])
-def test_teams_that_share_a_lead_escalate_each_at_the_time_that_their_row_gives(pods: int) -> None:
+def test_teams_that_share_an_escalation_receiver_escalate_each_at_the_time_that_their_row_gives(
+    pods: int,
+) -> None:
     with Nodes(CONFIG, 1, NAMES, EXTRA) as nodes:
         for team in ("db", "web"):
             nodes.post(*(alert("Down", team, pod=str(pod)) for pod in range(pods)))
@@ -134,7 +136,7 @@ def test_rows_go_by_severity_and_then_by_trouble_on_pages_of_any_length() -> Non
         assert cursor is None
 
 
-def test_a_heartbeat_is_no_incident_but_an_alert_that_only_counts_as_a_sign_of_life_is() -> None:
+def test_a_heartbeat_is_no_problem_but_an_alert_that_only_counts_as_a_sign_of_life_is() -> None:
     expect = """expect:
 - {name: backup, matchers: [alertname=Backup, team=db], within: 1h}
 - {name: any, matchers: [team=db], within: 1h}
@@ -294,13 +296,13 @@ def test_an_alert_stays_unsent_when_its_pager_works_again() -> None:
         assert story(rows(nodes, "search=Down")[0])["db"]["unsent"] == {"webhook[0]": 1}
 
 
-@pytest.mark.parametrize(("gap_s", "is_same_incident"), [(100, True), (400, False)])
-def test_a_relapse_says_that_its_incident_has_escalated_before(gap_s: int, is_same_incident: bool) -> None:
+@pytest.mark.parametrize(("gap_s", "is_same_episode"), [(100, True), (400, False)])
+def test_a_relapse_says_that_its_episode_has_escalated_before(gap_s: int, is_same_episode: bool) -> None:
     with Nodes(CONFIG, 1, NAMES, EXTRA) as nodes:
         nodes.post(alert("Down"))
         nodes.pass_s(400)
         nodes.post(alert("Down"), ends_in_s=0)
         nodes.pass_s(gap_s)
         nodes.post(alert("Down"))
-        assert ("notifiedEarlier" in story(rows(nodes)[0])["lead"]) == is_same_incident
-        assert (rows(nodes)[0]["stage"] == "escalated") == is_same_incident
+        assert ("notifiedEarlier" in story(rows(nodes)[0])["lead"]) == is_same_episode
+        assert (rows(nodes)[0]["stage"] == "escalated") == is_same_episode

@@ -1,12 +1,12 @@
-"""An acknowledgement covers the incidents that were named, and nothing else."""
+"""An acknowledgement covers the episodes that were named, and nothing else."""
 
 from __future__ import annotations
 
 import pytest
 
-from amfast.oncall.incident_ends import IncidentEnds
+from amfast.oncall.episode_ends import EpisodeEnds
 from tests.support.nodes import Nodes
-from tests.unit.oncall.incidents import (
+from tests.unit.oncall.episodes import (
     ADA,
     CONFIG,
     DB1,
@@ -35,7 +35,7 @@ def test_another_combination_of_the_values_and_a_further_label_are_not_covered()
 
 @pytest.mark.parametrize("count", [1, 3])
 @pytest.mark.parametrize("config", [SELDOM, QUIET], ids=["with resolutions", "without"])
-def test_the_next_incident_of_one_alert_pages_while_the_other_stays_acknowledged(
+def test_the_next_episode_of_one_alert_pages_while_the_other_stays_acknowledged(
     config: str, count: int
 ) -> None:
     with Nodes(config, count) as nodes:
@@ -217,7 +217,7 @@ def test_a_node_that_lacks_the_alert_ends_none(has_had_it: bool) -> None:
         assert states(nodes, 1) == ["active"]
 
 
-def test_one_that_names_no_alerts_covers_what_it_matches_until_the_last_incident_has_ended() -> None:
+def test_one_that_names_no_alerts_covers_what_it_matches_until_the_last_episode_has_ended() -> None:
     with Nodes(SELDOM) as nodes:
         nodes.post(DB1)
         post_silence(nodes, annotations={"amfast_acknowledged": "2027-01-15T08:00:30.000Z"})
@@ -363,7 +363,7 @@ def test_a_pager_that_has_taken_nothing_still_fails_after_an_acknowledgement() -
         assert nodes.get("cluster")["health"] == "ok"
 
 
-def test_the_next_incident_pages_although_the_node_was_restarted_just_before() -> None:
+def test_the_next_episode_pages_although_the_node_was_restarted_just_before() -> None:
     with Nodes(QUIET) as nodes:
         nodes.post(DB1, DB2)
         nodes.pass_s(60)
@@ -378,7 +378,7 @@ def test_the_next_incident_pages_although_the_node_was_restarted_just_before() -
 
 
 @pytest.mark.parametrize("stopped_after_s", range(295, 320, 3))
-def test_the_next_incident_pages_although_the_node_stopped_just_as_the_last_one_ended(
+def test_the_next_episode_pages_although_the_node_stopped_just_as_the_last_one_ended(
     stopped_after_s: int,
 ) -> None:
     with Nodes(QUIET) as nodes:
@@ -500,7 +500,7 @@ def test_the_answer_names_the_alerts_that_nobody_was_notified_of() -> None:
     [(QUIET, 200, [], []), (QUIET, 400, [DB1], []), (SELDOM, 400, [], [("12", "")])],
     ids=["relapse", "next outage", "next outage after a resolution"],
 )
-def test_the_answer_names_an_alert_of_which_only_an_earlier_incident_was_notified(
+def test_the_answer_names_an_alert_of_which_only_an_earlier_episode_was_notified(
     config: str, gap_s: int, named: list[object], pages: list[object]
 ) -> None:
     with Nodes(config) as nodes:
@@ -528,7 +528,7 @@ def test_a_relapse_is_notified_after_a_reload_has_renamed_the_group(between_s: i
         assert after(nodes, 20) + after(nodes, 600) == [("1", "")]
 
 
-def test_a_client_that_reorders_the_matchers_keeps_the_named_incidents() -> None:
+def test_a_client_that_reorders_the_matchers_keeps_the_named_episodes() -> None:
     with Nodes(SELDOM) as nodes:
         nodes.post(DB1, DB2)
         (made,) = ack(nodes)
@@ -542,7 +542,7 @@ def test_a_client_that_reorders_the_matchers_keeps_the_named_incidents() -> None
         assert active(nodes) == ["db1"]
 
 
-def test_an_ended_acknowledgement_that_is_posted_again_covers_the_present_incidents() -> None:
+def test_an_ended_acknowledgement_that_is_posted_again_covers_the_present_episodes() -> None:
     with Nodes(SELDOM) as nodes:
         nodes.post(DB1)
         (made,) = ack(nodes)
@@ -567,7 +567,7 @@ def test_the_first_id_of_an_acknowledgement_ends_what_others_have_left_of_it() -
         assert active(nodes) == ["db1", "db3"]
 
 
-def test_the_answer_names_a_slower_receiver_that_will_miss_the_alert_and_no_lead() -> None:
+def test_the_answer_names_a_slower_receiver_that_will_miss_the_alert_and_no_escalation_receiver() -> None:
     config = """
 route: {receiver: page, group_wait: 10s, routes: [{receiver: page, continue: true}, {receiver: nobody, continue: true},
         {receiver: chat, group_wait: 5m, continue: true}, {receiver: lead}]}
@@ -599,7 +599,7 @@ def test_the_answer_says_whose_acknowledgement_it_replaces() -> None:
 
 @pytest.mark.parametrize("count", [1, 3])
 @pytest.mark.parametrize("gap_s", [301, 305, 310])
-def test_a_next_incident_that_begins_just_after_the_last_pages_at_once(gap_s: int, count: int) -> None:
+def test_a_next_episode_that_begins_just_after_the_last_pages_at_once(gap_s: int, count: int) -> None:
     with Nodes(QUIET.replace("group_wait: 10s", "group_wait: 0s"), count) as nodes:
         nodes.post(DB1)
         nodes.pass_s(67)
@@ -636,7 +636,7 @@ def test_the_first_flush_of_a_new_outage_pages_although_a_member_is_dead(down_s:
 
 
 @pytest.mark.parametrize(("gap_s", "left"), [(30, []), (200, ["db1"])], ids=["still called", "called off"])
-def test_an_alert_in_a_gap_is_acknowledged_while_the_lead_takes_it_for_firing(
+def test_an_alert_in_a_gap_is_acknowledged_while_the_escalation_receiver_takes_it_for_firing(
     gap_s: int, left: list[str]
 ) -> None:
     config = """
@@ -657,11 +657,11 @@ receivers: [{name: page, webhook_configs: &to [{url: "http://page/"}]}, {name: l
 def test_explain_releases_no_alert(monkeypatch: pytest.MonkeyPatch) -> None:
     checks = []
 
-    async def check_alerts(_self: IncidentEnds, alerts: object) -> bool:
+    async def check_alerts(_self: EpisodeEnds, alerts: object) -> bool:
         checks.append(alerts)
         return False
 
-    monkeypatch.setattr(IncidentEnds, "check_alerts", check_alerts)
+    monkeypatch.setattr(EpisodeEnds, "check_alerts", check_alerts)
     with Nodes(SELDOM) as nodes:
         nodes.post(DB1)
         ack(nodes)

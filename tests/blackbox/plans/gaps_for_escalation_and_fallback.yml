@@ -1,4 +1,4 @@
-# Pager, lead or fallback missed news around acknowledgements, crashes and flapping alerts.
+# Pager, escalation receiver or fallback missed news around acknowledgements, crashes and flapping alerts.
 ---
 seed: 638
 plan: !Plan

@@ -1,4 +1,4 @@
-"""When the groups of a pager and a lead are flushed. The ``repeat_interval`` is so short that each flush shows."""
+"""When a pager's and an escalation's groups are flushed. The ``repeat_interval`` is so short that each flush shows."""
 
 from contextlib import contextmanager
 
@@ -29,7 +29,7 @@ inhibit_rules: [{source_matchers: [host=switch], target_matchers: [host=a]}]
 
 @contextmanager
 def outage(lead_interval="1h", ends_s=10_000):
-    """Host a fails at 45 s. So the pager's group is flushed at each multiple of 50 s, and the lead is due at 145 s."""
+    """Host a fails at 45 s. So the pager's flushes are at each multiple of 50 s, and an escalation is due at 145 s."""
     config = CONFIG.replace("LEAD_INTERVAL", lead_interval)
     with Nodes(config, 1, "pager lead", "receivers: {lead: {min_age: 100s}}") as nodes:
         fire(nodes, "a", 45, ends_s)
@@ -99,14 +99,14 @@ def test_blips_add_up_although_their_group_ends_in_between():
         assert paged_s(nodes, "pager", 290) == [50, 150, 250, 265]
 
 
-def test_an_alert_that_comes_old_enough_calls_the_lead_after_the_group_wait_of_its_own_pager():
+def test_an_alert_that_comes_old_enough_calls_the_escalation_receiver_after_the_group_wait_of_its_own_pager():
     with outage() as nodes:
         fire(nodes, "patient", 60, began_s=200)
         assert next_flush_s(nodes, "lead") == 80
 
 
 @pytest.mark.parametrize("first_ends_s", [150, 10_000])
-def test_a_lead_with_a_long_interval_is_called_on_time_for_the_next_alert(first_ends_s):
+def test_an_escalation_receiver_with_a_long_interval_is_called_on_time_for_the_next_alert(first_ends_s):
     with outage(ends_s=first_ends_s) as nodes:
         fire(nodes, "b", 160)
         assert paged_s(nodes, "lead", 270) == [145, 260]
@@ -120,7 +120,7 @@ def test_a_reload_does_not_move_the_call_for_a_further_alert():
         assert paged_s(nodes, "lead", 400) == [145, 350]
 
 
-def test_a_reload_does_not_call_the_lead_early_because_the_group_has_lately_lost_an_alert():
+def test_a_reload_does_not_call_the_escalation_receiver_early_because_the_group_has_lately_lost_an_alert():
     with outage("50s") as nodes:
         fire(nodes, "over", 46, 60)
         nodes.until(210)
@@ -129,7 +129,7 @@ def test_a_reload_does_not_call_the_lead_early_because_the_group_has_lately_lost
 
 
 @pytest.mark.parametrize("inhibited_s", [(46, 66), (60, 80)], ids=["at a flush", "between flushes"])
-def test_an_inhibition_that_has_ended_before_a_reload_puts_the_lead_off_by_its_length(inhibited_s):
+def test_an_inhibition_that_has_ended_before_a_reload_puts_the_escalation_off_by_its_length(inhibited_s):
     with outage("50s") as nodes:
         fire(nodes, "switch", *inhibited_s)
         nodes.until(90)
@@ -137,7 +137,7 @@ def test_an_inhibition_that_has_ended_before_a_reload_puts_the_lead_off_by_its_l
         assert paged_s(nodes, "lead", 199) == [165]
 
 
-def test_a_silence_that_ends_while_its_alert_is_out_of_the_group_puts_the_lead_off_by_its_length():
+def test_a_silence_that_ends_while_its_alert_is_out_of_the_group_puts_the_escalation_off_by_its_length():
     with outage("50s", ends_s=70) as nodes:
         nodes.until(48)
         nodes.silence("host=a", for_s=60)
@@ -167,7 +167,7 @@ def test_a_blip_is_paged_out_of_turn_although_a_reload_comes_within_its_group_wa
         assert [second for second in paged_s(nodes, "pager", 199) if second % 50] == [165]
 
 
-def test_an_escalated_alert_that_flaps_does_not_call_the_lead_out_of_turn():
+def test_an_escalated_alert_that_flaps_does_not_call_the_escalation_receiver_out_of_turn():
     with outage("50s", ends_s=147) as nodes:
         fire(nodes, "young", 146)
         fire(nodes, "a", 160)
@@ -179,7 +179,9 @@ def test_an_escalated_alert_that_flaps_does_not_call_the_lead_out_of_turn():
     [("x", 210, 215), ("x", 160, 240), ("x", 238, 240), ("other", 210, 240)],
     ids=["moved", "too soon after the last call", "never put off", "not in a gap"],
 )
-def test_the_flushes_of_a_lead_move_to_an_old_alert_that_they_have_found_in_a_gap(host, fires_s, expected_s):
+def test_the_flushes_of_an_escalation_receiver_move_to_an_old_alert_that_they_have_found_in_a_gap(
+    host, fires_s, expected_s
+):
     config = CONFIG.replace("LEAD_INTERVAL", "50s, repeat_interval: 1h")
     with Nodes(config, 1, "pager lead", "receivers: {lead: {min_age: 100s}}") as nodes:
         fire(nodes, "x", 35, 130)
@@ -189,28 +191,30 @@ def test_the_flushes_of_a_lead_move_to_an_old_alert_that_they_have_found_in_a_ga
         assert next_flush_s(nodes, "lead") == expected_s
 
 
-def test_incidents_that_turn_out_older_flush_only_a_lead_that_awaits_an_escalation():
+def test_episodes_that_turn_out_older_flush_only_a_receiver_that_awaits_an_escalation():
     with outage() as nodes:
         for time_s, expected_s in ((60, [100, 60]), (160, [200, 3650])):
             nodes.until(time_s)
             for receiver in ("pager", "lead"):
-                group_of(nodes, receiver).on_older_incidents()
+                group_of(nodes, receiver).on_older_episodes()
             assert [next_flush_s(nodes, receiver) for receiver in ("pager", "lead")] == expected_s
 
 
 @pytest.mark.parametrize(("learnt_s", "expected_s"), [(210, 245), (260, 260)])
-def test_a_further_incident_that_turns_out_older_flushes_the_lead_once_it_has_rested(learnt_s, expected_s):
+def test_a_further_episode_that_turns_out_older_flushes_the_escalation_receiver_once_it_has_rested(
+    learnt_s, expected_s
+):
     config = CONFIG.replace("LEAD_INTERVAL", "150s, repeat_interval: 1h")
     with Nodes(config, 1, "pager lead", "receivers: {lead: {min_age: 100s}}") as nodes:
         fire(nodes, "a", 45)
         fire(nodes, "b", 190)
         nodes.until(learnt_s)
         assert next_flush_s(nodes, "lead") == 290
-        group_of(nodes, "lead").on_older_incidents()
+        group_of(nodes, "lead").on_older_episodes()
         assert next_flush_s(nodes, "lead") == expected_s
 
 
-def test_a_lead_looks_for_mutes_as_often_as_the_pager_until_it_is_called():
+def test_an_escalation_receiver_looks_for_mutes_as_often_as_the_pager_until_it_is_called():
     with outage() as nodes:
         nodes.until(61)
         assert next_flush_s(nodes, "lead") == 100
@@ -227,7 +231,7 @@ def test_a_lead_looks_for_mutes_as_often_as_the_pager_until_it_is_called():
             assert (watch_us and second_of(nodes, watch_us)) == expected_s, escalation
 
 
-def test_a_lead_with_the_interval_of_the_pager_needs_no_further_look_for_mutes():
+def test_an_escalation_receiver_with_the_interval_of_the_pager_needs_no_further_look_for_mutes():
     with outage("50s") as nodes:
         nodes.until(60)
         lead = group_of(nodes, "lead")

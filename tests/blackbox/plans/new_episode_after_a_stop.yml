@@ -1,4 +1,4 @@
-# Right after a short stop, a new incident was taken for the old one.
+# Right after a short stop, a new episode was taken for the old one.
 ---
 seed: 3116
 plan: !Plan

@@ -1,20 +1,20 @@
-"""What a node knows of an alert's earlier incident says nothing about the acknowledged one."""
+"""What a node knows of an alert's earlier episode says nothing about the acknowledged one."""
 
 from __future__ import annotations
 
 import pytest
 
 from tests.support.nodes import Nodes
-from tests.unit.oncall.incidents import DB1, QUIET, SELDOM, ack, active, after, states
+from tests.unit.oncall.episodes import DB1, QUIET, SELDOM, ack, active, after, states
 
 
-def miss_the_next_incident(nodes: Nodes, *, sees_the_recovery: bool) -> None:
-    """Node 0 is away from one incident until the next has been paged and acknowledged."""
+def miss_the_next_episode(nodes: Nodes, *, sees_the_recovery: bool) -> None:
+    """Node 0 is away from one episode until the next has been paged and acknowledged."""
     nodes.post(DB1, ends_in_s=240)
     nodes.pass_s(60)
     if sees_the_recovery:
         nodes.post(DB1, ends_in_s=0)
-    nodes.restart(0)  # It saves its incidents when it stops.
+    nodes.restart(0)  # It saves its episodes when it stops.
     nodes.crash(0)
     nodes.post(DB1, ends_in_s=0)
     nodes.pass_s(900)
@@ -33,11 +33,11 @@ def _either_way(request: pytest.FixtureRequest) -> None:
 @pytest.mark.usefixtures("_either_way")
 @pytest.mark.parametrize("sees_the_recovery", [False, True])
 @pytest.mark.parametrize("count", [2, 3])
-def test_a_returning_node_keeps_the_acknowledgement_of_a_later_incident_until_its_deadline(
+def test_a_returning_node_keeps_the_acknowledgement_of_a_later_episode_until_its_deadline(
     count: int, sees_the_recovery: bool
 ) -> None:
     with Nodes(SELDOM, count) as nodes:
-        miss_the_next_incident(nodes, sees_the_recovery=sees_the_recovery)
+        miss_the_next_episode(nodes, sees_the_recovery=sees_the_recovery)
         nodes.start(0)
         nodes.pass_s(40)
         nodes.post(DB1, began_s=161)
@@ -47,9 +47,9 @@ def test_a_returning_node_keeps_the_acknowledgement_of_a_later_incident_until_it
 
 @pytest.mark.usefixtures("_either_way")
 @pytest.mark.parametrize("sees_the_recovery", [False, True])
-def test_a_returning_node_releases_the_later_incident_when_that_is_over(sees_the_recovery: bool) -> None:
+def test_a_returning_node_releases_the_later_episode_when_that_is_over(sees_the_recovery: bool) -> None:
     with Nodes(QUIET, 2) as nodes:
-        miss_the_next_incident(nodes, sees_the_recovery=sees_the_recovery)
+        miss_the_next_episode(nodes, sees_the_recovery=sees_the_recovery)
         nodes.start(0)
         nodes.pass_s(40)
         nodes.post(DB1, began_s=161)
@@ -64,7 +64,7 @@ def test_a_returning_node_releases_the_later_incident_when_that_is_over(sees_the
 
 @pytest.mark.usefixtures("without_sharing")
 @pytest.mark.parametrize("is_peer_lost", [False, True])
-def test_a_node_that_has_got_only_the_earlier_incident_ends_no_acknowledgement(is_peer_lost: bool) -> None:
+def test_a_node_that_has_got_only_the_earlier_episode_ends_no_acknowledgement(is_peer_lost: bool) -> None:
     with Nodes(SELDOM, 2) as nodes:
         nodes.post(DB1)
         nodes.pass_s(60)
@@ -84,7 +84,7 @@ def test_a_node_that_has_got_only_the_earlier_incident_ends_no_acknowledgement(i
             assert active(nodes) == ["db1"]
 
 
-def test_an_acknowledgement_that_is_posted_again_after_its_incident_does_not_cover_the_next() -> None:
+def test_an_acknowledgement_that_is_posted_again_after_its_episode_does_not_cover_the_next() -> None:
     with Nodes(SELDOM, 2) as nodes:
         nodes.post(DB1)
         (made,) = ack(nodes)

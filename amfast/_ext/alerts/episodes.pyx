@@ -1,13 +1,13 @@
 # cython: freethreading_compatible=True
-"""Looks up the incidents of a table, and writes and merges them for the file of alerts and for peers.
+"""Looks up the episodes of a table, and writes and merges them for the file of alerts and for peers.
 
-A record has three numbers of eight bytes, little-endian: the alert's fingerprint, and the two times of its incident in
+A record has three numbers of eight bytes, little-endian: the alert's fingerprint, and the two times of its episode in
 microseconds.
 """
 
 from libc.stdint cimport int64_t, uint8_t, uint32_t, uint64_t
 
-from amfast._ext.alerts.incident cimport SET_ASIDE_MAX, Incident, end_micros, micros
+from amfast._ext.alerts.episode cimport SET_ASIDE_MAX, Episode, end_micros, micros
 from amfast._ext.alerts.table cimport RESTORED, STORED, Row, Table
 from amfast._ext.containers.slots cimport NOTHING
 
@@ -18,13 +18,13 @@ cdef enum:
 cdef int64_t LATEST_US = 1 << 62
 
 
-cdef int _write(bytearray out, uint64_t fingerprint, Incident incident) except -1:
+cdef int _write(bytearray out, uint64_t fingerprint, Episode episode) except -1:
     cdef uint8_t[RECORD_BYTES] record
     cdef int i
     for i in range(8):
         record[i] = <uint8_t>(fingerprint >> 8 * i)
-        record[8 + i] = <uint8_t>(<uint64_t>incident.began_us >> 8 * i)
-        record[16 + i] = <uint8_t>(<uint64_t>incident.until_us >> 8 * i)
+        record[8 + i] = <uint8_t>(<uint64_t>episode.began_us >> 8 * i)
+        record[16 + i] = <uint8_t>(<uint64_t>episode.until_us >> 8 * i)
     out += record[:RECORD_BYTES]
     return 0
 
@@ -37,11 +37,11 @@ cdef inline uint64_t _read(const uint8_t* at) noexcept:
     return number
 
 
-cdef Incident _incident_in(const uint8_t* record) except *:
-    cdef Incident incident = Incident(<int64_t>_read(record + 8), <int64_t>_read(record + 16))
-    if not (0 < incident.began_us <= LATEST_US and 0 < incident.until_us <= LATEST_US):
-        raise ValueError("an incident has a time that is out of range")
-    return incident
+cdef Episode _episode_in(const uint8_t* record) except *:
+    cdef Episode episode = Episode(<int64_t>_read(record + 8), <int64_t>_read(record + 16))
+    if not (0 < episode.began_us <= LATEST_US and 0 < episode.until_us <= LATEST_US):
+        raise ValueError("an episode has a time that is out of range")
+    return episode
 
 
 cdef uint32_t _row_of(Table table, uint64_t fingerprint) except? 0xFFFFFFFF:
@@ -62,10 +62,10 @@ def find(Table table not None, uint64_t fingerprint, *, bint with_lease):
     cdef uint32_t id = _row_of(table, fingerprint)
     if id == NOTHING:
         return table.set_aside.get(fingerprint)
-    began_us, until_us, was_resolved = table.incident_of(id)
+    began_us, until_us, was_resolved = table.episode_of(id)
     if not began_us:
         return None
-    return began_us, until_us if with_lease else table.rows[id].incident.until_us, was_resolved
+    return began_us, until_us if with_lease else table.rows[id].episode.until_us, was_resolved
 
 
 def stored_alert(Table table not None, uint64_t fingerprint):
@@ -79,13 +79,13 @@ def dump(Table table not None, int64_t now_us, uint32_t start, uint32_t count):
     cdef Row* row
     for id in range(start, end):
         row = &table.rows[id]
-        if table.states[id] & STORED and row.incident.began_us:
-            if max(row.incident.until_us, end_micros(&row.ends)) + table.quiet_us > now_us:
-                _write(out, row.fingerprint, Incident(row.incident.began_us, min(row.incident.until_us, now_us)))
+        if table.states[id] & STORED and row.episode.began_us:
+            if max(row.episode.until_us, end_micros(&row.ends)) + table.quiet_us > now_us:
+                _write(out, row.fingerprint, Episode(row.episode.began_us, min(row.episode.until_us, now_us)))
     if end < table.rows_size:
         return end, bytes(out)
     for fingerprint, (began_us, until_us, _) in table.set_aside.items():
-        _write(out, fingerprint, Incident(began_us, until_us))
+        _write(out, fingerprint, Episode(began_us, until_us))
     return 0, bytes(out)
 
 
@@ -94,16 +94,16 @@ def merge(Table table not None, bytes records not None, int64_t now_us, int64_t 
     cdef Py_ssize_t at
     cdef uint64_t fingerprint
     cdef uint32_t id, earlier = 0
-    cdef Incident incoming, local
+    cdef Episode incoming, local
     if len(records) % RECORD_BYTES:
-        raise ValueError("an incident is cut off")
+        raise ValueError("an episode is cut off")
     for at in range(0, len(records), RECORD_BYTES):
         fingerprint = _read(data + at)
-        incoming = _incident_in(data + at)
-        incoming = Incident(min(incoming.began_us + shift_us, now_us), incoming.until_us + shift_us)
+        incoming = _episode_in(data + at)
+        incoming = Episode(min(incoming.began_us + shift_us, now_us), incoming.until_us + shift_us)
         id = _row_of(table, fingerprint)
         if id != NOTHING:
-            earlier += _unite(&table.rows[id].incident, incoming, now_us, table.quiet_us)
+            earlier += _unite(&table.rows[id].episode, incoming, now_us, table.quiet_us)
         elif fingerprint in table.set_aside or len(table.set_aside) < min(set_aside_max, SET_ASIDE_MAX):
             local.began_us, local.until_us, was_resolved = table.set_aside.get(fingerprint, (0, 0, False))
             was_resolved = was_resolved and incoming.until_us <= local.until_us + SAME_REPORT_US
@@ -112,16 +112,16 @@ def merge(Table table not None, bytes records not None, int64_t now_us, int64_t 
     return earlier
 
 
-cdef bint _unite(Incident* local, Incident incoming, int64_t now_us, int64_t quiet_us) noexcept:
-    """Keep the later of two incidents, or unite them if they overlap. Returns whether the start has moved back.
+cdef bint _unite(Episode* local, Episode incoming, int64_t now_us, int64_t quiet_us) noexcept:
+    """Keep the later of two episodes, or unite them if they overlap. Returns whether the start has moved back.
 
     An end in the future is not taken over, because this node may never learn that the alert was resolved before it.
     """
     cdef int64_t began_us = local.began_us
     if not local.began_us or incoming.began_us >= local.until_us + quiet_us:
-        local[0] = Incident(incoming.began_us, min(incoming.until_us, now_us))
+        local[0] = Episode(incoming.began_us, min(incoming.until_us, now_us))
     elif local.began_us < incoming.until_us + quiet_us:
-        local[0] = Incident(min(local.began_us, incoming.began_us), max(local.until_us, min(incoming.until_us, now_us)))
+        local[0] = Episode(min(local.began_us, incoming.began_us), max(local.until_us, min(incoming.until_us, now_us)))
     return local.began_us < began_us
 
 
@@ -131,15 +131,15 @@ def dump_resolved(Table table not None, uint32_t start, uint32_t count):
     cdef Row* row
     for id in range(start, end):
         row = &table.rows[id]
-        if table.states[id] & STORED and row.incident.began_us:
-            # An incident that goes on after the resolution has had a relapse, which a member has reported.
-            if max(end_micros(&row.ends), row.incident.until_us - SAME_REPORT_US) <= micros(&row.updated):
-                _write(out, row.fingerprint, row.incident)
+        if table.states[id] & STORED and row.episode.began_us:
+            # An episode that goes on after the resolution has had a relapse, which a member has reported.
+            if max(end_micros(&row.ends), row.episode.until_us - SAME_REPORT_US) <= micros(&row.updated):
+                _write(out, row.fingerprint, row.episode)
     if end < table.rows_size:
         return end, bytes(out)
     for fingerprint, (began_us, until_us, was_resolved) in table.set_aside.items():
         if was_resolved:
-            _write(out, fingerprint, Incident(began_us, until_us))
+            _write(out, fingerprint, Episode(began_us, until_us))
     return 0, bytes(out)
 
 
@@ -152,15 +152,15 @@ def merge_resolved(Table table not None, bytes records not None, int64_t shift_u
     cdef Row* row
     cdef list restored = []
     if len(records) % RECORD_BYTES:
-        raise ValueError("an incident is cut off")
+        raise ValueError("an episode is cut off")
     for at in range(0, len(records), RECORD_BYTES):
         fingerprint = _read(data + at)
-        resolved_us = _incident_in(data + at).until_us + shift_us
+        resolved_us = _episode_in(data + at).until_us + shift_us
         id = _row_of(table, fingerprint)
         if id != NOTHING:
             row = &table.rows[id]
-            if max(row.incident.began_us, micros(&row.updated)) <= resolved_us:
-                row.incident.until_us = min(row.incident.until_us, resolved_us)
+            if max(row.episode.began_us, micros(&row.updated)) <= resolved_us:
+                row.episode.until_us = min(row.episode.until_us, resolved_us)
                 if table.states[id] & RESTORED:
                     restored.append(fingerprint)
         elif fingerprint in table.set_aside:
@@ -175,5 +175,5 @@ def assume_starts(Table table not None):
     cdef Row* row
     for id in range(table.rows_size):
         row = &table.rows[id]
-        if table.states[id] & STORED and 0 < micros(&row.starts) < row.incident.began_us:
-            row.incident.began_us = micros(&row.starts)
+        if table.states[id] & STORED and 0 < micros(&row.starts) < row.episode.began_us:
+            row.episode.began_us = micros(&row.starts)

@@ -1,9 +1,9 @@
-"""Releases an alert from its acknowledgement when its incident has ended, so that the next one pages.
+"""Releases an alert from its acknowledgement when its episode has ended, so that the next one pages.
 
-A node does that only if it has seen the incident, and no member knows better. An alert that has merely expired here may
+A node does that only if it has seen the episode, and no member knows better. An alert that has merely expired here may
 still be reported to the others, so then all of them have to answer, or its sender has to say that it has begun anew.
 
-The acknowledged incident is the last one that began before the acknowledgement was made. A node that was away, or has
+The acknowledged episode is the last one that began before the acknowledgement was made. A node that was away, or has
 missed reports, may know only an earlier one, whose end says nothing.
 """
 
@@ -16,7 +16,7 @@ from typing import NamedTuple, Protocol
 
 from amfast._ext.alerts.fingerprint import label_fingerprint
 from amfast._ext.alerts.table import StoredAlert
-from amfast.model.incident import Incident
+from amfast.model.episode import Episode
 from amfast.model.labels import Labels
 from amfast.model.silence import ACKNOWLEDGED, Silence
 from amfast.model.timestamp import NS
@@ -26,10 +26,10 @@ from amfast.oncall.acknowledgements import LINGER_S, Matching
 from amfast.runtime.clock import Clock
 
 
-class KnownIncidents(Protocol):
-    """See :class:`amfast.alerts.incidents.Incidents`."""
+class KnownEpisodes(Protocol):
+    """See :class:`amfast.alerts.episodes.Episodes`."""
 
-    def of(self, fingerprint: int, /) -> Incident | None: ...
+    def of(self, fingerprint: int, /) -> Episode | None: ...
 
     def alert(self, fingerprint: int, /) -> StoredAlert | None: ...
 
@@ -37,8 +37,8 @@ class KnownIncidents(Protocol):
 class PeersView(NamedTuple):
     """What the other members know of some alerts."""
 
-    incidents: Mapping[int, Sequence[tuple[int, int]]]
-    """By fingerprint, for each member that knows an incident: when it began, and when its alert last fired."""
+    episodes: Mapping[int, Sequence[tuple[int, int]]]
+    """By fingerprint, for each member that knows an episode: when it began, and when its alert last fired."""
     is_complete: bool
     """Whether all members have answered, and none is missing."""
 
@@ -52,29 +52,29 @@ async def no_peers(fingerprints: Sequence[int]) -> PeersView:
     return PeersView(dict.fromkeys(fingerprints, ()), is_complete=True)
 
 
-class IncidentEnds:
-    """Watches the incidents of all active acknowledgements, except karma's, which only their makers end."""
+class EpisodeEnds:
+    """Watches the episodes of all active acknowledgements, except karma's, which only their makers end."""
 
     def __init__(
         self,
         silences: Silences,
-        incidents: KnownIncidents,
+        episodes: KnownEpisodes,
         matching: Matching,
         ask_peers: AskPeers,
         clock: Clock,
     ) -> None:
         self._silences = silences
-        self._incident_of = incidents.of
-        self._alert = incidents.alert
+        self._episode_of = episodes.of
+        self._alert = episodes.alert
         self._matching = matching
         self._ask_peers = ask_peers
         self._clock = clock
-        self._watched: dict[str, dict[int, Incident]] = {}
-        """By the id of an acknowledgement and the fingerprint of an alert, the incident as it was last seen."""
+        self._watched: dict[str, dict[int, Episode]] = {}
+        """By the id of an acknowledgement and the fingerprint of an alert, the episode as it was last seen."""
         self._unmatched_since_us: dict[str, int] = {}
         """Since when each acknowledgement that names no alerts has been watched without matching any."""
         self.labels: dict[int, Labels] = {}
-        """The labels of the watched alerts by fingerprint. The table may remove an alert in a gap of its incident."""
+        """The labels of the watched alerts by fingerprint. The table may remove an alert in a gap of its episode."""
 
     @property
     def is_watching(self) -> bool:
@@ -82,7 +82,7 @@ class IncidentEnds:
         return bool(self._watched)
 
     async def check(self) -> bool:
-        """Release the alerts whose incidents have ended, and end an acknowledgement with its last one.
+        """Release the alerts whose episodes have ended, and end an acknowledgement with its last one.
 
         Returns whether the next check may decide otherwise although nothing changes here, as when members answer again.
         """
@@ -92,7 +92,7 @@ class IncidentEnds:
         return bool(ended or self._unmatched_since_us)
 
     async def _end_unmatched(self) -> None:
-        """End the acknowledgements that name no alerts, and have matched none for as long as ends an incident.
+        """End the acknowledgements that name no alerts, and have matched none for as long as ends an episode.
 
         No member can be asked about them, and they would cover the next outage.
         """
@@ -103,9 +103,9 @@ class IncidentEnds:
             await self._clock.pause()
 
     async def check_alerts(self, alerts: Iterable[tuple[Labels, Sequence[str]]]) -> bool:
-        """Do as :meth:`check` does for the alerts of one flush, and return whether an incident seems to have ended.
+        """Do as :meth:`check` does for the alerts of one flush, and return whether an episode seems to have ended.
 
-        Each alert comes with the ids of its acknowledgements. While all incidents go on, no member is asked.
+        Each alert comes with the ids of its acknowledgements. While all episodes go on, no member is asked.
         """
         silences = self._silences
         by_silence: dict[str, list[int]] = defaultdict(list)
@@ -128,8 +128,8 @@ class IncidentEnds:
             await self._release_certain(ended)
         return bool(ended)
 
-    async def _release_certain(self, ended: Mapping[str, Mapping[int, Incident]]) -> None:
-        """Release the alerts whose incidents have ended here, unless a member knows better."""
+    async def _release_certain(self, ended: Mapping[str, Mapping[int, Episode]]) -> None:
+        """Release the alerts whose episodes have ended here, unless a member knows better."""
         view = await self._ask_peers(sorted({fingerprint for over in ended.values() for fingerprint in over}))
         for silence_id, over in ended.items():
             if (silence := self._silences.get(silence_id)) is None:
@@ -145,17 +145,17 @@ class IncidentEnds:
             await self._clock.pause()
 
     def next_end_s(self) -> float:
-        """In how many seconds the next watched incident ends, unless its alert fires again."""
+        """In how many seconds the next watched episode ends, unless its alert fires again."""
         now_ns = self._clock.now_ns()
         left_ns = (
-            incident.fired_until_ns + LINGER_S * NS - now_ns
+            episode.fired_until_ns + LINGER_S * NS - now_ns
             for watched in self._watched.values()
-            for incident in watched.values()
+            for episode in watched.values()
         )
         return min((remaining_ns for remaining_ns in left_ns if remaining_ns > 0), default=LINGER_S * NS) / NS
 
-    async def poll(self) -> dict[str, dict[int, Incident]]:
-        """Note the incidents of acknowledged alerts, and return those that have ended for all this node knows."""
+    async def poll(self) -> dict[str, dict[int, Episode]]:
+        """Note the episodes of acknowledged alerts, and return those that have ended for all this node knows."""
         silences = self._silences
         active = silences.active(tuple(silences.kinds.acknowledgements))
         self._watched = {silence_id: self._watched.get(silence_id, {}) for silence_id in active}
@@ -164,7 +164,7 @@ class IncidentEnds:
             for watched in self._watched.values()
             for fingerprint in watched.keys() & self.labels.keys()
         }
-        ended: dict[str, dict[int, Incident]] = {}
+        ended: dict[str, dict[int, Episode]] = {}
         unmatched_since_us = {}
         for silence_id, watched in list(self._watched.items()):
             silence = silences.get(silence_id)
@@ -179,11 +179,11 @@ class IncidentEnds:
         self._unmatched_since_us = unmatched_since_us
         return ended
 
-    async def _ended_in(self, silence: Silence, watched: dict[int, Incident]) -> dict[int, Incident]:
-        """The incidents of an acknowledgement that have ended, and can be released."""
+    async def _ended_in(self, silence: Silence, watched: dict[int, Episode]) -> dict[int, Episode]:
+        """The episodes of an acknowledgement that have ended, and can be released."""
         if (named := silence.named_alerts) is not None:
             return self._ended_of(named, watched, silence)
-        # As after an edit of its matchers, it covers whatever fulfils them while one of its incidents goes on.
+        # As after an edit of its matchers, it covers whatever fulfils them while one of its episodes goes on.
         fingerprints = set(watched)
         matching = [
             label_fingerprint(labels)
@@ -191,33 +191,33 @@ class IncidentEnds:
             for labels in await self._matching(matchers)
         ]
         if silence.id in self._unmatched_since_us:
-            # This process has seen none of its incidents, so the first alerts may be those of the next outage.
+            # This process has seen none of its episodes, so the first alerts may be those of the next outage.
             fingerprints.update(matching)
         over = self._ended_of(fingerprints, watched, silence)
         if over and len(over) == len(fingerprints):
             return over
         for fingerprint in matching:
-            if (incident := self._incident_of(fingerprint)) is not None:
-                watched[fingerprint] = incident
+            if (episode := self._episode_of(fingerprint)) is not None:
+                watched[fingerprint] = episode
         return {}
 
     def _ended_of(
-        self, fingerprints: Iterable[int], watched: dict[int, Incident], silence: Silence
-    ) -> dict[int, Incident]:
+        self, fingerprints: Iterable[int], watched: dict[int, Episode], silence: Silence
+    ) -> dict[int, Episode]:
         return {
             fingerprint: watched[fingerprint]
             for fingerprint in fingerprints
             if self._has_ended(fingerprint, watched, silence)
         }
 
-    def _has_ended(self, fingerprint: int, watched: dict[int, Incident], silence: Silence) -> bool:
-        """Bring what is watched of an alert up to date, and say whether that incident is over."""
+    def _has_ended(self, fingerprint: int, watched: dict[int, Episode], silence: Silence) -> bool:
+        """Bring what is watched of an alert up to date, and say whether that episode is over."""
         seen = watched.get(fingerprint)
-        latest = self._incident_of(fingerprint)
+        latest = self._episode_of(fingerprint)
         acknowledged_ns = silence.acknowledged_at_ns
         if seen is None and latest is not None and self._began_after(fingerprint, latest, silence):
-            # The acknowledged incident has ended unseen, such as just before a stop.
-            seen = watched[fingerprint] = Incident(acknowledged_ns, acknowledged_ns, was_resolved=False)
+            # The acknowledged episode has ended unseen, such as just before a stop.
+            seen = watched[fingerprint] = Episode(acknowledged_ns, acknowledged_ns, was_resolved=False)
         if seen is not None and latest is not None and _is_next(latest.began_ns, seen, acknowledged_ns):
             return True
         if latest is not None:
@@ -226,29 +226,29 @@ class IncidentEnds:
                 self.labels[fingerprint] = alert.labels
         return seen is not None and self._is_quiet(seen.fired_until_ns)
 
-    def _began_after(self, fingerprint: int, incident: Incident, silence: Silence) -> bool:
+    def _began_after(self, fingerprint: int, episode: Episode, silence: Silence) -> bool:
         """Whether both this node and the alert's sender say that it began after an acknowledgement was made."""
         alert = self._alert(fingerprint)
         if alert is None:
             return False
-        return min(incident.began_ns, alert.starts_at_ns) > silence.acknowledged_at_ns
+        return min(episode.began_ns, alert.starts_at_ns) > silence.acknowledged_at_ns
 
     def _is_quiet(self, fired_until_ns: int) -> bool:
         return fired_until_ns + LINGER_S * NS <= self._clock.now_ns()
 
-    def _is_certain(self, fingerprint: int, seen: Incident, acknowledged_ns: int, view: PeersView) -> bool:
-        """Whether the acknowledged incident is over, given that the one seen here is."""
+    def _is_certain(self, fingerprint: int, seen: Episode, acknowledged_ns: int, view: PeersView) -> bool:
+        """Whether the acknowledged episode is over, given that the one seen here is."""
         if seen.fired_until_ns + LINGER_S * NS <= acknowledged_ns:
             # Whoever acknowledged knew more: the alert has fired since, and this node has not seen that end.
             seen = seen._replace(fired_until_ns=acknowledged_ns, was_resolved=False)
-        peer_incidents = view.incidents.get(fingerprint)
+        peer_episodes = view.episodes.get(fingerprint)
         alert = self._alert(fingerprint)
         has_begun_anew = alert is not None and alert.starts_at_ns > seen.fired_until_ns
-        if peer_incidents is None or not (seen.was_resolved or has_begun_anew or view.is_complete):
+        if peer_episodes is None or not (seen.was_resolved or has_begun_anew or view.is_complete):
             return False
         return all(
             _is_next(began_ns, seen, acknowledged_ns) or self._is_quiet(until_ns)
-            for began_ns, until_ns in peer_incidents
+            for began_ns, until_ns in peer_episodes
         )
 
     def _release(self, silence: Silence, fingerprints: Collection[int]) -> None:
@@ -260,7 +260,7 @@ class IncidentEnds:
             if is_over:
                 self._silences.expire(silence.id, is_automatic=True)
         elif silence.state(now_ns) == "active" and not named.isdisjoint(fingerprints):
-            # The last alert is released too, or the end would count as a deadline and page its next incident twice.
+            # The last alert is released too, or the end would count as a deadline and page its next episode twice.
             silence = silence.releasing(fingerprints)
             if is_over:
                 silence = replace(
@@ -269,9 +269,9 @@ class IncidentEnds:
             self._silences.add(silence, now_ns)
 
 
-def _is_next(began_ns: int, seen: Incident, acknowledged_ns: int) -> bool:
-    """Whether a start is that of an incident after the one that was acknowledged at ``acknowledged_ns``.
+def _is_next(began_ns: int, seen: Episode, acknowledged_ns: int) -> bool:
+    """Whether a start is that of an episode after the one that was acknowledged at ``acknowledged_ns``.
 
-    Nodes see the start of one incident a little apart, but the next cannot begin that soon.
+    Nodes see the start of one episode a little apart, but the next cannot begin that soon.
     """
     return began_ns > acknowledged_ns and began_ns >= seen.began_ns + LINGER_S * NS

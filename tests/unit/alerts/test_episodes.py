@@ -1,4 +1,4 @@
-"""Incidents outlive the rows of their alerts, and two nodes come to the same ones."""
+"""Episodes outlive the rows of their alerts, and two nodes come to the same ones."""
 
 from __future__ import annotations
 
@@ -22,11 +22,11 @@ def report(store: AlertStore, clock: VirtualClock, ends_in_s: int) -> None:
 
 
 def age_s(store: AlertStore, clock: VirtualClock) -> int | None:
-    incident = store.incidents.of(FINGERPRINT)
-    return incident and round((clock.now_ns() - incident.began_ns) / NS)
+    episode = store.episodes.of(FINGERPRINT)
+    return episode and round((clock.now_ns() - episode.began_ns) / NS)
 
 
-def test_an_incident_goes_on_after_its_resolved_alert_was_collected_and_is_forgotten_when_it_ends() -> None:
+def test_an_episode_goes_on_after_its_resolved_alert_was_collected_and_is_forgotten_when_it_ends() -> None:
     async def main(clock: VirtualClock) -> None:
         store = make_store(clock)
         for expected_s in (0, 300):
@@ -43,17 +43,17 @@ def test_an_incident_goes_on_after_its_resolved_alert_was_collected_and_is_forgo
     run_virtual(main)
 
 
-def test_the_earlier_start_wins_unless_its_incident_had_ended() -> None:
+def test_the_earlier_start_wins_unless_its_episode_had_ended() -> None:
     async def main(clock: VirtualClock) -> None:
         first, soon, late = (make_store(clock) for _ in range(3))
         report(first, clock, 100)
         await clock.sleep(100)
-        _, records = first.incidents.dump(0)
+        _, records = first.episodes.dump(0)
         await clock.sleep(250)
         report(soon, clock, 900)
         await clock.sleep(100)
         report(late, clock, 900)
-        assert [store.incidents.merge(records) for store in (soon, late)] == [1, 0]
+        assert [store.episodes.merge(records) for store in (soon, late)] == [1, 0]
         assert [age_s(store, clock) for store in (soon, late)] == [450, 0]
 
     run_virtual(main)
@@ -63,12 +63,12 @@ def test_damaged_records_are_refused_and_never_begin_in_the_future() -> None:
     async def main(clock: VirtualClock) -> None:
         store, random = make_store(clock), Random(1)
         report(store, clock, 100)
-        _, records = store.incidents.dump(0)
+        _, records = store.episodes.dump(0)
         for _ in range(2000):
             damaged = bytearray(records)
             damaged[random.randrange(len(damaged))] = random.randrange(256)
             with suppress(ValueError):
-                store.incidents.merge(bytes(damaged[: random.choice((23, 24, 24))]))
+                store.episodes.merge(bytes(damaged[: random.choice((23, 24, 24))]))
             assert age_s(store, clock) >= 0
 
     run_virtual(main)

@@ -1,7 +1,7 @@
-"""Tells for the row of an incident who was notified, what has not arrived, and when it escalates.
+"""Tells for the row of a problem who was notified, what has not arrived, and when it escalates.
 
-The row's own alerts are looked up in the notification log. So all nodes tell the same, whichever has notified, and a
-lead who was called for one team's alert does not make another team's row escalated.
+The row's own alerts are looked up in the notification log. So all nodes tell the same, whichever has notified, and an
+escalation receiver that was called for one team's alert does not make another team's row escalated.
 
 The alerts of a large row are read a portion at a time, and only numbers are kept of each portion.
 """
@@ -25,16 +25,16 @@ from amfast.model.timestamp import Time, format_ms
 from amfast.notify.reading.readers import IntegrationReader, ReceiverReader, starts_after
 from amfast.notify.reading.receipts import Receipt
 from amfast.read_side.queries.group_delivery import ActiveAlerts, GroupDeliveries, as_undelivered
-from amfast.read_side.queries.incident_rows import IncidentRow
+from amfast.read_side.queries.problem_rows import ProblemRow
 
 _GROUPS_NAMED: Final = 10
 _FORECASTS_MAX: Final = 4
-"""If a lead has many groups for one row, only those with the oldest alerts are forecast."""
+"""If an escalation receiver has many groups for one row, only those with the oldest alerts are forecast."""
 _PORTIONS: Final = 16
 """A row has at most so many portions, because each goes through the log's entries of its groups."""
 
 
-class IncidentStage(IntEnum):
+class ProblemStage(IntEnum):
     """What needs a person most comes first."""
 
     UNDELIVERED = 0
@@ -45,7 +45,7 @@ class IncidentStage(IntEnum):
 
 
 class _RowAlerts(NamedTuple):
-    """Some alerts of a row: by hash, when the incident of each began."""
+    """Some alerts of a row: by hash, when the episode of each began."""
 
     active: dict[int, int]
     acknowledged: dict[int, int]
@@ -61,7 +61,7 @@ class _GroupStory(Struct):
     lacking_ns: dict[IntegrationReader, int] = field(default_factory=dict)
     """When the oldest began that the last message of an integration has not had."""
     oldest_lacking: tuple[int, int] | None = None
-    """When the oldest began of which a lead was not notified, and its hash."""
+    """When the oldest began of which an escalation receiver was not notified, and its hash."""
 
 
 class _ReceiverStory(Struct):
@@ -115,9 +115,9 @@ class Stories:
             receiver = self._receivers[name] = ReceiverReader(self._pipelines[name], name)
         return receiver if receiver and receiver.integrations else None
 
-    def stage_at_worst(self, row: IncidentRow) -> IncidentStage:
+    def stage_at_worst(self, row: ProblemRow) -> ProblemStage:
         """Judge a row with active alerts by its groups alone, whose troubles may concern other rows."""
-        stage = IncidentStage.UNACKNOWLEDGED
+        stage = ProblemStage.UNACKNOWLEDGED
         for groups in row.spots.values():
             for group in groups:
                 if (receiver := self.receiver_of(group.route)) is None:
@@ -125,9 +125,9 @@ class Stories:
                 is_under_way = group.is_flushing or group.has_failed
                 for integration in receiver.integrations:
                     if is_under_way and (integration.error(group) or integration.why_late(group)):
-                        return IncidentStage.UNDELIVERED
+                        return ProblemStage.UNDELIVERED
                     if receiver.min_age_ns and integration.has_any(group.key, or_resolved=True):
-                        stage = IncidentStage.ESCALATED
+                        stage = ProblemStage.ESCALATED
         return stage
 
     def nothing_since_ns(self, integration: IntegrationReader, group: Group) -> int:
@@ -135,16 +135,16 @@ class Stories:
         repeat_ns = group.route.options.repeat_interval_ns
         return integration.nothing_since_ns(group.key, repeat_ns, self._wall_ns(self._loaded_us))
 
-    def stage(self, row: IncidentRow) -> Generator[None, None, IncidentStage]:
+    def stage(self, row: ProblemRow) -> Generator[None, None, ProblemStage]:
         """Judge a row with active alerts."""
         stories = (yield from self._stories(row)).values()
         if any(story.undelivered for story in stories):
-            return IncidentStage.UNDELIVERED
+            return ProblemStage.UNDELIVERED
         if any(story.receiver.min_age_ns and story.has_active for story in stories):
-            return IncidentStage.ESCALATED
-        return IncidentStage.UNACKNOWLEDGED
+            return ProblemStage.ESCALATED
+        return ProblemStage.UNACKNOWLEDGED
 
-    def receivers(self, row: IncidentRow) -> Generator[object, None, list[dict[str, object]]]:
+    def receivers(self, row: ProblemRow) -> Generator[object, None, list[dict[str, object]]]:
         """The field ``receivers`` of a row (web/openapi.yml, GroupSummary)."""
         receivers = []
         for name, story in (yield from self._stories(row)).items():
@@ -169,7 +169,7 @@ class Stories:
             receivers.append({key: value for key, value in fields.items() if value})
         return receivers
 
-    def _stories(self, row: IncidentRow) -> Generator[None, None, dict[str, _ReceiverStory]]:
+    def _stories(self, row: ProblemRow) -> Generator[None, None, dict[str, _ReceiverStory]]:
         if row.group in self._stories_by_row:
             return self._stories_by_row[row.group]
         stories = self._stories_by_row[row.group] = {}
@@ -189,7 +189,7 @@ class Stories:
                 yield
         return stories
 
-    def _next_portion(self, row: IncidentRow) -> Generator[None, None, tuple[_BySpot, bool]]:
+    def _next_portion(self, row: ProblemRow) -> Generator[None, None, tuple[_BySpot, bool]]:
         """Read further alerts of a row. Also returns whether they are the last."""
         by_spot = {spot: _RowAlerts({}, {}) for spot in row.spots}
         size = len(row.group.rows) // _PORTIONS
@@ -317,7 +317,7 @@ class Stories:
         return bool(tally and tally[0][0] > alerts.active)
 
     def _escalation_ns(self, story: _ReceiverStory) -> Generator[object, None, int | None]:
-        """Forecast when a lead gets the first of the active alerts that it lacks."""
+        """Forecast when an escalation receiver gets the first of the active alerts that it lacks."""
         if story.undelivered:
             return None
         oldest = {
@@ -336,7 +336,7 @@ class Stories:
         return min(filter(None, times_ns), default=None)
 
 
-def _by_group(row: IncidentRow, by_spot: _BySpot) -> Generator[None, None, dict[Group, _RowAlerts]]:
+def _by_group(row: ProblemRow, by_spot: _BySpot) -> Generator[None, None, dict[Group, _RowAlerts]]:
     if len(by_spot) == 1:
         ((spot, alerts),) = by_spot.items()
         return dict.fromkeys(row.spots[spot], alerts)
