@@ -32,7 +32,8 @@ from amfast.config.receivers.inspection import inspect_integrations
 from amfast.config.receivers.robots import ROBOTS, DingtalkConfig, FeishuConfig, RobotConfig, WecomConfig
 from amfast.config.schema import Block, YamlCursor, key
 from amfast.matching.matcher import Matcher, valid_label_name
-from amfast.model.own_alerts import EXPECT_LABEL
+from amfast.model.labels import Labels, make_labels
+from amfast.model.own_alerts import EXPECT_LABEL, HEARTBEAT_MISSING
 from amfast.model.pace import Pace
 
 KNOWN: Final = "receivers of the first file"
@@ -285,6 +286,10 @@ class Expectation(Block):
         warn_of_names(cursor, "labels", dict(self.labels))
         warn_of_values(cursor, "labels")
         return self
+
+    def missing_labels(self) -> Labels:
+        """The labels of the alert that the node raises when this heartbeat is missing."""
+        return make_labels({**dict(self.labels), "alertname": HEARTBEAT_MISSING, EXPECT_LABEL: self.name})
 
 
 class _HeartbeatList(ListOf[Expectation]):

@@ -16,7 +16,6 @@ from amfast.matching.slips import contradiction
 from amfast.model.duration import format_duration
 from amfast.model.labels import Labels, format_labels
 from amfast.model.own_alerts import SILENCE_ENDS_SOON, SILENCE_LABEL, USUAL_HEARTBEATS
-from amfast.oncall.heartbeats import missing_labels
 
 _WATCHDOG: Final = {"alertname": "Watchdog", "severity": "none"}
 _WITHOUT_SEVERITY: Final = (*USUAL_HEARTBEATS, "InfoInhibitor")
@@ -96,7 +95,7 @@ class SafetyNets:
 
     def _unheard_heartbeats(self) -> Iterator[str]:
         for expectation in self._config.extra.expect:
-            if reason := self._why_unheard(missing_labels(expectation)):
+            if reason := self._why_unheard(expectation.missing_labels()):
                 yield f"{reason}. Add a route for it, or labels to its entry under expect"
 
     def _heartbeats_beyond_their_teams(self) -> Iterator[str]:
@@ -104,7 +103,7 @@ class SafetyNets:
         access = self._config.extra.access
         scopes = sorted({rule.only for rule in access.rules}) if access else []
         for expectation in self._config.extra.expect:
-            alarm = missing_labels(expectation)
+            alarm = expectation.missing_labels()
             heartbeat_labels = {
                 matcher.name: matcher.value
                 for matcher in expectation.matchers

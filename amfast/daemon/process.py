@@ -27,6 +27,7 @@ from amfast.daemon.systemd import Systemd
 from amfast.memory.limit import KernelMemory
 from amfast.runtime.named_files import NAMED_FILES
 from amfast.runtime.tasks import Tasks
+from amfast.runtime.threaded_reads import ThreadedReads
 from amfast.telemetry.logs import log_unhandled
 
 FREED_BYTES_KEPT: Final = 4 << 20
@@ -76,7 +77,7 @@ async def _run(options: Options) -> int:
     environment = replace(
         MACHINE,
         memory=None if options.memory_limit == 0 else KernelMemory(options.memory_limit),
-        protect_loop=partial(NAMED_FILES.protect_this_thread, time.monotonic),
+        protect_loop=_read_files_in_threads,
     )
     app = App(options, clock, random.SystemRandom(), environment, flush_clock=FlushClock())
     stopping = asyncio.Event()
@@ -108,3 +109,7 @@ async def _run(options: Options) -> int:
         await app.stop()
         watchdog.cancel()
     return 0
+
+
+def _read_files_in_threads() -> None:
+    NAMED_FILES.threads = ThreadedReads(NAMED_FILES.read_now, time.monotonic)

@@ -32,20 +32,20 @@ def _among_ascii(characters: str) -> str:
     return rf"\A(?=[\x00-\x7f{characters}]*+\Z)[\x00-\x7f]*+([{characters}])"
 
 
-# In each expression, the group that takes part in a match is the character at fault.
-_UNSEEN: Final = rf"\A([{_INVISIBLE}])|([{_INVISIBLE}])\Z|{_among_ascii(_INVISIBLE)}"
-_IN_ANY_VALUE = re.compile(_UNSEEN)
-_IN_NAME = re.compile(
-    rf'{_UNSEEN}|([",{_QUOTES}{_SEPARATORS}{_OPERATORS}{_BRACKETS}])|{_among_ascii(_LIKE_ASCII)}'
+# In each expression, the group that takes part in a match is the character at fault. Few texts get as far as
+# these, and compiling them would take 7 ms of each start.
+_IN_ANY_VALUE: Final = rf"\A([{_INVISIBLE}])|([{_INVISIBLE}])\Z|{_among_ascii(_INVISIBLE)}"
+_IN_NAME: Final = (
+    rf'{_IN_ANY_VALUE}|([",{_QUOTES}{_SEPARATORS}{_OPERATORS}{_BRACKETS}])|{_among_ascii(_LIKE_ASCII)}'
 )
-_IN_BARE_VALUE = re.compile(
+_IN_BARE_VALUE: Final = (
     rf"\A([{_QUOTES}])(?:[^{_QUOTES}]*|.*[{_QUOTES}])\Z"
     rf"|\A[^{_QUOTES}]++([{_QUOTES}])(?<!['`\u2032\u2033])\Z"
     rf"|\A([{_OPERATORS}])|([{_SEPARATORS}\uff5d])\Z"
     rf"|([{_SEPARATORS}])[\w ]++[=!{_OPERATORS}]"
     rf"|{_among_ascii(_LIKE_ASCII)}"
 )
-_IN_EXPRESSION = re.compile(
+_IN_EXPRESSION: Final = (
     r"\A[^|.\[\\\uff5c]*+(\uff5c)[^|.]*+\Z|[a-zA-Z0-9*+](\uff5c)[a-zA-Z0-9]"
     r"|\A(\uff08)[^\uff09|]*+\|[^\uff09]*+\uff09\Z"
     r"|[^|\uff5c]\.[*+](\uff5c)[^|\uff5c]+\.[*+]\Z|\A\.[*+][^|\uff5c]+(\uff5c)\.[*+][^|\uff5c]"
@@ -56,12 +56,12 @@ _IN_EXPRESSION = re.compile(
 
 Labels may have the bar between their parts, so one with a wildcard on only one side is taken as meant.
 """
-_IN_SYNTAX = re.compile(rf"([{_QUOTES}{_INVISIBLE}{_SEPARATORS}{_OPERATORS}{_BRACKETS}])")
+_IN_SYNTAX: Final = rf"([{_QUOTES}{_INVISIBLE}{_SEPARATORS}{_OPERATORS}{_BRACKETS}])"
 
 
 def slip_in_name(name: str) -> str:
     """Say why no alert has a label of this name; empty if one may."""
-    character = "" if name.isidentifier() and name.isascii() else _first(_IN_NAME.search(name))
+    character = "" if name.isidentifier() and name.isascii() else _first(re.search(_IN_NAME, name))
     return character and f"{_named(character)} is part of the label name {name!r}: {_remedy(character)}"
 
 
@@ -69,10 +69,10 @@ def slip_in_value(value: str, *, is_quoted: bool, is_expression: bool = False) -
     """Say why no label has such a value; empty if one may. Punctuation within straight quotes counts as meant."""
     if value.isascii() and not value.startswith(("'", "`")):
         return ""
-    match = _IN_ANY_VALUE.search(value) or (_IN_EXPRESSION.search(value) if is_expression else None)
+    match = re.search(_IN_ANY_VALUE, value) or (re.search(_IN_EXPRESSION, value) if is_expression else None)
     if character := _first(match):
         return f"{_named(character)} is part of the value {value!r}: {_remedy(character)}"
-    if not is_quoted and (character := _first(_IN_BARE_VALUE.search(value))):
+    if not is_quoted and (character := _first(re.search(_IN_BARE_VALUE, value))):
         return (
             f"{_named(character)} is part of the value {value!r}: {_remedy(character)}. "
             'If the label really has it, put " around the value'
@@ -90,7 +90,7 @@ def slip_in_matcher(matcher: Matcher, text: str) -> str:
 
 def slip_in_syntax(text: str) -> str:
     """Name a character that may be the reason why a text is no matcher; empty if there is none."""
-    character = _first(_IN_SYNTAX.search(text))
+    character = _first(re.search(_IN_SYNTAX, text))
     return character and f"it has {_named(character)}: {_remedy(character)}"
 
 
@@ -103,7 +103,7 @@ def _named(character: str) -> str:
 
 
 def _remedy(character: str) -> str:
-    if _IN_ANY_VALUE.match(character):
+    if re.match(_IN_ANY_VALUE, character):
         return "remove it, or write a plain space"
     if character in ',"':
         return "write each name by itself, without it"

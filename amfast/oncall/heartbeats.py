@@ -20,7 +20,7 @@ from msgspec import Struct
 from amfast.config.extra import Expectation
 from amfast.matching.matcher import format_matchers
 from amfast.model.duration import format_duration
-from amfast.model.labels import Labels, make_labels
+from amfast.model.labels import Labels
 from amfast.model.own_alerts import EXPECT_LABEL, HEARTBEAT_MISSING
 from amfast.model.wire import Natural
 from amfast.oncall.heartbeat_listener import Beat, HeartbeatListener
@@ -165,7 +165,7 @@ class Heartbeats:
     def would_raise(self, labels: Labels) -> bool:
         """Return whether an entry of ``expect`` raises an alert with exactly these labels."""
         watch = self._watches.get(labels.get(EXPECT_LABEL, ""))
-        return watch is not None and labels == missing_labels(watch.expectation)
+        return watch is not None and labels == watch.expectation.missing_labels()
 
     def sightings(self) -> dict[str, HeartbeatSighting]:
         """Return what this node answers to the others."""
@@ -294,14 +294,7 @@ class Heartbeats:
                 f" so their heartbeats do not count: {', '.join(strangers)}."
             )
         annotations = {"description": description, "summary": f"The heartbeat {expectation.name} is missing"}
-        return OwnAlert(missing_labels(expectation), annotations, self._url)
-
-
-def missing_labels(expectation: Expectation) -> Labels:
-    """Return the labels of the alert that an entry of ``expect`` raises."""
-    return make_labels(
-        {**dict(expectation.labels), "alertname": HEARTBEAT_MISSING, EXPECT_LABEL: expectation.name}
-    )
+        return OwnAlert(expectation.missing_labels(), annotations, self._url)
 
 
 def _matchers_digest(expectation: Expectation) -> str:

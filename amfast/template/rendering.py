@@ -7,15 +7,17 @@ import hashlib
 import re
 from collections.abc import Callable, Sequence
 from functools import cached_property
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from amfast.config.template_marks import TEMPLATE_MARK
-from amfast.memory.messages import MessageTurns
 from amfast.model.errors import drop_frames
 from amfast.template import builtin, functions, gotime, quoting, templates, values
 from amfast.template.data import Data
 from amfast.template.errors import TemplateError
 from amfast.template.meter import UNSTOPPED, Meter
+
+if TYPE_CHECKING:  # It imports asyncio, which would delay check-config.
+    from amfast.memory.messages import MessageTurns
 
 NESTED_MAX: Final = 16
 """Route labels may refer to one another in a chain of this length."""

@@ -38,7 +38,6 @@ from amfast.model.own_alerts import SILENCE_ENDS_SOON, SILENCE_LABEL
 from amfast.model.schedule import ScheduleError, parse_schedule
 from amfast.model.timestamp import NS, Time, parse_rfc3339
 from amfast.oncall.acknowledgements import AT_MOST_NS
-from amfast.oncall.heartbeats import missing_labels
 from amfast.template.rendering import problem
 
 START: Final = "2027-01-06T12:00:00Z"
@@ -443,7 +442,7 @@ def _why_never_met(expectation: ExpectationBlock, test: Test, config: Config) ->
 
 def _may_mean_own_alert(matchers: Sequence[Matcher], test: Test, config: Config) -> bool:
     """Whether the matchers fit an alert that the node may raise: for a heartbeat of the test, or for a silence."""
-    if any(fulfils(missing_labels(heartbeat), matchers) for heartbeat in test.heartbeats(config)):
+    if any(fulfils(heartbeat.missing_labels(), matchers) for heartbeat in test.heartbeats(config)):
         return True
     reminder = {"alertname": SILENCE_ENDS_SOON, "created_by": AUTHOR}
     without_id = [matcher for matcher in matchers if matcher.name != SILENCE_LABEL]
