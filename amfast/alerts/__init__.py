@@ -3,4 +3,24 @@
 Begin with ``store.py``, which stands in front of the compiled table and parser of ``_ext/alerts/``. ``episodes.py``
 looks up since when an alert has fired, ``recent.py`` knows the changes that have to reach the disk at once, and
 ``memory/admission.py`` decides which new alerts are taken.
+
+**A repeat makes no Python object.** Prometheus repeats every alert each minute or two, and changes only its end. So
+``_ext/alerts/alert_parser.pyx`` looks up the bytes of a posted alert by their hash, and updates its row in the table.
+It parses everything else, and checks the whole body before it stores any of it. Only a post of more than 1 MiB is
+checked and stored read by read, while it arrives (``web/upload.py``).
+
+The table stores each label pair once, as the JSON that lists copy. It passes each report to
+``_ext/sharing/reports.pyx``, whose log of changes the members pull.
+
+===========  =========================================================================================================
+row, key     an alert's slot in the table, and a number that no other label set has. Whatever is cached by the key is
+             dropped with the row (``App._forget_alerts``)
+hash         the digest of an alert's labels in the notification log. The *fingerprint* is that of the API
+lease        the five minutes for which an alert that was read from disk fires without a repeat
+doubted      an alert from disk that may have resolved, and is held back until its sender repeats it
+unconfirmed  an alert from disk or from a member whose repeats the node may have missed, so that running out does not
+             end it (``unconfirmed.py``)
+cut off      a node that has lost all its members and its senders together, so that the resolutions of the alerts from
+             before wait (``cut_off.py``)
+===========  =========================================================================================================
 """

@@ -388,7 +388,7 @@ class Options:
         "--cluster.answer-peers",
         default=True,
         help="Answer the members of the same installation when they ask for this node's history, explanations, "
-        "attempts to notify and heartbeats. Health and shared alerts do not depend on it. Alertmanager does not have "
+        "attempts to notify and heartbeats. The health check and shared alerts do not need it. Alertmanager does not have "
         "this flag.",
     )
     enable_feature: str = option(

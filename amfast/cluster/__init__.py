@@ -12,4 +12,7 @@ has neither sockets nor timers. ``Peer`` gives it packets and the time, and ``Pe
   ``transport.py`` implements with plain sockets and ``tls/`` with TLS.
 
 docs/development/gossip.md describes the protocol.
+
+A *Go member* is an Alertmanager in the cluster. A cluster has *settled* when its members have stopped changing after a
+start.
 """

@@ -10,4 +10,6 @@ Begin with ``load.py``, which takes a file through three steps:
 
 ``tree.py`` declares the top level of ``alertmanager.yml``, ``extra.py`` that of ``amfast.yml``, and ``receivers/`` the
 integrations. To add a key, add a field to its block. The docstring of a block is printed in the manual.
+
+From that field also come the key's printing, the JSON Schema and the reference.
 """

@@ -26,4 +26,26 @@ takes, one permit goes to a notice that counts its alerts by name. It may replac
 
 **An alert can end before anybody was notified of it.** It is then sent last, as firing. If the service stays down for
 longer than Alertmanager would retry, the alert goes to the history and the fallback (``sending/fallback.py``).
+
+**Plain flushes take a short way**, which is the one second path of the node. It has two parts:
+
+* *No task.* A group of up to 100 alerts runs the stages in its timer (``Stage.at_once``), and does the peer wait as an
+  entry of a heap. A stage that would have to wait says so, and the flush begins anew in a task: the *long way*.
+  Receivers with a ``min_age``, routes whose labels are templates, groups with an acknowledged alert, tracing, the event
+  recorder and replays always take that.
+* *No rules.* A flush is *plain* if nothing in ``Flush.unusual`` or in the record's notes speaks against the prediction
+  of ``decision/plain.py``. In the tests, the rules run behind every prediction and have to agree. So **a new rule that
+  concerns plain flushes needs a field in** ``Unusual``, or the same comparison in the prediction.
+
+=======  =============================================================================================================
+blip     an alert that has begun and ended between two flushes
+owed     an alert whose first notification waits. It is *missed* if it ends meanwhile, and *lost* if its service stays
+         down for too long. The first flush that finds it over records why nobody got it (``unannounced.py``)
+debt     an owed alert that a fallback or a successor has to send
+pending  a muted or doubted alert that may have been sent as firing, which its group keeps for its resolution
+relapse  an alert fires again after its resolution was notified. For an escalation receiver or a fallback, that counts
+         only within one episode
+notice   a short text of amfast's own to a channel, on a storm or an acknowledgement. It takes a permit, but nobody is
+         owed it, and it writes no entry of a group
+=======  =============================================================================================================
 """

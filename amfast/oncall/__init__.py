@@ -42,4 +42,7 @@ leaves with the group's next flush.
 11:00  db1 fires. That is a new episode: it pages, and escalates at 11:15 unless somebody acknowledges it.
 14:05  db2 still fires at the deadline, and pages again.
 =====  ==============================================================================================================
+
+Episodes are saved with the alerts, and members fetch each other's (``daemon/peer_episodes.py``). Acknowledging is
+refused beside an Alertmanager, which could not end the acknowledgement (``daemon/alertmanager_members.py``).
 """

@@ -12,4 +12,8 @@ keys, in ``config/receivers/``.
 service's size. A parameter ``fallback`` is such a ``FallbackTexts``, and has nothing to do with fallback receivers.
 ``built.py`` keeps a large group's texts for a retry, and ``memory.py`` says what making a message can take.
 ``requests.py`` builds requests, ``payload.py`` reads answers, and ``hints.py`` adds to an error the key that mends it.
+
+**A message costs what it shows.** Templates stop once a text has passed its service's limit, and the object of an alert
+is made only when a template reads it. A webhook's message is put together from stored JSON, and a large one only while
+the socket takes it (``client/body.py``). HTTP and mail (``mail/pool.py``) both keep their connections.
 """

@@ -9,4 +9,7 @@ Begin with ``route_table.py``, which declares every route with its handler and p
 
 A handler returns a ``Response`` if it can answer at once, which costs no task, and otherwise an awaitable. Prometheus
 sends the same head again and again, so the wrapped handler is cached with the head, in ``WebRequest.answers``.
+
+The web UI is in ``ui/``: plain ES modules, in a folder for each view. Behind a balancer it may reach another node with
+each request, so ``api/own_changes.py`` has a node wait for what that browser has changed.
 """

@@ -159,7 +159,7 @@ paths:
         <<: *reading
     post:
       operationId: postSilences
-      summary: Create or change a silence, or begin a series of maintenance windows.
+      summary: Create or change a silence, or begin a recurring silence.
       tags: [alertmanager]
       requestBody:
         required: true
@@ -198,11 +198,11 @@ paths:
         <<: *reading
     delete:
       operationId: deleteSilence
-      summary: Expire a silence. Any ID of a series of maintenance windows ends that series.
+      summary: Expire a silence. Any ID of a recurring silence ends it.
       tags: [alertmanager]
       responses:
         '200':
-          description: The silence has expired. Only the answer for a series has a body.
+          description: The silence has expired. Only the answer for a recurring silence has a body.
           content:
             application/json:
               schema:
@@ -277,27 +277,27 @@ paths:
   /api/v2/series:
     get:
       operationId: getSeries
-      summary: List each series of maintenance windows once.
+      summary: List each recurring silence once.
       tags: [amfast]
       parameters:
       - name: windows
         in: query
-        description: The number of windows to list for each series.
+        description: The number of windows to list for each recurring silence.
         schema: {type: integer, minimum: 1, maximum: 62, default: 3}
       - name: id
         in: query
-        description: Any ID of the only series to list.
+        description: Any ID of the only recurring silence to list.
         schema: {type: string}
       responses:
         '200':
-          description: The series.
+          description: The recurring silences.
           content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/Series'}}}}
         <<: *reading
 
   /api/v2/series/finish:
     post:
       operationId: finishWindow
-      summary: End the running window of a series within two seconds. The series goes on.
+      summary: End the running window of a recurring silence within two seconds. The later ones stay.
       tags: [amfast]
       requestBody: &ofSeries
         required: true
@@ -306,13 +306,13 @@ paths:
             schema:
               type: object
               required: [id]
-              properties: {id: {type: string, description: Any ID of the series.}}
+              properties: {id: {type: string, description: Any ID of the recurring silence.}}
       responses: &windowChanged
         '200':
           description: The window as it was, and the next one unless it was the last.
           content: {application/json: {schema: {$ref: '#/components/schemas/WindowChange'}}}
         '404':
-          description: No series has this ID.
+          description: No recurring silence has this ID.
           headers: *coded
           content: {application/json: {schema: {type: string}}}
         '422': *malformed
@@ -321,7 +321,7 @@ paths:
   /api/v2/series/skip:
     post:
       operationId: skipWindow
-      summary: Leave out the next window of a series that has not begun. The series goes on.
+      summary: Leave out the next window of a recurring silence that has not begun. The later ones stay.
       tags: [amfast]
       requestBody: *ofSeries
       responses: *windowChanged
@@ -635,7 +635,7 @@ paths:
         '401': {description: Nobody is signed in.}
         '403': {description: The user lacks the permission.}
   /-/ready:
-    description: A node is ready when each peer has answered or failed once. Until then this path, and those of silences, acknowledgements and series, answer 503.
+    description: A node is ready when each peer has answered or failed once. Until then this path, and those of silences, acknowledgements and recurring silences, answer 503.
     get: {<<: *check, operationId: getReady}
     head: {<<: *headCheck, operationId: headReady}
   /-/reload:
@@ -978,13 +978,13 @@ components:
       properties:
         id: {type: string, description: The silence to change.}
         matchers: &matchers {type: array, minItems: 1, items: {$ref: '#/components/schemas/Matcher'}}
-        startsAt: &windowTime {<<: *time, description: Required except for a series.}
+        startsAt: &windowTime {<<: *time, description: Required except for a recurring silence.}
         endsAt: *windowTime
         createdBy: {type: string, description: Required unless a user is signed in.}
         comment: *string
         annotations:
           <<: *labels
-          description: With `amfast_repeat` and `amfast_until`, the silence begins a series.
+          description: With `amfast_repeat` and `amfast_until`, the silence begins a recurring silence.
     Silence:
       type: object
       required: [id, status, matchers, startsAt, endsAt, updatedAt, createdBy, comment]
@@ -1061,9 +1061,9 @@ components:
         <<: *brief
         id: *string
         repeat: *string
-        until: {type: string, description: It is empty if the series has no end.}
+        until: {type: string, description: It is empty if the recurring silence has no end.}
         foundBy: {type: string, description: The parameter `id` if it was given.}
-        hasEnded: {type: boolean, description: Beside `foundBy`. Whether the series was ended while its last window still runs.}
+        hasEnded: {type: boolean, description: Beside `foundBy`. Whether the recurring silence was ended while its last window still runs.}
         windows:
           type: array
           items: {type: object, required: [startsAt, endsAt], properties: {startsAt: *time, endsAt: *time}}
@@ -1109,7 +1109,7 @@ components:
               labels: *labels
               state: {type: string, enum: [firing, gap, gone], description: A gap lasts for five minutes after the end.}
         isCut: {type: boolean, description: The group may have had more alerts.}
-        isInGap: {type: boolean, description: An alert has ended so recently that its incident goes on.}
+        isInGap: {type: boolean, description: An alert has ended so recently that its episode goes on.}
         end:
           type: [object, 'null']
           description: When the last alert ended. It is null unless the history has the ends of all.
@@ -1214,7 +1214,7 @@ components:
         receiver: *receiverName
         notice:
           type: object
-          description: What amfast itself has told a chat of `receiver`. The entry has an `error` if that has failed.
+          description: What amfast itself has told a channel of `receiver`. The entry has an `error` if that has failed.
           required: [headline, lines, more, link]
           properties:
             headline: *string
@@ -1242,10 +1242,10 @@ components:
           type: string
           description: >-
             Why the alerts of an `unannounced` entry were not notified. They ended before the first flush (`group_wait`),
-            fell between two (`group_interval`), or were muted or did not fire at each (`held_back`). Their incident was
+            fell between two (`group_interval`), or were muted or did not fire at each (`held_back`). Their episode was
             too short to escalate (`min_age`), or partly muted or too soon after another escalation (`not_escalated`). Or
             they fired again while an integration without `send_resolved` had them as firing (`no_news`). Or they were
-            over while they waited for the rate of the chat in `integration`, and a notice named them (`named_as_over`).
+            over while they waited for the rate of the channel in `integration`, and a notice named them (`named_as_over`).
           enum: [group_wait, group_interval, held_back, min_age, not_escalated, no_news, named_as_over]
         setting: {type: string, description: The duration of the setting that the cause is about.}
         partly: {type: boolean, description: Some recipients have got the message.}
@@ -1300,7 +1300,7 @@ components:
         at: {<<: *time, description: The parameter `at` if it was given.}
         startsAt: *timeOrNull
         endsAt: *timeOrNull
-        incidentBeganAt: {<<: *timeOrNull, description: When the last incident of the alert began.}
+        incidentBeganAt: {<<: *timeOrNull, description: When the last episode of the alert began.}
         endedBy: {type: [string, 'null'], enum: [sender, expiry, null]}
         lastFiring:
           type: [object, 'null']

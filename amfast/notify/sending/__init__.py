@@ -23,4 +23,8 @@ sends there, in one attempt or in many. Read ``progress.py`` first, then ``deliv
 ======================  ==============================================================================================
 
 When an attempt may begin is not decided here, but by the queue of its destination (``notify/queue/``).
+
+A flush that waits there returns a ``FinishFlush`` to its group, which calls that when the queue answers (``Outcome`` in
+``dispatch/flush.py``). Only a fallback's watch and tracing keep their task. After a wait the alerts are taken anew, and
+the rules are asked again. If nothing has changed, a retry uses the body of the last attempt.
 """

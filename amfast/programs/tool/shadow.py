@@ -12,7 +12,7 @@ from amfast.programs.tool.shadow_options import ShadowOptions
 _ABOUT: Final = """\
 Watch a cluster, and say what amfast would have notified.
 
-It never joins, writes nothing to the cluster, reaches no receiver and needs no receiver's secret. Ctrl-C ends the watch
+It never joins, writes nothing to the cluster, reaches no receiver and needs no receiver's secret. Ctrl-C ends the run
 with a report, and the same command goes on from the file. The status is 0 if all is the same, 2 if something differs,
 1 after an error, and 3 if no difference was found but one cannot be ruled out.
 

@@ -197,7 +197,7 @@ def test_a_page_of_only_one_side_is_not_known_where_the_run_is_not_whole(
 
 def test_a_page_for_an_alert_that_no_poll_has_shown_is_not_known() -> None:
     story = Story()
-    story.observed.take(["unseen", "chat/webhook[0]", START_NS + 1, [7]])
+    story.observed.take(["unseen", "chat/webhook[0]", START_NS + 1, [7], {}])
     assert reasons(story.verdict()) == {("notKnown", "the alert came and went between two polls")}
 
 
