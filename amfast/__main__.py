@@ -1,7 +1,5 @@
 """Starts the daemon."""
 
-from __future__ import annotations
-
 import gc
 import sys
 

@@ -3,8 +3,6 @@
 No event is created while nothing records. An event never changes, so a recorder may format it later.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 

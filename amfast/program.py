@@ -1,7 +1,5 @@
 """The program: read the command line, set up the log, run the node."""
 
-from __future__ import annotations
-
 import json
 import logging
 import os

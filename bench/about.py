@@ -1,7 +1,5 @@
 """Says where, when and beside what the figures are measured."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 import time

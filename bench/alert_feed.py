@@ -1,7 +1,5 @@
 """Posts alerts to a server, asks for lists, and measures the processor time that this costs its process."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

@@ -1,7 +1,5 @@
 """Measures what alerts and lists cost amfast and Alertmanager, step by step in turns, on the same core."""
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import os

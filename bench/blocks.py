@@ -1,7 +1,5 @@
 """The parts of a page that scripts fill. Each begins with a comment that names its script."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

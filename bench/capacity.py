@@ -1,7 +1,5 @@
 """Finds how many alerts of one group a node holds under a limit of memory, before it refuses more or is killed."""
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 

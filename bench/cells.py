@@ -1,7 +1,5 @@
 """Reads the cells of printed tables, so that a ratio is always that of the figures beside it."""
 
-from __future__ import annotations
-
 
 def rows(text: str) -> dict[str, list[str]]:
     """The other cells of each row, by its first."""

@@ -1,7 +1,5 @@
 """Bounds on how long each benchmark runs, so that all of them together take a minute or so."""
 
-from __future__ import annotations
-
 import pytest
 
 SECONDS_MAX = 0.4

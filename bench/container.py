@@ -1,7 +1,5 @@
 """Plays the kernel and the kubelet for a node with a limit of memory, so that no benchmark needs a cgroup."""
 
-from __future__ import annotations
-
 import re
 import signal
 import threading

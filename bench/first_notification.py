@@ -5,8 +5,6 @@ arrivals of the first, the second and each further message. Where amfast keeps a
 fire as have room in it.
 """
 
-from __future__ import annotations
-
 import argparse
 import http.client
 import json

@@ -4,8 +4,6 @@ A real Prometheus sends other alerts to all three. The status is 1 unless all no
 alerts was paged once and on time.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import json

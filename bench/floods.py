@@ -3,8 +3,6 @@
 Meanwhile a person looks at the web UI, and at the end a second outage begins.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import contextlib

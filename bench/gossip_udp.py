@@ -4,8 +4,6 @@ A generator on one core keeps up to 256 pings under way to one process on the ot
 turns, so that what else the machine does falls on all of them. Needs Linux and a C compiler.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import shutil

@@ -3,8 +3,6 @@
 All run at the same time on the same machine and receive the same gossip, so that their costs compare.
 """
 
-from __future__ import annotations
-
 import argparse
 import statistics
 import time

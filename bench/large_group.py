@@ -1,7 +1,5 @@
 """What one flush of very many alerts costs beyond holding them: memory at its peak, and CPU time."""
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import json

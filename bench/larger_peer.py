@@ -5,8 +5,6 @@ They dial the small one, which is then started on its alerts alone and joins the
 survived, and has all silences and ordinary entries.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import json

@@ -1,7 +1,5 @@
 """Runs ``amfast-load`` beside a measurement."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

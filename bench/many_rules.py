@@ -3,8 +3,6 @@
 Each has a regular expression of its own. The nodes keep no history, whose writes would fall into some rounds only.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import json

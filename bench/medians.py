@@ -1,7 +1,5 @@
 """Makes one text of several runs of a benchmark: each figure of its tables becomes the median, with its range."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from cells import ratio, rows, value

@@ -5,8 +5,6 @@ inhibits some alerts, short silences mute others, and the configuration is reloa
 of their own, so that each reload compiles templates. All flags have their defaults.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import json

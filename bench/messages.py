@@ -1,7 +1,5 @@
 """Gossip messages of the usual sizes, for the benchmarks."""
 
-from __future__ import annotations
-
 from tests.support.message_bodies import encode_body
 
 IP = b"\x0a\x00\x00\x01"

@@ -1,7 +1,5 @@
 """Measures the memory of a node with a million alerts, and how long it keeps other requests waiting."""
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import os

@@ -5,8 +5,6 @@ the processor time of the server's process over one whole interval, and how late
 time when its group was due.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import json

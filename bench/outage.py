@@ -1,7 +1,5 @@
 """Runs ``amfast-load outage`` for both kinds of node, and keeps its charts. Flags are passed on to it."""
 
-from __future__ import annotations
-
 import re
 import shlex
 import subprocess

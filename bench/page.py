@@ -9,8 +9,6 @@ A second table says how soon a change shows through a round-robin nginx in front
 Needs Chromium and nginx.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import math

@@ -1,7 +1,5 @@
 """Judges whether the alerts that are no part of a flood were paged once and on time."""
 
-from __future__ import annotations
-
 import re
 import time
 

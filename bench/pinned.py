@@ -1,7 +1,5 @@
 """Starts servers on one core, so that the sender has the other."""
 
-from __future__ import annotations
-
 from alert_feed import RefusedError, fetch
 from processes import Machine, MeasuredNode, wait_for
 

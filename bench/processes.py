@@ -1,7 +1,5 @@
 """Starts nodes as processes on the loopback, and measures what they cost."""
 
-from __future__ import annotations
-
 import contextlib
 import http.client
 import json

@@ -5,8 +5,6 @@ What is measured is the processor time of each server's process over some second
 came: that of a whole flush, from the timer to the log of notifications.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import http.client

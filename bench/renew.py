@@ -3,8 +3,6 @@
 The summaries in the README and the guide follow from them.
 """
 
-from __future__ import annotations
-
 import argparse
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """The alerts of a rule that has a label of unbounded values, and a sender that treats them as Prometheus does."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import random

@@ -3,8 +3,6 @@
 10,000 alerts fire at any time in 600 groups, and each is replaced once a day. A webhook and Slack get them.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import subprocess

@@ -5,8 +5,6 @@ with an evaluation every 20 s. The processor time is that of the whole processes
 their flushes.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import json

@@ -1,7 +1,5 @@
 """How long until a silence set at one of three nodes is seen at both others, through the HTTP API of real processes."""
 
-from __future__ import annotations
-
 import argparse
 import http.client
 import json

@@ -1,7 +1,5 @@
 """A webhook receiver for nodes that are measured."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import AsyncIterator, Callable

@@ -1,7 +1,5 @@
 """Measures the memory figures of docs/reference/sizing.md, with three nodes that share alerts."""
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import json

@@ -5,8 +5,6 @@ compiled to bytecode, as after an installation. What is counted is processor tim
 matters less.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import statistics

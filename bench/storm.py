@@ -3,8 +3,6 @@
 The node that notifies first is killed ten seconds after the first flush, and the storm ends after four minutes.
 """
 
-from __future__ import annotations
-
 import contextlib
 import http.client
 import json

@@ -1,7 +1,5 @@
 """Writes the summaries of the README and the guide. It measures nothing, and reads docs/reference/measurements.md."""
 
-from __future__ import annotations
-
 import re
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Benchmarks of alerts: hashes, routing, the decision to notify, and the notification log."""
 
-from __future__ import annotations
-
 import pytest
 from pytest_benchmark.fixture import BenchmarkFixture
 

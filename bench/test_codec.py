@@ -1,7 +1,5 @@
 """The codecs of gossip. Through the Python side of each: a dict is made or read as well."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """Reading a configuration of a large organisation: 5,000 routes and 2,000 receivers."""
 
-from __future__ import annotations
-
 from pytest_benchmark.fixture import BenchmarkFixture
 
 from amfast.config.load import loads

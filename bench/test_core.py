@@ -1,7 +1,5 @@
 """Packets through the membership core, codec included: 1000 a round. The target is 400,000 a core-second."""
 
-from __future__ import annotations
-
 import pytest
 from messages import IP, NAME, OTHER, message
 from pytest_benchmark.fixture import BenchmarkFixture

@@ -1,7 +1,5 @@
 """The HTTP layer from the bytes of a request to the bytes of its answer, without the network."""
 
-from __future__ import annotations
-
 import logging
 import time
 

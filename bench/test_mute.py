@@ -1,7 +1,5 @@
 """Benchmarks of silences, inhibition and routing, with very many silences, rules and routes."""
 
-from __future__ import annotations
-
 import gc
 import itertools
 import logging

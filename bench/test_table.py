@@ -1,7 +1,5 @@
 """The table of alerts: bodies in and listings out, with neither server nor network."""
 
-from __future__ import annotations
-
 import itertools
 import json
 

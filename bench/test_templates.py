@@ -1,7 +1,5 @@
 """Rendering default texts over a group of 20 alerts (10 labels, 3 annotations), and texts full of formats."""
 
-from __future__ import annotations
-
 import pytest
 from pytest_benchmark.fixture import BenchmarkFixture
 

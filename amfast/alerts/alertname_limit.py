@@ -7,8 +7,6 @@ a process adds at most the limit to the total. Alerts that were admitted under a
 fit this node's own. Otherwise a limit that is added to stop a runaway rule would change nothing.
 """
 
-from __future__ import annotations
-
 import heapq
 from collections.abc import Iterator
 from contextlib import contextmanager

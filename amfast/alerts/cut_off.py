@@ -10,8 +10,6 @@ A node whose peers are dead has no members either, but its senders reach it. If 
 an alert that is reported at 10:01 runs out as ever. An incident that stayed open would let the next outage ring nobody.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from amfast.model.timestamp import NS

@@ -1,7 +1,5 @@
 """The episodes of a node's alerts. The table follows them with each report, and they outlive its rows."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from amfast._ext.alerts import episodes

@@ -1,7 +1,5 @@
 """Knows the alerts whose latest change nobody would report again, and which the file of all alerts lacks."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from operator import attrgetter

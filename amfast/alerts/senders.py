@@ -4,8 +4,6 @@ A report does not say when it was sent. One from a clock that is far behind has 
 resolution. But Prometheus repeats a resolution with the same end, and a firing alert with a later end each time.
 """
 
-from __future__ import annotations
-
 import logging
 import re
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Keeps the latest state of every alert, and reports changes to routing and inhibition."""
 
-from __future__ import annotations
-
 import logging
 from collections import deque
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence

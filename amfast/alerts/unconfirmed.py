@@ -18,8 +18,6 @@ every repeated alert that runs out after such a loss waits, until no post has be
 alert lasts, and for an hour at most. A resolution that its sender has posted never waits.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Final, Protocol
 

@@ -1,7 +1,5 @@
 """Checks the values of the flags before anything starts (docs/development/alertmanager/process.md, Values of flags)."""
 
-from __future__ import annotations
-
 from amfast.cli.features import FEATURES
 from amfast.cli.flags import FLAGS, Options
 from amfast.model.errors import AmfastError

@@ -1,7 +1,5 @@
 """Declares Click's options and arguments as the fields of a dataclass, so that their values are typed and frozen."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import field, fields
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """The configuration that ``--config.example`` prints."""
 
-from __future__ import annotations
-
 from typing import Final
 
 EXAMPLE: Final = """\

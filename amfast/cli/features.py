@@ -1,7 +1,5 @@
 """The names that ``--enable-feature`` takes."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 

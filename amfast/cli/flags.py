@@ -3,8 +3,6 @@
 To add a flag, add a row. Click makes parser, help and completion of this table.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, fields
 from typing import Final
@@ -388,8 +386,8 @@ class Options:
         "--cluster.answer-peers",
         default=True,
         help="Answer the members of the same installation when they ask for this node's history, explanations, "
-        "attempts to notify and heartbeats. The health check and shared alerts do not need it. Alertmanager does not have "
-        "this flag.",
+        "attempts to notify and heartbeats. The health check and shared alerts do not need it. "
+        "Alertmanager does not have this flag.",
     )
     enable_feature: str = option(
         "--enable-feature",

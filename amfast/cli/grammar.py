@@ -4,8 +4,6 @@ There, ``@file`` stands for arguments, a flag may stand before or after a comman
 and a flag that is repeated or lacks its value is an error.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Finds the names that somebody may have meant to type."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from difflib import get_close_matches
 from itertools import islice

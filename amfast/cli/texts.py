@@ -1,7 +1,5 @@
 """The texts that a command line can ask for: help, manual page, version and completion."""
 
-from __future__ import annotations
-
 import platform
 import sys
 from collections.abc import Callable, Iterator, Sequence

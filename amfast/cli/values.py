@@ -3,8 +3,6 @@
 Flag durations are Go's, with ``d`` and ``w`` added; the configuration file has a different syntax of its own.
 """
 
-from __future__ import annotations
-
 import math
 import re
 

@@ -5,8 +5,6 @@ whether its notification has arrived, a refused answer means that people get the
 parser therefore takes all that the RFCs let a recipient take, and gives up the connection if the framing is in doubt.
 """
 
-from __future__ import annotations
-
 import re
 import zlib
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """The answer to an HTTP request, and the limits for reading it."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Signs the JWT assertion that a token server exchanges for a token (RFC 7523, RFC 7515)."""
 
-from __future__ import annotations
-
 import json
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The body of a request, which may be too large to be in memory whole."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 from amfast.runtime.slices import STEP_BYTES

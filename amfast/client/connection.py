@@ -1,7 +1,5 @@
 """One HTTP/1.1 connection (RFC 9112), which is kept open and carries one request at a time."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterator
 from typing import Final, cast

@@ -1,7 +1,5 @@
 """Keeps idle connections for the next request."""
 
-from __future__ import annotations
-
 import asyncio
 import weakref
 from typing import Final

@@ -3,8 +3,6 @@
 See docs/development/alertmanager/configuration.md, HTTP clients.
 """
 
-from __future__ import annotations
-
 import base64
 import re
 from collections.abc import Iterator, Mapping

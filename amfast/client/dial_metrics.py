@@ -1,7 +1,5 @@
 """Counts outgoing connections by the kind of integration that opens them."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections.abc import Callable, Iterator

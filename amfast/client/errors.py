@@ -1,7 +1,5 @@
 """The errors of HTTP requests, in words that show no secret."""
 
-from __future__ import annotations
-
 import os
 import socket
 import ssl

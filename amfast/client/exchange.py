@@ -1,7 +1,5 @@
 """Sends one request and waits for its answer, on a kept connection or on a new one."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Mapping
 from functools import partial

@@ -1,7 +1,5 @@
 """Writes the request line and the headers of a request."""
 
-from __future__ import annotations
-
 import base64
 from functools import lru_cache
 from typing import Final

@@ -1,7 +1,5 @@
 """The HTTP client of integrations: it adds credentials, follows redirects and limits the time of a request."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import weakref

@@ -1,7 +1,5 @@
 """Connects to a server directly, through a proxy's tunnel, or to a proxy that forwards requests."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 from typing import NamedTuple

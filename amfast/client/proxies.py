@@ -4,8 +4,6 @@ The rules are those of Go's ``golang.org/x/net/http/httpproxy``: wherever ``no_p
 bypass the proxy too.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import re
 from collections.abc import Mapping

@@ -4,8 +4,6 @@ A server that repeats a request in its error may have escaped it in any way, eve
 therefore looked for in the text as it is, and again after each level of escapes has been undone.
 """
 
-from __future__ import annotations
-
 import base64
 import html
 import re

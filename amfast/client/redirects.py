@@ -3,8 +3,6 @@
 Go follows 301 to 303 with a GET that has no body, and takes any 200 after that for a delivery.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 from urllib.parse import SplitResult, urljoin, urlsplit

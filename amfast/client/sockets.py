@@ -1,7 +1,5 @@
 """Opens TCP and TLS connections to hosts that may have several addresses."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import socket

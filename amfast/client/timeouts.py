@@ -1,7 +1,5 @@
 """Time limits for many concurrent requests, which share one timer."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 from types import TracebackType

@@ -1,7 +1,5 @@
 """Builds the TLS contexts for connections to receivers from ``tls_config``."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 import weakref

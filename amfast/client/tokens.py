@@ -3,8 +3,6 @@
 Requests and the handling of answers follow ``golang.org/x/oauth2`` and ``prometheus/common``.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

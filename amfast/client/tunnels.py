@@ -1,7 +1,5 @@
 """Opens tunnels through HTTP proxies (CONNECT) and SOCKS5 proxies."""
 
-from __future__ import annotations
-
 import asyncio
 import ipaddress
 import ssl

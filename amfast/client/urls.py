@@ -1,7 +1,5 @@
 """Splits and escapes URLs for requests."""
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 from typing import Final, NamedTuple

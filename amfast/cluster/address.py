@@ -1,7 +1,5 @@
 """Addresses as text and as bytes: ``host:port``, and IP addresses of 4 or 16 bytes in network order."""
 
-from __future__ import annotations
-
 import socket
 
 from amfast.model.errors import AmfastError

@@ -3,8 +3,6 @@
 See docs/development/alertmanager/gossip.md, Advertised address.
 """
 
-from __future__ import annotations
-
 import ipaddress
 from collections.abc import Callable, Iterable
 from copy import replace

@@ -12,8 +12,6 @@ share their packets, and dear for the thousands of an outage. Say that node A of
 See docs/development/gossip.md, Confirmed batches.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from functools import partial
 from typing import Final

@@ -3,8 +3,6 @@
 States have names, and this module does not look into them. See docs/development/alertmanager/gossip.md, User messages.
 """
 
-from __future__ import annotations
-
 import logging
 from collections import deque
 from collections.abc import Callable, Generator, Iterable, Iterator

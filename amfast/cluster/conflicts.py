@@ -4,8 +4,6 @@ A node that was killed may return at a new address, as pods do, or two nodes may
 second, and shuts the new address out until it has forgotten the old one. This node pings both addresses instead.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable, Coroutine

@@ -1,7 +1,5 @@
 """Passes datagrams between the UDP socket and the membership core, in bulk or one at a time."""
 
-from __future__ import annotations
-
 import socket
 from contextlib import suppress
 from typing import Protocol

@@ -4,8 +4,6 @@ Shared alerts always travel by TCP. A member that got them without the silences 
 what is silenced, and repeat what was notified. See docs/development/gossip.md, Where UDP is blocked.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict, deque
 from collections.abc import Callable, Coroutine, Iterator

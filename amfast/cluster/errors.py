@@ -1,7 +1,5 @@
 """Describes a failed exchange for the log."""
 
-from __future__ import annotations
-
 import logging
 import os
 

@@ -1,7 +1,5 @@
 """The streams that this node dials: push/pulls, pings, and updates that gossip cannot carry."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Callable, Generator

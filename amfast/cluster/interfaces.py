@@ -1,7 +1,5 @@
 """The addresses of this machine's interfaces."""
 
-from __future__ import annotations
-
 import ipaddress
 import socket
 from collections.abc import Iterator

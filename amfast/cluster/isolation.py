@@ -4,8 +4,6 @@ While a node is alone it cannot tell the two apart. But a member that comes back
 has been running all the while.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from amfast.cluster.roster import STARTED, Roster

@@ -3,8 +3,6 @@
 See docs/development/alertmanager/gossip.md, Missing peers.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import socket

@@ -1,7 +1,5 @@
 """Keeps the connections of requests open for the next request, so that most need no handshake."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 

@@ -1,7 +1,5 @@
 """Limits the log lines that bad input from the network can cause."""
 
-from __future__ import annotations
-
 from amfast.runtime.clock import Clock
 
 LINES_A_SECOND = 10

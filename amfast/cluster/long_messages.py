@@ -4,8 +4,6 @@ The bytes are buffered for as long as they are affordable, so a node with memory
 sends. Beyond that it merges some before it reads on, and TCP has the peer wait.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Callable, Generator, Iterator

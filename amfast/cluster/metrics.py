@@ -1,7 +1,5 @@
 """The metrics of the cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec import Struct

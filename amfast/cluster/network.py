@@ -1,7 +1,5 @@
 """The protocol through which a node uses the network: real sockets in production, a simulated one in tests."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from typing import Protocol

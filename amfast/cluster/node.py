@@ -4,8 +4,6 @@ The membership core decides who is a member. This module connects its events and
 peers.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Callable
 from functools import partial

@@ -1,7 +1,5 @@
 """The settings of the cluster, as the flags give them."""
 
-from __future__ import annotations
-
 from msgspec import Struct
 
 from amfast.config import cluster_tls

@@ -1,7 +1,5 @@
 """Runs this node's part of the cluster: its network, its timer and its background tasks."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import random as randoms

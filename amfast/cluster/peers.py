@@ -1,7 +1,5 @@
 """Keeps the peers that were seen and are gone now (docs/development/gossip.md, Members that go and come back)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from enum import IntEnum, auto
 from typing import NamedTuple

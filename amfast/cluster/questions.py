@@ -14,8 +14,6 @@ Both values travel as ``model/wire.py`` writes them. A member that cannot read a
 declared type, counts as not asked.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ A request is a user message by TCP with a key of its own. Alertmanager drops suc
 so a request does no harm even if it reaches one that has just taken over the address of an amfast node.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable

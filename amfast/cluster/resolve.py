@@ -1,7 +1,5 @@
 """Resolves the names of the configured peers (docs/development/alertmanager/gossip.md, Missing peers)."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections.abc import Awaitable, Callable, Iterable, Mapping

@@ -3,8 +3,6 @@
 See docs/development/gossip.md, Between amfast members.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Final
 

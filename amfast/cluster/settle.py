@@ -1,7 +1,5 @@
 """Decides when the cluster has settled (docs/development/alertmanager/gossip.md, Settling)."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Callable
 

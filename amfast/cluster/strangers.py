@@ -4,8 +4,6 @@ Without ``--cluster.label`` nothing in the protocol names a cluster, so the list
 to go by (docs/development/gossip.md, Members that go and come back).
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, Literal
 

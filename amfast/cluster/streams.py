@@ -1,7 +1,5 @@
 """Answers the TCP streams that other members open (docs/development/alertmanager/gossip.md, Streams)."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import re

@@ -1,7 +1,5 @@
 """Uses the network of the operating system: a UDP socket, a TCP server, and connections to other members."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import socket

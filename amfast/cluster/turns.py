@@ -1,7 +1,5 @@
 """Orders the dials of one round, so that no silent peer holds up the others."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

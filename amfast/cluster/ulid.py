@@ -1,7 +1,5 @@
 """Makes a ULID, which names a node that was given no name."""
 
-from __future__ import annotations
-
 import random as randoms
 
 _ALPHABET = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"

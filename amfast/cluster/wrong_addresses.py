@@ -5,8 +5,6 @@ checked only with a sign that it runs. Either it answers at the address of a ``-
 from the dead, which only the member itself can bring about.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Awaitable, Callable, Coroutine, Iterable
 from typing import Final

@@ -1,7 +1,5 @@
 """The keys below ``access`` in ``amfast.yml``: who may do what (docs/access.md)."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from ipaddress import ip_network

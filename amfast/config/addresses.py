@@ -1,7 +1,5 @@
 """The kinds of values that are addresses: URLs and ``host:port``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import ClassVar, Final

@@ -3,8 +3,6 @@
 No flag takes the token itself, as every user of a machine can see the flags of a process.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from typing import Final

@@ -1,7 +1,5 @@
 """Reads the file of ``--cluster.tls-config``, which protects the gossip."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 from typing import ClassVar

@@ -1,7 +1,5 @@
 """Finds values that YAML takes for comments: ``channel: #alerts`` names no channel."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -4,8 +4,6 @@ An alias becomes the node that it stands for, which is then shared. A few lines 
 nodes. So the full size and depth of the tree are counted, and limited, before anybody walks it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from copy import replace
 from dataclasses import dataclass

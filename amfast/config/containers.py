@@ -1,7 +1,5 @@
 """The kinds of values that hold others: lists, maps, blocks and free-form values."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from types import MappingProxyType
 from typing import Any, Final

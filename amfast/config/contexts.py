@@ -1,7 +1,5 @@
 """Makes TLS contexts from ``tls_server_config``, and makes them again when a certificate changes on disk."""
 
-from __future__ import annotations
-
 import ssl
 from collections.abc import Callable, Mapping
 from typing import Final

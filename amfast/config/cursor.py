@@ -1,7 +1,5 @@
 """A cursor that points at a value in a file, and collects the errors and warnings while the file is read."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator
 from collections.abc import Mapping as AnyMapping
 from dataclasses import dataclass, field

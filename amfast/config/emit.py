@@ -1,7 +1,5 @@
 """Prints a configuration as yaml.v2 does (docs/development/alertmanager/configuration.md, Printed configuration)."""
 
-from __future__ import annotations
-
 import decimal
 from collections.abc import Callable, Iterable
 from functools import cached_property

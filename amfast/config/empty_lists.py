@@ -3,8 +3,6 @@
 A route with ``group_by: []`` has one group and inherits none. A time interval with ``times: []`` matches no time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator
 from copy import replace
 from typing import Any, Final

@@ -4,8 +4,6 @@ A key is one field of :class:`Extra` or :class:`ReceiverExtra`, and says with ``
 program finds the values in ``Config.extra`` and ``Receiver.extra``.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Reads ``amfast.yml``, and joins it with the configuration of the first file."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

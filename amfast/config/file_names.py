@@ -4,8 +4,6 @@ A node prints some names with its own folder in front. So the printed ``/etc/sec
 file has ``secrets/key`` or ``key``.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import posixpath

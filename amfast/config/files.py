@@ -1,7 +1,5 @@
 """Reads configuration files and secrets."""
 
-from __future__ import annotations
-
 import stat
 from pathlib import Path
 from typing import Final

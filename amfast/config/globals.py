@@ -1,7 +1,5 @@
 """The section ``global``: defaults for all receivers."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from typing import ClassVar, Final
 

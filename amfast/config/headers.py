@@ -1,7 +1,5 @@
 """The HTTP headers of a configuration. Their values are texts, secrets or files."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from typing import Final

@@ -1,7 +1,5 @@
 """The keys of ``http_config`` (docs/development/alertmanager/configuration.md, HTTP clients)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """The keys of an inhibition rule, and the rule made of them (docs/development/alertmanager/notify.md, Inhibition)."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from amfast.config.containers import MATCHERS, REGEXP_MAP, TEXT_MAP, TEXTS, Pairs

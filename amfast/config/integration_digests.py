@@ -1,7 +1,5 @@
 """Digests of an integration's settings, audience and service, which are the same on all nodes and show no secret."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Iterator, Mapping

@@ -1,7 +1,5 @@
 """Reads and prints ``time_intervals`` (docs/development/alertmanager/configuration.md, Time intervals)."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Generates the JSON Schemas of the configuration files from the declarations of the keys."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from amfast.config.extra import Extra

@@ -1,7 +1,5 @@
 """The kinds of single values: how each is read from YAML, and printed."""
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field

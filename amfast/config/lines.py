@@ -1,7 +1,5 @@
 """Reads a file into nodes, and lists all errors in it by line and column."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from amfast.config import syntax_errors

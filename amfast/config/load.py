@@ -1,7 +1,5 @@
 """Loads the configuration files. Gives a :class:`Config`, or raises one error that lists all mistakes."""
 
-from __future__ import annotations
-
 import gc
 import hashlib
 import os

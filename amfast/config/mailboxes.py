@@ -1,7 +1,5 @@
 """Parses address lists such as ``a@x, Ops <ops@x>, "B, C" <b@x>`` (RFC 5322)."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from functools import lru_cache

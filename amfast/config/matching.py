@@ -1,7 +1,5 @@
 """The keys ``matchers``, ``match`` and ``match_re``, which routes and inhibition rules share."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

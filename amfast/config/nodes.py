@@ -1,7 +1,5 @@
 """The nodes of a YAML document, with their positions."""
 
-from __future__ import annotations
-
 import hashlib
 
 from msgspec import Struct

@@ -1,7 +1,5 @@
 """The sections ``tracing`` and ``event_recorder``."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from dataclasses import dataclass

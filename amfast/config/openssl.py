@@ -4,8 +4,6 @@ Before Python 3.15, ``ssl`` can set one curve but not several. It cannot accept 
 them.
 """
 
-from __future__ import annotations
-
 import _ssl
 import ctypes
 import ssl

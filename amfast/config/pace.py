@@ -1,7 +1,5 @@
 """Reads the key ``pace`` of ``amfast.yml``: ``off``, or a rate such as ``300/5m``."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The keys of a route, and the route made of them (docs/development/alertmanager/notify.md, Routing)."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import ClassVar, Final
 

@@ -1,7 +1,5 @@
 """Finds the types of unquoted scalars, as yaml.v2 does (docs/development/alertmanager/configuration.md, YAML)."""
 
-from __future__ import annotations
-
 import datetime as dt
 import math
 import re

@@ -5,8 +5,6 @@ required, and which other keys exclude it. Reading, printing, the JSON Schema an
 The order of the fields is the order of printing.
 """
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable, Iterable
 from copy import replace

@@ -7,8 +7,6 @@ A secret counts as it is written, with ``${NAME}`` in place of a value. A reload
 the same text is the same secret, and the tool needs no variable.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Iterator, Mapping

@@ -3,8 +3,6 @@
 The files of ``--cluster.tls-config`` and ``--web.config.file`` both have this section.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Explains why a file is not valid YAML, with advice for common mistakes."""
 
-from __future__ import annotations
-
 import codecs
 import re
 import unicodedata

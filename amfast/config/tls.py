@@ -1,7 +1,5 @@
 """The keys of ``tls_config``, for connections to a server."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The ``endpoint_params`` of OAuth 2, of which some are secrets and the others are printed as by Alertmanager."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The top level of the file, and its receivers."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, replace
 from functools import partial

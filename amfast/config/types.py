@@ -1,7 +1,5 @@
 """The configuration as the rest of the program uses it: frozen, checked, with all defaults filled in."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

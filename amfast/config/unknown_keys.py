@@ -4,8 +4,6 @@ Some of these keys are from old versions of Alertmanager, some from Prometheus, 
 one would guess.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable
 from difflib import get_close_matches

@@ -3,8 +3,6 @@
 See docs/development/alertmanager/configuration.md, URLs.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import re
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Replaces ``${NAME}`` in secrets, and finds variables such as ``$TOKEN`` that nobody has replaced by a value."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Container
 from typing import Final

@@ -1,7 +1,5 @@
 """Reads the file of ``--web.config.file``, which protects the web server."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from pathlib import Path

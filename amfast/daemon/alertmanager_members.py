@@ -4,8 +4,6 @@ To Alertmanager an acknowledgement is an ordinary silence. Only an amfast node e
 the next outage if those nodes stopped.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from amfast.cluster.address import format_address

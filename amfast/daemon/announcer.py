@@ -4,8 +4,6 @@ Only the node that has taken the request does that, so the nodes need not agree 
 which channels were told, whichever node has told them.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence

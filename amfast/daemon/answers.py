@@ -1,7 +1,5 @@
 """Connects the parts with which a node answers for its whole cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 from amfast import __version__

@@ -5,8 +5,6 @@ the configuration is read, silences and log are read before the node joins the c
 Only peers that are slow to answer are not waited for: the node then serves, but is not ready and does not notify.
 """
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import logging

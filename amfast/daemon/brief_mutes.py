@@ -4,8 +4,6 @@ Alertmanager does not look at mutes between its attempts, and amfast does. Say t
 is silenced for a minute, and the pager comes back. Alertmanager pages then, so amfast must not wait for the next flush.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final, NamedTuple
 

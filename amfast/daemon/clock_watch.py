@@ -1,7 +1,5 @@
 """Notices that somebody has set the wall clock, by comparing it with monotonic time."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from amfast.runtime.clock import Clock

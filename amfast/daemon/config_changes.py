@@ -1,7 +1,5 @@
 """Compares two configurations, to say whether a reload has to flush the groups that keep their routes and timers."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from amfast.config.types import Config, Receiver

@@ -1,7 +1,5 @@
 """Reads, checks and watches the files of ``--config.file`` and ``--config.extra``, and logs all their errors."""
 
-from __future__ import annotations
-
 import logging
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Finds what is valid in a configuration but cannot work, for ``check-config``, the log and the health check."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator, Sequence
 from itertools import islice, pairwise
 from operator import itemgetter

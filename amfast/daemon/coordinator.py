@@ -1,7 +1,5 @@
 """Builds what a configuration describes, and replaces it at a reload: rules, integrations, pipelines, dispatcher."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable, Generator, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Lists what a node reaches beyond its own process. The simulator replaces all of it."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from functools import partial

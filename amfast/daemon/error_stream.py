@@ -4,8 +4,6 @@ While the reader keeps up, a line is out when the call that wrote it returns, so
 Otherwise lines wait in a queue. When that is full the oldest are lost, and the log says so once it is read again.
 """
 
-from __future__ import annotations
-
 import atexit
 import io
 import logging

@@ -3,8 +3,6 @@
 See docs/development/alertmanager/process.md, Values of flags.
 """
 
-from __future__ import annotations
-
 from urllib.parse import urlsplit
 
 from amfast.model.errors import AmfastError

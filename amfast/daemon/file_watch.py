@@ -1,7 +1,5 @@
 """Notices that a file has changed, for ``--config.auto-reload``."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 State = tuple[int, int, int] | None

@@ -1,7 +1,5 @@
 """Sends the resolution of a former group (``former_groups.py``), through the stages and rules of any other flush."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from typing import Final

@@ -10,8 +10,6 @@ Nothing but the record is stored. So each node finds the same former groups, als
 them from sending twice. ``former_flush.py`` sends the resolution.
 """
 
-from __future__ import annotations
-
 import logging
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Keeps Python's cycle collector to few objects at a time, because it stops the event loop while it runs."""
 
-from __future__ import annotations
-
 import gc
 import sys
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Asks the notification log what the receivers of some alerts have got of them, across all their routes."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
 from typing import Literal, NamedTuple

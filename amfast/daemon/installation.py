@@ -1,7 +1,5 @@
 """Tells the members to which installation this node belongs, and connects sharing and their rights to that."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import random

@@ -1,7 +1,5 @@
 """Remembers over restarts when each integration got its settings, so that explain credits it with no older page."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from collections.abc import Generator, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Lists the integrations of a configuration for the notification log (``notify/log/audiences.py``)."""
 
-from __future__ import annotations
-
 import hashlib
 from collections import Counter, defaultdict
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The clock of a running node: the system's wall time and the event loop's own time."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable

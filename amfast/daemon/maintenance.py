@@ -1,7 +1,5 @@
 """Does the periodic work of a node: garbage collection, requested reloads, watched files, and the clock."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

@@ -1,7 +1,5 @@
 """Decides what a member may ask this node (docs/reference/access.md, What a member may ask)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from amfast.cli.flags import Options

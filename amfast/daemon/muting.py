@@ -1,7 +1,5 @@
 """Connects flushes with what mutes their alerts: inhibition rules, silences and time intervals."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Connects acknowledgements and recurring silences with the alerts, the API and the periodic work."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Hashable, Iterator, Sequence
 from copy import replace
 from functools import partial

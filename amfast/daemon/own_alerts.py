@@ -1,7 +1,5 @@
 """Connects heartbeats and reminders with the configuration, the alerts and the other members."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Final

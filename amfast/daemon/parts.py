@@ -1,7 +1,5 @@
 """Builds each part of a node from the flags. ``app.py`` connects them."""
 
-from __future__ import annotations
-
 import logging
 import random
 import socket

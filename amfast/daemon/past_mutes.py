@@ -1,7 +1,5 @@
 """Tells whether an alert may have been muted at a time while this node was down."""
 
-from __future__ import annotations
-
 from functools import cached_property
 
 from amfast.matching.matcher_index import MatcherSets

@@ -8,8 +8,6 @@ A member that has missed a resolution takes the alert for firing until it runs o
 before the next episode, so a node tells a member of its resolutions before it fetches from it.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Annotated, Final

@@ -1,7 +1,5 @@
 """Builds the integrations and pipelines of one configuration."""
 
-from __future__ import annotations
-
 import logging
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence

@@ -4,8 +4,6 @@
 amfast's own modules need no entry here, because they import each other at the top.
 """
 
-from __future__ import annotations
-
 import codecs
 from importlib import import_module
 from typing import Final

@@ -1,7 +1,5 @@
 """Runs the process of a node: its event loop, signals, open files and memory, and messages to systemd."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

@@ -1,7 +1,5 @@
 """Reads the saved alerts at the start, and compares them with what the peers have notified since."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from functools import partial

@@ -3,8 +3,6 @@
 A quiet receiver, or a fallback, may not get a real alert for months after its service was mended.
 """
 
-from __future__ import annotations
-
 import asyncio
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The alerts for a test notification: made-up ones, or those of a file."""
 
-from __future__ import annotations
-
 import json
 import re
 from codecs import BOM_UTF8

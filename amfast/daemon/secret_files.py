@@ -1,7 +1,5 @@
 """Reads the secrets and certificates of a configuration before their first use, in case their disk hangs then."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """Gives the process what Go's runtime gives every program: its three streams, and its reactions to signals."""
 
-from __future__ import annotations
-
 import faulthandler
 import os
 import signal

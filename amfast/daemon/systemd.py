@@ -1,7 +1,5 @@
 """Reports the state of the node to systemd (sd_notify(3)), for units with ``Type=notify`` and a watchdog."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

@@ -1,7 +1,5 @@
 """Connects the web server's guard to the flags, the configuration and the periodic work."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections.abc import Callable

@@ -6,8 +6,6 @@ their times, the page of another alert would come last. So overdue flushes stand
 new name for each alert.
 """
 
-from __future__ import annotations
-
 from collections import deque
 
 from amfast.model.labels import Labels

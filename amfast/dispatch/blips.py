@@ -5,8 +5,6 @@ finds a *blip*: an alert that has begun and ended since the flush before. So doe
 at every twelfth flush.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Mapping
 from itertools import islice

@@ -1,7 +1,5 @@
 """The dispatcher: it puts alerts into their groups, and starts and stops the groups of one configuration."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

@@ -1,7 +1,5 @@
 """What one flush of one group carries from the dispatcher through the notification pipeline."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Generator, Mapping, Sequence
 from types import MappingProxyType
 from typing import Final, NamedTuple, Protocol

@@ -4,8 +4,6 @@ One request may make tens of thousands of groups, which are then due together. T
 next ones only when the flushes before them have had their turn, so that the node starts no more than it can finish.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from heapq import heappop, heappush

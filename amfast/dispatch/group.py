@@ -4,8 +4,6 @@ This file runs the flushes. ``group_schedule.py`` decides on the extra ones, and
 group through its life. Alertmanager's groups are in docs/development/alertmanager/notify.md, Groups.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable

@@ -1,7 +1,5 @@
 """What the API's list of groups and the history show of a group besides its alerts."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 
 from amfast._ext.alerts.grouping import GroupRows

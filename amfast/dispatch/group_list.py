@@ -1,7 +1,5 @@
 """The collection of a dispatcher's groups."""
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Generator, Iterator
 from itertools import chain, islice

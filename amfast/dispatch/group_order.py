@@ -1,7 +1,5 @@
 """The order in which groups are listed. It is brought up to date in steps when a list is asked for."""
 
-from __future__ import annotations
-
 from bisect import bisect
 from collections import deque
 from collections.abc import Generator, Iterator

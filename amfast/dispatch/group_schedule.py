@@ -8,8 +8,6 @@ Other parts ask too: for an escalation (``notify/view/min_age.py``), at the end 
 mute ends (``daemon/brief_mutes.py``). All reach ``GroupTimer.ask_for``, which keeps only the earliest time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Protocol

@@ -1,7 +1,5 @@
 """The states of a group, and of a flush that is under way. The package's docstring shows the transitions."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from enum import Enum, auto

@@ -14,8 +14,6 @@ a post moves such a phase, its flushes only stand by (``Unusual.is_standby``). T
 from the log instead, because an entry is written an unknown time after its flush.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, NamedTuple, Protocol
 

@@ -1,7 +1,5 @@
 """What a group with a ``min_age`` takes from the other routes of its alerts: their timers and their hours."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 

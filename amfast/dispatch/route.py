@@ -1,7 +1,5 @@
 """The routing tree: which receivers an alert goes to, and by which labels it is grouped on the way."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Caches the routes of alerts that are the same to the routing tree."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec import Struct

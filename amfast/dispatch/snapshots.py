@@ -1,7 +1,5 @@
 """Takes the snapshot of a group's alerts that a flush works on."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from typing import Final
 

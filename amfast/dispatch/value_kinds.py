@@ -4,8 +4,6 @@ To a route for ``instance=~"db.*"`` there are two kinds of instances. So the tre
 about each.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from amfast._ext.matching.pair_cache import Prefilter

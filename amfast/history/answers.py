@@ -4,8 +4,6 @@ An answer is a generator that runs in the history's thread. It yields a request 
 sent their replies. Its memory is bounded because a page ends early when it has grown large.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from copy import replace

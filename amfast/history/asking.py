@@ -1,7 +1,5 @@
 """Answers queries with the histories of this node and of all members that can be asked."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Mapping
 from functools import partial

@@ -1,7 +1,5 @@
 """The values of one write to the database. They refer to no live state, so that another thread may read them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

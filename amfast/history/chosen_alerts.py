@@ -1,7 +1,5 @@
 """Finds the alerts that a query selects, when they fired, and which of them a silence matches."""
 
-from __future__ import annotations
-
 import json
 import re
 from array import array

@@ -11,8 +11,6 @@ Only the rows that differ are written, in place, so a conversion needs no more r
 changes last. After a kill the file is therefore a whole one of version 3, and the next opening finishes the work.
 """
 
-from __future__ import annotations
-
 import json
 import sqlite3
 import zlib

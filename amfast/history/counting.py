@@ -1,7 +1,5 @@
 """Counts the entries of a time span for a chart, and finds the names of the alerts that fired most often."""
 
-from __future__ import annotations
-
 import json
 import re
 from array import array

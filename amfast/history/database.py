@@ -4,8 +4,6 @@ It has a rollback journal and no write-ahead log. New rows then take their room 
 transactions whose journals fit into the room that is kept for them.
 """
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 from collections.abc import Iterable, Iterator

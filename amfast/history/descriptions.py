@@ -5,8 +5,6 @@ made, the entry's version is the third from the end. The counting starts at the 
 for, so that an old page costs no more than a new one.
 """
 
-from __future__ import annotations
-
 import json
 from collections import defaultdict
 from collections.abc import Iterable, Iterator

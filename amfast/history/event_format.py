@@ -1,7 +1,5 @@
 """Formats events as the JSON fields that the API shows, with the alerts that they concern."""
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Final, Protocol

@@ -5,8 +5,6 @@ begins, since a killed node or a full disk could not do that. It appears when a 
 last one ended: a node that wrote at 10:00:00, was killed, and records again from 10:02:00 has a gap between these.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from copy import replace
 from typing import Annotated, Final, NamedTuple

@@ -1,7 +1,5 @@
 """Keeps the extent of a history in its database."""
 
-from __future__ import annotations
-
 import json
 import sqlite3
 from copy import replace

@@ -1,7 +1,5 @@
 """The files of the history in the data folder, and how much of the disk they may take."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import shutil

@@ -1,7 +1,5 @@
 """Collects within a second what has happened, and writes it to the database without making anything else wait."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

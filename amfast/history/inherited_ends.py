@@ -4,8 +4,6 @@ Say that Alertmanager pages at 03:00, and amfast takes its folder over at 03:05.
 the resolution. No scan finds that alert, so the entry of the message would have only its hash.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from amfast.history.batch import Changes

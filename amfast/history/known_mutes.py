@@ -1,7 +1,5 @@
 """Finds the mutes that the history has from before a restart, which the new process takes for news."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 

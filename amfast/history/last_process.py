@@ -4,8 +4,6 @@ The history is written every few seconds, and the file of alerts every minute. A
 the latest alerts, which their senders post again, and has others as firing whose end the history knows.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 from typing import Final

@@ -4,8 +4,6 @@ Each look-up has a type, a part of :func:`serve`, and a function that reads its 
 raises one of ``NONSENSE`` if they have another shape.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 from copy import replace

@@ -1,7 +1,5 @@
 """Finds what is news when a time interval mutes a group, which every flush of the group reports again."""
 
-from __future__ import annotations
-
 from array import array
 from copy import replace
 from typing import Final, NamedTuple

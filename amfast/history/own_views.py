@@ -5,8 +5,6 @@ Its copy expires at 03:04 and begins again at 03:10, while am-1 has the alert fi
 the night, and ends at 08:00 an alert whose end am-1 has recorded at 03:30. The answers leave these three out.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Compresses texts and numbers for the database."""
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Iterable
 from compression import zstd

@@ -1,7 +1,5 @@
 """Removes the oldest part of the history, at a cost that depends on how much goes and not on how much stays."""
 
-from __future__ import annotations
-
 import sqlite3
 from collections.abc import Callable
 from itertools import takewhile

@@ -1,7 +1,5 @@
 """The queries that the history answers."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Annotated, Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Reads the rows of the database, and finds those that are damaged."""
 
-from __future__ import annotations
-
 import sqlite3
 import threading
 from array import array

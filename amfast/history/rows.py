@@ -1,7 +1,5 @@
 """Makes and reads the rows of the database. A row has consecutive entries, or the alerts that began in them."""
 
-from __future__ import annotations
-
 import json
 from array import array
 from collections.abc import Callable, Mapping, Sequence

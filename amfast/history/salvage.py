@@ -1,7 +1,5 @@
 """Finds the rows of a damaged database that are still whole."""
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The tables of the database. A row has many entries or alerts, as a row of its own would cost more than they do."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 from zlib import crc32

@@ -1,7 +1,5 @@
 """Selects the entries of this node's database that a query asks for, in bounded memory."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property

@@ -4,8 +4,6 @@ Say an alert begins with "9 % left", and Prometheus has made that "3 % left" whe
 once, with the first text. The entry of the notification has the second in a field of its own, under the alert's hash.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Mapping
 from typing import Any, Final

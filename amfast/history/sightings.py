@@ -4,8 +4,6 @@ Nodes cut such events into entries differently, so they are compared alert by al
 each is the other's nearest at its node. The earliest record is shown.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence

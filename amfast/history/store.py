@@ -1,7 +1,5 @@
 """Opens the database when it is needed, keeps it within its room, and begins a new one where it cannot be used."""
 
-from __future__ import annotations
-
 import contextlib
 import tempfile
 import threading

@@ -1,7 +1,5 @@
 """A thread that waits for the disk."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import queue

@@ -1,7 +1,5 @@
 """Limits how long matching may hold the event loop."""
 
-from __future__ import annotations
-
 from typing import Final
 
 QUICK_STEPS: Final = 50_000

@@ -1,7 +1,5 @@
 """Matchers of labels: what routes, silences, inhibition rules and API filters are made of."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field

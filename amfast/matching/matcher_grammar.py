@@ -6,8 +6,6 @@ only classic names and three escapes, and lets values stand unquoted with nearly
 See docs/development/alertmanager/configuration.md, Matchers.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final, NamedTuple

@@ -4,8 +4,6 @@ A list is filed under what one of its matchers needs: a label with a certain val
 pattern. The index only proposes candidates. Whether a candidate matches is always decided by its matchers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Sequence
 from typing import Final
 

@@ -5,8 +5,6 @@ character of its own. One search of the value then shows which of these characte
 has no syntax or semantics of its own. Where a union cannot answer quickly, all its patterns are candidates.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import Final
 

@@ -5,8 +5,6 @@ such as ``a)|(b`` is legal there and means what the wrapped text means
 (docs/development/alertmanager/configuration.md, Matchers).
 """
 
-from __future__ import annotations
-
 import logging
 import re
 from collections import OrderedDict, deque

@@ -8,8 +8,6 @@ An expression such as ``db[0-9]+`` may or may not match those other values, so i
 A region can therefore hold alerts that do not exist, but it never lacks one that does.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable
 from operator import and_, or_, xor

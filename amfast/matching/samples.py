@@ -1,7 +1,5 @@
 """Makes up alerts that fulfil some matchers, to try routes with."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

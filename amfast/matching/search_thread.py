@@ -4,8 +4,6 @@ Code on the event loop matches with a :class:`Budget`. If that raises OverBudget
 without a budget.
 """
 
-from __future__ import annotations
-
 import asyncio
 from _thread import start_new_thread
 from collections.abc import Callable, Hashable

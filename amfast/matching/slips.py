@@ -4,8 +4,6 @@ An input method for Chinese or Japanese types full-width punctuation, a word pro
 brings invisible characters along. Both grammars take all of these as part of a name or a value.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """Matchers in the form in which one node sends them to another."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from msgspec import Struct

@@ -8,8 +8,6 @@ limit the node assumes that all alerts cost the most (``COST_FACTOR``), and the 
 come that ``WATCH_LINE`` could be reached.
 """
 
-from __future__ import annotations
-
 import logging
 from collections import Counter
 from collections.abc import Callable

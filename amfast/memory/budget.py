@@ -1,7 +1,5 @@
 """Says how much memory is free, and lets brief work claim some of it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Final

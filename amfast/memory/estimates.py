@@ -1,7 +1,5 @@
 """What things take before they exist. Tests hold each against measured memory: search them for its name."""
 
-from __future__ import annotations
-
 from typing import Final
 
 GROUP_BYTES: Final = 1200

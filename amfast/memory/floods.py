@@ -1,7 +1,5 @@
 """Remembers whose alerts were refused for lack of memory, and words that for the log, the health check and explain."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Iterator
 from typing import Final

@@ -10,8 +10,6 @@ stands open while all groups could flush at once. Otherwise a small group waits 
 It is flushed as soon as others have ended, with the alerts as they are then.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Iterator, Mapping
 from itertools import islice

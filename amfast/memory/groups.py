@@ -1,7 +1,5 @@
 """What alerts cost through their groups, and what a refusal means for those."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 

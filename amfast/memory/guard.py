@@ -1,7 +1,5 @@
 """Connects the parts of the guard with the node, and reports on them."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from bisect import bisect_left

@@ -5,8 +5,6 @@ own container or unit counts against the limit of that, because the kernel would
 swap and the cache of files do not count.
 """
 
-from __future__ import annotations
-
 import mmap
 import re
 import sys

@@ -7,8 +7,6 @@ The entries of the node's own groups are taken, as admission has promised their 
 above ``WATCH_LINE``. Doing without one can cost a duplicate, but never the notification of a firing alert.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from typing import Final

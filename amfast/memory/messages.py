@@ -5,8 +5,6 @@ small page would queue behind each of them at every pause. So an integration mak
 ``alertname`` at a time. The turn and its claim end when the message waits for its service.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Hashable
 from contextlib import ExitStack

@@ -3,8 +3,6 @@
 It reads the key, because an index would cost every new group time and memory.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -17,8 +17,6 @@ an account of its own.
 Critical alerts have their own accounts and reserves on each level, so no flood of warnings can touch them.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from enum import IntEnum
 from itertools import islice

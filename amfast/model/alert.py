@@ -1,7 +1,5 @@
 """The alert: what a sender has reported about one label set, and until when it holds."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from amfast._ext.alerts.fingerprint import label_fingerprint

@@ -1,7 +1,5 @@
 """Says which times an answer from the history has a record of. "Nobody" and "nothing" are true only of those times."""
 
-from __future__ import annotations
-
 from copy import replace
 from typing import Any, Final
 

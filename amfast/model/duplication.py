@@ -1,7 +1,5 @@
 """Duplicate notifications that go on, and the words for their causes."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Two notations of durations, Prometheus' (``1d12h``) and Go's (``1h30m0.5s``); values are nanoseconds."""
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 from typing import Final

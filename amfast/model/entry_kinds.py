@@ -7,8 +7,6 @@ needs a field ``member``, or a branch in ``_sighting`` (``history/sightings.py``
 The web UI does not show the kinds of ``ON_REQUEST``.
 """
 
-from __future__ import annotations
-
 from enum import Enum, auto
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """The episode of an alert, which acknowledgements and escalation go by (docs/on-call.md)."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 QUIET_S: Final = 300

@@ -1,7 +1,5 @@
 """The alerts of a flush, as stages and receivers see them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Container, Iterator, Sequence
 from typing import Any, Protocol
 

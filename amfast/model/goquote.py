@@ -1,7 +1,5 @@
 """Go's double-quoted strings (the Go specification, "String literals"; ``strconv.Quote``)."""
 
-from __future__ import annotations
-
 from amfast.model.text_parts import PART_CHARS, parts_of
 
 _ESCAPES = {

@@ -1,7 +1,5 @@
 """The name and the id of a group."""
 
-from __future__ import annotations
-
 from hashlib import blake2b
 
 GroupName = tuple[str, tuple[str, ...]]

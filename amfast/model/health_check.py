@@ -1,7 +1,5 @@
 """What the members of a cluster report about themselves, and what is wrong with the cluster."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Annotated, Final, Literal, NamedTuple
 

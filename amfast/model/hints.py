@@ -4,8 +4,6 @@ A name in braces stands for a key, or for its twin with ``_file`` if the configu
 ``{credentials}`` and ``{content}`` stand for those fields of :class:`Hints`.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 FIXED_ADDRESS: Final = "proxy_url in http_config, as the service's address is fixed"

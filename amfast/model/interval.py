@@ -4,8 +4,6 @@ A part that is absent does not restrict; one that is there but empty matches no 
 docs/development/alertmanager/configuration.md, Time intervals.
 """
 
-from __future__ import annotations
-
 import calendar
 import datetime as dt
 import zoneinfo

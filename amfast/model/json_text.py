@@ -1,7 +1,5 @@
 """JSON text as Alertmanager writes it: no blanks, and nothing escaped that need not be."""
 
-from __future__ import annotations
-
 import json
 from functools import lru_cache
 from typing import Any, Final

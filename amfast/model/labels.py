@@ -1,7 +1,5 @@
 """Label sets: names to values, held in name order, and the texts and orders the protocol fixes for them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from functools import lru_cache
 from itertools import repeat

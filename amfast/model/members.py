@@ -1,7 +1,5 @@
 """How answers for the whole cluster name its members, ask them, and report those that could not be asked."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from typing import Final, NamedTuple, Protocol

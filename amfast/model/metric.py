@@ -4,8 +4,6 @@ A part keeps its own integers and hands them out as :class:`Family` values when 
 ``web/metrics.py`` turns them into the exposition.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from typing import Literal, Protocol

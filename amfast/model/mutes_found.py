@@ -1,7 +1,5 @@
 """What silences or inhibition rules have said of a group's alerts, in a form that its next flush can use again."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 

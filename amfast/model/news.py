@@ -13,8 +13,6 @@ News alone can mislead: if 45 of 60 hosts recover and only those are listed, the
 of a group that fires keeps a firing alert. See :meth:`Ranking.first`.
 """
 
-from __future__ import annotations
-
 from array import array
 from collections import defaultdict
 from collections.abc import Callable, Container, Iterable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """A notice: a short text of amfast's own to a channel, which uses none of the team's templates."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """The notification that an integration gets, and the error by which it reports a failed attempt."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from contextvars import ContextVar

@@ -3,8 +3,6 @@
 Stored entries and other members have these words, so they never change.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 NEVER_ARRIVED: Final = "never arrived, and the alerts have resolved meanwhile"

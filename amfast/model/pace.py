@@ -1,7 +1,5 @@
 """The destination of a notification, and how fast it may be notified."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """The kinds of things that a client of the web server can do, and those that it may."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import Final
 

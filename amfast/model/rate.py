@@ -1,7 +1,5 @@
 """A rate limit of a service."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 

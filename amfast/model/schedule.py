@@ -1,7 +1,5 @@
 """The times of a maintenance window that repeats, such as ``tue 02:00-04:00 Europe/Berlin`` until a last day."""
 
-from __future__ import annotations
-
 import datetime as dt
 import re
 import zoneinfo

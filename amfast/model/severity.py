@@ -1,7 +1,5 @@
 """Orders the values of the label ``severity``, for lists and for notifications that have to wait."""
 
-from __future__ import annotations
-
 from functools import lru_cache
 from typing import Final
 

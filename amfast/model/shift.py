@@ -1,7 +1,5 @@
 """The hours in which a route notifies."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from amfast.model.labels import Labels

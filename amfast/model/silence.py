@@ -1,7 +1,5 @@
 """The silence as it is stored, gossiped and listed."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from copy import replace

@@ -1,7 +1,5 @@
 """How large a silence may be."""
 
-from __future__ import annotations
-
 from typing import Final
 
 MATCHERS_MAX: Final = 1000

@@ -1,7 +1,5 @@
 """A stretch of wall time, such as that of a mute."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 UNKNOWN_STOP_NS: Final = 1

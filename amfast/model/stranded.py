@@ -1,7 +1,5 @@
 """Incidents that no node can close."""
 
-from __future__ import annotations
-
 from msgspec import Struct
 
 from amfast.model.wire import Natural

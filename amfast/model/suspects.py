@@ -1,7 +1,5 @@
 """Names the likely cause of a failed attempt, which ``receivers/hints.py`` turns into keys of the configuration."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 RequestSuspect = Literal[

@@ -1,7 +1,5 @@
 """Cuts long texts into parts, because Python runs no other thread during one operation on a text."""
 
-from __future__ import annotations
-
 from typing import Final
 
 PART_CHARS: Final = 1 << 16

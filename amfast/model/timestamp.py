@@ -4,8 +4,6 @@ A time is nanoseconds since the Unix epoch plus the offset it was written with: 
 ``+02:00`` is listed with ``+02:00``. Go's zero time (year 1) stands for "not set".
 """
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 from typing import NamedTuple

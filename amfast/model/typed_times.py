@@ -3,8 +3,6 @@
 The tool calls it, and the web UI asks a node, which does (``web/api/typed_time.py``).
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 import zoneinfo

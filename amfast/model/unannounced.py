@@ -1,7 +1,5 @@
 """Why an alert has ended before its group told anybody that it fired. Mutes and failures have entries of their own."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import NamedTuple
 

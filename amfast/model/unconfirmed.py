@@ -1,7 +1,5 @@
 """Why a node may lack the latest reports of an alert. ``alerts/unconfirmed.py`` explains the notion."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from amfast.model.timestamp import NS

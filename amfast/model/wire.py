@@ -4,8 +4,6 @@ What travels is a ``msgspec.Struct``, whose fields go by name, so that a reader 
 A ``NamedTuple`` would go by position. Bounds are part of a type, and ``__post_init__`` has the rules between fields.
 """
 
-from __future__ import annotations
-
 import json
 from typing import Annotated
 

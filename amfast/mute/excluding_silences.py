@@ -4,8 +4,6 @@ Alertmanager takes them, and they mute nearly every alert. Some clients post the
 Every node has all silences, so each judges them itself, and the reports of the members say nothing of them.
 """
 
-from __future__ import annotations
-
 import heapq
 import logging
 from collections.abc import Iterator, Sequence

@@ -3,8 +3,6 @@
 A rule that a reload adds at 10:10 has muted nothing at 10:05, although its source fired then.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

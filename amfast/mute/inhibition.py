@@ -11,8 +11,6 @@ It may take a long search to find out whether an alert is a source. That runs in
 "not inhibited" is not known of any target.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Collection, Generator, Iterable, Sequence
 from functools import partial
 from itertools import islice

@@ -3,8 +3,6 @@
 Alerts that agree and are on the same sides of all rules are kept together, as what holds for one holds for all.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Callable, Collection, Iterator
 from typing import Final, Protocol

@@ -1,7 +1,5 @@
 """Decides which of the named time intervals of a configuration hold a moment, and until when."""
 
-from __future__ import annotations
-
 import datetime as dt
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Final

@@ -3,8 +3,6 @@
 A silence mutes nothing until it is read, which may take half a second. So flushes wait for it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Final

@@ -4,8 +4,6 @@ What a label set matches does not depend on the time. So the silences that match
 key. Later only the silences that came since are tried. Listing alerts again and again then costs a look-up for each.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Sequence
 from functools import partial
 from typing import Final

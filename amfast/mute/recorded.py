@@ -1,7 +1,5 @@
 """Answers a flush's questions about inhibition rules and silences, and records what mutes each alert."""
 
-from __future__ import annotations
-
 from array import array
 from collections import defaultdict
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Sequence

@@ -4,8 +4,6 @@ Rules with the same equal labels are looked at together. Sets of them are the bi
 lowest. So an alert that thousands of rules concern costs little more than one that a single rule does.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from typing import Final, NamedTuple

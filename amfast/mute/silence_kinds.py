@@ -1,7 +1,5 @@
 """Knows which silences are acknowledgements, which repeat and which may exclude, without decoding the many others."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

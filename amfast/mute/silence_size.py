@@ -1,7 +1,5 @@
 """Measures a silence, and refuses one that is too large to be created."""
 
-from __future__ import annotations
-
 from copy import replace
 
 from amfast._ext.codec.pb import encode_silence

@@ -5,8 +5,6 @@ the latest one wins wherever two meet (docs/development/alertmanager/storage.md,
 older value of it would have been: a node that was away may still have that one, and must not bring it back.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Callable, Collection, Generator, Iterable, Iterator, Sequence
 from copy import replace

@@ -1,7 +1,5 @@
 """Knows which alerts that may inhibit others end next."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from heapq import heappop, heappush, heapreplace
 from typing import Final

@@ -1,7 +1,5 @@
 """Converts between silences and the records that encode them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import cast
 

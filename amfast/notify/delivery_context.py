@@ -1,7 +1,5 @@
 """The parts of the node that all deliveries share."""
 
-from __future__ import annotations
-
 import logging
 import random
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence

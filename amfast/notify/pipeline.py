@@ -1,7 +1,5 @@
 """The pipeline of one receiver: the stages one after the other, then all integrations side by side."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from functools import partial, reduce
 from itertools import filterfalse

@@ -3,8 +3,6 @@
 Each wrapper calls the step that it wraps and decides nothing, so the same code runs with and without tracing.
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 from amfast.dispatch.flush import Flush, Outcome

@@ -4,8 +4,6 @@ The first flush that finds an alert over decides that. It does so before it deli
 the entry that shows what the receiver knew. It records only afterwards, because a peer's page may have been on its way.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Generator, Sequence
 from typing import NamedTuple

@@ -4,8 +4,6 @@ An acknowledgement is a silence that *names* its alerts by their fingerprints. I
 matchers, which are there for Go members and karma. ``episode_ends.py`` releases each alert when its episode is over.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress

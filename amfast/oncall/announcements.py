@@ -1,7 +1,5 @@
 """The line by which a channel hears that somebody has acknowledged alerts, or has taken that back."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple

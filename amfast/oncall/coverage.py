@@ -1,7 +1,5 @@
 """Finds matchers that cover some alerts, and as few others as matchers can."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence

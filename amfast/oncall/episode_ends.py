@@ -7,8 +7,6 @@ The acknowledged episode is the last one that began before the acknowledgement w
 missed reports, may know only an earlier one, whose end says nothing.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from copy import replace

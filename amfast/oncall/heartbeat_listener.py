@@ -5,8 +5,6 @@ other alert costs one look-up in its life. Alerts from disk and copies from peer
 arrival says nothing about when the sender last reported.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial

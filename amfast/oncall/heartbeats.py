@@ -9,8 +9,6 @@ while, and keep to 10:05. ``repeat_wait.py`` adds up the wait of nodes that neve
 All times are monotonic, and members exchange only ages, so that wrong clocks do not matter.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import Final, NamedTuple

@@ -7,8 +7,6 @@ A node answers with what was posted to it and what the log had at its start, and
 since. Otherwise a report could go round between two nodes whose clocks differ, and become younger with every turn.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, Protocol
 

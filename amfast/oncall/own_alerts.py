@@ -3,8 +3,6 @@
 Every node raises them with the same labels, so the notification log lets only one of them notify.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from typing import Final, NamedTuple, Protocol

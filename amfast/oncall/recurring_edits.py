@@ -4,8 +4,6 @@ Every change is written in a form that Alertmanager understands: a finished wind
 has the times of the window after it, and an ended recurring silence has no pending window.
 """
 
-from __future__ import annotations
-
 import datetime as dt
 import re
 from collections.abc import Generator

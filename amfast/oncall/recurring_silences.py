@@ -7,8 +7,6 @@ Members that do not guard a recurring silence may strip a window of its annotati
 in the same way on every node. :mod:`amfast.oncall.windows` explains the words.
 """
 
-from __future__ import annotations
-
 import logging
 from collections import defaultdict
 from collections.abc import Generator, Sequence

@@ -1,7 +1,5 @@
 """Raises ``SilenceEndsSoon`` for each silence that ends soon while it covers firing alerts (docs/monitoring.md)."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Final
 from urllib.parse import quote

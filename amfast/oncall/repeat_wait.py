@@ -4,8 +4,6 @@ If each process began that wait anew, nodes in a crash loop would never miss a h
 notification log. The time in which nodes wait side by side counts once, and the time in which none runs does not count.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from amfast.oncall.last_report import LoggedTime

@@ -1,7 +1,5 @@
 """Refuses silences that are longer or broader than ``amfast.yml`` allows. Those of peers are never refused."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from itertools import takewhile
 from typing import Final

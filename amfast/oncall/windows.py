@@ -13,8 +13,6 @@ makes C. A week later C has the successor D. The chains are A, B and C, D. The r
 four ids names it.
 """
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Iterable, Iterator
 from copy import replace

@@ -1,7 +1,5 @@
 """Draws charts as SVG, for reports and the documentation."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from math import ceil, floor, log10

@@ -1,7 +1,5 @@
 """Finds the region, the endpoint and the credentials of an AWS service through botocore."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import ssl

@@ -1,7 +1,5 @@
 """Keeps what an attempt has built for a large group, so that a retry with the same alerts does not build it again."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable
 from typing import TYPE_CHECKING, Final
 

@@ -1,7 +1,5 @@
 """The base class of the kinds that people read as a chat, and the text of a notice (``model/notice.py``)."""
 
-from __future__ import annotations
-
 import re
 from abc import abstractmethod
 from bisect import bisect_right

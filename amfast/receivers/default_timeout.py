@@ -4,8 +4,6 @@ A server may also be merely slow, and Alertmanager waits for it until the next f
 first: a message that has used it up gets more for each retry, and a server that has answered slowly gets more at once.
 """
 
-from __future__ import annotations
-
 import asyncio
 from contextvars import ContextVar
 from typing import Final

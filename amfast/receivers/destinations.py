@@ -1,7 +1,5 @@
 """Finds the destination of an integration from the keys that its kind names."""
 
-from __future__ import annotations
-
 import hashlib
 import math
 import re

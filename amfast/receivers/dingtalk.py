@@ -1,7 +1,5 @@
 """Sends notifications through a custom robot of DingTalk."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable
 from typing import ClassVar, Final

@@ -1,7 +1,5 @@
 """Sends notifications to a channel of Discord."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from functools import lru_cache

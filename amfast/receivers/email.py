@@ -1,7 +1,5 @@
 """The email receiver: it sends a notification as a mail, and tracks which recipients have it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import nullcontext
 from typing import Final

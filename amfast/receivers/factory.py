@@ -1,7 +1,5 @@
 """Builds the integrations of a receiver."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from importlib import import_module
 from typing import Any, Final

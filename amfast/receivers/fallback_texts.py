@@ -1,7 +1,5 @@
 """Renders the texts of a message so that one failing template does not lose the others."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from typing import Final

@@ -1,7 +1,5 @@
 """Sends notifications through a custom robot of Feishu or Lark."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable, Mapping

@@ -4,8 +4,6 @@ For a moment such a file may be empty, missing or out of date. An attempt that f
 and does not have to wait for the next interval.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from amfast.model.notification import Integration, Notification, NotifyError

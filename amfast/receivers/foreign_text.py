@@ -5,8 +5,6 @@ title without markup, in a template that escapes it again, and in a message that
 What Alertmanager would send is left alone, because people put markup into their annotations on purpose.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from functools import partial

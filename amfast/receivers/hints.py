@@ -5,8 +5,6 @@ as text, so the error's text is searched for those that the kind declares (``mod
 key already gets no hint, and neither does a failure of the service itself (a status from 500), which no key mends.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from http import HTTPStatus

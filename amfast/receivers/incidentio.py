@@ -1,7 +1,5 @@
 """Sends notifications to incident.io as alert events."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from copy import replace

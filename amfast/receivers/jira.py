@@ -4,8 +4,6 @@ The issue is found again by a label. Jira's search lags behind by seconds to min
 kept in the notification log, and its state is read from the issue itself.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from functools import cached_property

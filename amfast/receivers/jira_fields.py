@@ -1,7 +1,5 @@
 """Renders the fields of a Jira issue within Jira's limits, and chooses those that an update may change."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Mapping

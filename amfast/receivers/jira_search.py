@@ -1,7 +1,5 @@
 """Builds the search for the Jira issue of a group, and reads what Jira says about an issue."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from datetime import datetime
 from functools import lru_cache

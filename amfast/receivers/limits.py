@@ -5,8 +5,6 @@ a note that says how many are left out and where to see them. ``FallbackTexts.fi
 this for a template. :func:`fit` does it for any rendering, and :func:`most_alerts` for what is not a text.
 """
 
-from __future__ import annotations
-
 import html
 import re
 from bisect import bisect_right

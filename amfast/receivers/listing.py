@@ -1,7 +1,5 @@
 """Chooses the alerts of a JSON message that may have only so many, as with ``max_alerts``."""
 
-from __future__ import annotations
-
 from functools import cached_property
 
 from amfast.model.news import KnownAlerts, MessageListing, Ranking, standings_of, uncut

@@ -6,8 +6,6 @@ Only the ``@`` becomes its full-width twin: Mattermost and Telegram look for men
 escapes, and any chat may be bridged to such a one.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from typing import Final, NamedTuple

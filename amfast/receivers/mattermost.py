@@ -1,7 +1,5 @@
 """Sends notifications to Mattermost."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Writes the JSON message of a webhook from the stored pieces of its alerts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 from typing import Final

@@ -1,7 +1,5 @@
 """Sends notifications to a channel of Microsoft Teams through a connector."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable
 from typing import Final

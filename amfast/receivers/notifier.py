@@ -1,7 +1,5 @@
 """The base class of integrations that render templates, and the handling of their secrets."""
 
-from __future__ import annotations
-
 import contextlib
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Iterator

@@ -8,8 +8,6 @@ a channel or a recipient that a template takes from the common labels must not c
 flapping alert could keep the others out of sight for ever.
 """
 
-from __future__ import annotations
-
 from copy import replace
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Opens, updates and closes alerts at Opsgenie."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from copy import replace
 from typing import Any, Final

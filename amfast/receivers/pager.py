@@ -1,7 +1,5 @@
 """The base class of integrations for which a flaw in a message must not prevent the notification."""
 
-from __future__ import annotations
-
 import re
 from abc import abstractmethod
 from collections.abc import Callable, Collection, Iterator, Mapping

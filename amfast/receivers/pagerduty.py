@@ -1,7 +1,5 @@
 """Sends events to PagerDuty: to its events API 1 with a service key, and to API 2 with a routing key."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import lru_cache, partial
 from typing import Any, Final

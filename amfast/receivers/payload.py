@@ -1,7 +1,5 @@
 """Interprets the answers of HTTP services, and turns failures into errors that show no secret."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Awaitable, Callable, Collection, Mapping

@@ -1,7 +1,5 @@
 """Sends notifications through Pushover."""
 
-from __future__ import annotations
-
 import html
 import re
 from collections.abc import Mapping

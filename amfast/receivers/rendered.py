@@ -10,8 +10,6 @@ read, and stands in the value as ``bytes``.
 See docs/development/alertmanager/notify.md, Webhook.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Mapping

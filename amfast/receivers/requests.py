@@ -1,7 +1,5 @@
 """Helps integrations to build requests: URLs, forms, JSON and truncated texts."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from functools import lru_cache
 from typing import Any, Final, NamedTuple

@@ -1,7 +1,5 @@
 """The base class of the robots of DingTalk, Feishu and WeCom, which refuse messages in the body of a 200."""
 
-from __future__ import annotations
-
 import base64
 import hmac
 import re

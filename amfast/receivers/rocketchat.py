@@ -1,7 +1,5 @@
 """Sends notifications to Rocket.Chat."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from copy import replace

@@ -1,7 +1,5 @@
 """The base classes of integrations that send over HTTP."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from typing import ClassVar, Final
 

@@ -4,8 +4,6 @@ For example, Discord takes Slack's format at ``…/webhooks/1/token/slack``. A `
 ``discord_configs`` with ``…/webhooks/1/token`` are one destination, with Discord's rate and Discord's size of a notice.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import lru_cache
 from typing import Final

@@ -1,7 +1,5 @@
 """Signs requests to AWS (Signature Version 4)."""
 
-from __future__ import annotations
-
 import hmac
 import time
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """The second request that follows a refused message, and the words with which the log says how it differs."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Sends notifications to Slack, through an incoming webhook or as an app."""
 
-from __future__ import annotations
-
 import logging
 import re
 from collections.abc import Iterable, Mapping

@@ -1,7 +1,5 @@
 """Publishes notifications through Amazon SNS."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import re

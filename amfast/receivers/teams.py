@@ -1,7 +1,5 @@
 """What the two kinds for Microsoft Teams share: the size of a card, and the refusals of a connector."""
 
-from __future__ import annotations
-
 import re
 from abc import abstractmethod
 from functools import partial

@@ -1,7 +1,5 @@
 """Sends notifications as a Telegram bot."""
 
-from __future__ import annotations
-
 import html
 import re
 from collections.abc import Callable, Iterable, Mapping

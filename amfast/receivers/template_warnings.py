@@ -1,7 +1,5 @@
 """Finds templates of receivers that can never be rendered. Alertmanager accepts them, and then fails to notify."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cache
 

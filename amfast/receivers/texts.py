@@ -1,7 +1,5 @@
 """Renders the templates of a configuration for one notification."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Callable, Iterable
 from copy import copy, replace

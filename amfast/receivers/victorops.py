@@ -1,7 +1,5 @@
 """Sends incidents to VictorOps, which is now called Splunk On-Call."""
 
-from __future__ import annotations
-
 from typing import Final
 from urllib.parse import quote
 

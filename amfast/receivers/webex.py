@@ -1,7 +1,5 @@
 """Sends notifications to a room of Webex."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

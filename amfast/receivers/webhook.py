@@ -1,7 +1,5 @@
 """The generic webhook (docs/development/alertmanager/notify.md, Webhook)."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from contextlib import nullcontext

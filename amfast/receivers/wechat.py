@@ -1,7 +1,5 @@
 """Sends notifications as an application of WeChat Work."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import Collection, Iterable, Mapping

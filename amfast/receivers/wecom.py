@@ -1,7 +1,5 @@
 """Sends notifications through a group robot of WeCom."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import Any, ClassVar, Final

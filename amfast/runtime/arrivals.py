@@ -1,7 +1,5 @@
 """Lets readers wait while the alerts of a request are only partly there, so that they see all of them or none."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from amfast.runtime.clock import Clock, Timer

@@ -4,8 +4,6 @@ OpenSSL finds a certificate in a folder only under the hash of its subject. Go r
 their company's authority there.
 """
 
-from __future__ import annotations
-
 import binascii
 import os
 import re

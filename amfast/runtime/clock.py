@@ -4,8 +4,6 @@ A node uses a :class:`Clock` over the running event loop; tests and the simulato
 may step in either direction, while monotonic time only grows.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Protocol
 

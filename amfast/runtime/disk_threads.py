@@ -1,7 +1,5 @@
 """Runs work that waits for the disk in threads, at half the processor time of ``asyncio.to_thread``."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from _thread import allocate_lock, start_new_thread

@@ -4,8 +4,6 @@ Event loops have few threads for lookups, and uvloop resolves only two names at 
 all others, even those of ``/etc/hosts``. Here each name has its own thread, and concurrent callers share its result.
 """
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import socket

@@ -1,7 +1,5 @@
 """Delays the removal of expired records, in case the wall clock is wrong."""
 
-from __future__ import annotations
-
 from collections.abc import Generator, Hashable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Imports the optional packages, the extras, that only some configurations need."""
 
-from __future__ import annotations
-
 import sys
 from importlib import import_module
 

@@ -1,7 +1,5 @@
 """Wakes many tasks that wait for the same event, a few at a time."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from typing import Final

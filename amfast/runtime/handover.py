@@ -1,7 +1,5 @@
 """Hands connected sockets over to the event loop."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import ssl

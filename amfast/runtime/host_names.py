@@ -4,8 +4,6 @@ Python's codec ``idna``, which its sockets and TLS use, follows the standard of 
 ``strasse.example``, which today is somebody else's domain. Names therefore pass through here before Python gets them.
 """
 
-from __future__ import annotations
-
 import stringprep
 import unicodedata
 from typing import Final

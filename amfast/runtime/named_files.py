@@ -6,8 +6,6 @@ the file had at the last read. That may be weeks old, so a notification first aw
 out with the last known token only when the network drive with the token is down, and not when that is slow.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 from _thread import get_ident

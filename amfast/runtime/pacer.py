@@ -4,8 +4,6 @@ Thousands of groups may be due at once. If each of them did even one step in eve
 request or a peer's probe would wait for all of those steps.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Callable

@@ -4,8 +4,6 @@ The log and the small files of the configuration are used deep in code that cann
 code gets what it would get without a thread. When they hang or crawl, it goes on without them.
 """
 
-from __future__ import annotations
-
 from _thread import LockType
 from collections.abc import Callable
 from typing import Final

@@ -6,8 +6,6 @@ every few milliseconds. That leaves the stack as it is, awaits the clock's pause
 It is one thread, so other work runs only at those points, and a cancellation is raised there as at any ``await``.
 """
 
-from __future__ import annotations
-
 import threading
 import types
 from collections.abc import Awaitable, Callable, Coroutine, Generator

@@ -1,7 +1,5 @@
 """The interface through which a state has its changes on disk before it confirms them."""
 
-from __future__ import annotations
-
 from typing import Protocol
 
 

@@ -1,7 +1,5 @@
 """Keeps the files that a node writes from the other users of the machine, as they have alerts and silences."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import pwd

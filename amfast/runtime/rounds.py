@@ -5,8 +5,6 @@ times, so a storm of signals costs one round in each interval. Say the interval 
 minute's rest. The next one is at 70 s, or at 32 s if a signal comes at 31 s.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The interface through which a part waits until the cluster is ready after a start."""
 
-from __future__ import annotations
-
 from typing import Protocol
 
 

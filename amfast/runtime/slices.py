@@ -1,7 +1,5 @@
 """Helps with work that would block the event loop: it runs in a thread, or as a generator of short steps."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Awaitable, Callable, Generator, Iterable, Iterator
 from itertools import islice

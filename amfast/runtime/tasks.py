@@ -3,8 +3,6 @@
 Every failure goes to the event loop's exception handler, which logs it.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Coroutine
 from typing import Any, Final

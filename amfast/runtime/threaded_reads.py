@@ -1,7 +1,5 @@
 """Reads the files of ``named_files.py`` in threads, so that a disk that hangs does not stop the event loop."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from _thread import allocate_lock, get_ident

@@ -6,8 +6,6 @@ suites may be as old as Go allows. Where OpenSSL checks a certificate more stric
 ``tls_errors.py`` has the remedy.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import os
 import re

@@ -1,7 +1,5 @@
 """Explains why a TLS handshake failed, and logs that once rather than at every attempt."""
 
-from __future__ import annotations
-
 import ssl
 from typing import TYPE_CHECKING, NamedTuple
 

@@ -3,8 +3,6 @@
 Without a tracer, no span is made. The current span belongs to the running task.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from contextlib import AbstractContextManager
 from types import TracebackType

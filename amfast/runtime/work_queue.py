@@ -1,7 +1,5 @@
 """Runs jobs in the background, one after the other."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Awaitable, Callable, Iterator
 from functools import partial

@@ -1,7 +1,5 @@
 """Decides which of two nodes is right about the end of an alert, as one node would that had received both reports."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from amfast._ext.sharing.copies import AGREE, INSIST, KEEP, LONG_AGO, TAKE

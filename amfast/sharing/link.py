@@ -3,8 +3,6 @@
 Alerts only ever arrive as answers. So a node takes them as fast as it can store them, and knows how old they are.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections import deque

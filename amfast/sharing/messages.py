@@ -1,7 +1,5 @@
 """The requests with which members share alerts, and their answers (docs/development/gossip.md, Shared alerts)."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from amfast._ext.sharing.records import MessageError, unpack

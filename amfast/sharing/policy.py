@@ -6,8 +6,6 @@ a node that has met another installation by accident keeps its alerts to itself.
 A configuration is known by the hash of its content, which leaves out comments and layout.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """Runs this node's part of sharing: a link to each member that shares, the answers to them, and the periodic work."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable, Iterator

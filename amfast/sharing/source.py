@@ -1,7 +1,5 @@
 """Answers the requests of members that share alerts. It keeps nothing about them, so they cost no memory."""
 
-from __future__ import annotations
-
 from amfast._ext.sharing.copies import RECORDS_MAX, Copies
 from amfast._ext.sharing.records import pack
 from amfast._ext.sharing.reports import Reports

@@ -7,8 +7,6 @@ episodes, ``N`` alerts that were notified, ``D`` alerts against which the log ha
 configuration. The empty ``E`` is the end.
 """
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import json

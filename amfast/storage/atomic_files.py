@@ -1,7 +1,5 @@
 """Replaces whole files at once, and keeps damaged ones under another name."""
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import os

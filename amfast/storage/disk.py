@@ -2,8 +2,6 @@
 
 # ruff: noqa: PTH105, PTH108, PTH116, PTH208 - what is wrapped here are the functions of ``os``
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import errno

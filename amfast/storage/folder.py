@@ -4,8 +4,6 @@ If another process still uses the folder, as in a rolling update, the node reads
 other process has ended, so that neither overwrites the other's changes.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

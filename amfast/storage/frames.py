@@ -5,8 +5,6 @@ little endian), the CRC-32 of length and content, and the content. The mark is n
 can contain it. After damage, reading goes on at the next mark.
 """
 
-from __future__ import annotations
-
 import os
 import struct
 import zlib

@@ -1,7 +1,5 @@
 """Notes in the data folder what keeps people out of a node, so that the next process does not start without it."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 from enum import StrEnum, auto

@@ -4,8 +4,6 @@ It has all changes since the snapshot, which are on disk before they are confirm
 event loop never waits for the disk. Changes that come while the disk is busy are written together.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

@@ -1,7 +1,5 @@
 """Small files of the data folder with one fact on each line. A node works without them, so no error stops anything."""
 
-from __future__ import annotations
-
 import logging
 import re
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Closes a data folder that Alertmanager, a backup or anything else has left readable by all."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import os

@@ -5,8 +5,6 @@ writes such alerts to ``alerts.recent`` before it answers, unless they outrun th
 replaced as a whole. It has a header line and one frame: the time of writing in eight bytes, and the alerts.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import errno

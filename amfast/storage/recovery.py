@@ -4,8 +4,6 @@ Such a file has neither checksums nor marks: a record is a length (base-128 vari
 record counts only if it is certainly one, and another one, or the end of the file, follows at once.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Keeps a state on disk: a snapshot in Alertmanager's format, and a journal of the changes since then."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

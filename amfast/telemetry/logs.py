@@ -4,8 +4,6 @@ Callers give attributes as ``extra={"attrs": {...}}``. The component stands befo
 name after the dot (``amfast.cluster``).
 """
 
-from __future__ import annotations
-
 import json
 import logging
 import re

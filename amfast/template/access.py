@@ -1,7 +1,5 @@
 """Looks up fields, map keys and methods of any value: ``.Name`` (Go's text/template, exec.go, evalField)."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable, Mapping
 from copy import replace

@@ -7,8 +7,6 @@ the template says about the list is true of the 2,000: ``len`` prints 2000, ``gt
 Only amfast abridges. What ``max_alerts`` or ``only_changes`` leaves is all that a template counts, as in Alertmanager.
 """
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import compress, filterfalse

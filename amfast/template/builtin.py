@@ -1,7 +1,5 @@
 """The functions that every template has (Go's text/template, funcs.go)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from itertools import pairwise

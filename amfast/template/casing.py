@@ -1,7 +1,5 @@
 """Upper, lower and title case, as Go's ``strings`` and golang.org/x/text/cases have them."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from typing import Final

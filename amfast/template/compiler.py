@@ -4,8 +4,6 @@ Nothing of a template gets into the source: its names, texts and constants are o
 source has names like ``c3`` for them. Truth is Python's, which is Go's for all values of ``values``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import Final, cast

@@ -1,7 +1,5 @@
 """The types of strings that html/template does not escape where they fit (html/template, content.go)."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from amfast.template.values import GoKind, Type

@@ -1,7 +1,5 @@
 """Decides which values fit which types (package reflect, and text/template's exec.go)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Makes the data that templates see from a notification (docs/reference/templates.md, The data)."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import ClassVar, Final
 

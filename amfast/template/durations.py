@@ -1,7 +1,5 @@
 """Go's ``time.Duration``, ``time.Month`` and ``time.Weekday``, and what templates can call on them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """Base64 and percent-encoding, with Go's errors (encoding/base64, net/url)."""
 
-from __future__ import annotations
-
 import base64
 import re
 from typing import Final

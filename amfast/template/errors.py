@@ -1,7 +1,5 @@
 """The errors of templates, in Go's words."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from amfast.model.errors import AmfastError

@@ -1,7 +1,5 @@
 """Compiles pipelines and operands into Python expressions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, nullcontext
 from copy import replace

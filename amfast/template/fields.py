@@ -4,8 +4,6 @@ It follows the type of the dot through all branches and calls. Where a type is n
 On its way it finds the regular expressions that are written out, and wrong or too large.
 """
 
-from __future__ import annotations
-
 import difflib
 import re
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """Floating-point numbers as text, as Go's ``strconv.FormatFloat`` writes them."""
 
-from __future__ import annotations
-
 import math
 import struct
 from typing import Final

@@ -1,7 +1,5 @@
 """The functions of Alertmanager's templates (docs/reference/templates.md). ``routeLabels`` comes with the data."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """Any Go value as JSON (Go's ``json.Marshal``, package encoding/json)."""
 
-from __future__ import annotations
-
 import base64
 import io
 import json

@@ -4,8 +4,6 @@ Unlike Go's, a time has no reading of the monotonic clock, so ``{{now}}`` prints
 ``Local`` is the zone of the process.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import lru_cache
 from typing import ClassVar, Final

@@ -1,7 +1,5 @@
 """Formats durations for people (prometheus/common, helpers/templates)."""
 
-from __future__ import annotations
-
 import math
 from typing import Final
 

@@ -3,8 +3,6 @@
 Lists and maps have classes of their own, by which compiled templates know their types.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """Parses layouts of times: Go's reference time ``Mon Jan 2 15:04:05 MST 2006`` (package time, format.go)."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from functools import lru_cache, partial

@@ -1,7 +1,5 @@
 """Splits a template into tokens (Go's text/template, parse/lex.go)."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from enum import Enum, auto

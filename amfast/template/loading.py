@@ -1,7 +1,5 @@
 """Loads the template files that a configuration names, after the built-in ones."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from importlib import resources
 from typing import Final, NamedTuple

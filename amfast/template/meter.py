@@ -5,8 +5,6 @@ A step is what the cheapest action costs, about a tenth of a microsecond. Genera
 ``_ext/template/render_budget.pyx`` says, and those that may run for long call :func:`spend` or :func:`pause` meanwhile.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Mapping
 from operator import methodcaller

@@ -4,8 +4,6 @@ Every node but a list has ``position``: its offset in characters into the templa
 line and column. Parsed trees are cached and shared, so the HTML escaper rewrites copies of them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec import Struct, field

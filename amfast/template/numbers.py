@@ -1,7 +1,5 @@
 """Parses number constants, each with every type of number that it can be (Go's text/template, parse/node.go)."""
 
-from __future__ import annotations
-
 import math
 import re
 from typing import Final

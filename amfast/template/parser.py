@@ -1,7 +1,5 @@
 """Parses the text of a template into trees (Go's text/template, parse/parse.go)."""
 
-from __future__ import annotations
-
 from collections.abc import Container
 from typing import Final, NoReturn
 

@@ -4,8 +4,6 @@ Whatever is wrong with a format shows in the text (``%!d(string=hi)``, ``%!(EXTR
 only when the text would be too long or a value is nested too deeply.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from functools import lru_cache

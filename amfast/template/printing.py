@@ -1,7 +1,5 @@
 """Prints any Go value as text (Go's fmt, print.go)."""
 
-from __future__ import annotations
-
 import math
 from typing import Final
 

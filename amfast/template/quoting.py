@@ -1,7 +1,5 @@
 """Quotes strings as Go does, and reads them as bytes (the Go specification, "String literals"; package strconv)."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -4,8 +4,6 @@ RE2 cannot pause, and its time grows with the square of what a pattern repeats. 
 pattern first: it tells the size in linear time, and the errors in Go's words.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 import re2

@@ -1,7 +1,5 @@
 """Regular expressions of templates: RE2, with the replacements and errors of Go's package regexp."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from functools import lru_cache
 from typing import Final

@@ -1,7 +1,5 @@
 """Renders texts with the templates of one configuration, and the labels of routes."""
 
-from __future__ import annotations
-
 import difflib
 import hashlib
 import re

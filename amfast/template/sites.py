@@ -1,7 +1,5 @@
 """The helpers that generated code calls. Each is made for one node of a template, at which it reports errors."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from copy import copy
 from functools import partial

@@ -1,7 +1,5 @@
 """The templates of one configuration, and texts rendered with them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import lru_cache
 from itertools import accumulate

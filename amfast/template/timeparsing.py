@@ -1,7 +1,5 @@
 """Parses times by a layout (Go's ``time.ParseInLocation`` in UTC, package time, format.go)."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from typing import Final

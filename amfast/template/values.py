@@ -17,8 +17,6 @@ and a pointer to a struct is the struct. So ``isinstance`` gives the kind, and `
 Lists of alerts are no ``list`` but a ``LazySlice``.
 """
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from enum import Enum

@@ -1,7 +1,5 @@
 """Formats one scalar value under the flags of a verb (Go's fmt, format.go)."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec import Struct

@@ -1,7 +1,5 @@
 """Time zones as Go's ``time.Location`` has them: by IANA name, by offset, UTC, and the zone of the process."""
 
-from __future__ import annotations
-
 import re
 import time
 import zoneinfo

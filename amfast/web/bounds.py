@@ -1,7 +1,5 @@
 """The limits on sizes, times and counts that bound what a client can take from a node."""
 
-from __future__ import annotations
-
 from typing import Final
 
 HEADER_BYTES_MAX: Final = 1 << 20

@@ -1,7 +1,5 @@
 """Compresses responses with zstd or else gzip, for clients that accept it (RFC 9110, section 12.5.3)."""
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from compression import zstd

@@ -3,8 +3,6 @@
 See docs/development/alertmanager/api.md, Requests and errors.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from amfast.model.error_code import ERROR_HEADER, ErrorCode

@@ -1,7 +1,5 @@
 """Metrics as scrapers read them: the text format 0.0.4, and protobuf, which alone has native histograms."""
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterable, Iterator
 from itertools import accumulate

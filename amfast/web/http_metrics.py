@@ -1,7 +1,5 @@
 """Measures the duration of requests and the size of responses."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from typing import Final
 

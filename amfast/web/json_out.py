@@ -1,7 +1,5 @@
 """Builds JSON responses, whose bodies end with a newline."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import chain
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Limits the number of concurrent GETs and the time of a request (docs/development/alertmanager/api.md, Limits)."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Iterator
 from functools import partial

@@ -1,7 +1,5 @@
 """Serves the health checks and the reload (docs/development/alertmanager/api.md, Paths outside the API)."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterable
 from typing import Final
 

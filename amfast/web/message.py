@@ -1,7 +1,5 @@
 """An HTTP request as the handlers see it, and the response they give."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Sequence
 from http import HTTPStatus
 from typing import NamedTuple

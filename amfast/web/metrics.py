@@ -1,7 +1,5 @@
 """``/metrics``: the metrics of all parts."""
 
-from __future__ import annotations
-
 import asyncio
 import zlib
 from collections.abc import Awaitable, Callable, Iterable, Iterator

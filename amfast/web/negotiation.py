@@ -1,7 +1,5 @@
 """Media types of requests and responses (docs/development/alertmanager/api.md, Headers)."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

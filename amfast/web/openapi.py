@@ -1,7 +1,5 @@
 """Serves the OpenAPI document, ``openapi.yml``, as JSON."""
 
-from __future__ import annotations
-
 from functools import cache
 from importlib import resources
 from typing import Final

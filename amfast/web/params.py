@@ -1,7 +1,5 @@
 """Parses query parameters as Alertmanager does (docs/development/alertmanager/api.md, Requests and errors)."""
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 from urllib.parse import unquote_plus

@@ -1,7 +1,5 @@
 """The interfaces that the web server needs of the other parts. ``daemon/app.py`` provides them."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Final, Literal, NamedTuple, Protocol
 

@@ -1,7 +1,5 @@
 """Reports the metrics of this process, under the names that all Prometheus clients use."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import resource

@@ -1,7 +1,5 @@
 """What is declared of each route of the web server. ``route_table.py`` has the declarations."""
 
-from __future__ import annotations
-
 from dataclasses import KW_ONLY, dataclass
 from enum import Enum, auto
 from typing import Final

@@ -3,8 +3,6 @@
 A new route is a handler, one row here, and its entry in ``openapi.yml``, which a test holds against this table.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Iterator
 from copy import replace

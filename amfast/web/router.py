@@ -3,8 +3,6 @@
 See docs/development/alertmanager/api.md, Paths outside the API.
 """
 
-from __future__ import annotations
-
 import html
 import posixpath
 from collections.abc import Callable

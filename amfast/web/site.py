@@ -1,7 +1,5 @@
 """Finds the route of a request, and wraps its handler in the limits and metrics that the table asks for."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from contextlib import suppress

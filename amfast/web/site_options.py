@@ -1,7 +1,5 @@
 """What the flags say about the site."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from msgspec import Struct, field

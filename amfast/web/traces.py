@@ -1,7 +1,5 @@
 """Wraps requests in spans while tracing is configured."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable
 from typing import Final
 

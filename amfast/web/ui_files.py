@@ -1,7 +1,5 @@
 """Serves the web UI from the files of ``amfast/web/ui``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Awaitable, Callable, Iterator
 from importlib import resources

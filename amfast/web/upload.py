@@ -4,8 +4,6 @@ vmalert posts all alerts of a rule in one request, which may be larger than the 
 only while the handler waits for more, and TCP holds the sender back meanwhile.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 

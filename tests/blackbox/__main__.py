@@ -1,7 +1,5 @@
 """``python -m tests.blackbox SCENARIO --first N --seeds K`` runs scenarios, and ends with 1 if a rule is broken."""
 
-from __future__ import annotations
-
 import argparse
 import sys
 from collections import Counter

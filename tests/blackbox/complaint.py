@@ -1,7 +1,5 @@
 """What a rule yields."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from tests.blackbox.plan import Alert

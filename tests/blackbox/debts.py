@@ -1,7 +1,5 @@
 """Works out what an integration was owed, from when, and which message has settled it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from math import inf

@@ -1,7 +1,5 @@
 """What one integration got, and when its service could have taken more."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from functools import cached_property

@@ -1,7 +1,5 @@
 """The pieces from which scenarios are drawn."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import cycle
 from math import inf

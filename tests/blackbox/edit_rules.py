@@ -1,7 +1,5 @@
 """The sentences that a record with edits of the configuration is held to. Each rule gets one destination."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import groupby, pairwise
 from math import inf

@@ -1,7 +1,5 @@
 """A scenario in which people edit the configuration while alerts fire."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from copy import replace
 from math import inf

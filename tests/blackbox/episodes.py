@@ -6,8 +6,6 @@ twice. A rule that demands a message uses the value that asks for the fewest, an
 value that allows the most.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from itertools import pairwise
 from math import inf

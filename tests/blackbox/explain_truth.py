@@ -5,8 +5,6 @@ node is asked about each alert. ``python -m tests.blackbox.explain_truth FIRST_S
 how often the answer was that something is not known.
 """
 
-from __future__ import annotations
-
 import re
 import sys
 from collections import Counter

@@ -1,7 +1,5 @@
 """Works out from a record when each alert fired, when it was silenced, and when nodes could notify."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from math import inf

@@ -1,7 +1,5 @@
 """Writes the configuration files of a setup. Every message names its alerts in words that ``wire.py`` finds again."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 See docs/development/alertmanager/notify.md, Groups.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from math import inf
 from typing import NamedTuple

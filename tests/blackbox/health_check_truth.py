@@ -3,8 +3,6 @@
 ``python -m tests.blackbox.health_check_truth SCENARIO FIRST LAST`` runs seeds, and counts the verdicts.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from collections import Counter

@@ -4,8 +4,6 @@ A file has one fault, and a document for each plan that showed it. A tag names a
 ``python -m tests.blackbox.kept_plans SCENARIO SEED`` prints the document for a run that has failed.
 """
 
-from __future__ import annotations
-
 import sys
 from dataclasses import fields, is_dataclass
 from pathlib import Path

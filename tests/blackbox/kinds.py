@@ -1,7 +1,5 @@
 """What the services document about their limits, and what the manual says that a node makes of them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 

@@ -8,8 +8,6 @@
     26 of the resolved alerts get no messages of their own.
 """
 
-from __future__ import annotations
-
 import html
 import json
 import re

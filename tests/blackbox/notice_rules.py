@@ -1,7 +1,5 @@
 """The rules for the notices that name a storm. See ``rules.py``."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import accumulate, pairwise, product

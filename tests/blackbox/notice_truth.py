@@ -5,8 +5,6 @@ way. So most questions have two forms: ``is_firing`` holds for the alerts that t
 ``may_be_firing`` for those that it may count. A true number lies between the two.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 from math import inf

@@ -1,7 +1,5 @@
 """Scenarios in which people acknowledge, undo and plan, while alerts flap and pagers and nodes fail."""
 
-from __future__ import annotations
-
 from copy import replace
 from math import inf
 from random import Random

@@ -1,7 +1,5 @@
 """The rules for acknowledgements, escalation and fallbacks under flapping. ``rules.py`` lists them with the others."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 from math import inf

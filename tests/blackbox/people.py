@@ -1,7 +1,5 @@
 """The requests with which people acknowledge, undo and plan (docs/on-call.md)."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from typing import NamedTuple
 from urllib.parse import urlencode

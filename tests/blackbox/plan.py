@@ -1,7 +1,5 @@
 """What a scenario draws: the configuration, the alerts, and what people and services are going to do."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from math import inf
 from typing import Final, Literal

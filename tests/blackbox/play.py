@@ -1,7 +1,5 @@
 """Plays a plan on whole nodes, and records what can be seen from outside."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """What a destination got while the configuration was edited, and what each node's files meant for it."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """All that the checker knows of a run. Nothing in it was read from a node."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from math import inf
 from typing import Literal, NamedTuple

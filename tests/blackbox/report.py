@@ -1,7 +1,5 @@
 """Runs a scenario, and says what went wrong in words that let somebody find the cause."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 from math import inf

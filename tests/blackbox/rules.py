@@ -1,7 +1,5 @@
 """The sentences that a record is held to. Each rule gets one destination with its debts, and yields its complaints."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import pairwise
 from math import inf

@@ -1,7 +1,5 @@
 """Scenarios in which nearly everything is drawn from the seed."""
 
-from __future__ import annotations
-
 from copy import replace
 from math import inf
 from random import Random

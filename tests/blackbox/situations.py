@@ -1,7 +1,5 @@
 """Situations in which amfast was once later than Alertmanager, or wrong. The seed draws only their details."""
 
-from __future__ import annotations
-
 from copy import replace
 from random import Random
 from typing import Final

@@ -1,7 +1,5 @@
 """Spans of time, in seconds since the start of a run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from math import inf
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Storms in a channel that try what its notices count, replace and show."""
 
-from __future__ import annotations
-
 from copy import replace
 from math import inf
 from random import Random

@@ -1,7 +1,5 @@
 """Records that are written by hand, for the tests of the rules."""
 
-from __future__ import annotations
-
 import json
 
 from tests.blackbox import notice_reader

@@ -1,7 +1,5 @@
 """Each rule for edits accepts a record that is right, and notices when it is doctored."""
 
-from __future__ import annotations
-
 from copy import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """No kind of receiver makes a page late: neither behind warnings, nor where its service accepts everything."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from random import Random
 

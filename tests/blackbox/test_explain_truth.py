@@ -1,7 +1,5 @@
 """What explain and the history assert is what the services got, and both mostly know."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

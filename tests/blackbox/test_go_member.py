@@ -4,8 +4,6 @@ Alertmanager mutes all that the matchers of an acknowledgement fit, and sends wh
 the rule ``heard`` holds here.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterator

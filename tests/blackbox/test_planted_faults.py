@@ -1,7 +1,5 @@
 """A fault is planted in whole nodes, and a rule complains of a plan in which it finds nothing without the fault."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from copy import replace

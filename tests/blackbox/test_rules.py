@@ -1,7 +1,5 @@
 """Each rule accepts a record that is right, and notices when it is doctored."""
 
-from __future__ import annotations
-
 import ast
 from copy import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Whole nodes keep all rules in some fixed runs of each scenario."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The way from the integrations of a node to the mocks of the services. It records every message that passes."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections import Counter

@@ -1,7 +1,5 @@
 """Plays plans against Alertmanager and amfast side by side, and prints where amfast pages less or later."""
 
-from __future__ import annotations
-
 import argparse
 import shlex
 import shutil

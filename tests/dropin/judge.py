@@ -4,8 +4,6 @@ Each rule but the one for busy alerts looks at one firing of one alert.
 Times are seconds of real time since the play began.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field

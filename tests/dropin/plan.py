@@ -13,8 +13,6 @@ The judge excuses only the wait of a ``held`` alert, so plans stay clear of what
 * A team has one inhibitor, so Alertmanager forgets none. No mute begins while a notification is retried.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from math import inf
 from random import Random

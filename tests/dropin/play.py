@@ -3,8 +3,6 @@
 The time of the plan stands still while a node starts, until it is ready on both sides. So a slow start is no lateness.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import shutil

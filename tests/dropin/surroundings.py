@@ -1,7 +1,5 @@
 """What the nodes of one side talk to: the services, and a relay before each port of the gossip."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

@@ -1,7 +1,5 @@
 """The real amtool, run against one node."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from typing import TYPE_CHECKING, Any

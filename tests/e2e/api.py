@@ -1,7 +1,5 @@
 """The HTTP side of a node, with nothing but the standard library."""
 
-from __future__ import annotations
-
 import base64
 import datetime as dt
 import json

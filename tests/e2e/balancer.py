@@ -1,7 +1,5 @@
 """A real nginx in front of several nodes."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from tests.support.ports import free_port

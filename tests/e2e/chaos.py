@@ -1,7 +1,5 @@
 """Alerts that begin and end, nodes that crash and return, and an account of what receivers have missed."""
 
-from __future__ import annotations
-
 import random
 import signal
 import threading

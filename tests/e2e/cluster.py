@@ -1,7 +1,5 @@
 """Several nodes that know each other."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 

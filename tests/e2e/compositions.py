@@ -1,7 +1,5 @@
 """The clusters with which the scenarios run."""
 
-from __future__ import annotations
-
 import os
 
 import pytest

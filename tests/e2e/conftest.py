@@ -1,7 +1,5 @@
 """Fixtures of all scenarios, and the logs that are shown when one fails."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 

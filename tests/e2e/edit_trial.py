@@ -7,8 +7,6 @@ outage ends. The table says what PagerDuty and Slack got from each program. A tr
 ``go`` is the Alertmanager that AMFAST_ALERTMANAGER names.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import re

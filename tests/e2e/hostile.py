@@ -6,8 +6,6 @@ cluster) and none asks a node to send anywhere.
 See docs/development/alertmanager/gossip.md, Messages.
 """
 
-from __future__ import annotations
-
 import functools
 import struct
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """One Alertmanager process, of either kind, that can stop, die and come back."""
 
-from __future__ import annotations
-
 import re
 import signal
 from dataclasses import dataclass

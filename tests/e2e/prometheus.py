@@ -1,7 +1,5 @@
 """A real Prometheus, with a small target about whose state it alerts."""
 
-from __future__ import annotations
-
 import json
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer

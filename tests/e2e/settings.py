@@ -5,8 +5,6 @@ send (peer timeout), and its wait must be over before the next flush can send a 
 two peer timeouts); otherwise the protocol itself, in any implementation, allows a second notification.
 """
 
-from __future__ import annotations
-
 PEER_TIMEOUT_S = 2
 GROUP_WAIT_S = 1
 GROUP_INTERVAL_S = 1  # where nothing is resolved

@@ -6,8 +6,6 @@ reload, a receiver that fails, a restart of the watched node and one of the shad
 """
 
 # ruff: noqa: T201
-from __future__ import annotations
-
 import argparse
 import json
 import signal

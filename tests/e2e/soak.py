@@ -6,8 +6,6 @@ node. Nodes are killed, stopped, paused and reloaded, and their clocks are set w
 what was missed, untrue or notified twice, and how much memory the node took that was never restarted.
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 import sys

@@ -1,7 +1,5 @@
 """History, explanations and the status of receivers at real clusters, also with Alertmanager in them."""
 
-from __future__ import annotations
-
 import json
 from functools import partial
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """A real Prometheus sends through a real nginx to three nodes, which are killed."""
 
-from __future__ import annotations
-
 import contextlib
 from typing import TYPE_CHECKING
 

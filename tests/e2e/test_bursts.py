@@ -1,7 +1,5 @@
 """The log entries of many groups reach real members of every kind before their peer wait is over."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import pytest

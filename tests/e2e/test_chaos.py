@@ -3,8 +3,6 @@
 ``AMFAST_E2E_CHAOS_S`` makes it longer than a minute, ``AMFAST_E2E_CHAOS_SEED`` draws other faults.
 """
 
-from __future__ import annotations
-
 import os
 import random
 import time

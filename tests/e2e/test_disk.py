@@ -1,7 +1,5 @@
 """What is on disk when a node is killed, and what the next process reads from it."""
 
-from __future__ import annotations
-
 import contextlib
 import http.client
 import os

@@ -1,7 +1,5 @@
 """Nodes that die, hang or cannot deliver: still one notification for one alert."""
 
-from __future__ import annotations
-
 import signal
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """``amfast-tool cluster`` at real clusters."""
 
-from __future__ import annotations
-
 import json
 from typing import TYPE_CHECKING
 

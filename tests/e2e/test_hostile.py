@@ -1,7 +1,5 @@
 """Nodes of amfast whose gossip ports get random bytes."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import random

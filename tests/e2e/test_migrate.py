@@ -1,7 +1,5 @@
 """The steps of docs/migrate.md, with the commands and the flag that stand there."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

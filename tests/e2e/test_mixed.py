@@ -1,7 +1,5 @@
 """Nodes of both kinds as one cluster."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import pytest

@@ -1,7 +1,5 @@
 """``examples/monitoring`` with a real Prometheus that scrapes a node, and the metrics as it stores them."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

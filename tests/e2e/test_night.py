@@ -1,7 +1,5 @@
 """One night on call: page, escalation, acknowledgement, a new host, a dead node, the resolution, and the way back."""
 
-from __future__ import annotations
-
 import datetime as dt
 import subprocess
 import sys

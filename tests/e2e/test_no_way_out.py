@@ -1,7 +1,5 @@
 """A node with receivers of every kind, on a machine that loses its network and gets it back."""
 
-from __future__ import annotations
-
 import json
 import re
 import ssl

@@ -1,7 +1,5 @@
 """Three nodes behind a real Prometheus, asked with the real amtool."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import pytest

@@ -1,7 +1,5 @@
 """Nodes started as prometheus-operator starts them, and so kube-prometheus-stack."""
 
-from __future__ import annotations
-
 import os
 from typing import TYPE_CHECKING
 

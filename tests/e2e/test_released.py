@@ -3,8 +3,6 @@
 ``python -m tests.e2e.test_released`` records the names of this version, which every later one then has to have.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Changing the configuration of a running node."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import pytest

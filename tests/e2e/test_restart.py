@@ -1,7 +1,5 @@
 """Nodes that stop and come back with their data directory."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import pytest

@@ -1,7 +1,5 @@
 """`amfast-tool shadow` beside real nodes."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import signal

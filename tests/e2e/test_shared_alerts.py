@@ -3,8 +3,6 @@
 A node that dies and repeats through a load balancer are in `test_two_flags.py` and `test_balancer.py`.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import pytest

@@ -1,7 +1,5 @@
 """Real nodes share alerts with the members of their installation, whatever is rolled out, and with no others."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import bcrypt

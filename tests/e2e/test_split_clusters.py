@@ -1,7 +1,5 @@
 """A real Prometheus splits its alerts between two clusters with the configuration of docs/reference/sizing.md."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """Gossip under mutual TLS, with nodes of both kinds."""
 
-from __future__ import annotations
-
 import shutil
 from typing import TYPE_CHECKING
 

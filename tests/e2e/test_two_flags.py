@@ -1,7 +1,5 @@
 """Alerts are shared by nodes that have an address and peers, and no other flag of the cluster."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from tests.support.waiting import eventually, stays_quiet

@@ -1,7 +1,5 @@
 """A wall clock for one node, which can be set wrong while the node runs."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from tests.support.preloaded import library_of

@@ -3,8 +3,6 @@
 Needs atheris, and extensions built by ``tests/fuzz/build``; see there.
 """
 
-from __future__ import annotations
-
 import sys
 import tempfile
 from pathlib import Path

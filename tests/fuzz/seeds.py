@@ -1,7 +1,5 @@
 """What the fuzzer starts from: real messages, and the cases that once were wrong."""
 
-from __future__ import annotations
-
 import json
 import random
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """One function per reader: it takes any bytes, and raises only when a promise is broken."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 

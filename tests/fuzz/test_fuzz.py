@@ -1,7 +1,5 @@
 """Known inputs through every target, and a short run of the fuzzer itself."""
 
-from __future__ import annotations
-
 import importlib.util
 import os
 import shutil

@@ -1,7 +1,5 @@
 """One host and one guest for the tests of a file."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 from typing import TYPE_CHECKING
 

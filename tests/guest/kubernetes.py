@@ -1,7 +1,5 @@
 """A Kubernetes of one node: the guest's kubelet, and a control plane and name server on the tests' host."""
 
-from __future__ import annotations
-
 import base64
 import json
 import os

@@ -1,7 +1,5 @@
 """The emulated machine: its power switch, and a shell on it."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 import time

@@ -1,7 +1,5 @@
 """The StatefulSet of examples/kubernetes as it is, with a real Prometheus, through what happens to pods."""
 
-from __future__ import annotations
-
 import json
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress

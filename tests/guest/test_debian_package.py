@@ -1,7 +1,5 @@
 """The Debian package under systemd: on a bare machine, then in the place of Debian's own Alertmanager, and back."""
 
-from __future__ import annotations
-
 from contextlib import closing
 
 import pytest

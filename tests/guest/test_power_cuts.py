@@ -4,8 +4,6 @@ One fixture makes the cuts, and compares what the node has after each with what 
 record. `AMFAST_CUTS=3` makes fewer cuts.
 """
 
-from __future__ import annotations
-
 import datetime as dt
 import json
 import os

@@ -1,7 +1,5 @@
 """The image as it runs by itself, and the Job of examples/kubernetes/shadow.yml beside a real Alertmanager."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import re

@@ -1,7 +1,5 @@
 """Alerts that come and go, and people who make silences, while the tests disturb the pods."""
 
-from __future__ import annotations
-
 import itertools
 import random
 import threading

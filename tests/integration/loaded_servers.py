@@ -1,7 +1,5 @@
 """Servers for ``amfast-load``, and what they have counted."""
 
-from __future__ import annotations
-
 import re
 import sys
 from collections.abc import Iterator

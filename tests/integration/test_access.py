@@ -1,7 +1,5 @@
 """A running node lets each client do what the rules of ``access`` grant it, and nothing else."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A node says when its access rules lock somebody out, or when there is a way around them."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The tool and the load generator sign in, and say what the access rules do to a command."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

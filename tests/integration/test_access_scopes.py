@@ -1,7 +1,5 @@
 """Under ``only``, a team changes what mutes its own alerts, under its own name, and nothing else."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """What the command ``ack`` says, against a real node."""
 
-from __future__ import annotations
-
 import json
 from contextlib import closing
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Which unusual answers count as a delivery: amfast takes all that Alertmanager takes, and more."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from contextlib import closing

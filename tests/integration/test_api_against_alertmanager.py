@@ -4,8 +4,6 @@ The partners are Debian's 0.25 and the binary that ``AMFAST_ALERTMANAGER`` names
 0.34 the difference is taken out of both answers or the row is left out.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import time

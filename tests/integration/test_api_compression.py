@@ -1,7 +1,5 @@
 """Compressed answers on a real socket, unpacked as any client does it."""
 
-from __future__ import annotations
-
 import gzip
 from collections.abc import Callable, Iterator
 from compression import zstd

@@ -1,7 +1,5 @@
 """Lists asked for again by somebody who has them, over one connection that goes on."""
 
-from __future__ import annotations
-
 import http.client
 from collections.abc import Callable, Iterator
 

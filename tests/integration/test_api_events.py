@@ -1,7 +1,5 @@
 """Server-sent events on a real socket, read as a browser's EventSource reads them."""
 
-from __future__ import annotations
-
 import http.client
 from collections.abc import Iterator
 from contextlib import ExitStack

@@ -1,7 +1,5 @@
 """The site on a real socket: pages, limits, metrics, prefix, groups, and what the other program cannot show us."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import re

@@ -1,7 +1,5 @@
 """The summary of groups on a real socket, as a page asks for it: the first groups, the next ones, then one of them."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import Any

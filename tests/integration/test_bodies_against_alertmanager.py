@@ -5,8 +5,6 @@ the many forms of a time was tried last, and what becomes of a list element that
 ends the connection.
 """
 
-from __future__ import annotations
-
 import json
 import random
 import re

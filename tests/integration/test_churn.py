@@ -1,7 +1,5 @@
 """Memory follows what fires, in a whole node on virtual time whose alerts come and go."""
 
-from __future__ import annotations
-
 import gc
 import tracemalloc
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """What goes wrong again and again leaves no cycles of references, for which a running node seldom looks."""
 
-from __future__ import annotations
-
 import json
 import signal
 import socket

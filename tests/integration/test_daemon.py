@@ -1,7 +1,5 @@
 """The daemon as a process: how it starts, and how a start ends."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

@@ -1,7 +1,5 @@
 """A data folder that goes from Alertmanager to amfast and back, with all that older and newer versions wrote."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterator

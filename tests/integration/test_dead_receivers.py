@@ -1,7 +1,5 @@
 """Receivers that refuse, fail or hang, beside others, in one process."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import socket

@@ -1,7 +1,5 @@
 """What is recorded of a day of alerts: ours beside what Alertmanager was seen to record."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from pathlib import Path

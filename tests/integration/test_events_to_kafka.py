@@ -1,7 +1,5 @@
 """Events on their way through the real client library to a broker, which is a small one of our own."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import logging

@@ -3,8 +3,6 @@
 A busy machine makes notifications late, so ``by`` counts only if ``AMFAST_MINUTE_S=2`` asks for longer minutes.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

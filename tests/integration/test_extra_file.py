@@ -1,7 +1,5 @@
 """A real node with ``amfast.yml``, its robots behind sockets, and the tool."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """A rollback goes by the marks in ``amfast --help``, so real Alertmanagers have to bear them out."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 

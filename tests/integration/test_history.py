@@ -1,7 +1,5 @@
 """The history of a real process, held to what a real receiver took."""
 
-from __future__ import annotations
-
 import json
 import urllib.error
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The same rules and the same alerts given to Debian's Alertmanager and to ours: who is inhibited, who is notified."""
 
-from __future__ import annotations
-
 import datetime as dt
 import json
 import random

@@ -1,7 +1,5 @@
 """What the API shows of groups that time intervals mute. The answers were compared with those of Alertmanager 0.34."""
 
-from __future__ import annotations
-
 import json
 import urllib.request
 from collections.abc import Callable, Iterator

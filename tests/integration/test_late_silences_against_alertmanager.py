@@ -1,7 +1,5 @@
 """Silences that are made after their alerts, at Alertmanager and at our node: who is listed as silenced, who pages."""
 
-from __future__ import annotations
-
 import json
 from contextlib import closing
 from pathlib import Path

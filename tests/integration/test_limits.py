@@ -4,8 +4,6 @@ Each row has one check, which gets the numbers of the column "limit" in their or
 a further number and a changed number all fail until the node and the check agree with the page.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

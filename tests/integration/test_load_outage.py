@@ -1,7 +1,5 @@
 """``amfast-load outage`` against real nodes: it passes sound ones, and catches each fault that is put in their way."""
 
-from __future__ import annotations
-
 import json
 import os
 import shlex

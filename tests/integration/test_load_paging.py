@@ -1,7 +1,5 @@
 """``amfast-load`` sends nothing to a node that could page people, unless it is told to."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import subprocess

@@ -1,7 +1,5 @@
 """``amfast-load`` as a process, against running servers: its report agrees with what the servers counted."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Expressions with long lists of names, in long messages: routes, inhibition and silences beside Alertmanager's."""
 
-from __future__ import annotations
-
 import json
 import random
 import time

@@ -3,8 +3,6 @@
 Debian's 0.25 is the partner unless ``AMFAST_ALERTMANAGER`` names another binary.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import AsyncIterator

@@ -1,7 +1,5 @@
 """The commands of the manual, typed as they stand there, in a network where all ports are free."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The metrics of our node beside those of Alertmanager 0.34 to which the same happened."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

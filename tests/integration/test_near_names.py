@@ -1,7 +1,5 @@
 """The tool against a real node that has no alert of the name that was typed."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from contextlib import closing

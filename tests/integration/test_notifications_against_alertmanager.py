@@ -4,8 +4,6 @@ Debian's 0.25 is the partner unless ``AMFAST_ALERTMANAGER`` names another binary
 seeds. Where the two differ on purpose, ``tests/support/scenario_model.py`` says which requests only one of them makes.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """Schemathesis holds the answers of two real nodes against the OpenAPI document that they serve."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import Any

@@ -1,7 +1,5 @@
 """What the outside sees of notifications: tokens, proxies and tunnels, ours beside what Alertmanager was seen to do."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

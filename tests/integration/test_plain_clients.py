@@ -1,7 +1,5 @@
 """Plain clients and hand-written health checks get from a real node what they get from Alertmanager."""
 
-from __future__ import annotations
-
 import re
 import resource
 import socket

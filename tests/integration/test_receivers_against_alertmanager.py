@@ -1,7 +1,5 @@
 """What receivers of every kind are sent: ours beside what Alertmanager was seen to send."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast.config.receivers import BUILT

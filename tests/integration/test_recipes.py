@@ -1,7 +1,5 @@
 """The recipes of the manual, from its own text: ntfy against the real server, the others against mocks."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """The silence commands of amfast-tool against a real node, for a recurring silence whose window runs."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator
 from datetime import UTC, datetime, timedelta

@@ -1,7 +1,5 @@
 """A running node reads none of its installed files again, so ``pip`` may replace or remove them."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import signal

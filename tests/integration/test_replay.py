@@ -1,7 +1,5 @@
 """``amfast-tool replay`` against a real node, which then really reloads."""
 
-from __future__ import annotations
-
 import json
 import time
 from contextlib import closing

@@ -1,7 +1,5 @@
 """A real node with ``--config.expand-env``, and what Alertmanager makes of the same file."""
 
-from __future__ import annotations
-
 import base64
 import os
 from contextlib import closing

@@ -1,7 +1,5 @@
 """A receiver repeats the request in its error, and a real node shows that error wherever people look."""
 
-from __future__ import annotations
-
 import html
 import json
 import subprocess

@@ -1,7 +1,5 @@
 """How the tool prints large acknowledgements and long matchers, against a real node."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator
 from contextlib import closing

@@ -1,7 +1,5 @@
 """Alerts with large labels that have words of many silences: which are notified, and which are not."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterator

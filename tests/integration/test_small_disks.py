@@ -1,7 +1,5 @@
 """A node on a real file system of a few mebibytes. Silences come first there, then alerts, then the history."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

@@ -1,7 +1,5 @@
 """What a node reports to systemd: that it is up, that it lives, and that it is about to end."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import signal

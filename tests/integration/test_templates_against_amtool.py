@@ -4,8 +4,6 @@ What 0.25 does not have is named in ``NEWER``; all that it has, it says in the s
 templates in files, which are given to it like anybody's.
 """
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess

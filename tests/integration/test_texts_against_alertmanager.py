@@ -4,8 +4,6 @@ Both have the same configuration, all texts of which are the default ones, and t
 with a receiver of its own. What we say is rendered from the configuration as we read it and from data as we make it.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterator

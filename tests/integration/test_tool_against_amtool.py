@@ -3,8 +3,6 @@
 Debian's amtool 0.25 is the partner unless ``AMFAST_AMTOOL`` names another one, and ``AMFAST_ALERTMANAGER`` the server.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """The traces of a notification: ours beside what Alertmanager was seen to send."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

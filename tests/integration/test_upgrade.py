@@ -3,8 +3,6 @@
 ``python -m tests.integration.test_upgrade VERSION`` keeps the folders that this version writes.
 """
 
-from __future__ import annotations
-
 import json
 import shutil
 import signal

@@ -1,7 +1,5 @@
 """What the flags of storage do, in a whole node on virtual time."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import random

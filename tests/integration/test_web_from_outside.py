@@ -1,7 +1,5 @@
 """The protected web server of a node as a process, as curl, openssl and systemd deal with it."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """A URL with the wrong protocol or port: what the tool says, and what the node logs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import closing
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Runs a whole node with its files on the virtual clock."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections.abc import Callable, Coroutine

@@ -3,8 +3,6 @@
 See docs/development/alertmanager/api.md, Storing alerts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Container, Iterable, Sequence
 from copy import replace
 from dataclasses import dataclass, field

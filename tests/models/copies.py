@@ -1,7 +1,5 @@
 """What a node does with a peer's copy of an alert that it knows: ``Copies._compare`` in plain Python."""
 
-from __future__ import annotations
-
 from typing import Literal, NamedTuple
 
 from amfast._ext.sharing.copies import LONG_AGO

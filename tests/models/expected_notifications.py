@@ -1,7 +1,5 @@
 """Keeps account, for each receiver, of what it must be notified of, and of what it must not be notified of twice."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field

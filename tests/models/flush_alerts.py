@@ -1,7 +1,5 @@
 """A plain twin of the alerts of a flush: a tuple of values, whose JSON Python's encoder makes."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Container, Iterator, Sequence
 from copy import replace

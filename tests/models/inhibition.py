@@ -3,8 +3,6 @@
 See docs/development/alertmanager/notify.md, Inhibition.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from amfast.config.types import InhibitRule

@@ -3,8 +3,6 @@
 See docs/development/alertmanager/api.md, Posted alerts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """The order of label sets, as it is defined."""
 
-from __future__ import annotations
-
 from amfast.model.labels import Labels
 
 

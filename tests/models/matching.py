@@ -1,7 +1,5 @@
 """A plain twin of the indexes over matchers: it tries all of them in order, with Python's regular expressions."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

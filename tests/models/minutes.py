@@ -1,7 +1,5 @@
 """A plain twin of time intervals: it writes out all days of a month, and takes local time from the C library."""
 
-from __future__ import annotations
-
 import calendar
 import os
 import time

@@ -1,7 +1,5 @@
 """A network of hosts for each test, and the test itself as one more host on it."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 from dataclasses import dataclass

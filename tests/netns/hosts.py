@@ -1,7 +1,5 @@
 """Hosts made of network namespaces, each with one interface whose other end is in our hands."""
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import fcntl

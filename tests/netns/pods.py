@@ -1,7 +1,5 @@
 """What the tests of Kubernetes' manifests and of Helm's charts share."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import socket

@@ -3,8 +3,6 @@
 It stands in for tc and nftables, whose kernel parts many machines lack; the hosts' own stacks are the real ones.
 """
 
-from __future__ import annotations
-
 import contextlib
 import heapq
 import itertools

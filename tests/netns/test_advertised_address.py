@@ -1,7 +1,5 @@
 """Without flags, a node advertises the address that Alertmanager advertises on the same machine."""
 
-from __future__ import annotations
-
 import json
 from typing import TYPE_CHECKING
 

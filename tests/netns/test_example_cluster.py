@@ -1,7 +1,5 @@
 """``make cluster``, on a host of its own because its ports are fixed."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

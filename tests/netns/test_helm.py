@@ -1,7 +1,5 @@
 """Nodes run with the arguments that Helm makes of examples/helm, which tests/conformance/helm/make.py records."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """The manifests of examples/kubernetes: three nodes with exactly those arguments, on hosts named as the pods."""
 
-from __future__ import annotations
-
 import time
 from pathlib import Path
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """What a cluster of both kinds promises when the network between its hosts is bad."""
 
-from __future__ import annotations
-
 import itertools
 import time
 from copy import replace

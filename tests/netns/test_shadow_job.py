@@ -1,7 +1,5 @@
 """The Job of examples/kubernetes/shadow.yml, as process 1, beside an Alertmanager with the operator's arguments."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import os

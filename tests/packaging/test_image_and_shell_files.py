@@ -1,7 +1,5 @@
 """The health check of the image and the files for people at a shell work with the real programs."""
 
-from __future__ import annotations
-
 import runpy
 import signal
 import subprocess

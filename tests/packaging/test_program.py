@@ -1,7 +1,5 @@
 """A program that is one file imports its modules from itself: code, compiled modules, and files of packages."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -4,8 +4,6 @@ An entry of ``ALERTS`` is a list of steps: what is posted first, and what is pos
 All alerts of an entry have the same ``alertname`` or none, so that they are one group.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """What the comparison sends to incident.io."""
 
-from __future__ import annotations
-
 from tests.support.receivers import THROUGH_PROXY, Case
 from tests.support.recording_server import GRANTED
 

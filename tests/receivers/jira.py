@@ -1,7 +1,5 @@
 """What the comparison sends to Jira."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """``python -m tests.sim``: runs a scenario, makes the report, or tests the promises of whole nodes."""
 
-from __future__ import annotations
-
 import argparse
 import dataclasses
 import json

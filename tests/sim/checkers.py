@@ -1,7 +1,5 @@
 """Checks what must always hold in a cluster, from outside the nodes (docs/development/gossip.md, What is checked)."""
 
-from __future__ import annotations
-
 from sys import intern
 
 from amfast._ext.gossip.swim import ALIVE, Event

@@ -1,7 +1,5 @@
 """Virtual time: the queue of events, and the clock of each node."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from heapq import heappop, heappush
 from typing import Any, Protocol

@@ -1,7 +1,5 @@
 """A digest of everything that happened in a run: equal seeds must give equal digests, on every build."""
 
-from __future__ import annotations
-
 import struct
 
 import xxhash

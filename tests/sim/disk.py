@@ -1,7 +1,5 @@
 """Disks that fail. When the power goes, changes that were not synced may be lost, and the last write cut off."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from random import Random

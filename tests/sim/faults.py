@@ -3,8 +3,6 @@
 Times are seconds after the start of a run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial

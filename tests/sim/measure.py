@@ -1,7 +1,5 @@
 """Measures how long deaths took to be noticed, and updates to spread."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from math import ceil

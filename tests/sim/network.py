@@ -1,7 +1,5 @@
 """The simulated network: delays, losses, duplicates and cuts."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from math import log

@@ -1,7 +1,5 @@
 """A simulated node: the compiled core, driven as ``amfast.cluster.peer`` drives it, on its own clock."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Makes tables and plots of the simulated gossip, for sizes of clusters, lost packets and slow nodes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import asdict, dataclass
 from pathlib import Path

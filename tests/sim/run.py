@@ -1,7 +1,5 @@
 """Runs one scenario: it builds the cluster, makes the faults, checks, and lets the cluster settle."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 

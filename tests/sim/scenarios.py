@@ -1,7 +1,5 @@
 """Named scenarios: how many nodes, for how long, and what goes wrong meanwhile."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Derives a random number generator for each use from one seed."""
 
-from __future__ import annotations
-
 import random
 
 

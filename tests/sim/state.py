@@ -1,7 +1,5 @@
 """The smallest replicated state: values by key, of which the last one written counts."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 import msgpack  # type: ignore[import-untyped]

@@ -1,7 +1,5 @@
 """Simulated TCP: one request, one answer, and retransmissions instead of loss."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from tests.sim.network import Endpoint, SimNetwork

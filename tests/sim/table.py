@@ -1,7 +1,5 @@
 """Prints results as tables."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from tests.sim.measure import middle

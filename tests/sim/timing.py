@@ -1,7 +1,5 @@
 """The flags of a simulated node, and the bounds for the checkers that follow from them."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from amfast._ext.gossip.broadcast import retransmits

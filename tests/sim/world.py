@@ -1,7 +1,5 @@
 """The simulated world: nodes, time, network, and the true state that no node knows."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 import msgpack  # type: ignore[import-untyped]

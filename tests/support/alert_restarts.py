@@ -1,7 +1,5 @@
 """Starts, stops and crashes the alert side of a node again and again over one data folder, on virtual time."""
 
-from __future__ import annotations
-
 import json
 import logging
 import random

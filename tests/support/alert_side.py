@@ -1,7 +1,5 @@
 """A node's alert table, groups, silences, inhibition rules and lists, without a web server and a cluster."""
 
-from __future__ import annotations
-
 import json
 import logging
 import uuid

@@ -1,7 +1,5 @@
 """Short ways to make alerts in tests."""
 
-from __future__ import annotations
-
 from amfast.model.alert import Alert
 from amfast.model.labels import label_key, make_labels
 from amfast.model.timestamp import NS, ZERO, Time

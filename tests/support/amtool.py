@@ -4,8 +4,6 @@
 prints and asks.
 """
 
-from __future__ import annotations
-
 import json
 import shlex
 import subprocess

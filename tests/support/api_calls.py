@@ -1,7 +1,5 @@
 """Requests to the API of a whole node, without a socket."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

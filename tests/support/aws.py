@@ -1,7 +1,5 @@
 """An environment without AWS credentials, in which AWS's library asks no other host."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Starts the installed Chromium, which can reach only this machine."""
 
-from __future__ import annotations
-
 import shutil
 
 from playwright.sync_api import Browser, Playwright

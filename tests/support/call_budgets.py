@@ -1,7 +1,5 @@
 """Counts the Python calls that common work costs whole nodes. ``python -m tests.support.call_budgets`` records them."""
 
-from __future__ import annotations
-
 import json
 import sys
 import tempfile

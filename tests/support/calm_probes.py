@@ -1,7 +1,5 @@
 """Spares a simulated cluster its probes while each would be answered. They are most of the cost of an idle hour."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

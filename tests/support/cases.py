@@ -1,7 +1,5 @@
 """Cases for the rules of delivery, without a log or a clock. Alerts are written as in ``deliveries.py``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from amfast._ext.codec.pb import EntryFields

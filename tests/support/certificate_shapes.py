@@ -1,7 +1,5 @@
 """Makes the certificates that Go accepts and OpenSSL refuses."""
 
-from __future__ import annotations
-
 import datetime as dt
 from ipaddress import ip_address
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Makes certificates for a test: an authority, and what it signs."""
 
-from __future__ import annotations
-
 import datetime as dt
 import ipaddress
 import ssl

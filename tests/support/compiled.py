@@ -1,7 +1,5 @@
 """Compiles modules for tests, to call what only compiled modules can call."""
 
-from __future__ import annotations
-
 import fcntl
 import importlib.util
 import subprocess

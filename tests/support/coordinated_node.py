@@ -1,7 +1,5 @@
 """A coordinator with the parts that it configures, on virtual time."""
 
-from __future__ import annotations
-
 import json
 import logging
 import random

@@ -1,7 +1,5 @@
 """Reads the configurations of ``tests/config_corpus``, and asks ``amtool`` about them."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """Ends a program at any of its system calls on files, as a kill or a power failure would."""
 
-from __future__ import annotations
-
 import errno
 import gc
 import os

@@ -3,8 +3,6 @@
 Alerts are named by letters. ``"a -b"`` stands for ``a`` firing and ``b`` resolved, in flushes and in messages alike.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable, Iterator

@@ -1,7 +1,5 @@
 """Configurations to edit while alerts fire, and what their receivers have heard."""
 
-from __future__ import annotations
-
 import json
 
 from tests.support.nodes import Nodes

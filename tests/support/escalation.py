@@ -1,7 +1,5 @@
 """Configurations with a pager and an escalation receiver, alerts for them, and what each receiver got."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 

@@ -3,8 +3,6 @@
 ``python -m tests.support.events PROGRAM`` renews ``tests/vectors/events.json``, which was recorded with version 0.34.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 import tempfile

@@ -1,7 +1,5 @@
 """A receiver of every kind, with the smallest configuration that works."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Mapping

@@ -5,8 +5,6 @@ must then send exactly that, unless something has changed in between that it cou
 tests.support.explain_forecasts 100`` makes so many runs of each class of faults.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from collections import Counter

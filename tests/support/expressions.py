@@ -1,7 +1,5 @@
 """Random regular expressions and values, and what Go says of them (``tests/vectors/expressions.json``)."""
 
-from __future__ import annotations
-
 import random
 from pathlib import Path
 from string import ascii_lowercase

@@ -1,7 +1,5 @@
 """A node whose pager has a fallback, and ways to make that pager fail."""
 
-from __future__ import annotations
-
 import email
 import email.policy
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Drives the installed Firefox by WebDriver BiDi, because Playwright can drive only its own one."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

@@ -1,7 +1,5 @@
 """Makes the alerts of a flush with a real table."""
 
-from __future__ import annotations
-
 from amfast._ext.alerts.alert_parser import AlertParser
 from amfast._ext.alerts.alert_rows import dump, restore
 from amfast._ext.alerts.grouping import GroupRows, Places

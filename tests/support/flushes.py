@@ -1,7 +1,5 @@
 """Flushes and stages for tests that have no whole node."""
 
-from __future__ import annotations
-
 from amfast._ext.alerts.table import ALL_MARKS
 from amfast.dispatch.flush import DetachedGroup, Flush, Unusual
 from amfast.events import Recording

@@ -1,7 +1,5 @@
 """Makes Go values from the descriptions that ``tests/conformance/printf`` writes, with the types of its program."""
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Callable
 from dataclasses import dataclass, field

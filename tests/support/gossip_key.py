@@ -1,7 +1,5 @@
 """The self-signed file that all nodes share, made and changed by the commands of the manual."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Lists the groups of a dispatcher."""
 
-from __future__ import annotations
-
 from amfast._ext.alerts.grouping import GroupRows
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.runtime.slices import completed

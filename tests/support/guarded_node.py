@@ -1,7 +1,5 @@
 """A running node with access rules, and the people and programs of a small company."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Awaitable, Callable, Sequence

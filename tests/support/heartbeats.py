@@ -1,7 +1,5 @@
 """Sends heartbeats to whole nodes, and reads which ones they miss."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.nodes import Nodes

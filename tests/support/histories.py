@@ -1,7 +1,5 @@
 """A whole node with a history, on virtual time."""
 
-from __future__ import annotations
-
 import json
 import random
 import sqlite3

@@ -1,7 +1,5 @@
 """Causes entries in the history of a node, and reads them."""
 
-from __future__ import annotations
-
 import random
 
 from amfast.model.silence import MatcherSpec, Silence

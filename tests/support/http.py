@@ -1,7 +1,5 @@
 """An HTTP client with prepared answers, to test an integration without a server."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass, field

@@ -3,8 +3,6 @@
 It speaks the oldest versions that clients still accept, in plain text or over TLS; see ``_VERSIONS``.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 import struct

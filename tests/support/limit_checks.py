@@ -1,7 +1,5 @@
 """What the checks of ``tests/integration/test_limits.py`` have in common."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import resource

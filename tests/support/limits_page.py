@@ -1,7 +1,5 @@
 """Reads the limits from the tables of docs/reference/limits.md."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Fails a test after errors in callbacks or in tasks that nobody awaits, which event loops only log."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Iterator
 

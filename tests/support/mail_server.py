@@ -1,7 +1,5 @@
 """A real mail server on the loopback (aiosmtpd), with TLS and accounts. It keeps the mails that it gets."""
 
-from __future__ import annotations
-
 import asyncio
 import hmac
 import ssl

@@ -4,8 +4,6 @@ A page is one session. Its configurations become files in a folder of its own, u
 alertmanager.yml``). Its blocks marked ``sh`` and ``console`` run there one after the other.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

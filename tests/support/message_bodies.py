@@ -4,8 +4,6 @@ A body is named by the type byte of its message; 14 is one node entry of a push/
 ``bytes``, or None for nil.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from tests.models.bodies import SHAPES

@@ -3,8 +3,6 @@
 ``python -m tests.support.metrics PROGRAM`` renews ``tests/vectors/metrics.json``, recorded with version 0.34.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 import tempfile

@@ -1,7 +1,5 @@
 """Silences, and a pipeline that keeps the alerts of a flush to try them on."""
 
-from __future__ import annotations
-
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.silence import MatcherSpec, Silence

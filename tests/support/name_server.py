@@ -1,7 +1,5 @@
 """A name server on loopback, for the network that tests have to themselves."""
 
-from __future__ import annotations
-
 import threading
 from socketserver import BaseRequestHandler, UDPServer
 

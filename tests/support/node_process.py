@@ -1,7 +1,5 @@
 """The one way in which tests start a real node, be it amfast or Alertmanager."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import closing
 from http.client import HTTPConnection

@@ -1,7 +1,5 @@
 """Whole nodes on virtual time, with a given configuration and receivers that the test controls."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import logging

@@ -1,7 +1,5 @@
 """Builds a notification log on a virtual clock."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from amfast.notify.log.nflog import NotificationLog

@@ -1,7 +1,5 @@
 """The good configurations of the corpus again, each time with another of their values null."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import yaml

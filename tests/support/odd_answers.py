@@ -1,7 +1,5 @@
 """Unusual ways in which a server may say that it has taken a request, each with the body ``ok`` unless it has none."""
 
-from __future__ import annotations
-
 import gzip
 import zlib
 

@@ -1,7 +1,5 @@
 """The messages of the event recorder, described to the official protobuf library."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from google.protobuf import descriptor_pb2, descriptor_pool, duration_pb2, message_factory, timestamp_pb2

@@ -1,7 +1,5 @@
 """Silences and log entries as the official protobuf library reads and writes them."""
 
-from __future__ import annotations
-
 from hypothesis import strategies as st
 
 from tests.support.protobuf import message_classes

@@ -1,7 +1,5 @@
 """The delivery to one integration on virtual time. The test makes the flushes, and says how the service answers."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import random

@@ -4,8 +4,6 @@
 ``tests/vectors/outbound.json``, which were recorded with version 0.34.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import os

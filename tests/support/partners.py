@@ -1,7 +1,5 @@
 """Finds the Go programs that tests compare with: those of Debian 12, and newer ones that variables name."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -1,7 +1,5 @@
 """A notification pipeline on virtual time, with an integration that a test controls."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import random

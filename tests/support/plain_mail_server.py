@@ -1,7 +1,5 @@
 """A mail server on the loopback that accepts and keeps every mail (RFC 5321, as much as one client needs)."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from email import message_from_bytes, policy

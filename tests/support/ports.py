@@ -1,7 +1,5 @@
 """Finds free ports on the loopback."""
 
-from __future__ import annotations
-
 import os
 import random
 import socket

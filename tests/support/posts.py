@@ -1,7 +1,5 @@
 """Makes random bodies of ``POST /api/v2/alerts``: a few alerts again and again, in many forms, valid and invalid."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator
 

@@ -3,8 +3,6 @@
 Likewise a mute that a group has remembered is worked out anew.
 """
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

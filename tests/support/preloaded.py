@@ -1,7 +1,5 @@
 """Builds the small C libraries that change what the system does for one node."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Finds the programs that tests start, keeps their logs, and ends them."""
 
-from __future__ import annotations
-
 import importlib.util
 import os
 import shutil

@@ -1,7 +1,5 @@
 """A web server that ``--web.config.file`` protects, and what its clients need."""
 
-from __future__ import annotations
-
 import base64
 import ssl
 from pathlib import Path

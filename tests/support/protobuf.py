@@ -1,7 +1,5 @@
 """Messages for the official protobuf library, from the numbers and kinds of their fields."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Random matchers and label sets. There are few names and values, so that they often match."""
 
-from __future__ import annotations
-
 import random
 
 from amfast.matching.matcher import Matcher, MatchType

@@ -35,8 +35,6 @@ and compare amfast with it::
     python -m pytest tests/integration/test_receivers_against_alertmanager.py -k KIND
 """
 
-from __future__ import annotations
-
 import importlib
 import ipaddress
 import json

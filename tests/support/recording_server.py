@@ -1,7 +1,5 @@
 """A server on the loopback that plays receiver, token server, HTTP proxy and SOCKS5 proxy, and records all requests."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 import threading

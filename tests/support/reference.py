@@ -1,7 +1,5 @@
 """An Alertmanager to compare with, and the node of this tree, with the same flags and the same calls."""
 
-from __future__ import annotations
-
 import json
 import os
 import urllib.request

@@ -1,7 +1,5 @@
 """A whole node on real sockets of the loopback, whose time a test can let pass."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import selectors

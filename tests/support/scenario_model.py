@@ -5,8 +5,6 @@ posted again or were never notified, and the alerts that ``max_alerts`` keeps (d
 amfast also resolves the groups that a reload has left behind ("After an edit" in docs/reference/delivery.md).
 """
 
-from __future__ import annotations
-
 import json
 from collections import defaultdict
 from collections.abc import Sequence

@@ -4,8 +4,6 @@ Only flags and HTTP are used. To know that a round has settled, the player has a
 often as all others, and notifies at every flush. A machine that is busy delays the heartbeat with the rest.
 """
 
-from __future__ import annotations
-
 import datetime as dt
 import json
 import os

@@ -5,8 +5,6 @@ A step changes one thing, so that a flush sees the state either before or after 
 one exception is :attr:`Step.can_split`.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Mapping
 from copy import replace

@@ -1,7 +1,5 @@
 """Reads the protobuf format of ``/metrics`` with the official library."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.support.protobuf import message_classes

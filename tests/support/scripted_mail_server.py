@@ -1,7 +1,5 @@
 """Mail servers on the loopback that offer what a test case asks for, and record the conversation and the mails."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import hashlib

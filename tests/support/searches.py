@@ -1,7 +1,5 @@
 """Long searches on virtual time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 import pytest

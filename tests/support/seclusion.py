@@ -4,8 +4,6 @@ All addresses there belong to the machine itself. So whoever dials one of the ou
 the test fails and names what was dialled. A name server of the outside is dialled too, and is never reached.
 """
 
-from __future__ import annotations
-
 import ctypes
 import ipaddress
 import os

@@ -1,7 +1,5 @@
 """Stores that exchange records directly, each with its own clocks."""
 
-from __future__ import annotations
-
 import json
 
 from amfast._ext.sharing.copies import RECORDS_MAX, Copies

@@ -1,7 +1,5 @@
 """Starts and ends a node's silences again and again over one data folder."""
 
-from __future__ import annotations
-
 import logging
 from pathlib import Path
 

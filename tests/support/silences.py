@@ -1,7 +1,5 @@
 """Builds a store of silences on a virtual clock, and silences for it."""
 
-from __future__ import annotations
-
 import itertools
 import logging
 from copy import replace

@@ -1,7 +1,5 @@
 """The webhook receiver of all tests. It writes down what it gets and can misbehave on request."""
 
-from __future__ import annotations
-
 import json
 import threading
 from collections import deque

@@ -1,7 +1,5 @@
 """Nodes that share their notification log and notify mocks of services, on virtual time and without sockets."""
 
-from __future__ import annotations
-
 import json
 import logging
 import random

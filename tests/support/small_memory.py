@@ -1,7 +1,5 @@
 """Gives nodes on virtual time a small memory, and plays the kernel that would kill them."""
 
-from __future__ import annotations
-
 from copy import replace
 from itertools import islice
 

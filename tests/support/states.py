@@ -1,7 +1,5 @@
 """Gives at once what a node works out in steps: its silences and its log as bytes, and the silences of an alert."""
 
-from __future__ import annotations
-
 from amfast.cluster.channels import STATE_BYTES_MAX, Channels
 from amfast.model.labels import Labels
 from amfast.mute.silences import Silences

@@ -1,7 +1,5 @@
 """Templates under test: renderers, the vectors of the default texts, and what a mail says without its looks."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from dataclasses import dataclass, field

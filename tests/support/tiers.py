@@ -4,8 +4,6 @@ In the quick tier each test function has ``QUICK_S``. It runs as many of its cas
 of 0.4 s each runs two of them, and leaves eight to the rest. A function that is not recorded counts as quick.
 """
 
-from __future__ import annotations
-
 import time
 from collections import Counter, defaultdict
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A server of OAuth 2.0 tokens on virtual time."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

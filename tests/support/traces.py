@@ -3,8 +3,6 @@
 ``python -m tests.support.traces PROGRAM`` renews ``tests/vectors/traces.json``, which was recorded with version 0.34.
 """
 
-from __future__ import annotations
-
 import gzip
 import json
 import ssl

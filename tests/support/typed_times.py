@@ -1,7 +1,5 @@
 """The table of typed times and durations that the parser must pass, and the page by way of a node."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

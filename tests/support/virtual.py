@@ -1,7 +1,5 @@
 """Virtual time for tests: an event loop that jumps to its next timer instead of waiting for it."""
 
-from __future__ import annotations
-
 import asyncio
 import selectors
 from collections.abc import Awaitable, Callable, Coroutine, Sized

@@ -1,7 +1,5 @@
 """Waits for what must come, and for longer than any machine is busy with other things."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Runs the web server on real sockets, with small stand-ins for the rest of the node, and has a client for it."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import re

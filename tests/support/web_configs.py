@@ -1,7 +1,5 @@
 """Files for ``--web.config.file``, valid and invalid, and whether Alertmanager 0.34 accepts them."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """What Alertmanager 0.34.1 to 0.35.0 add and correct, as their release notes and pull requests say. None was run."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """The benchmarks run rarely, so a change elsewhere would break them unnoticed."""
 
-from __future__ import annotations
-
 import importlib
 import os
 import subprocess

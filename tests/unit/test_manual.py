@@ -1,7 +1,5 @@
 """The manual: its links lead somewhere, and its configurations are such."""
 
-from __future__ import annotations
-
 import importlib
 import json
 import re

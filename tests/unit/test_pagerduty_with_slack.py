@@ -1,7 +1,5 @@
 """The files of docs/pagerduty-and-slack.md do what that page says."""
 
-from __future__ import annotations
-
 from amfast.programs.tool.__main__ import main as tool
 from tests.support.manual import ROOT, blocks
 

@@ -1,7 +1,5 @@
 """A TCP connection with TLS, dialled or accepted."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from typing import cast

@@ -1,7 +1,5 @@
 """The TLS contexts for accepted and dialled connections. Certificates are loaded again when their files change."""
 
-from __future__ import annotations
-
 import logging
 import ssl
 

@@ -1,7 +1,5 @@
 """The counters of the TLS transport."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec import Struct

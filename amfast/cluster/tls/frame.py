@@ -1,7 +1,5 @@
 """The frames that carry packets, and that begin streams (docs/development/alertmanager/gossip.md, TLS)."""
 
-from __future__ import annotations
-
 from typing import Literal, NamedTuple
 
 from amfast._ext.codec.pb import decode_gossip_frame, encode_gossip_frame

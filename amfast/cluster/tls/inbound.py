@@ -1,7 +1,5 @@
 """Accepts connections of peers: packets, or one stream (docs/development/alertmanager/gossip.md, TLS)."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from typing import Final

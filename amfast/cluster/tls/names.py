@@ -3,8 +3,6 @@
 Members are dialled at the IP addresses that they advertise, but their certificates often have host names only.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 
 from amfast.cluster.address import parse_ip, shortest, split_host_port

@@ -1,7 +1,5 @@
 """Sends all gossip over TLS and TCP, packets and streams on one port (docs/development/alertmanager/gossip.md, TLS)."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import socket

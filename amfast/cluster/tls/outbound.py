@@ -1,7 +1,5 @@
 """Dials connections to peers."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import sys

@@ -4,8 +4,6 @@ Sending never waits and never fails. A packet that cannot be sent is lost, as a 
 be reached counts as one that does not answer, and does not delay packets for others.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections import deque

@@ -1,7 +1,5 @@
 """TLS without a socket: ciphertext on one side, plaintext on the other."""
 
-from __future__ import annotations
-
 import ssl
 from contextlib import suppress
 from typing import Any

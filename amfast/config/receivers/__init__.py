@@ -1,7 +1,5 @@
 """The configurations of all integrations, in one module each. Begin with ``common.py``, then ``webhook.py``."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from importlib import import_module
 from typing import Final

@@ -1,7 +1,5 @@
 """What the keys of all integrations have in common."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, fields, replace

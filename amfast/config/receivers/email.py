@@ -1,7 +1,5 @@
 """The keys of ``email_configs``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace

@@ -4,8 +4,6 @@ Each kind has its own warnings in ``known_words`` and ``inspect``. This module a
 positions, because they can only be judged once the template files are read.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """The keys of ``jira_configs``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from typing import Any, ClassVar, Final

@@ -1,7 +1,5 @@
 """The keys of ``msteamsv2_configs``."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from typing import ClassVar
 

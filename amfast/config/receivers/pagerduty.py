@@ -1,7 +1,5 @@
 """The keys of ``pagerduty_configs``."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from types import MappingProxyType

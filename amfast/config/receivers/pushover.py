@@ -1,7 +1,5 @@
 """The keys of ``pushover_configs``."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import ClassVar, Final
 

@@ -1,7 +1,5 @@
 """The keys of ``dingtalk_configs``, ``feishu_configs`` and ``wecom_configs``, which stand in ``amfast.yml``."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from typing import ClassVar, Final
 

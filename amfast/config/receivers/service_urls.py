@@ -1,7 +1,5 @@
 """The form of a service's webhooks, by which the service is recognised and its rate is counted."""
 
-from __future__ import annotations
-
 import re
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """The keys of ``slack_configs``."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import ClassVar, Final

@@ -1,7 +1,5 @@
 """The case: all that a decision for one integration may look at."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """A message that is due, and Alertmanager's words for its reason."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from operator import attrgetter
 from typing import Final, NamedTuple

@@ -13,8 +13,6 @@ is the news. But if db2 fires with a later start than the entry, only the rules 
 (``tests/support/predictions.py``).
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from amfast.dispatch.flush import USUAL

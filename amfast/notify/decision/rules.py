@@ -16,8 +16,6 @@ Alertmanager has only the third table: see docs/development/alertmanager/notify.
 the others change nothing, and ``plain.py`` predicts the decision.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping, Sequence
 from enum import Enum, StrEnum, auto
 from typing import Final, NamedTuple

@@ -6,8 +6,6 @@ as resolved, and the record notes that (``named_ns``). Nothing is noted before t
 lost. ``sending/storm.py`` chooses which of these messages a notice replaces.
 """
 
-from __future__ import annotations
-
 from amfast.model.news import only
 from amfast.model.unconfirmed import RESOLVED_WITHIN_NS
 from amfast.notify.decision.case import Case

@@ -1,7 +1,5 @@
 """The terms in which the rules speak of alerts, such as *relapse* and *new episode*."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable
 
 from amfast.dispatch.flush import Acknowledged, Flush

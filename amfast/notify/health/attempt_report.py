@@ -1,7 +1,5 @@
 """Tells the log, the metrics, the history and the API how the attempts of a notification go. It decides nothing."""
 
-from __future__ import annotations
-
 import logging
 from typing import Final
 

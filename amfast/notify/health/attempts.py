@@ -7,8 +7,6 @@ But after an outage a group may wait for minutes for its turn, and "connection r
 error that a retry can mend ends when its destination takes a message. If the group fails again, it is its own.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Final, NamedTuple
 

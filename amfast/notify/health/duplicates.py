@@ -6,8 +6,6 @@ entry it replaces, and the counts of the members add up: of three that send, the
 An attempt that gets no answer leaves no entry, although it may have arrived. Its node counts it, even a single one.
 """
 
-from __future__ import annotations
-
 import logging
 from collections import Counter, OrderedDict, deque
 from collections.abc import Callable, Iterator

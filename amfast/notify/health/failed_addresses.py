@@ -5,8 +5,6 @@ the integration's outage, but shows nothing of ``#db``. So that address stays in
 the health check warns of it. A digest of the templates names the entry, so it needs no care if the integration moves.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress

@@ -10,8 +10,6 @@ still failing at noon, on every node and after a restart, because its outage is 
 other messages and refuses only one group's, it is failing for as long as that notification is overdue.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from functools import partial

@@ -9,8 +9,6 @@ Both are entries of the notification log, under receiver names that no integrati
 gossiped like any other, and Alertmanager carries them along without looking at them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from enum import StrEnum
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """Tells the log, the history and the health check of alerts that were given up, as they ended without arriving."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from amfast.events import NotNotified, fallback_details

@@ -1,7 +1,5 @@
 """What the notification pipeline counts."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from typing import get_args

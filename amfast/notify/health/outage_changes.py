@@ -4,8 +4,6 @@ The entry of an outage is stored under a name: a receiver, a kind and an index. 
 settings that have failed, and follows that to another name.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Mapping, Sequence
 
 from amfast.config.integration_digests import address_digest, settings_digest

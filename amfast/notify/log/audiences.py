@@ -14,8 +14,6 @@ Alertmanager passes a stamp on with the entry, and writes none itself. An entry 
 had its position when it was written.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterable

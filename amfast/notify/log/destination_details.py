@@ -1,7 +1,5 @@
 """Tells the history for whom an entry of the log was written, as members may have it at different positions."""
 
-from __future__ import annotations
-
 from functools import lru_cache
 from zlib import crc32
 

@@ -19,8 +19,6 @@ The file may be read under another configuration. So before the first row of an 
 ``pager (stamp)``, with the bytes of its stamp (``audiences.py``) in place of alerts.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from contextlib import suppress

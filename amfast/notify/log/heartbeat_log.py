@@ -4,8 +4,6 @@ The entry has a receiver name that no integration uses. So it is on disk and gos
 carries it along without looking at it.
 """
 
-from __future__ import annotations
-
 import hashlib
 from typing import Final
 

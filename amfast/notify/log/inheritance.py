@@ -5,8 +5,6 @@ so are its debts and the resolutions that it has got. And a rollout may replace 
 that stops leaves its debts to the peers, in one entry for all groups.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection
 from typing import Final

@@ -5,8 +5,6 @@ peers is an entry too, under a name that no receiver has, such as ``pager (outag
 the peers, so none may change. ``formats.py`` has those of a record.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 type Key = tuple[bytes, str, str, int]

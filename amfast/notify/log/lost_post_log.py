@@ -4,8 +4,6 @@
 firing alert it has the time of the first.
 """
 
-from __future__ import annotations
-
 from amfast.model.timestamp import NS
 from amfast.model.unconfirmed import SENDER_AWAITED_US, LostPosts
 from amfast.notify.log.log_keys import key_of_lost_posts

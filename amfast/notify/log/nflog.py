@@ -6,8 +6,6 @@ each a record (``record.py``). Both are filed under the keys that the configurat
 (``audiences.py``).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Generator, Iterable, Iterator, Sequence
 from typing import Final
 

@@ -4,8 +4,6 @@ An entry has a field for each name, with the name and an encoded value: a text, 
 here know texts only; the rest goes from entry to entry as it is.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from typing import Final
 

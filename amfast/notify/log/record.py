@@ -10,8 +10,6 @@ Alerts are named by their hashes. A note that is a plain set holds until a later
 depend on the clocks of the nodes. ``formats.py`` says where each note is stored.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping
 from itertools import chain, repeat
 from types import MappingProxyType

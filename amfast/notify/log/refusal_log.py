@@ -5,8 +5,6 @@ may post to one node only, and any of them may be the first to notify. Alertmana
 without looking at it.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from amfast.model.timestamp import NS

@@ -4,8 +4,6 @@ The cluster keeps one entry for each channel of a destination. The entry is amon
 its key is not hexadecimal. So it counts against no rate, and Alertmanager carries it along without reading it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from itertools import islice
 from typing import Final

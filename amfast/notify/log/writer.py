@@ -4,8 +4,6 @@ Alertmanager passes the field on with the entry, and leaves it out of the next e
 copy receiver data into that one, and the name would then be wrong.
 """
 
-from __future__ import annotations
-
 from functools import lru_cache
 from typing import Final, NamedTuple
 

@@ -4,8 +4,6 @@ All groups and receivers that notify a destination share its queue. The package'
 examples. :meth:`DestinationQueue._ready_us` combines them into the time at which a ticket may have its permit.
 """
 
-from __future__ import annotations
-
 import asyncio
 from bisect import bisect_left, bisect_right
 from functools import partial

@@ -1,7 +1,5 @@
 """The times and counts by which ``destination_queue.py`` delays attempts, with the reason for each."""
 
-from __future__ import annotations
-
 from typing import Final
 
 # Rates

@@ -1,7 +1,5 @@
 """A ticket is a request for one attempt. The line says which of the waiting tickets gets the next permit."""
 
-from __future__ import annotations
-
 from collections.abc import Container
 from heapq import heapify, heappop, heappush
 from itertools import count

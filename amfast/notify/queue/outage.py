@@ -4,8 +4,6 @@ This matters for an alert that ends before it was sent. If the service was down 
 ``decision/rules.py`` may drop the alert. So in doubt the service counts as up, and people hear of the alert.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec import Struct

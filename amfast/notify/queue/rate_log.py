@@ -6,8 +6,6 @@ process keeps one more entry in the log for each destination with a rate or a ba
 attempt that counts against a rate. Alertmanager members pass such entries on without reading them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 

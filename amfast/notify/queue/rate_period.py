@@ -4,8 +4,6 @@ An *arrival* is the time at which a message has reached the service, or is assum
 Each arrival counts for one period of a rate.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, insort
 from collections.abc import Sequence
 from math import ceil

@@ -1,7 +1,5 @@
 """What the queues of one node share: the connections that attempts hold, and the time spent on dead destinations."""
 
-from __future__ import annotations
-
 import math
 import resource
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """Ranks the notifications that wait for one destination. A lower rank goes first."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Generator
 from enum import IntEnum
 from itertools import compress, islice

@@ -1,7 +1,5 @@
 """Finds the integrations at which new alerts have waited long for their turn."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 
 from amfast.model.labels import Labels

@@ -1,7 +1,5 @@
 """Finds the alerts of one channel among all groups, for the notice of a storm (``sending/storm_draft.py``)."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Collection, Iterator
 from copy import replace
 from functools import partial

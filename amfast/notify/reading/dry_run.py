@@ -4,8 +4,6 @@ The node's own stages and pipeline decide, so there is no second set of rules th
 pipeline gets a copy of the notification log, integrations that only record, and a clock that stands at the flush.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Awaitable, Callable, Sequence
 from collections.abc import Set as AbstractSet

@@ -1,7 +1,5 @@
 """Forecasts what the coming flushes of a group will notify. Explain and the summary take all such times from here."""
 
-from __future__ import annotations
-
 from typing import Final, Literal, NamedTuple
 
 from amfast.dispatch.group import Group

@@ -1,7 +1,5 @@
 """Says how an integration is doing, whichever group it notifies."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 

@@ -4,8 +4,6 @@ Alerts with the same mutes grow old at the same pace. Of 10,000 such alerts only
 that follows it closely enough to be waited for. The stages then compute the time from these.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Hashable, Mapping
 from typing import Final

@@ -5,8 +5,6 @@ and stages, so the usual forecast answers. Only the mutes differ: nothing inhibi
 their windows.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from copy import replace

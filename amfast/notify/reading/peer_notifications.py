@@ -1,7 +1,5 @@
 """Learns from the notification log what other nodes have notified, also those that have died or are Alertmanager."""
 
-from __future__ import annotations
-
 import re
 from collections import deque
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Reads a receiver's pipeline for one request: what its integrations have got of a group, and what waits or fails."""
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterable, Mapping
 from functools import cached_property
 from itertools import chain, filterfalse

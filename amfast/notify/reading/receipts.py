@@ -6,8 +6,6 @@
 * One that is still owed, or was only in an attempt without an answer, does not count. A mute does not change that.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple

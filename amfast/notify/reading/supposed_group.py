@@ -1,7 +1,5 @@
 """Makes a group for an alert that does not fire, apart from the node's store and dispatcher."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Says how long a message waits after a failed attempt, before it lines up again."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from amfast.config.receivers.common import block_of

@@ -6,8 +6,6 @@ A delivery ends with its *pending resolutions*. These are the hashes of the aler
 they resolve, because the integration has yet to hear of them or of their end.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Awaitable, Callable, Sequence
 from functools import partial

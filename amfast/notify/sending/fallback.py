@@ -5,8 +5,6 @@ runs the deliveries to both. The rules say what the fallback gets, ``fallback_cl
 ``fallback_debts.py`` keeps the alerts for it that have ended before they arrived.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial

@@ -9,8 +9,6 @@ attempt begins the outage. At 100 s the alert ends without having arrived, so at
 resolution. At 200 s the alert fires again, the pager is tried and fails, and the fallback gets it at once.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from typing import Final, NamedTuple

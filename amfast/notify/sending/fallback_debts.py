@@ -4,8 +4,6 @@ A debt is an owed alert in the record of one of the fallback's integrations. It 
 and dropped if the alert fires again and reaches all integrations of the receiver by then.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Sequence
 from operator import attrgetter
 

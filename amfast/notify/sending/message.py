@@ -1,7 +1,5 @@
 """Builds the notification that an integration gets for what is due, and the texts that the log's entry keeps of it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from operator import attrgetter
 from typing import Final

@@ -4,8 +4,6 @@ A notice counts against the rate like any message. But it is not a group's notif
 in the notification log. If it fails, the destination does not count as down, and no fallback is notified.
 """
 
-from __future__ import annotations
-
 import asyncio
 from typing import Final
 

@@ -4,8 +4,6 @@ Both outlive flushes and reloads. All nodes of a cluster share each destination'
 peers how much of a rate this node has used, and passes their reports on to the queues (``queue/rate_log.py``).
 """
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections import Counter

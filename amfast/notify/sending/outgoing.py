@@ -3,8 +3,6 @@
 ``progress.py`` draws the states of a message and says what holds in each. ``outgoing_state.py`` has its fields.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections.abc import Awaitable, Callable

@@ -3,8 +3,6 @@
 ``outgoing.py`` builds on this class, and has all code that moves the message from state to state.
 """
 
-from __future__ import annotations
-
 import asyncio
 from typing import Final
 

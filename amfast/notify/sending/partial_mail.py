@@ -17,8 +17,6 @@ The mail integration skips the recipients in ``Notification.done``, and adds tho
 progress there, namely the attempts that may have opened an issue. That is recorded and recalled in the same way.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from amfast.config.receivers.common import block_of

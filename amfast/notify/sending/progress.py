@@ -34,8 +34,6 @@ For example, Slack answers 500 at 0 s. The message is ``QUEUED`` for its back-of
 flush makes a new one, which finds the ``Waiting`` of the first, and with it the position in line.
 """
 
-from __future__ import annotations
-
 import asyncio
 from enum import Enum, auto
 from typing import Final, Literal, NamedTuple

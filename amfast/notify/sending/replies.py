@@ -6,8 +6,6 @@ reply. Any other reply must not delay a notification, so it does not join the qu
 whether the line is empty and the rate has permits to spare.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from copy import replace

@@ -5,8 +5,6 @@ Slack. PagerDuty's message leaves at once, and Slack's waits in line. The flush 
 the queue tells the group to resume the flush (:data:`amfast.dispatch.flush.Outcome`).
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from typing import Any

@@ -11,8 +11,6 @@ into the next period. Say a Teams workflow takes 25 messages in five minutes. 5 
 count ignores the permits reserved for more urgent messages, so some of the 20 may have to wait for a later period.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections.abc import Awaitable, Generator

@@ -7,8 +7,6 @@ A team's templates may hide details on purpose, as in a channel that customers r
 writes a name, a severity or the address of the web UI only if one of the channel's own messages would show it.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping
 from typing import Final, NamedTuple, Protocol

@@ -10,8 +10,6 @@ A long notice is packed, because each name that does not fit has to wait for the
 has not heard come first, and equal counts are written once, as in ``warning: DiskFull, NodeDown 1 firing each``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from itertools import groupby
 from operator import attrgetter

@@ -9,8 +9,6 @@ The readings of a group are an entry of the notification log, so they are on dis
 carries the entry along without looking at it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 

@@ -5,8 +5,6 @@ inhibit may only seem to be free, because the inhibiting alert has not been rece
 saved alerts, that holds only for the alerts that a saved one would inhibit had it not run out.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The stage that escalates: it holds alerts back from a receiver until they have reached its ``min_age``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Final
 

@@ -18,8 +18,6 @@ For example, a script posts an alert for eight hours while a silence holds. The 
 No entry has the alert as resolved, and Prometheus gives no alert such an end, so it is notified.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 
 from msgspec import Struct, field

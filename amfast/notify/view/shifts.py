@@ -7,8 +7,6 @@ as for that of another time zone. That pager then gets a ``min_age`` to answer.
 Nothing tells a pager from a chat. So a receiver that comes on duty counts as a swap if another goes, or none stays.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 

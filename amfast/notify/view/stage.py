@@ -1,7 +1,5 @@
 """What a stage of a flush is, and what it may ask. ``stages.py`` has the list of them."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
 from typing import ClassVar, NamedTuple, Protocol

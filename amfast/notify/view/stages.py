@@ -7,8 +7,6 @@ For a receiver without integrations, such as ``null``, the alerts have labels bu
 ``annotate`` is left out then, so the other methods of a stage have to mind ``Alerts.has_texts``.
 """
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Sequence
 from typing import Final

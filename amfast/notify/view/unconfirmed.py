@@ -1,7 +1,5 @@
 """Finds the alerts of a flush that are no news because nobody can confirm them (``alerts/unconfirmed.py``)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from typing import Protocol
 

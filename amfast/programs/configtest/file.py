@@ -1,7 +1,5 @@
 """Declares and reads a file of tests. Times within a test are nanoseconds after its start."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Renders the message of a notification with the real integration, without a network and without its secrets."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Iterator, Mapping

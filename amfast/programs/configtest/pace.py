@@ -5,8 +5,6 @@ shows what the rates have held back. One that also keeps the rates which a node 
 whether the test relies on the patience of a service.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Sequence
 from math import ceil

@@ -1,7 +1,5 @@
 """Plays a test on a new node, and asks explain why it has failed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from copy import replace
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Holds the notifications of a test against what it expects."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from copy import replace
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """The command ``amfast-load``."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """Single requests to a node, outside of what is measured."""
 
-from __future__ import annotations
-
 import asyncio
 import http.client
 import json

@@ -1,7 +1,5 @@
 """The body of one request, which is built once. Later only its times change."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from datetime import UTC, datetime
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """One connection to a server, which is kept open and carries one request at a time."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Sequence

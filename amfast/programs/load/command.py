@@ -1,7 +1,5 @@
 """Runs ``amfast-load``: one load test, a comparison of two servers, or an outage."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """What each command of ``amfast-load`` needs around its work: a loop, signals, and a folder for its report."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import signal

@@ -1,7 +1,5 @@
 """Reads the values of flags, and says in one line what is wrong with them."""
 
-from __future__ import annotations
-
 import argparse
 from collections.abc import Callable
 from typing import Any, Final, NoReturn

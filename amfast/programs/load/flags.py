@@ -1,7 +1,5 @@
 """The command line of ``amfast-load``."""
 
-from __future__ import annotations
-
 import argparse
 from collections.abc import Sequence
 from copy import replace

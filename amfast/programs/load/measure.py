@@ -1,7 +1,5 @@
 """Measures a run, and what it cost the server if its process is on this machine."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Acts as a tab with the web UI. It listens to the node's events, and asks for its first screen after each change."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import time

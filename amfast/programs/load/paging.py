@@ -5,8 +5,6 @@ whatever the URL is, the notifications go there. Its name has a checksum of that
 that forwards.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

@@ -3,8 +3,6 @@
 What disturbs the machine disturbs both runs of a pair. So a ratio within a pair says more than two separate figures.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import statistics

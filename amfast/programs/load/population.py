@@ -1,7 +1,5 @@
 """Decides which alerts fire. There is a fixed number of slots, with one alert in each."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 

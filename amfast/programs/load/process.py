@@ -1,7 +1,5 @@
 """Finds, starts and measures the process of a server. On other systems than Linux it cannot measure."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools

@@ -1,7 +1,5 @@
 """Shows the progress of a run in one line of the terminal."""
 
-from __future__ import annotations
-
 from typing import TextIO
 
 from amfast.programs.load.tally import Second, Tally

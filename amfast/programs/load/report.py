@@ -1,7 +1,5 @@
 """The report of a run: Markdown for people, JSON for programs, and two plots."""
 
-from __future__ import annotations
-
 import json
 import os
 import platform

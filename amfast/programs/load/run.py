@@ -1,7 +1,5 @@
 """Runs senders, churn and pollers together, until the time is over, the rounds are done, or somebody stops it."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time

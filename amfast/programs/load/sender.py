@@ -1,7 +1,5 @@
 """Acts as one Prometheus: which requests it sends, in which order, and when."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import time

@@ -3,8 +3,6 @@
 Everything follows from the number of an alert and the seed, so that two servers get the same.
 """
 
-from __future__ import annotations
-
 import json
 import random
 import re

@@ -1,7 +1,5 @@
 """Makes silences with regular expressions as people write them. Each mutes some of the alerts."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

@@ -1,7 +1,5 @@
 """Counts latencies, statuses and problems by kind of request, and the requests of every second."""
 
-from __future__ import annotations
-
 from array import array
 from collections import Counter
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Parses the addresses of Alertmanagers, and makes the heads of requests to them."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, field
 from typing import Final

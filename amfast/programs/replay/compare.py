@@ -1,7 +1,5 @@
 """Compares two configurations on the same past: who would be notified otherwise, and what the reload would send."""
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence

@@ -5,8 +5,6 @@ that deploys every week would otherwise never get an answer. Events that a runni
 are lost when there are most of them, and a repeat makes no new entry.
 """
 
-from __future__ import annotations
-
 from copy import replace
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The daemon's own node on virtual time, without files, peers or sockets, and with receivers that only record."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

@@ -5,8 +5,6 @@ for its secrets, and many addresses are secrets. An integration that looks the s
 and file names of the new file, and the digest of the node's secrets tells whether that is right.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from copy import replace

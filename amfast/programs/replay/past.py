@@ -1,7 +1,5 @@
 """The past alerts and silences that a replay uses."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from copy import replace
 from dataclasses import dataclass, field

@@ -5,8 +5,6 @@ those that are empty, and with masks in place of secrets. As a file that would b
 is turned back into what the file has said.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from typing import Any, Final

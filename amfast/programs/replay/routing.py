@@ -1,7 +1,5 @@
 """Compares how two configurations route and mute. Where they are alike, the result holds for any alerts."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 

@@ -1,7 +1,5 @@
 """Compares what replayed alerts cannot show. A changed address sends the same notifications to somebody else."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Collection, Iterator, Mapping
 from typing import Any, Final, NamedTuple

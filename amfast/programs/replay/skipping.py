@@ -1,7 +1,5 @@
 """Skips the flushes that would notify nothing, which are nearly all flushes of a day."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final

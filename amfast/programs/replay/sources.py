@@ -1,7 +1,5 @@
 """Reads past alerts from the history and state of a node, or from a file of recorded events."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence

@@ -5,8 +5,6 @@ has fired, and the new file has ``team=wbe``. The replay shows no difference. So
 computed for both configurations (``matching/regions.py``), and compared: ``{team="web"}`` no longer reaches the pager.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import chain, zip_longest

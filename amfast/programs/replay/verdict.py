@@ -5,8 +5,6 @@ needs more. Either both configurations route alike, so that the past does not ma
 other alert can be found that would fare otherwise. And no secret may be left uncompared, and no template be broken.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Says what a run lacks before anybody should replace a member on its word."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 from operator import attrgetter

@@ -1,7 +1,5 @@
 """Pairs the news of the cluster with that of a rehearsal, and has the rules judge where they disagree."""
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence

@@ -5,8 +5,6 @@ where the cluster has skipped a new destination, or told an old one again. The c
 before and after the edit show that, as far as no secret hides who is who.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

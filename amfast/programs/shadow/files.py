@@ -3,8 +3,6 @@
 Both are read from their printed form. So they lack the same things: secrets, and lists that are empty.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cache
 from typing import Final, NamedTuple

@@ -4,8 +4,6 @@ A member answers a push/pull with its whole state, and then merges what it was s
 state. A member that only listened would take a position, and so delay the pages of those behind it.
 """
 
-from __future__ import annotations
-
 import socket
 import ssl
 from collections.abc import Sequence

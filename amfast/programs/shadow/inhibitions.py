@@ -8,8 +8,6 @@ For example, kube-prometheus-stack mutes ``InfoInhibitor`` by a rule without ``s
 source. A new ``InfoInhibitor`` ends later than ``Watchdog``, takes its place, and is notified.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Sequence

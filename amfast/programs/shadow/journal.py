@@ -1,7 +1,5 @@
 """The file of a run: its events as lines of JSON, compressed with gzip, so that ``zcat`` shows them."""
 
-from __future__ import annotations
-
 import fcntl
 import json
 import os

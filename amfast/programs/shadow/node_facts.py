@@ -3,8 +3,6 @@
 A run needs only a few keys of the configuration, so any version's text will do. All of it is kept if it can be read.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections import Counter

@@ -1,7 +1,5 @@
 """All that a run has seen. It is built from events, so a file of these brings it back. Times are the cluster's."""
 
-from __future__ import annotations
-
 import sys
 import zlib
 from array import array

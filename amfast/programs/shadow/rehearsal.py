@@ -1,7 +1,5 @@
 """Plays the alerts of a run on a node that sends nothing, and keeps what that would have told whom."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from copy import replace

@@ -5,8 +5,6 @@ repeat every four minutes between them, while one node may take five. So amfast 
 one at the end of the run. The timers are the cluster's, so that a mistake in the file cannot excuse itself.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Puts the verdict of a shadow into words, and into JSON."""
 
-from __future__ import annotations
-
 import time
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence

@@ -13,8 +13,6 @@ it silenced all the while, the outcome is ``DIFFERENT``. If db1 fired for only a
 because that minute may have fallen between two of amfast's flushes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Polls one node, and turns what has changed since the last poll into events. It only ever reads."""
 
-from __future__ import annotations
-
 import hashlib
 import time
 from base64 import b64encode

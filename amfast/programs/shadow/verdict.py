@@ -1,7 +1,5 @@
 """What a comparison has found, and which outcome that is."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The command ``amfast-tool``, also under the name ``amtool``."""
 
-from __future__ import annotations
-
 import gc
 import sys
 from collections.abc import Sequence

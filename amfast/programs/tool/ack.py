@@ -1,7 +1,5 @@
 """The command ``ack``: says that somebody is working on alerts."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager

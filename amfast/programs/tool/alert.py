@@ -1,7 +1,5 @@
 """The command ``alert``: lists alerts, and adds one."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The client of the node's API that all commands use."""
 
-from __future__ import annotations
-
 import json
 import time
 from base64 import b64encode

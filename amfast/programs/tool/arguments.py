@@ -1,7 +1,5 @@
 """Parses matchers and labels in arguments, as amtool does."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress

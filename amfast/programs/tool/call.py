@@ -1,7 +1,5 @@
 """What every command gets: the common flags, the API, and functions to print."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """The command ``check-config``."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The command ``cluster``."""
 
-from __future__ import annotations
-
 import ipaddress
 from dataclasses import dataclass
 from operator import itemgetter

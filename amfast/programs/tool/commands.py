@@ -21,8 +21,6 @@ unless they mean the same. A command's help loads its module, so ``run`` itself 
 such as the configuration or the templates.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from importlib import import_module
 from typing import Any, Final, override

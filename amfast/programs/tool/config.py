@@ -1,7 +1,5 @@
 """The command ``config``: what a node runs with, and where it sends alerts."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Checks configuration files for ``check-config``, and reports in amtool's words."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Iterator, Sequence

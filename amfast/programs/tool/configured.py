@@ -1,7 +1,5 @@
 """Connects to a node that needs TLS, a proxy or credentials (``--http.config.file``, or the environment)."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from http.client import HTTPConnection, HTTPSConnection

@@ -1,7 +1,5 @@
 """Warns of the members of a cluster that an answer does not cover."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from amfast.model import coverage

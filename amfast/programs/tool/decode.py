@@ -3,8 +3,6 @@
 Unknown keys are ignored, a null changes nothing, and a key may be written in other case.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Mapping
 from contextlib import suppress

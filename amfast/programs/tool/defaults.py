@@ -3,8 +3,6 @@
 See docs/development/alertmanager/amtool.md, Defaults from files.
 """
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 from typing import Final

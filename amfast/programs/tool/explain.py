@@ -1,7 +1,5 @@
 """The command ``explain``: shows why a receiver was notified of an alert, or was not."""
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Iterator, Sequence

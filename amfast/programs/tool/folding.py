@@ -3,8 +3,6 @@
 All functions take matchers as text, because that is how the history and new acknowledgements have them.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Prints tables, JSON, labels and matchers as amtool does (docs/development/alertmanager/amtool.md, Output)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """The command ``history``: lists past alerts, notifications, failures and mutes."""
 
-from __future__ import annotations
-
 import re
 import time
 from collections import Counter

@@ -3,8 +3,6 @@
 Unlike the web UI, this keeps a line for each round of failed attempts, because its readers want the times.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import islice
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Parses a JSON list of objects while it arrives, as all alerts of a large node take hundreds of megabytes."""
 
-from __future__ import annotations
-
 import codecs
 import json
 import re

@@ -5,8 +5,6 @@ processes. That is most likely in a flood, when the node has little to spare and
 A thread watches, because a ``MemoryError`` could be caught, and a replay would then report on half of its work.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 import threading

@@ -4,8 +4,6 @@ PagerDuty and its like know an incident by a digest of the group key, which has 
 labels, but not the receiver. An event with the key of an open incident wakes nobody.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import combinations

@@ -5,8 +5,6 @@ gives Saturday's window of 21:00-23:00 the start ``20:00`` on Wednesday means Sa
 a window's open start is the one nearest to the old start, and its open end is the first after the start.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from amfast.model.errors import AmfastError

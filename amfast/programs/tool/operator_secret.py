@@ -1,7 +1,5 @@
 """Reads a configuration from the Secret that prometheus-operator generates, as the operator's sidecar does."""
 
-from __future__ import annotations
-
 import gzip
 import io
 import os

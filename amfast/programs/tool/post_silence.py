@@ -1,7 +1,5 @@
 """Posts silences to a node."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress

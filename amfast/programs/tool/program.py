@@ -1,7 +1,5 @@
 """Runs one call of the tool, from the command line to the exit status."""
 
-from __future__ import annotations
-
 import os
 import re
 import sys

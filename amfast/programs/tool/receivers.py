@@ -1,7 +1,5 @@
 """The command ``receivers``: tests whether notifications arrive."""
 
-from __future__ import annotations
-
 import sys
 import time
 from collections.abc import Mapping, Sequence

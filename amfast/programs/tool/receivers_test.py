@@ -1,7 +1,5 @@
 """The command ``receivers test``: sends alerts through the receivers of a configuration, or prints the requests."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

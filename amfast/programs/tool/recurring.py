@@ -1,7 +1,5 @@
 """What the command ``silence`` does for maintenance windows that repeat."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Any, Final

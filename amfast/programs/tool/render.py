@@ -1,7 +1,5 @@
 """The command ``template render``: renders a text as a node would."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The command ``replay``: shows what another configuration would have sent."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress

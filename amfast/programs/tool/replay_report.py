@@ -1,7 +1,5 @@
 """Writes the differences between two configurations for people, and as JSON."""
 
-from __future__ import annotations
-
 import time
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

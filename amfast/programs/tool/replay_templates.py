@@ -3,8 +3,6 @@
 The tool often runs where only the configuration file is, so a file that is not found is no proof of a change.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from copy import replace
 from functools import partial

@@ -5,8 +5,6 @@ A workflow answers 202 to the cards of ``msteams_configs``. That Microsoft's sto
 inferred from the reports on Jenkins' plug-in, which sends the same kind of card, so the note only advises.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Draws routing trees as amtool does."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """The sample data of ``template render``: a group of two alerts, as in amtool."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from amfast.template import gotime

@@ -1,7 +1,5 @@
 """The command ``shadow``: watches a running cluster, and says what amfast would have done."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from amfast.model.errors import AmfastError

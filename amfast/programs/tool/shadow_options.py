@@ -1,7 +1,5 @@
 """The flags of ``shadow``."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from amfast.cli.declare import DURATION, FILE, option, switch

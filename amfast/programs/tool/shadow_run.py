@@ -1,7 +1,5 @@
 """Does the run of ``shadow``: the polls with their pauses and signals, and then the report."""
 
-from __future__ import annotations
-
 import signal
 import sys
 import threading

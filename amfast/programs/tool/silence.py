@@ -1,7 +1,5 @@
 """The command ``silence``: lists, adds, updates, expires and imports silences, and changes single windows."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The command ``silence import``: creates the silences of a file, several at a time."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections import defaultdict

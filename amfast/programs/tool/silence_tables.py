@@ -1,7 +1,5 @@
 """Prints silences as amtool does. On a terminal, acknowledgements stand apart, and long matchers are folded."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from operator import itemgetter
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """The command ``silence update``: finds and changes the silence, window or recurring silence that a person means."""
 
-from __future__ import annotations
-
 from copy import replace
 from dataclasses import dataclass
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """The command ``template``, with its subcommand ``render``."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The command ``test``: runs the tests that people have written for a configuration."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Writes the results of tests for people, and as JUnit XML."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Finds time intervals that are valid, and probably do not do what their author means, for ``check-config``."""
 
-from __future__ import annotations
-
 import datetime as dt
 import math
 from collections.abc import Container, Iterable, Iterator

@@ -1,7 +1,5 @@
 """Parses and prints times: the API's, amtool's, and those that people type."""
 
-from __future__ import annotations
-
 import re
 import time
 from typing import Final

@@ -1,7 +1,5 @@
 """Fetches OAuth 2 tokens for requests to a node (``oauth2`` of an ``http_config``)."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import random

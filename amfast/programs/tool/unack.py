@@ -1,7 +1,5 @@
 """The command ``unack``: takes an acknowledgement back."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 from urllib.parse import urlencode

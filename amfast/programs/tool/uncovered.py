@@ -1,7 +1,5 @@
 """Says why matchers find no alert, because a typing error in one of them would otherwise go unnoticed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from typing import Final

@@ -4,8 +4,6 @@ Their readers take such a message for a duplicate, and do not learn that the pag
 are rendered with and without the route labels of a fallback, so it does not matter how or where a template reads those.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from copy import replace

@@ -1,7 +1,5 @@
 """Recognises that ``--alertmanager.url`` has the wrong protocol or port, and says what to write instead."""
 
-from __future__ import annotations
-
 import ssl
 from http.client import BadStatusLine
 from typing import Final

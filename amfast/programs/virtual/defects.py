@@ -1,7 +1,5 @@
 """Finds defects in the log lines of nodes that run on virtual time."""
 
-from __future__ import annotations
-
 import logging
 import re
 from collections.abc import Iterator

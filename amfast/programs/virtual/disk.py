@@ -1,7 +1,5 @@
 """A data folder in memory, which outlives the processes that use it."""
 
-from __future__ import annotations
-
 import asyncio
 import io
 import os

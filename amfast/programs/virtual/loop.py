@@ -1,7 +1,5 @@
 """An asyncio event loop on virtual time, with processes that can end at any moment."""
 
-from __future__ import annotations
-
 import asyncio
 import contextvars
 import selectors

@@ -1,7 +1,5 @@
 """Adds what the other members know to this node's explanations and to the status of its receivers."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 from copy import replace

@@ -4,8 +4,6 @@ They may fire in other groups, as after a reload. They count as ended only if th
 followed by their fingerprints, because those of another team may have all labels of the group.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Collection, Sequence
 from copy import replace

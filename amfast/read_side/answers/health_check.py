@@ -1,7 +1,5 @@
 """Reports the state of this node to the other members, and asks them for theirs."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections import defaultdict

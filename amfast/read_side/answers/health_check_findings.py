@@ -1,7 +1,5 @@
 """Draws conclusions from the reports of the members (docs/reference/api.md, The health check)."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from copy import replace

@@ -1,7 +1,5 @@
 """What the answers need to know of the configuration in force."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Protocol
 

@@ -1,7 +1,5 @@
 """Compares the clocks of the members, for the health check and the log."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Finds what is wrong in the fields that members announce. These are known also of a member that gives no report."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from copy import replace

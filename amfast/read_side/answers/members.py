@@ -1,7 +1,5 @@
 """Connects answers for the whole cluster with its members: who they are, asking them, and answering them."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 from functools import partial

@@ -3,8 +3,6 @@
 A secret's file is read only when something is sent. So a wrong path would otherwise show with the page that it loses.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import stat

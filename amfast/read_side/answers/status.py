@@ -1,7 +1,5 @@
 """Answers the API's questions about the node."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator, Sequence
 from copy import replace

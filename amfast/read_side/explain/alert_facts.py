@@ -1,7 +1,5 @@
 """What the explainer has gathered about one alert, and how the stored alert, the log and the history fit together."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 

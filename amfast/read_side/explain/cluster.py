@@ -1,7 +1,5 @@
 """Joins this node's explanations with those of the other members, which are the JSON of the API."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final, Literal

@@ -1,7 +1,5 @@
 """Names the nodes that have each sent one and the same notification, or may have."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -4,8 +4,6 @@ An entry proves that somebody was notified. That nobody was is proved only by a 
 of the alert's episode until its last notification can have been answered. :meth:`Evidence.doubt` names the first hole.
 """
 
-from __future__ import annotations
-
 import json
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Generator, Iterable, Sequence

@@ -1,7 +1,5 @@
 """Finds the expired silences that match an alert. The index of the node has only those that may still mute."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from amfast.matching.matcher import MatchType

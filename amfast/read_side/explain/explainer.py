@@ -1,7 +1,5 @@
 """Collects everything that explains an alert from the parts of the node."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from contextlib import ExitStack
 from copy import replace

@@ -3,8 +3,6 @@
 Times are nanoseconds since 1970, or None.
 """
 
-from __future__ import annotations
-
 from typing import Final, Literal, NamedTuple
 
 from msgspec import Struct, field

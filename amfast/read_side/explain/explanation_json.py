@@ -1,7 +1,5 @@
 """Writes explanations as the JSON of the API."""
 
-from __future__ import annotations
-
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import Time, format_ms
 from amfast.notify.reading.forecast import NextNotification

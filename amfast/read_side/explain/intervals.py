@@ -1,7 +1,5 @@
 """Finds the time intervals that mute a route, and when they end."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from amfast.dispatch.route import Route

@@ -1,7 +1,5 @@
 """Finds the labels that somebody may have meant, if no alert has the ones that were given."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from itertools import islice
 from typing import Final

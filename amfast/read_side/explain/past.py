@@ -1,7 +1,5 @@
 """Follows an alert through entries of the history, by its fingerprint, back to the beginning of its last episode."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from copy import replace
 from itertools import chain

@@ -1,7 +1,5 @@
 """Writes who was notified of an alert that is over, who was not and why, and of whom that is not known."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from copy import replace
 from itertools import islice

@@ -5,8 +5,6 @@ receiver ``chat``. An explanation files the second kind under ``chat (fallback o
 the other.
 """
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 from amfast.model.entry_kinds import NOTIFICATIONS

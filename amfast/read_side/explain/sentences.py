@@ -3,8 +3,6 @@
 Times have the API's form, such as ``2026-12-18T03:14:20Z``, so that the caller can replace them by local ones.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from copy import replace
 from typing import Final

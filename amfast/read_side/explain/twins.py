@@ -1,7 +1,5 @@
 """Shows the groups of twin routes as one, such as those of a route for the day and one for the night."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 from copy import replace

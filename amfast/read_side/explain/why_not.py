@@ -4,8 +4,6 @@ The causes come from the history: failures, mutes, and what a group has recorded
 (``model/unannounced.py``). Nothing is worked out from today's configuration, which may have changed since.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from copy import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """What the sentences of an explanation have in common."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Final
 

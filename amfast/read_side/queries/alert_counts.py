@@ -1,7 +1,5 @@
 """Counts alerts for the API: which labels they have, and which silences match them."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 
 from amfast._ext.alerts.grouping import GroupRows

@@ -1,7 +1,5 @@
 """Answers the API's questions about alerts and groups. Only their marks of time intervals are changed here."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Generator, Iterator, Sequence
 from contextlib import closing
 from functools import cache, lru_cache, partial

@@ -4,8 +4,6 @@ Only the fold's own alerts count. Say a channel has got ten groups of warnings, 
 joins each. Until the next flush the warnings' fold is notified, and that of the critical alerts is not.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Generator, Iterable, Mapping, Sequence
 from typing import Final

@@ -7,8 +7,6 @@ An example. ``PodCrashLooping`` fires as a warning in 250 namespaces, each a gro
 well. The warnings become one fold of 250 groups. The two groups with a critical alert stay rows of their own above it.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections import Counter
 from collections.abc import Generator, Iterable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Says for the summary which notifications of a group have not arrived, and when it escalates."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from typing import Final, NamedTuple
 from weakref import WeakKeyDictionary

@@ -1,7 +1,5 @@
 """Makes the summary of groups, a page at a time: the severity, number and age of the alerts, the worst group first."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Collection, Generator, Iterable, Mapping, Sequence
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """Finds the heartbeats, which always fire and therefore are no problems."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Generator, Sequence
 from typing import Final

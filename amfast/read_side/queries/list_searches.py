@@ -4,8 +4,6 @@ A listing is compiled and cannot await. It ends its step where it lacks an answe
 :meth:`ListSearches.search_pending` before the next step.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import Final

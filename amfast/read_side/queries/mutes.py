@@ -1,7 +1,5 @@
 """Finds what mutes each alert of a list, and marks in the table of alerts the label pairs that matter for that."""
 
-from __future__ import annotations
-
 import string
 from collections.abc import Callable, Iterable
 from functools import lru_cache, partial

@@ -1,7 +1,5 @@
 """Keeps a list that is being sent whole when a reload comes, and of one configuration."""
 
-from __future__ import annotations
-
 import asyncio
 import zlib
 from collections import deque

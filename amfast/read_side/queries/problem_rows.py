@@ -10,8 +10,6 @@ which only the channel gets. That group becomes a row, and takes over that of db
 the severity. A channel for all teams would not. Its row would be only the *part* of its group that no other row has.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Mapping, Sequence
 from functools import cache
 from typing import NamedTuple

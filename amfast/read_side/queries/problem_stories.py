@@ -6,8 +6,6 @@ escalation receiver that was called for one team's alert does not make another t
 The alerts of a large row are read a portion at a time, and only numbers are kept of each portion.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Generator, Mapping
 from enum import IntEnum

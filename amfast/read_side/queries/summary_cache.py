@@ -1,7 +1,5 @@
 """Shares summaries among the many browsers with the web UI. No answer lacks a change from before its request."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Final

@@ -4,8 +4,6 @@ A few spots (see ``problem_rows.py``) of each name come first, so that the flood
 alert. The worst follow. Among equals it takes those from before the flood, and the latest, which came in spite of it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Sequence
 from heapq import heappush, heappushpop
 

@@ -1,7 +1,5 @@
 """The interface between the email receiver and the network, which tests and dry runs replace."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping
 from typing import NamedTuple, Protocol
 

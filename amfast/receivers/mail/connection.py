@@ -1,7 +1,5 @@
 """One connection to a mail server: ``aiosmtplib.SMTP`` with our sockets, TLS contexts, time limits and errors."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import re

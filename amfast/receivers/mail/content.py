@@ -1,7 +1,5 @@
 """Renders the headers and the parts of a mail, with as many alerts as the server accepts."""
 
-from __future__ import annotations
-
 import html
 import re
 import socket

@@ -1,7 +1,5 @@
 """Turns refusals of mail servers and failed connections into errors that say what to do."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Encodes the headers and the body of a mail as short lines of ASCII, which every server accepts."""
 
-from __future__ import annotations
-
 import io
 import re
 from collections.abc import Iterable

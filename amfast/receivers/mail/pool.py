@@ -1,7 +1,5 @@
 """The mail client of a node: it reuses SMTP connections. How many mails go at once is up to their queue."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections.abc import Mapping

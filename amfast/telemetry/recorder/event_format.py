@@ -1,7 +1,5 @@
 """Fills the messages of recorded events (docs/development/alertmanager/storage.md, Events)."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Callable, Iterable
 from functools import lru_cache

@@ -4,8 +4,6 @@ Outputs without a name write the schema of Alertmanager 0.34, and those with one
 protobuf's mapping, but is not made by that library, which would take four times as long for an event.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import cache
 from typing import Any, Final

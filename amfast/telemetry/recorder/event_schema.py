@@ -1,7 +1,5 @@
 """Describes the messages of recorded events to protobuf (docs/development/alertmanager/storage.md, Events)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from amfast.matching.matcher import MatchType

@@ -1,8 +1,6 @@
 """Writes events to a Kafka topic. The client is aiokafka, an extra."""
 
 # ruff: noqa: ANN401 - the library may not be there, so its types cannot be named
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

@@ -1,7 +1,5 @@
 """The counters of the recorder. A series exists from the first time that it is counted."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

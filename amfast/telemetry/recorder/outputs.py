@@ -1,7 +1,5 @@
 """Defines what an output is, and the outputs that write lines: files and standard output."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

@@ -1,7 +1,5 @@
 """The queue of the outputs that send events over the network."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections import deque

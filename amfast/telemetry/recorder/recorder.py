@@ -1,7 +1,5 @@
 """Takes events, and passes them on to the outputs of the configuration in force."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

@@ -1,7 +1,5 @@
 """Posts events to a server, one in a request or several in a JSON array."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

@@ -2,8 +2,6 @@
 
 # ruff: noqa: ANN401 - the libraries may not be there, so their types cannot be named
 
-from __future__ import annotations
-
 import contextlib
 import os
 import ssl

@@ -1,7 +1,5 @@
 """Replaces the tracer when the ``tracing`` section of the configuration changes."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

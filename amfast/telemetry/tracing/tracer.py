@@ -2,8 +2,6 @@
 
 # ruff: noqa: PLC0415 - the SDK is an extra, so only a configuration with ``tracing`` imports it
 
-from __future__ import annotations
-
 import platform
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager

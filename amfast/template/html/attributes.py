@@ -1,7 +1,5 @@
 """Decides by the name of an attribute how its value is escaped (Go's html/template, attr.go)."""
 
-from __future__ import annotations
-
 import re
 from copy import replace
 from enum import Enum, auto

@@ -1,7 +1,5 @@
 """The context of an action in HTML, CSS or a script (Go's html/template, context.go)."""
 
-from __future__ import annotations
-
 from copy import replace
 from dataclasses import dataclass, field
 from enum import Enum

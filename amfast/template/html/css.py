@@ -1,7 +1,5 @@
 """Reads and escapes style sheets (Go's html/template, css.go)."""
 
-from __future__ import annotations
-
 import re
 from copy import replace
 from typing import Final

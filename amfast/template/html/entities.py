@@ -1,7 +1,5 @@
 """Character references in attribute values, read as Go's html.UnescapeString reads them."""
 
-from __future__ import annotations
-
 import re
 from html.entities import html5
 from typing import Final

@@ -1,7 +1,5 @@
 """The escapers that rewritten templates call, by the names they have in Go."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Final
 

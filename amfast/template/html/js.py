@@ -1,7 +1,5 @@
 """Reads scripts: strings, regular expressions, template literals and comments (Go's html/template, js.go)."""
 
-from __future__ import annotations
-
 import re
 from copy import replace
 from typing import Final

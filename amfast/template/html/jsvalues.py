@@ -1,7 +1,5 @@
 """Escapes values in scripts (Go's html/template, js.go)."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

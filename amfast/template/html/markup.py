@@ -1,7 +1,5 @@
 """Escapes values in HTML text and attributes (Go's html/template, html.go)."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -3,8 +3,6 @@
 After Go's html/template, escape.go (escapeAction, ensurePipelineContains).
 """
 
-from __future__ import annotations
-
 from copy import replace
 from typing import Final
 

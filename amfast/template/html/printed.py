@@ -1,7 +1,5 @@
 """Converts the arguments of escapers to text."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from amfast.template.content import CSS, HTML, HTML_ATTR, JS, JS_STR, SRCSET, URL

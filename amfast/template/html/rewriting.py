@@ -1,7 +1,5 @@
 """Rewrites the trees of a template so that its output is safe HTML (Go's html/template)."""
 
-from __future__ import annotations
-
 from collections.abc import Generator, Mapping
 from copy import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Runs recursive walks without using the stack: a walk is a generator that yields the walks it needs."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from typing import Any
 

@@ -4,8 +4,6 @@ A transition takes a context and the span of text that is to be read in it. It g
 the span, and where that part ends (Go's html/template, transition.go).
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from copy import replace

@@ -3,8 +3,6 @@
 After Go's html/template, escape.go (escapeText).
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Chooses the transition for each context, and how far it may read (Go's html/template, transition.go)."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Follows and escapes URLs (Go's html/template, url.go)."""
 
-from __future__ import annotations
-
 import re
 import string
 from copy import replace

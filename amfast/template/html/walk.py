@@ -5,8 +5,6 @@ that calls itself is first assumed to end in the context in which it starts, the
 failed walk has found out is undone.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Mapping
 from copy import replace
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Keeps the rules of ``access`` in force and their tokens fresh, and words, logs and counts refusals."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Callable, Iterator, Mapping
 from typing import Final

@@ -1,7 +1,5 @@
 """Enforces the passwords and the rate limit of ``--web.config.file``, and the rules of ``access``."""
 
-from __future__ import annotations
-
 import asyncio
 import binascii
 from base64 import b64decode

@@ -4,8 +4,6 @@ Without ``--web.cors.origin`` they read nothing, because no answer has CORS head
 browser sends some writes without asking first, with the passwords that it remembers, so the node refuses those itself.
 """
 
-from __future__ import annotations
-
 import logging
 import re
 from collections.abc import Iterable

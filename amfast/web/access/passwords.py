@@ -1,7 +1,5 @@
 """Checks passwords against bcrypt hashes, which is slow by design."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 from functools import partial

@@ -8,8 +8,6 @@ each group allows silences ``only`` for its team, ada gets the scopes ``{team="d
 headers from 10.0.0.6 name nobody.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property, lru_cache

@@ -1,7 +1,5 @@
 """Remembers for the health check which senders, sidecars and proxies the access rules have refused."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec import Struct

@@ -1,7 +1,5 @@
 """``/api/v2/alerts`` and ``/api/v2/alerts/groups`` (docs/development/alertmanager/api.md, Listing alerts)."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Collection, Iterator
 from copy import replace

@@ -1,7 +1,5 @@
 """``/api/v2/cluster``: whether all is well in the whole cluster."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Final

@@ -1,7 +1,5 @@
 """Answers 304 if the client already has the response (RFC 9110, section 13.1.2)."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable
 
 from xxhash import xxh3_64

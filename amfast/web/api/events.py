@@ -1,7 +1,5 @@
 """``/api/v2/events``: a stream of server-sent events that announces changes, so that clients need not poll."""
 
-from __future__ import annotations
-
 from math import ceil
 from typing import Final
 

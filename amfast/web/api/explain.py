@@ -1,7 +1,5 @@
 """``/api/v2/explain``: why an alert was notified, or was not."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable
 from typing import Final
 

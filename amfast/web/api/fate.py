@@ -1,7 +1,5 @@
 """``/api/v2/alerts/groups/fate``: what has become of the alerts of a group that may be gone."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """What the query of a listing of alerts asks for (docs/development/alertmanager/api.md, Listing alerts)."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass

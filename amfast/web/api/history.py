@@ -1,7 +1,5 @@
 """``/api/v2/history``: what fired, who was notified, what failed and what was muted, the newest first."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Awaitable
 from typing import Final

@@ -5,8 +5,6 @@ become U+FFFD one by one. An object is read as a tuple of (name, value) pairs, s
 array, which is a list, and repeated names are still there.
 """
 
-from __future__ import annotations
-
 import codecs
 import json
 import re

@@ -1,7 +1,5 @@
 """Refuses a query with too many matchers, and keeps the event loop going where they take long to read or search."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Sized
 from contextlib import suppress
 from functools import partial

@@ -1,7 +1,5 @@
 """``/api/v2/acknowledgements``, which Alertmanager does not have (docs/on-call.md)."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from copy import replace

@@ -1,7 +1,5 @@
 """Lets a client behind a balancer see its own changes at every node (docs/reference/api.md, Behind a balancer)."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Awaitable
 from typing import Final

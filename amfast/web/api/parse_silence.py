@@ -1,7 +1,5 @@
 """Parses the body of ``POST /api/v2/silences`` (docs/development/alertmanager/api.md, Silences)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """``/api/v2/series``, which Alertmanager does not have (docs/reference/commands.md)."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from functools import partial
 from typing import Final

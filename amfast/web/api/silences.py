@@ -1,7 +1,5 @@
 """``/api/v2/silences`` and ``/api/v2/silence/{silenceID}`` (docs/development/alertmanager/api.md, Silences)."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from copy import replace

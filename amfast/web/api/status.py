@@ -3,8 +3,6 @@
 See docs/development/alertmanager/api.md, Status and receivers.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Iterable, Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """``/api/v2/time``, by which the web UI reads a typed time just as ``amfast-tool`` does."""
 
-from __future__ import annotations
-
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import Time, format_ms, parse_rfc3339
 from amfast.model.typed_times import Tense, parse_time

@@ -3,8 +3,6 @@
 A generator URL is taken when Go's ``url.ParseRequestURI`` takes it, which is not what RFC 3986 says.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import re
 

@@ -1,7 +1,5 @@
 """``/api/v2/user``, by which the web UI offers only what its user may do (docs/access.md)."""
 
-from __future__ import annotations
-
 from amfast.model.permission import Permission
 from amfast.model.timestamp import Time, format_ms
 from amfast.runtime.clock import Clock

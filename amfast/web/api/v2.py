@@ -1,7 +1,5 @@
 """Maps the paths of API version 2 to operations, and does what all operations have in common."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Iterable
 from typing import Final
 from urllib.parse import quote, unquote

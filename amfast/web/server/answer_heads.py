@@ -1,7 +1,5 @@
 """Writes the head of a response: its status line and headers."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from typing import Final

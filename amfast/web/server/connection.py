@@ -5,8 +5,6 @@ answer is awaited or sent in parts, or the peer does not read, nothing more is r
 time are bounded: see the constants in :mod:`amfast.web.bounds`.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Awaitable, Iterator

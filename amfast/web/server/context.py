@@ -1,7 +1,5 @@
 """The state that the connections of one server share."""
 
-from __future__ import annotations
-
 import logging
 import sys
 from collections.abc import Awaitable, Callable

@@ -1,7 +1,5 @@
 """The HTTP server, which listens, enforces the timeouts of its connections, and drains them at the end."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import socket

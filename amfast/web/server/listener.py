@@ -3,8 +3,6 @@
 The event loop's own servers are not used: when files run out, uvloop resets every waiting client and reports nothing.
 """
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from contextlib import suppress

@@ -4,8 +4,6 @@ The parser is llhttp, through ``httptools``. A head that it has parsed before is
 (:mod:`amfast._ext.http.request_heads`), and the body after such a head reaches the handler without a copy.
 """
 
-from __future__ import annotations
-
 import asyncio
 import re
 from typing import Final, cast

@@ -1,7 +1,5 @@
 """Keeps the current settings of ``--web.config.file``."""
 
-from __future__ import annotations
-
 import logging
 import ssl
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Opens the sockets on which the server listens, or takes them over from systemd."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import logging

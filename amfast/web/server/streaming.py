@@ -1,7 +1,5 @@
 """Streams a response in parts, each of which is made when the client has read most of the earlier ones."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import struct

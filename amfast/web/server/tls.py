@@ -1,7 +1,5 @@
 """Accepts TLS connections, each with the certificates that are current at that moment."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import ssl

@@ -3,8 +3,6 @@
 ``python -m tests.conformance.amtool.make /path/to/amtool``, from the root of the repository.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 import tempfile

@@ -3,8 +3,6 @@
 ``python -m tests.conformance.expressions.make /path/to/amtool``, from the root of the repository.
 """
 
-from __future__ import annotations
-
 import json
 import random
 import subprocess

@@ -3,8 +3,6 @@
 ``python -m tests.conformance.web_config.make /path/to/alertmanager``, from the root of the repository.
 """
 
-from __future__ import annotations
-
 import sys
 import tempfile
 import time

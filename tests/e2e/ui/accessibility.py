@@ -1,7 +1,5 @@
 """Finds what makes a page hard to use with assistive tools."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from playwright.sync_api import Page

@@ -1,7 +1,5 @@
 """For tests that choose what time it is. They can set the browser's clock, but the page goes by the node's."""
 
-from __future__ import annotations
-
 from playwright.sync_api import Page
 
 _HIDE_TIMES = """{

@@ -1,7 +1,5 @@
 """A company that follows docs/single-sign-on.md. Its files are those of the page, with other addresses and secrets."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

@@ -1,7 +1,5 @@
 """A browser, and a phone in it that complains when something goes wrong on the page."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import closing
 from typing import NamedTuple

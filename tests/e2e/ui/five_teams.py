@@ -1,7 +1,5 @@
 """The installation of ``make cluster ARGS=--demo``, behind an nginx that gives each request to the next node."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from examples.cluster import demo, sink

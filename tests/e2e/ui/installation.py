@@ -1,7 +1,5 @@
 """Three real nodes for the tests of the page, which act at one node and look at another."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any

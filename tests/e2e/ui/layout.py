@@ -1,7 +1,5 @@
 """Measures elements of a page that renews its lists while the test looks."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from playwright.sync_api import Locator

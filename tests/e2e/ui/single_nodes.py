@@ -1,7 +1,5 @@
 """Nodes and proxies that a test of the page has to itself."""
 
-from __future__ import annotations
-
 from playwright.sync_api import Page
 
 from tests.e2e.api import call

@@ -1,7 +1,5 @@
 """Holds requests of the page back. One that is never answered would leave a task that fails a later test."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from playwright.sync_api import Page, Route

@@ -1,7 +1,5 @@
 """Whether everybody can use the page: axe looks at each view, in light and dark."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import Browser
 

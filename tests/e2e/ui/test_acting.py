@@ -1,7 +1,5 @@
 """The link of a notification leads to its own problem, where the person on call can act."""
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, datetime, timedelta
 from typing import Any

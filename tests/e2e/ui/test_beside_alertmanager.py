@@ -1,7 +1,5 @@
 """While a real Alertmanager is a member, the web UI and the tool offer a silence in place of an acknowledgement."""
 
-from __future__ import annotations
-
 import re
 import shlex
 

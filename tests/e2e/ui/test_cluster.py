@@ -1,7 +1,5 @@
 """What the page says of three nodes while one thing after the other goes wrong. The tests follow each other."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

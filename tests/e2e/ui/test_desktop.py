@@ -1,7 +1,5 @@
 """The list and a large group on a laptop and on the wall."""
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, datetime, timedelta
 from typing import Any

@@ -1,7 +1,5 @@
 """Somebody who was not paged finds the alert after its end, and reads why."""
 
-from __future__ import annotations
-
 import json
 import re
 

@@ -1,7 +1,5 @@
 """The main views in Firefox: another engine, with other gaps."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

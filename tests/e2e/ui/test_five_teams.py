@@ -1,7 +1,5 @@
 """In the night of the demo, seen through a round-robin nginx, the list shows each problem once and follows changes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import closing
 from datetime import UTC, datetime, timedelta

@@ -1,7 +1,5 @@
 """Which pages may show the web UI in a frame, in a real browser."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Iterator
 from functools import partial

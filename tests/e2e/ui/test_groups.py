@@ -1,7 +1,5 @@
 """Groups whose alerts have several names, as Kubernetes' own rules make them, on a phone."""
 
-from __future__ import annotations
-
 import json
 import re
 from datetime import UTC, datetime, timedelta

@@ -1,7 +1,5 @@
 """What several nodes have recorded, or one has recorded twice, is one line of the history."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Any

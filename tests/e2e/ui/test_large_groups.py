@@ -1,7 +1,5 @@
 """The page of a group in a big outage, on a phone. Notifications link to it."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 from typing import Any
 

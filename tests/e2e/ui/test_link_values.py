@@ -1,7 +1,5 @@
 """A link leads to the values that its template has put into it, whether it has escaped them or not."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta

@@ -1,7 +1,5 @@
 """The list tells the story of each problem, and shows each person what concerns them."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Acknowledgements stand apart from other silences, and long matchers are folded."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from contextlib import closing

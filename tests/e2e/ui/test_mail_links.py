@@ -1,7 +1,5 @@
 """The buttons of the default mail lead to its group, whatever characters its labels and its receiver have."""
 
-from __future__ import annotations
-
 import json
 
 from playwright.sync_api import Page, expect

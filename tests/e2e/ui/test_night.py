@@ -1,7 +1,5 @@
 """A night of problems on the page: acknowledgements, failures, and alerts that are gone without being resolved."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The page where nodes come and go, and where others stand between them and the browser."""
 
-from __future__ import annotations
-
 import json
 import re
 import time

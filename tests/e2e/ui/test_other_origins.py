@@ -4,8 +4,6 @@ Browsers say more about a request to the loopback than about one to a plain HTTP
 tried under a host name, which only the browser resolves.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import bcrypt

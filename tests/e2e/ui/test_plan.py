@@ -1,7 +1,5 @@
 """Silences that begin later or repeat: their form, the list and the week, against three nodes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from typing import Any

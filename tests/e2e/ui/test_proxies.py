@@ -1,7 +1,5 @@
 """Behind nginx, in the ways in which people set it up, the page says "Live" only if it is."""
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """A group says in a row for each receiver what it has got, what it will get, and what goes wrong."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from contextlib import closing

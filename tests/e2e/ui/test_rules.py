@@ -1,7 +1,5 @@
 """Under the rules of ``access``, the page offers each person what the node would allow."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import Any

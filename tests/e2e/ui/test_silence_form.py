@@ -1,7 +1,5 @@
 """The silence that the form makes is the one that was typed and is shown, or none is made."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

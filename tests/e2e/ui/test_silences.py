@@ -1,7 +1,5 @@
 """What can be done with silences on the page, each with a way back."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta

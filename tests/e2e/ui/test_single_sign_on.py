@@ -1,7 +1,5 @@
 """The single sign-on of the manual, with a real nginx, oauth2-proxy, Prometheus and browser."""
 
-from __future__ import annotations
-
 import json
 import re
 import signal

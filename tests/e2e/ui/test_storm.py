@@ -1,7 +1,5 @@
 """In a storm the list has a few rows, the worst first, and one action covers all groups of a row."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

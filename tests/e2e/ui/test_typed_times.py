@@ -1,7 +1,5 @@
 """The page has a node read typed times in the zone of the browser, however late that answers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import closing
 from datetime import datetime

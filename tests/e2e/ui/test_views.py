@@ -1,7 +1,5 @@
 """The page in a browser, before three nodes with alerts."""
 
-from __future__ import annotations
-
 import re
 import time
 from datetime import UTC, datetime, timedelta

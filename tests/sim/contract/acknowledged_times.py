@@ -1,7 +1,5 @@
 """Remembers when an alert was acknowledged at any node. Times are microseconds of the simulation."""
 
-from __future__ import annotations
-
 from typing import Final
 
 _POLLED_US: Final = 2_000_000

@@ -1,7 +1,5 @@
 """Checks that silences and notification logs become equal on all nodes, in whatever order they merge."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """A load balancer in front of the nodes, and the check that they behave like one node that has received everything."""
 
-from __future__ import annotations
-
 import json
 import logging
 from dataclasses import dataclass, field

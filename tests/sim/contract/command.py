@@ -1,7 +1,5 @@
 """``python -m tests.sim contract``: tests whether notifications keep what docs/reference/delivery.md promises."""
 
-from __future__ import annotations
-
 import argparse
 import json
 import sys

@@ -1,7 +1,5 @@
 """The configuration of simulated nodes."""
 
-from __future__ import annotations
-
 from tests.sim.contract.promises import Promises
 
 RECEIVERS = ("page", "log")

@@ -1,7 +1,5 @@
 """Checks that acknowledgements end when they should, and that recurring silences go on or end as people decided."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Checks that a node finds everything on its disk that must be there, however its last process ended."""
 
-from __future__ import annotations
-
 import logging
 from pathlib import Path
 from random import Random

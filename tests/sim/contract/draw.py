@@ -1,7 +1,5 @@
 """Draws the settings of a run and its alerts from the seed."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable
 from copy import replace

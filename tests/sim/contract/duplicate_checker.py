@@ -1,7 +1,5 @@
 """Checks that no more duplicates are sent than ``Promises`` allows, during faults too."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Remembers which faults are active, and since when each part works again."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable
 

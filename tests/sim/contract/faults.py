@@ -1,7 +1,5 @@
 """The classes of faults, and when they happen in a run, drawn from its seed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from random import Random
 from typing import Final

@@ -1,7 +1,5 @@
 """Checks the history that each node gives for the cluster against what the receivers have really got."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from collections import Counter, defaultdict

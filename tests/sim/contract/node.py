@@ -1,7 +1,5 @@
 """A whole node: the real :class:`amfast.daemon.app.App`, with everything outside it simulated."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path

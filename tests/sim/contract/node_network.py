@@ -1,7 +1,5 @@
 """Connects a node to the simulated network, as :class:`amfast.cluster.network.Network`."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Checks that every receiver is notified of the true state of every alert within the promised time."""
 
-from __future__ import annotations
-
 from tests.sim.checkers import Violations
 from tests.sim.clock import MILLION
 from tests.sim.contract.node import ContractNode

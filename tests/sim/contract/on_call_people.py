@@ -1,7 +1,5 @@
 """Simulated people who acknowledge alerts and plan maintenance windows, at any node and also during faults."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from copy import replace
 from dataclasses import dataclass

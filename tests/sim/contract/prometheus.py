@@ -1,7 +1,5 @@
 """Simulated Prometheus servers. They evaluate rules and send alerts to every node."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from dataclasses import dataclass, field

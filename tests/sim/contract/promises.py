@@ -3,8 +3,6 @@
 The checkers hold the simulated nodes to these.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from math import floor
 

@@ -1,7 +1,5 @@
 """Simulated webhooks, and the HTTP client that reaches them."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Callable, Mapping

@@ -1,7 +1,5 @@
 """Sums up many runs in one table."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import asdict
 

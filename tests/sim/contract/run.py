@@ -1,7 +1,5 @@
 """Runs a cluster of whole nodes through its faults, with all checkers."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 from collections.abc import Callable, Iterator

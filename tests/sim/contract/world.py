@@ -1,7 +1,5 @@
 """The simulated surroundings: nodes, Prometheus servers, receivers, people, and the true state of all alerts."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 

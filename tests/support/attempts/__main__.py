@@ -1,7 +1,5 @@
 """Compares two recordings of ``--record-attempts``, and ends with 1 if they differ."""
 
-from __future__ import annotations
-
 import argparse
 import sys
 from collections.abc import Sequence

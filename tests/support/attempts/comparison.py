@@ -1,7 +1,5 @@
 """Says how the attempts of one test differ between two recordings."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from difflib import SequenceMatcher

@@ -1,7 +1,5 @@
 """A recording is a folder with one file for each test, so that several processes can write it."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass, field
 from hashlib import sha256

@@ -1,7 +1,5 @@
 """The option ``--record-attempts`` of pytest."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -5,8 +5,6 @@ So while it records, back-offs and answers take a time that depends only on thei
 take equally long, and timers of the same instant run in the order in which they were set.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """The examples in docs/reference/alertmanager-yml.md, by the names of its sections."""
 
-from __future__ import annotations
-
 from typing import Final
 
 EXAMPLES: Final = {

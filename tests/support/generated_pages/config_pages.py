@@ -3,8 +3,6 @@
 As a command it prints the page of ``alertmanager.yml``, and with ``--extra`` that of ``amfast.yml``.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import sys

@@ -1,7 +1,5 @@
 """Generates docs/reference/flags.md from the declarations of the flags."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Generates ``docs/reference/metrics.md`` from the metrics of a node."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import random

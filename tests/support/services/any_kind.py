@@ -1,7 +1,5 @@
 """What people see of one notification, for each of the kinds, also those that ``by_kind`` does not have."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from typing import Any, Final

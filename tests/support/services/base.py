@@ -14,8 +14,6 @@ Behind a socket on the loopback, which also plays the proxy for kinds with a fix
     outside = Neighbourhood([server])  # The server listens on server.port until outside.close().
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 from abc import ABC, abstractmethod

@@ -1,7 +1,5 @@
 """The mock of each kind's service, and an integration that sends to it without sockets."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from typing import Any, Final

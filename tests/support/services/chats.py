@@ -1,7 +1,5 @@
 """Mocks of Discord, Mattermost, Rocket.Chat and Webex. Each class names the sources of its limits."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from math import ceil

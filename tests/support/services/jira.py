@@ -15,8 +15,6 @@ Sources:
   and method, and for each issue 20 writes in 2 s and 100 in 30 s. The refusal is a 429 with ``Retry-After``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from copy import deepcopy

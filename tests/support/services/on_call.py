@@ -1,7 +1,5 @@
 """Mocks of the services that page people. Each class names the sources of its limits."""
 
-from __future__ import annotations
-
 import json
 from urllib.parse import unquote
 

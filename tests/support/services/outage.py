@@ -1,7 +1,5 @@
 """The alerts of a large outage, and what a message says about those that it leaves out."""
 
-from __future__ import annotations
-
 import re
 
 from amfast.model.alert import Alert

@@ -13,8 +13,6 @@ Sources:
 - The manuals of the robots of DingTalk and WeCom list links and emphasis, and no escapes.
 """
 
-from __future__ import annotations
-
 import html
 import re
 from typing import NamedTuple

@@ -8,8 +8,6 @@ Sources:
   message, and its size of at most 32,000 bytes.
 """
 
-from __future__ import annotations
-
 from tests.support.recording_server import Reply
 from tests.support.services.base import Call, Refusal, Service, as_json
 

@@ -24,8 +24,6 @@ For WeCom:
 - dromara/domain-admin, issue 82: 40058 for a content that is too long. Published answers: 45009 and 93000.
 """
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import hmac

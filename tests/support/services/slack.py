@@ -12,8 +12,6 @@ Sources:
   Which URLs those are is not published; here they are those of other schemes than HTTP.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.support.recording_server import Reply

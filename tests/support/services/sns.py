@@ -9,8 +9,6 @@ The sources are at docs.aws.amazon.com/sns:
 The rates depend on the region and the account, so none is enforced.
 """
 
-from __future__ import annotations
-
 import re
 
 from tests.support.recording_server import Reply

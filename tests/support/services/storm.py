@@ -1,7 +1,5 @@
 """A large outage that goes to every kind of receiver, and the mocks of all their services."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections import Counter

@@ -8,8 +8,6 @@ Sources:
 - MicrosoftDocs/msteams-docs, issues 1810 and 7425: the words of the refusals, which have no ``Retry-After``.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.support.recording_server import Reply

@@ -10,8 +10,6 @@ Sources:
 - tdlib/telegram-bot-api, issue 165: all links of a message may have about 9,500 bytes.
 """
 
-from __future__ import annotations
-
 from html.parser import HTMLParser
 
 from tests.support.recording_server import Reply

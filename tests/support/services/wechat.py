@@ -7,8 +7,6 @@ The source is developer.work.weixin.qq.com/document/path/90236:
 - A member gets 30 messages a minute and 1,000 an hour from an application. More are dropped without an error.
 """
 
-from __future__ import annotations
-
 from tests.support.recording_server import Reply
 from tests.support.services.base import Call, Rate, Refusal, Service, as_json
 

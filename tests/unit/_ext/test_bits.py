@@ -1,7 +1,5 @@
 """Sets of small numbers as the bits of one."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """Texts in queries, forms and mails."""
 
-from __future__ import annotations
-
 import binascii
 import random
 from urllib.parse import quote_plus

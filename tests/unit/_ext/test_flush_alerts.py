@@ -1,7 +1,5 @@
 """The alerts of a flush beside their plain twin: a snapshot stays as it was taken, whatever happens meanwhile."""
 
-from __future__ import annotations
-
 import json
 import random
 from copy import replace

@@ -1,7 +1,5 @@
 """The table of hashes behaves as a dict does, in a fraction of its memory."""
 
-from __future__ import annotations
-
 import random
 import tracemalloc
 

@@ -1,7 +1,5 @@
 """The compiled histogram against plain Python, and its native buckets against those of the Go client library 1.24."""
 
-from __future__ import annotations
-
 import json
 from bisect import bisect_left
 from pathlib import Path

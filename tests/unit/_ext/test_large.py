@@ -1,7 +1,5 @@
 """A dict that grows a part at a time."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

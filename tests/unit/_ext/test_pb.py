@@ -1,7 +1,5 @@
 """The protobuf codec against the official library, which knows the messages only from their field numbers."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """What is known of many silences at once, beside what each says of itself."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

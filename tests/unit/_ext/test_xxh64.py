@@ -1,7 +1,5 @@
 """The hash that only compiled modules can call, through a module compiled for this test."""
 
-from __future__ import annotations
-
 import random
 from types import ModuleType
 

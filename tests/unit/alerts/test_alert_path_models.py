@@ -1,7 +1,5 @@
 """The native alert path beside its plain twin: the same bodies, the same verdicts, alerts, groups and listings."""
 
-from __future__ import annotations
-
 import random
 import sys
 from collections.abc import Collection

@@ -1,7 +1,5 @@
 """Parts of the native alert path beside their plain twins: order of a group, times, memory of bytes, the limit."""
 
-from __future__ import annotations
-
 import json
 import logging
 import random

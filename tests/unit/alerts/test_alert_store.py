@@ -1,7 +1,5 @@
 """The table of alerts."""
 
-from __future__ import annotations
-
 import gc
 import weakref
 

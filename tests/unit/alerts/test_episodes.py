@@ -1,7 +1,5 @@
 """Episodes outlive the rows of their alerts, and two nodes come to the same ones."""
 
-from __future__ import annotations
-
 import json
 from contextlib import suppress
 from random import Random

@@ -1,7 +1,5 @@
 """A large body of alerts is taken a part at a time, and ends as if it had been taken at once."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

@@ -1,7 +1,5 @@
 """A receiver on loopback whose connections can be ended or forgotten."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import ctypes

@@ -1,7 +1,5 @@
 """A server of raw bytes on loopback, and a client that talks to it."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import random

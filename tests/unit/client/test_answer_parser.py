@@ -1,7 +1,5 @@
 """The parser of answers, in whatever pieces their bytes arrive."""
 
-from __future__ import annotations
-
 import contextlib
 import gzip
 import http.client

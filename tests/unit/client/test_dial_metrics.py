@@ -1,7 +1,5 @@
 """What is counted of connections to receivers, on loopback."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import socket

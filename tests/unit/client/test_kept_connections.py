@@ -1,7 +1,5 @@
 """Connections to receivers that end, or are forgotten by somebody on the way, before they are used again."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import socket

@@ -1,7 +1,5 @@
 """A large body is written as the server takes it."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections.abc import Iterator

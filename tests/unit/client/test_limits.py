@@ -1,7 +1,5 @@
 """Time limits with one timer, on virtual time."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 

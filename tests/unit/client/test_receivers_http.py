@@ -1,7 +1,5 @@
 """The HTTP client against a server of raw bytes on loopback."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import gc

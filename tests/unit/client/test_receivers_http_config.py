@@ -1,7 +1,5 @@
 """What ``http_config`` makes of requests: credentials, TLS and proxies."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

@@ -1,7 +1,5 @@
 """Secrets are masked however a server repeats them, and are read as editors save them."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import html

@@ -1,7 +1,5 @@
 """A webhook whose server redirects: the message arrives once, or the attempt says where it has ended."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast.client import redirects

@@ -1,7 +1,5 @@
 """Kept connections and tokens end when their reasons do."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

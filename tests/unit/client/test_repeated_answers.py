@@ -1,7 +1,5 @@
 """An answer that repeats byte for byte is parsed only once, and still belongs to its own request."""
 
-from __future__ import annotations
-
 import asyncio
 from unittest.mock import Mock
 

@@ -1,7 +1,5 @@
 """Servers that take their time, and addresses of this machine, for which Alertmanager waits and which it reaches."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import random

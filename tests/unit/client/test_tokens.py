@@ -1,7 +1,5 @@
 """Tokens of OAuth 2.0: when they are fetched, what answers mean, and that errors keep secrets."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import json

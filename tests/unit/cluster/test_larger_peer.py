@@ -1,7 +1,5 @@
 """A member with little memory exchanges states with one whose state is far larger, over real sockets."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import random

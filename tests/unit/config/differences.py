@@ -1,7 +1,5 @@
 """The cases of the corpus in which we differ from Alertmanager on purpose."""
 
-from __future__ import annotations
-
 DIFFERENT = {
     "a null receiver": "Alertmanager takes a receiver of no name, which nothing can refer to",
     "a year of nothing": "Alertmanager takes the year zero for it",

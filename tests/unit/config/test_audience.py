@@ -1,7 +1,5 @@
 """Which edits of an integration give it other readers."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 from typing import ClassVar

@@ -1,7 +1,5 @@
 """The configuration file: what is taken, what it becomes, and how errors are reported."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Every key of a configuration, right and wrong: our verdicts, errors and printed forms beside Alertmanager's."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

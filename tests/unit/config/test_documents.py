@@ -1,7 +1,5 @@
 """What is made from the declarations of the keys: the JSON Schema and the documentation."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """``--config.expand-env``: where variables are replaced, and that their values show nowhere."""
 
-from __future__ import annotations
-
 import json
 import os
 from collections.abc import Iterator

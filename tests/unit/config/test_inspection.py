@@ -1,7 +1,5 @@
 """Settings that Alertmanager accepts although they can never work get a warning with their line."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

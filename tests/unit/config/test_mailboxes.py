@@ -1,7 +1,5 @@
 """Lists of addresses as people write them."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast.config.mailboxes import mailboxes

@@ -1,7 +1,5 @@
 """Messages about a configuration that the corpus cannot hold: bytes, places, and warnings about what is right."""
 
-from __future__ import annotations
-
 import codecs
 
 import pytest

@@ -1,7 +1,5 @@
 """The printed configuration and its hash, beside those of a running Alertmanager."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """The file of a secret is UTF-8 as editors save it, and whoever reads another says so."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """However a secret is mistyped, the error has its line and its cause, and not the secret."""
 
-from __future__ import annotations
-
 import re
 import string
 from collections.abc import Callable

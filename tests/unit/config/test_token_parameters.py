@@ -1,7 +1,5 @@
 """Secrets among the ``endpoint_params`` of OAuth 2 are treated like all others."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

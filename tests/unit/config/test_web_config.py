@@ -1,7 +1,5 @@
 """Which files of --web.config.file are taken, and what is reported of those that are wrong."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext
 from pathlib import Path
 

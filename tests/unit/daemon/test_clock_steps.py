@@ -1,7 +1,5 @@
 """A wall clock that was wrong for a while and is put right leaves nothing behind."""
 
-from __future__ import annotations
-
 import random
 from copy import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Work and memory grow no faster than their input. The tests count operations, not time."""
 
-from __future__ import annotations
-
 import json
 import random
 import resource

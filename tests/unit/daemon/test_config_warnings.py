@@ -1,7 +1,5 @@
 """``check-config``, the log and the cluster's health check warn of a safety net that catches nothing."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast.programs.tool.__main__ import main

@@ -1,7 +1,5 @@
 """A configuration put in force and replaced, with the parts it is made of, on virtual time."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import json

@@ -1,7 +1,5 @@
 """What people first do about a flood has to fit into the memory that the node keeps free for one flush of it."""
 
-from __future__ import annotations
-
 import tracemalloc
 from collections.abc import Callable, Iterator
 from pathlib import Path

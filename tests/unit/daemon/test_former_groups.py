@@ -1,7 +1,5 @@
 """An incident is closed although an edit has taken its group away."""
 
-from __future__ import annotations
-
 import json
 import tracemalloc
 

@@ -1,7 +1,5 @@
 """How Python looks for cycles among the objects of a node that runs: never at so many that others would notice."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import subprocess

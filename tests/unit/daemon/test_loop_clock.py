@@ -1,7 +1,5 @@
 """The clocks of a running node."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """A reload gives back all of the configuration that it replaces, without the help of the cycle collector."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import json

@@ -1,7 +1,5 @@
 """A request that is under way at a reload gets its whole answer, of the configuration before or after."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import logging

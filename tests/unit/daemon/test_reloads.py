@@ -3,8 +3,6 @@
 ``AMFAST_RELOADS=2000 pytest tests/unit/daemon/test_reloads.py`` tries more.
 """
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import json

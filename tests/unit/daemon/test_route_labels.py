@@ -1,7 +1,5 @@
 """What the list of groups shows of route labels that are templates."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Generator, Iterator
 from functools import partial

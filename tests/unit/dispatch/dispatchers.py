@@ -1,7 +1,5 @@
 """Builds routes, and dispatchers whose flushes are recorded."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from copy import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """An alert that comes in the middle of a reload is notified when it would be without the reload."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast.dispatch.dispatcher import Dispatcher

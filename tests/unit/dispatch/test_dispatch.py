@@ -1,7 +1,5 @@
 """Routing, grouping and the timers of groups, on virtual time."""
 
-from __future__ import annotations
-
 import asyncio
 from functools import partial
 

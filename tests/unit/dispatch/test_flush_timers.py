@@ -1,7 +1,5 @@
 """When groups are due, on virtual time."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import weakref

@@ -1,7 +1,5 @@
 """What a group takes, as Python's allocator counts it."""
 
-from __future__ import annotations
-
 import gc
 import tracemalloc
 

@@ -1,7 +1,5 @@
 """The order in which groups are listed, while groups come and go and several lists are being made."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Groups over reloads, on virtual time: which go on, which are made again, and that each change is notified once."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Coroutine
 from typing import Any

@@ -1,7 +1,5 @@
 """Thousands of groups come, hang and go, and no turn of the event loop has to do with all of them."""
 
-from __future__ import annotations
-
 import asyncio
 import weakref
 

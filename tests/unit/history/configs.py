@@ -1,7 +1,5 @@
 """The configuration and the alert with which tests fill the history of a cluster."""
 
-from __future__ import annotations
-
 CONFIG = """
 route: {receiver: page, group_by: [alertname], group_wait: 10s, group_interval: 1m, repeat_interval: 4h}
 receivers:

@@ -1,7 +1,5 @@
 """Makes records for the file of the history, and asks it for them."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable
 from pathlib import Path

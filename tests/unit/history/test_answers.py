@@ -1,7 +1,5 @@
 """Answers of the history are true and bounded: after a kill, with damage, on a quiet node, and for large groups."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import random

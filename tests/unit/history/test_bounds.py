@@ -1,7 +1,5 @@
 """A query costs by what it reads and not by products, and stops when nobody waits for it."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from collections.abc import Callable

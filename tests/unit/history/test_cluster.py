@@ -1,7 +1,5 @@
 """Any node gives history, explanations and the status of receivers for its whole cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The file of an earlier release is converted once, when it is opened."""
 
-from __future__ import annotations
-
 import json
 import random
 import sqlite3

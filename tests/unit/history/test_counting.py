@@ -1,7 +1,5 @@
 """The numbers for the chart of the history agree with its entries, at any node."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

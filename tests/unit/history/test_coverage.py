@@ -1,7 +1,5 @@
 """Every answer from the history says of which times it has a record."""
 
-from __future__ import annotations
-
 import sqlite3
 from collections.abc import Iterator
 from copy import replace

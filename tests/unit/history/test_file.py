@@ -1,7 +1,5 @@
 """The file of the history: what goes and what stays when the oldest goes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Each firing of an alert has its own end, annotations and mutes, and is counted once."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import pairwise
 from pathlib import Path

@@ -1,7 +1,5 @@
 """What a node on virtual time remembers of what happened, and what becomes of that when its disk fails."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

@@ -1,7 +1,5 @@
 """An attempt to send a notice shows in the history, the metrics and the log."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """A node that was stopped, frozen or cut off adds no view of its own to the history of the cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The history says what people did, and what nodes did by themselves."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from pathlib import Path

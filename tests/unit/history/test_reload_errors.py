@@ -1,7 +1,5 @@
 """The history has the error of a reload, and no secret in it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

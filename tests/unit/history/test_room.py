@@ -1,7 +1,5 @@
 """How much of the disk the history takes, also in the middle of a transaction, and how it gives room back."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import random

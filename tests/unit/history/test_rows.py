@@ -1,7 +1,5 @@
 """What goes into the rows of the history."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

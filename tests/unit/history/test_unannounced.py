@@ -1,7 +1,5 @@
 """A group records why alerts have ended before it told anybody that they fired."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -4,8 +4,6 @@ Several indexes and caches spare a node most searches. What they say is held aga
 ``test_regex_search.py`` holds against Go.
 """
 
-from __future__ import annotations
-
 import json
 import random
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """A long search in a large label holds up no other work, and no answer is given as known before it is."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Awaitable, Callable

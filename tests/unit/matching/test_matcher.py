@@ -1,7 +1,5 @@
 """Matchers: what they match, how they print, and which texts they are read from."""
 
-from __future__ import annotations
-
 import json
 import random
 import re

@@ -1,7 +1,5 @@
 """The index over lists of matchers, alone and inside the routing tree, beside a plain scan."""
 
-from __future__ import annotations
-
 import random
 import tracemalloc
 

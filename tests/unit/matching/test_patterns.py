@@ -1,7 +1,5 @@
 """Single patterns match what RE2 says, and a set of them proposes every one that matches."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 

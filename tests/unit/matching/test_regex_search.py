@@ -1,7 +1,5 @@
 """Programs of regular expressions beside Go's, and at sizes that no other engine takes."""
 
-from __future__ import annotations
-
 import json
 import random
 import subprocess

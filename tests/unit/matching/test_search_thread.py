@@ -1,7 +1,5 @@
 """Searches run one after the other in a thread, and callers may leave before they are over."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 import time

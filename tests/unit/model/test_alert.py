@@ -1,7 +1,5 @@
 """The alert value: fingerprint, hash, end, order of label sets."""
 
-from __future__ import annotations
-
 import itertools
 
 import xxhash

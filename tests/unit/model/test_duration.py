@@ -1,7 +1,5 @@
 """Durations in Prometheus' and in Go's notation."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Long texts are written in parts, and come to the same."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Typed times and durations. The page and its node pass the same table in ``tests/e2e/ui/test_typed_times.py``."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable, Iterator

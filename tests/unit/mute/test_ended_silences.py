@@ -1,7 +1,5 @@
 """A silence that has ended is kept for days. It must soon cost nothing, and mute again if it turns out to hold."""
 
-from __future__ import annotations
-
 import weakref
 from copy import replace
 

@@ -1,7 +1,5 @@
 """Inhibition on a clock set by hand: who holds back whom, until when, and what others may remember of it."""
 
-from __future__ import annotations
-
 import gc
 import random
 from collections.abc import Collection

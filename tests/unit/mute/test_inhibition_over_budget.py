@@ -1,7 +1,5 @@
 """Inhibition gives the same answers where no question fits into the budget of the event loop."""
 
-from __future__ import annotations
-
 import random
 from copy import replace
 

@@ -1,7 +1,5 @@
 """When a time interval begins or ends, also where clocks are set in between."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

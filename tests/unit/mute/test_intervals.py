@@ -1,7 +1,5 @@
 """Time intervals: which minutes are in them, and what flushes and the API make of that."""
 
-from __future__ import annotations
-
 import asyncio
 import datetime as dt
 import os

@@ -1,7 +1,5 @@
 """Silences whose expressions a thread reads: no alert is notified because its silence was still being read."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import logging

@@ -1,7 +1,5 @@
 """Many silences that come or go at once: the event loop goes on meanwhile, and nobody is notified of what they mute."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import logging

@@ -1,7 +1,5 @@
 """A flush asks which of its alerts are muted, while other work goes on and silences change."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

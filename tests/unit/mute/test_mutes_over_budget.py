@@ -1,7 +1,5 @@
 """Lists and flushes give the same answers where more silences and rules may mute an alert than a budget allows."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

@@ -1,7 +1,5 @@
 """Silences on a virtual clock: life cycle, update rules, merging."""
 
-from __future__ import annotations
-
 import itertools
 import random
 from collections.abc import Callable

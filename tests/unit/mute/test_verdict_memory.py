@@ -1,7 +1,5 @@
 """What is remembered of the silences that match each alert takes little memory, however often it is forgotten."""
 
-from __future__ import annotations
-
 import tracemalloc
 
 from amfast.matching.matcher import Matcher, MatchType

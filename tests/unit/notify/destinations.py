@@ -1,7 +1,5 @@
 """Services that limit their rate or fail, and configurations and alerts for them."""
 
-from __future__ import annotations
-
 import re
 
 from amfast.client.errors import HttpError

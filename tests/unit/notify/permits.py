@@ -1,7 +1,5 @@
 """Notifications that wait for their permit at one destination."""
 
-from __future__ import annotations
-
 import asyncio
 
 from amfast.model.notification import NotifyError

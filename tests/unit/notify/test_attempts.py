@@ -1,7 +1,5 @@
 """What the API shows of sending: by whole groups on virtual time, over retries, flushes and reloads."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from typing import Any

@@ -1,7 +1,5 @@
 """What an integration knows of a notification that it is still sending."""
 
-from __future__ import annotations
-
 from amfast.notify.health.attempts import Attempt, Attempts
 from tests.support.alerts import alert
 from tests.support.flush_alerts import flushed_alerts

@@ -1,7 +1,5 @@
 """An entry of the notification log counts for the audience that it was written for, whatever is edited."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast._ext.codec.pb import decode_entries, encode_entry

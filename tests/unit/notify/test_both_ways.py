@@ -3,8 +3,6 @@
 Whoever teaches a flush something new adds its situation to the play, and its omission to ``OMISSIONS``.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable

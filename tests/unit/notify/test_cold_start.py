@@ -1,7 +1,5 @@
 """The first minutes of a process without saved alerts: the inhibitor of an old alert may be received after it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from amfast.model.alert import Alert

@@ -3,8 +3,6 @@
 The log keeps the one that was confirmed last; the receiver may have taken the other one last.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from amfast.model.alert import Alert

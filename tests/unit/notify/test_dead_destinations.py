@@ -1,7 +1,5 @@
 """A destination that refuses, fails or hangs costs the node little, and delays no other."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

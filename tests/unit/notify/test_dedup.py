@@ -3,8 +3,6 @@
 See docs/development/alertmanager/notify.md, Deduplication.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from amfast.notify.decision.rules import decide

@@ -1,7 +1,5 @@
 """Without a ``timeout``, a request that hangs is repeated, and a server that is merely slow still gets its messages."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 

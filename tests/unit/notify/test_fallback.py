@@ -1,7 +1,5 @@
 """When an integration keeps failing or refuses, the receiver that ``amfast.yml`` names is notified."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 from collections.abc import Mapping

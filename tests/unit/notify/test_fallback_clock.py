@@ -1,7 +1,5 @@
 """The time until the fallback belongs to the integration, and what never arrived goes there even if it has ended."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast.notify.log.nflog import NotificationLog

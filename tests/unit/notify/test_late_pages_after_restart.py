@@ -1,7 +1,5 @@
 """A page that comes after its alert's end is no sign that the alert has fired again since it was saved."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.nodes import Nodes

@@ -1,7 +1,5 @@
 """A receiver with ``min_age`` is notified of what has fired that long unmuted, on time, and of nothing else."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

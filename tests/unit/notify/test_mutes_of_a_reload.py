@@ -1,7 +1,5 @@
 """A mute that a reload or a restart brings does not take away the age that an alert had by then."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.nodes import Nodes

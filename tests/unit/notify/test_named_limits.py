@@ -1,7 +1,5 @@
 """What a service says about its limits holds nothing back for longer than the service means."""
 
-from __future__ import annotations
-
 from email.utils import formatdate
 
 import pytest

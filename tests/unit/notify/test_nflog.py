@@ -1,7 +1,5 @@
 """The notification log on a virtual clock."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """The series of notifications that are there before the first one, as Alertmanager 0.34 has them."""
 
-from __future__ import annotations
-
 from itertools import product
 
 from amfast.notify.health.metrics import NotifyCounts

@@ -1,7 +1,5 @@
 """The daemon, explain, replay and the simulator run one list of stages, for one moment."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast.config.load import loads

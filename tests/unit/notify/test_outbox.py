@@ -1,7 +1,5 @@
 """What the outboxes of a cluster tell each other through the notification log, and what they forget."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 

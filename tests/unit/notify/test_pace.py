@@ -1,7 +1,5 @@
 """Rates and ``Retry-After`` belong to the destination, and what waits for it is never dropped."""
 
-from __future__ import annotations
-
 import logging
 from collections import Counter
 from collections.abc import Mapping

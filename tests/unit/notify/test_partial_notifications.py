@@ -1,7 +1,5 @@
 """Whole nodes that mail two recipients, one of whom the server refuses for longer than a flush lasts."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """An alert was notified as firing and resolves while it is muted: its resolution is notified after the mute."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

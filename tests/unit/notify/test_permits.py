@@ -1,7 +1,5 @@
 """When the queue of a destination grants a permit, by the rules of docs/reference/delivery.md."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast.model.notification import NotifyError

@@ -1,7 +1,5 @@
 """The notification pipeline on virtual time: order of waiting, dedup between nodes, retries."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from contextlib import suppress

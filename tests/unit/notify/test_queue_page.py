@@ -1,7 +1,5 @@
 """The docstring of ``amfast.notify.queue`` is true: its constants and tests exist, and its examples happen."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

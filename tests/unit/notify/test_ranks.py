@@ -1,7 +1,5 @@
 """Which of the notifications that wait for one destination goes first."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast._ext.codec.pb import EntryFields

@@ -1,7 +1,5 @@
 """A notice tells only its own readers' alerts, at a size that the service behind the address takes."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast.config.load import loads

@@ -1,7 +1,5 @@
 """What integrations keep in the log, as Alertmanager writes it and as it goes from one notification to the next."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """What has waited for the end of an outage goes out within seconds of it, and in its order."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 import pytest

@@ -1,7 +1,5 @@
 """A part of every rate is left to the news that matters more."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.services.teams import WorkflowService

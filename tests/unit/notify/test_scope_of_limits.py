@@ -1,7 +1,5 @@
 """A message is held back only for a limit that its service documents, and only within the scope of that limit."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A rate and a pause belong to the service behind an address, whichever kind of integration names it."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast.config.load import loads

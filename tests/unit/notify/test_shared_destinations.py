@@ -1,7 +1,5 @@
 """One receiver, node or integration that waits or fails does not spoil a destination or a group for the others."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast.config.load import loads

@@ -1,7 +1,5 @@
 """Plain flushes are decided without a task and without the rules, and come to what the long way would."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections import Counter

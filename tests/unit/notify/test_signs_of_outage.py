@@ -1,7 +1,5 @@
 """When a service counts as down for a notification. An alert that ends meanwhile is then not sent there."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast.model.notification import NotifyError

@@ -1,7 +1,5 @@
 """What the notice of a storm says is true for the whole channel, and no more than the channel's messages would say."""
 
-from __future__ import annotations
-
 import json
 import re
 

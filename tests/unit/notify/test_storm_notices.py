@@ -1,7 +1,5 @@
 """A notice names the alerts that wait for a channel's rate, once in a period and only if it has news."""
 
-from __future__ import annotations
-
 import gc
 import json
 import re

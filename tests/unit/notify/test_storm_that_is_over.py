@@ -1,7 +1,5 @@
 """An alert that is long over and still waits for the rate of a channel is named by a notice, and gets no message."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path

@@ -1,7 +1,5 @@
 """One team's storm or 429 does not hold back another: they have their own rates, or take turns behind one."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """An answer that leaves open what the service means, or whether it has the message, costs nobody a page."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast.client.errors import HttpError

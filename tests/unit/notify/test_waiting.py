@@ -1,7 +1,5 @@
 """What waits for a destination goes out in the right order, is true when it is sent, and holds up nothing else."""
 
-from __future__ import annotations
-
 import logging
 import random
 

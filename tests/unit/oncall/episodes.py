@@ -1,7 +1,5 @@
 """Episodes at whole nodes, and people who acknowledge or silence them."""
 
-from __future__ import annotations
-
 from typing import Any
 from urllib.parse import urlencode
 

@@ -1,7 +1,5 @@
 """Members that continue a recurring silence, together or apart."""
 
-from __future__ import annotations
-
 import logging
 
 from amfast.model.silence import REPEAT, UNTIL, MatcherSpec, Silence

@@ -1,7 +1,5 @@
 """Rules and reminders for silences in ``amfast.yml``."""
 
-from __future__ import annotations
-
 from tests.support.nodes import Nodes
 
 CONFIG = "{route: {receiver: page}, receivers: [{name: page}]}"

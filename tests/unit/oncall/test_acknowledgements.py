@@ -1,7 +1,5 @@
 """Acknowledgements in whole nodes, through the API and on virtual time."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator
 from copy import replace

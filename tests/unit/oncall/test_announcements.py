@@ -1,7 +1,5 @@
 """The channels that were told of alerts hear who has acknowledged them."""
 
-from __future__ import annotations
-
 import json
 import math
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Nobody acknowledges while an Alertmanager is a member, as it would mute the next outage if amfast stopped."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

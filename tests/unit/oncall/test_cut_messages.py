@@ -1,7 +1,5 @@
 """A message that has no room for all alerts lists those that nobody has acknowledged."""
 
-from __future__ import annotations
-
 import json
 import re
 

@@ -1,7 +1,5 @@
 """``within`` counts from the last report that any node had, and a node resolves only what it has raised."""
 
-from __future__ import annotations
-
 from copy import replace
 
 import pytest

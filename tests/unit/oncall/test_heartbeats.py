@@ -1,7 +1,5 @@
 """``expect`` raises HeartbeatMissing once for the cluster, and only when no node has had the heartbeat."""
 
-from __future__ import annotations
-
 from copy import replace
 
 import pytest

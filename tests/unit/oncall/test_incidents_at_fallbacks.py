@@ -1,7 +1,5 @@
 """A fallback that keeps incidents learns of an alert that has ended before it reached anybody."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

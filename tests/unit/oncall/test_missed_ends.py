@@ -1,7 +1,5 @@
 """A node that has missed the end of an episode does not take the next one for it."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast._ext.alerts.fingerprint import label_fingerprint

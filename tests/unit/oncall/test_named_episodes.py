@@ -1,7 +1,5 @@
 """An acknowledgement covers the episodes that were named, and nothing else."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast.oncall.episode_ends import EpisodeEnds

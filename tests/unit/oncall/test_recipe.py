@@ -1,7 +1,5 @@
 """The recipe of docs/on-call.md does what the page says, from the page's own text."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 

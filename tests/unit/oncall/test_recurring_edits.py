@@ -1,7 +1,5 @@
 """What people do to a recurring silence. Virtual time begins on Friday, 2027-01-15, at 08:00 UTC."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from copy import replace

@@ -1,7 +1,5 @@
 """Maintenance windows that repeat. Virtual time begins on Friday, 2027-01-15, at 08:00 UTC."""
 
-from __future__ import annotations
-
 from copy import replace
 from itertools import islice
 from typing import Any

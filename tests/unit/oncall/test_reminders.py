@@ -1,7 +1,5 @@
 """``remind_before`` raises SilenceEndsSoon for a silence that ends while it covers firing alerts."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast.mute.silences import Silences

@@ -1,7 +1,5 @@
 """The rules for silences in ``amfast.yml``."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

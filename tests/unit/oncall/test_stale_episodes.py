@@ -1,7 +1,5 @@
 """What a node knows of an alert's earlier episode says nothing about the acknowledged one."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.nodes import Nodes

@@ -1,7 +1,5 @@
 """An undo within seconds gives the alerts back to the colleague whose acknowledgement was replaced."""
 
-from __future__ import annotations
-
 from copy import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """The virtual time of the tests hides no fault."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """Sends a notification through the email receiver."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """The kind of receiver that docs/development/adding-a-receiver.md makes up works as it stands there."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """A notification arrives at a mock of its service whatever its size and its texts, or the attempt fails."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

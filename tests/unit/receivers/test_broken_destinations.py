@@ -1,7 +1,5 @@
 """Where no default can replace a broken template, the attempt fails for good, and the fallback is notified."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

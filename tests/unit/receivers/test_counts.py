@@ -1,7 +1,5 @@
 """A shortened text says what is true of the whole group, and what places its commas goes by the listed alerts."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """The email receiver, tested against a real mail server."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import socket

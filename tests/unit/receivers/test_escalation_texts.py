@@ -1,7 +1,5 @@
 """The default texts of every kind say that a message is an escalation."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast.config.receivers import BUILT

@@ -1,7 +1,5 @@
 """Files of keys, tokens and certificates that are replaced while somebody is notified."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from pathlib import Path
 

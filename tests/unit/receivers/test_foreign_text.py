@@ -1,7 +1,5 @@
 """The text that amfast adds to a message carries no markup of strangers, and Alertmanager's text keeps its own."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -1,7 +1,5 @@
 """An alert that is posted with only an end starts at that end, which a default text must not give as its start."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

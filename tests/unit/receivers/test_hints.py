@@ -1,7 +1,5 @@
 """The error of every kind names the key that mends it."""
 
-from __future__ import annotations
-
 import re
 from typing import get_args
 

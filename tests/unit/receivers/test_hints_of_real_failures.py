@@ -1,7 +1,5 @@
 """A failure on the loopback passes through the real client and a built receiver, and gets exactly its hint."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import random

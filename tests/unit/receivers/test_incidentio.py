@@ -1,7 +1,5 @@
 """incident.io: how large groups are truncated, which token is sent, and what its answers mean."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Jira: when it is asked again, and what becomes of issues that it does not take as they are."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

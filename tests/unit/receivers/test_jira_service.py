@@ -1,7 +1,5 @@
 """The life of an issue in a Jira whose search lags, which has limits, and in which people work too."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The message of a large group costs what it shows, holds up nothing, and is not lost to a limit of templates."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import tracemalloc

@@ -1,7 +1,5 @@
 """A text is fitted to a limit by whole alerts, and says how many it leaves out."""
 
-from __future__ import annotations
-
 import json
 import random
 

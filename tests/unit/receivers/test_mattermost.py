@@ -1,7 +1,5 @@
 """What Mattermost's answers mean."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast.client.answers import Answer

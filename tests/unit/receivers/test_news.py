@@ -1,7 +1,5 @@
 """A message that cannot have all alerts keeps those for which it is sent."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Every chat takes a notice, against mocks that refuse what the services refuse."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

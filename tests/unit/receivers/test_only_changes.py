@@ -1,7 +1,5 @@
 """With ``only_changes``, a message about a change lists what has changed and counts the rest."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from pathlib import Path

@@ -1,7 +1,5 @@
 """What Opsgenie's answers mean, and that its alerts do not fail for details."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Integrations that send several messages over one kept connection, to a server on loopback."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 

@@ -1,7 +1,5 @@
 """What PagerDuty's answers mean, and that its events do not fail for details."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

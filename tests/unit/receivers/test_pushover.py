@@ -1,7 +1,5 @@
 """What Pushover's answers mean, and that its messages do not fail for details."""
 
-from __future__ import annotations
-
 from typing import Any
 from urllib.parse import parse_qsl, urlsplit
 

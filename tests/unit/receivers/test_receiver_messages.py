@@ -3,8 +3,6 @@
 The cases are those of ``tests/support/receivers.py``. Here they pass through a node on virtual time, without a network.
 """
 
-from __future__ import annotations
-
 import json
 import textwrap
 from collections.abc import Mapping

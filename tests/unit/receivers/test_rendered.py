@@ -1,7 +1,5 @@
 """Values with templates in their texts, and what rendered texts mean."""
 
-from __future__ import annotations
-
 import json
 import re
 from types import MappingProxyType

@@ -1,7 +1,5 @@
 """The robots of DingTalk, Feishu and WeCom, against mocks that refuse what the services refuse."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

@@ -1,7 +1,5 @@
 """What Rocket.Chat's answers mean, and which servers get the token."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

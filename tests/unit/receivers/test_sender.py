@@ -1,7 +1,5 @@
 """What all integrations that send over HTTP do alike."""
 
-from __future__ import annotations
-
 import json
 import re
 from datetime import UTC, datetime

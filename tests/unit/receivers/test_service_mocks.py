@@ -1,7 +1,5 @@
 """The base of the mocks keeps rates as a service does, on virtual time and behind a socket."""
 
-from __future__ import annotations
-
 import urllib.error
 import urllib.request
 

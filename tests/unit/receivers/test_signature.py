@@ -1,7 +1,5 @@
 """Signatures for AWS are those that its own library makes."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import botocore.auth

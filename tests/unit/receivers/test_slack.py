@@ -1,7 +1,5 @@
 """What Slack's answers mean, and what becomes of messages that are changed later."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from typing import Any

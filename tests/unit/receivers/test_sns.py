@@ -1,7 +1,5 @@
 """SNS: who we are to AWS, and what becomes of messages that it refuses. Its servers are on loopback."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import hmac

@@ -1,7 +1,5 @@
 """2,000 alerts in 100 groups go through all kinds on three nodes, to mocks that enforce limits and rates."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Mapping

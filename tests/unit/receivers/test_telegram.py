@@ -1,7 +1,5 @@
 """Telegram: what becomes of messages that it does not take as they are."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

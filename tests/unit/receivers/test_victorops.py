@@ -1,7 +1,5 @@
 """What the answers of VictorOps mean, and that its incidents do not fail for details."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The webhook: what it posts, what it makes of answers, and the table it is built from."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

@@ -1,7 +1,5 @@
 """WeChat: the token, and what becomes of messages that are refused."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from pathlib import Path

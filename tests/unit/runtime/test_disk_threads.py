@@ -1,7 +1,5 @@
 """Threads for what waits for the disk."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 

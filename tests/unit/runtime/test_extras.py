@@ -1,7 +1,5 @@
 """What is said of packages that are not there."""
 
-from __future__ import annotations
-
 import sys
 
 import pytest

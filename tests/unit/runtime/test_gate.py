@@ -1,7 +1,5 @@
 """A crowd that waits for the same thing."""
 
-from __future__ import annotations
-
 import asyncio
 
 from amfast.runtime.gate import FEW, MANY, Gate, at_once

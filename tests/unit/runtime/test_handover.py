@@ -1,7 +1,5 @@
 """A connected socket that is handed over to the event loop closes nobody else's file."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import os

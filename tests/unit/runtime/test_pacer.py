@@ -1,7 +1,5 @@
 """Pauses of long work, on an event loop whose time passes only while somebody works."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from contextvars import ContextVar

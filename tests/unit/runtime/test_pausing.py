@@ -1,7 +1,5 @@
 """Plain functions pause in the midst of their calls, and the coroutine around them notices nothing."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import sys

@@ -1,7 +1,5 @@
 """Work in the background: a failure is reported, and the work goes on."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 from collections.abc import Callable, Coroutine

@@ -1,7 +1,5 @@
 """Work in the background is done in order, whatever becomes of the work before it."""
 
-from __future__ import annotations
-
 import asyncio
 from functools import partial
 

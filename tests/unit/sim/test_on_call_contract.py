@@ -1,7 +1,5 @@
 """The checker of the class ``oncall`` notices when acknowledgements or recurring silences are broken on purpose."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

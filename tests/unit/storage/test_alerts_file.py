@@ -1,7 +1,5 @@
 """Alerts and the timers of their groups over restarts: nothing is forgotten, and nothing is notified wrongly."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import json

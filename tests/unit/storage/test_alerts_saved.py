@@ -1,7 +1,5 @@
 """What the file of alerts is made of: whatever is taken is written so that it can be read."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import tempfile

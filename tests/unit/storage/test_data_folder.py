@@ -1,7 +1,5 @@
 """Who writes a data directory: one process at a time, and a second one once the first has gone."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

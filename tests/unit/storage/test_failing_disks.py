@@ -1,7 +1,5 @@
 """Disks that hang, fail, are full or lose power: what was answered is kept, and nobody waits for ever."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import Callable

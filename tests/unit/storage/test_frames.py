@@ -1,7 +1,5 @@
 """Frames with checksums: what is read of a file after damage, and what a crash may leave."""
 
-from __future__ import annotations
-
 import io
 import struct
 

@@ -1,7 +1,5 @@
 """The journal beside a snapshot: on disk before the answer, whole after any crash, gone with the next snapshot."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import logging

@@ -1,7 +1,5 @@
 """Other users of the machine cannot read what a node writes."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import os

@@ -1,7 +1,5 @@
 """The files of the data directory: snapshots, and what a damaged one is worth."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import errno

@@ -1,7 +1,5 @@
 """The data that templates see: names, order, methods, what is printed, and what errors call it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

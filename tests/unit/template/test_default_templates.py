@@ -1,7 +1,5 @@
 """The default texts, byte for byte beside what Alertmanager 0.34 makes of the same data."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Any

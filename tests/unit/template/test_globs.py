@@ -1,7 +1,5 @@
 """Patterns of file names, as Go's filepath.Glob takes them."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 

@@ -1,7 +1,5 @@
 """The mail: what it says, that it loads nothing, and that it fits a phone in a real browser."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Neither large expressions nor the cache of results let a template do more than its budget allows."""
 
-from __future__ import annotations
-
 import pytest
 import re2
 

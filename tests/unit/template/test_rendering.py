@@ -1,7 +1,5 @@
 """Texts over data: when nothing is parsed, route labels that need each other, the time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

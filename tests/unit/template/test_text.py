@@ -1,7 +1,5 @@
 """What compiled code does to the texts of templates, beside plain Python."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

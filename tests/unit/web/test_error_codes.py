@@ -1,7 +1,5 @@
 """Errors that share a status are told apart by a header."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

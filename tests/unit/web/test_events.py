@@ -1,7 +1,5 @@
 """How soon and how often listeners get an event when alerts have changed, on virtual time."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator
 from itertools import count

@@ -1,7 +1,5 @@
 """Both formats of ``/metrics``, read by the libraries of those who define them."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

@@ -1,7 +1,5 @@
 """The node says what has become of the alerts of a group that is gone."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Remembered heads: against a plain twin, and a connection that remembers against one that parses everything."""
 
-from __future__ import annotations
-
 import random
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """Requests whose expressions take long are answered after a thread has done that work."""
 
-from __future__ import annotations
-
 import asyncio
 import gzip
 import json

@@ -1,7 +1,5 @@
 """GETs beyond the places that there are, on virtual time."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections.abc import Awaitable

@@ -1,7 +1,5 @@
 """What the HTTP layer counts in compiled code."""
 
-from __future__ import annotations
-
 import asyncio
 
 from amfast._ext.containers.histogram import Histogram

@@ -1,7 +1,5 @@
 """What pages of other origins may read and change, with and without ``--web.cors.origin``."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack

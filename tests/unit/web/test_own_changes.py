@@ -1,7 +1,5 @@
 """A client changes a silence at one node, and asks another that gets the gossip late. On virtual time."""
 
-from __future__ import annotations
-
 import json
 from typing import Literal
 

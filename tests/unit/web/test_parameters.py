@@ -1,7 +1,5 @@
 """Every parameter of every route keeps to its stated range, or is refused by its name."""
 
-from __future__ import annotations
-
 import json
 import random
 from collections.abc import Iterator

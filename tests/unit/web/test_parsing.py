@@ -1,7 +1,5 @@
 """Bodies, query parameters, media types, paths: the pure functions of the web station."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

@@ -1,7 +1,5 @@
 """A web server that --web.config.file protects, as those see it who ask: over real sockets and real TLS."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import ssl

@@ -1,7 +1,5 @@
 """A scrape is answered soon, whatever else the node has to do, and says how old its counts of alerts are."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

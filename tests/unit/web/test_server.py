@@ -1,7 +1,5 @@
 """The HTTP server on real sockets: order, framing, limits, back-pressure, drain, and hostile bytes."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import resource

@@ -1,7 +1,5 @@
 """The list of silences, of which there may be thousands."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

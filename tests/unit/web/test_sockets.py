@@ -1,7 +1,5 @@
 """The sockets on which the web server listens, and how it accepts their connections."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import socket

@@ -1,7 +1,5 @@
 """Answers in parts on real sockets: framing, order, back-pressure, and every way in which they can end early."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import logging

@@ -1,7 +1,5 @@
 """A node reads typed times in the zone of whoever asks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 from urllib.parse import urlencode

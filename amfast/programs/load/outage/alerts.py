@@ -3,8 +3,6 @@
 This is arithmetic, and uses none of the code with which a node matches and routes, so that it can judge a node.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """The nodes under test: running ones, or those of a program that is started here."""
 
-from __future__ import annotations
-
 import shlex
 import tempfile
 from collections.abc import AsyncIterator, Awaitable, Callable

@@ -1,7 +1,5 @@
 """Runs ``amfast-load outage``: a whole outage or a search, for one program after the other."""
 
-from __future__ import annotations
-
 import asyncio
 import secrets
 import sys

@@ -1,7 +1,5 @@
 """The command line of ``amfast-load outage``."""
 
-from __future__ import annotations
-
 import argparse
 import re
 import shlex

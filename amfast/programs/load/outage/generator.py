@@ -1,7 +1,5 @@
 """Sends the alerts of an outage to all nodes, as Prometheus does, and counts the answers."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import Counter

@@ -4,8 +4,6 @@ Where a correct Alertmanager has a choice, because two things happened at about 
 All times are seconds of one monotonic clock, and what has not happened has the time ``inf``.
 """
 
-from __future__ import annotations
-
 import json
 from array import array
 from collections import Counter

@@ -1,7 +1,5 @@
 """Plays an outage against a prepared cluster: all three phases, or its beginning alone as a trial."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import AsyncIterator

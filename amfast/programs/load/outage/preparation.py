@@ -1,7 +1,5 @@
 """Finds out before the outage whether its result would mean anything, and sets the silences."""
 
-from __future__ import annotations
-
 import asyncio
 import http.client
 import re

@@ -1,7 +1,5 @@
 """The webhook. It notes the time and answers at once, and leaves the reading for a quiet moment."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import sys

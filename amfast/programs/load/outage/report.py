@@ -1,7 +1,5 @@
 """The report of outages: for people, for programs, and as charts."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from dataclasses import asdict

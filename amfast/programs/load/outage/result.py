@@ -1,7 +1,5 @@
 """What a run has shown, and whether that is a pass."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from amfast.programs.load.outage.cluster import Usage

@@ -1,7 +1,5 @@
 """The size and the timers of an outage, and the configuration that its target needs."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Chooses the sizes with which to search for the largest outage that a target passes."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from math import sqrt
 from typing import Final

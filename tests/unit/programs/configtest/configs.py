@@ -1,7 +1,5 @@
 """Configurations for ``amfast-tool test``, and what it prints when they pass."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from tests.support.manual import ROOT

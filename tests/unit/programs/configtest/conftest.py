@@ -1,7 +1,5 @@
 """Fixtures that several files of this folder use."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -4,8 +4,6 @@ The whole node skips no flush, has all routes, runs the real integrations, and g
 Prometheus. ``AMFAST_SEEDS="$(seq 500)"`` tries more.
 """
 
-from __future__ import annotations
-
 import json
 import os
 from collections.abc import Callable, Iterator

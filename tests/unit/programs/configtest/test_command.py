@@ -1,7 +1,5 @@
 """``amfast-tool test``: what passes, what fails and how that reads, and which files are refused."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import time

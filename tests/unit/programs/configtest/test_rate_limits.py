@@ -1,7 +1,5 @@
 """The rate limits of services hold in the tests of a configuration."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.unit.programs.configtest.configs import PASSED, SLACK, TEAMS, Run, receiver_with

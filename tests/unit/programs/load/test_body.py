@@ -1,7 +1,5 @@
 """What ``amfast-load`` sends has the form of what Prometheus sends."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

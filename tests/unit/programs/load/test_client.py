@@ -1,7 +1,5 @@
 """The connection of ``amfast-load``, against servers that behave in every way."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 

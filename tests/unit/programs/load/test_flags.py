@@ -1,7 +1,5 @@
 """What ``amfast-load`` says to its flags: errors are one line that says what to do."""
 
-from __future__ import annotations
-
 import builtins
 import socket
 import sys

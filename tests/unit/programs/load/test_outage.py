@@ -1,7 +1,5 @@
 """What ``amfast-load outage`` expects of a target, what it leaves to it, and how it searches."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """When a sender of ``amfast-load`` sends what: rounds, pace, and what goes first."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

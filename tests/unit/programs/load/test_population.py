@@ -1,7 +1,5 @@
 """The bookkeeping of churn: which alerts fire, since when, and which were resolved."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections import Counter

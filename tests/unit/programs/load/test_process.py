@@ -1,7 +1,5 @@
 """What is known of a server's process."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

@@ -1,7 +1,5 @@
 """The reports of ``amfast-load``: for people, for programs, as plots, and of two servers in turns."""
 
-from __future__ import annotations
-
 import io
 import json
 import xml.etree.ElementTree as ET

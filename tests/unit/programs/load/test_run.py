@@ -1,7 +1,5 @@
 """Whole runs of ``amfast-load``, against servers that go away."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

@@ -1,7 +1,5 @@
 """Counting: percentiles, statuses, problems, and the stretches of a run."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast.programs.load.client import LoadAnswer

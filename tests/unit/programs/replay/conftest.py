@@ -1,7 +1,5 @@
 """Fixtures that several files of this folder use."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Writes the pasts and configurations that ``amfast-tool replay`` reads."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from typing import Any

@@ -3,8 +3,6 @@
 ``AMFAST_SEEDS="$(seq 1000)"`` runs more seeds. The replay knows only what the API of a node gives.
 """
 
-from __future__ import annotations
-
 import copy
 import json
 import os

@@ -1,7 +1,5 @@
 """A replay allows for what began before its period, and for what a gap has lost."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.unit.programs.replay.pasts import (

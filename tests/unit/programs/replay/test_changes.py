@@ -1,7 +1,5 @@
 """What ``amfast-tool replay`` says of a change, and the files that it reads."""
 
-from __future__ import annotations
-
 import json
 from copy import replace
 from dataclasses import dataclass

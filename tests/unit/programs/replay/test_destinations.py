@@ -1,7 +1,5 @@
 """The report of a replay follows destinations through an edit, also if a node hides their addresses."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """A replay knows what an edit does to pagers and channels, as it runs the node's own rules."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

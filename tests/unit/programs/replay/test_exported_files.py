@@ -1,7 +1,5 @@
 """Exports of the history and recorded events are read as the past of a replay."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """Replays: compared with the notifications of whole nodes, and what they report about another configuration."""
 
-from __future__ import annotations
-
 import json
 import random
 import time

@@ -1,7 +1,5 @@
 """What a replay concludes from the configuration that a node prints, and from the digests of its secrets."""
 
-from __future__ import annotations
-
 import json
 import re
 from copy import replace

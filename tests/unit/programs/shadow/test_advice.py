@@ -1,7 +1,5 @@
 """What a report says of the file, of repeats and of doubt, and when it advises the move."""
 
-from __future__ import annotations
-
 import shutil
 from itertools import product
 from pathlib import Path

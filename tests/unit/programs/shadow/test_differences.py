@@ -1,7 +1,5 @@
 """What Alertmanager does otherwise, and what only a rehearsal shows."""
 
-from __future__ import annotations
-
 import re
 from base64 import b64encode
 

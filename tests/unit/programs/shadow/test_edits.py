@@ -1,7 +1,5 @@
 """Alertmanager knows integrations by their position, so its log looks after an edit as if nothing had happened."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast._ext.alerts.fingerprint import alert_hash

@@ -1,7 +1,5 @@
 """The file of a run."""
 
-from __future__ import annotations
-
 import gzip
 import stat
 from pathlib import Path

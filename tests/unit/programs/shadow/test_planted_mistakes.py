@@ -1,7 +1,5 @@
 """No mistake in the file ends in the advice to move, and the cluster's own file does."""
 
-from __future__ import annotations
-
 from functools import cache
 from random import Random
 

@@ -1,7 +1,5 @@
 """The shadow of simulated nodes."""
 
-from __future__ import annotations
-
 import json
 from random import Random
 

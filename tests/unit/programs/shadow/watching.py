@@ -1,7 +1,5 @@
 """A run against simulated nodes, through their real API, and one of made-up events for what only Alertmanager does."""
 
-from __future__ import annotations
-
 import re
 
 from amfast._ext.alerts.fingerprint import alert_hash

@@ -1,7 +1,5 @@
 """How ``amfast-tool`` asks a node: what it says when that fails, and what files and the environment change."""
 
-from __future__ import annotations
-
 import json
 import ssl
 import subprocess

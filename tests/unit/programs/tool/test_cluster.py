@@ -1,7 +1,5 @@
 """``amfast-tool cluster`` says who notifies first, and on a terminal names members as the web UI does."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

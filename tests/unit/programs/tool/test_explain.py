@@ -1,7 +1,5 @@
 """``amfast-tool explain``: what a node says of an alert, in the reader's own time."""
 
-from __future__ import annotations
-
 import json
 import threading
 import time

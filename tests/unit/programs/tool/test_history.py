@@ -1,7 +1,5 @@
 """What ``amfast-tool history`` makes of a node's history, for somebody who is tired."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """``amfast-tool`` beside what Alertmanager 0.34's amtool printed and asked for the same calls."""
 
-from __future__ import annotations
-
 import io
 import re
 import sys

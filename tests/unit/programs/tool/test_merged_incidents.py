@@ -1,7 +1,5 @@
 """``check-config`` points out pages that a service would merge, and passes the file all the same."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast.programs.tool.__main__ import main

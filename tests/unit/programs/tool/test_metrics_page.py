@@ -1,7 +1,5 @@
 """``docs/reference/metrics.md`` against the metrics of a node."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from tests.support.generated_pages.metrics_page import markdown

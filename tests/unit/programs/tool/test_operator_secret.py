@@ -1,7 +1,5 @@
 """The shadow reads the configuration as prometheus-operator stores it."""
 
-from __future__ import annotations
-
 import gzip
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """docs/reference/commands.md: its examples print what it says. Each command has one, there or on a page of its own."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """``amfast-tool receivers test``: receivers of a configuration tried by hand."""
 
-from __future__ import annotations
-
 import io
 import json
 from collections.abc import Iterator

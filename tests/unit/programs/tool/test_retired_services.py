@@ -1,7 +1,5 @@
 """``check-config`` points out the URL of a Teams connector without showing it, and passes the file all the same."""
 
-from __future__ import annotations
-
 import os
 
 import pytest

@@ -1,7 +1,5 @@
 """What the tool makes of a slip in typing, and of texts that were written to deceive its reader."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import sys

@@ -1,7 +1,5 @@
 """``check-config`` points out time intervals that do not do what they seem to, and passes the file all the same."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast.programs.tool.__main__ import main

@@ -1,7 +1,5 @@
 """The program amfast-tool: its commands, what it renders, what it says of wrong input."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import json

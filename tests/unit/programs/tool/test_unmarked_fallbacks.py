@@ -1,7 +1,5 @@
 """``check-config`` points out a fallback whose messages look like any other, and gives the line that mends it."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A Jira without issues."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from amfast.client.answers import Answer

@@ -1,7 +1,5 @@
 """The health check warns of a page that never arrived."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.nodes import Nodes

@@ -1,7 +1,5 @@
 """A resolution does not show that a service which keeps incidents takes pages again."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """An integration that refuses some groups and takes others has been failing since the first refusal."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from amfast.client.answers import Answer

@@ -1,7 +1,5 @@
 """The routing tree as the status API shows it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from amfast.model.timestamp import ZERO

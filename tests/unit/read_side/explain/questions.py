@@ -1,7 +1,5 @@
 """Fires alerts at whole nodes and asks them for explanations."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

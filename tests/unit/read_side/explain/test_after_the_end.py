@@ -1,7 +1,5 @@
 """What happens at or after the end of an alert is explained as it was."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.nodes import Nodes

@@ -1,7 +1,5 @@
 """Explain does not confuse an integration with the one that has had its index."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

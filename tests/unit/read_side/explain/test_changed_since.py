@@ -1,7 +1,5 @@
 """Explain goes by what really happened when a silence, a message or an end differs from what was first recorded."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Explain names every node that has sent a notification."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """What a node says of an alert: each situation has the sentence that a tired person needs."""
 
-from __future__ import annotations
-
 from amfast.notify.reading.forecast import NextNotification
 from amfast.read_side.explain.explanation import ExplainedGroup, ExplainedIntegration, Explanation
 from amfast.read_side.explain.sentences import sentences

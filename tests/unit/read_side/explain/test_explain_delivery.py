@@ -1,7 +1,5 @@
 """What a node says of a notification that waits for its destination or goes to a fallback."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.nodes import Nodes

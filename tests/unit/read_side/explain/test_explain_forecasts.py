@@ -3,8 +3,6 @@
 ``tests.support.explain_forecasts`` checks more.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.explain_forecasts import watched

@@ -1,7 +1,5 @@
 """Explain on alerts that are over, that the node does not have, or that would fire at another time."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

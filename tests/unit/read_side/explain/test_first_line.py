@@ -1,7 +1,5 @@
 """The first sentence is the answer, and doubts about the record come last if they could change it."""
 
-from __future__ import annotations
-
 import pytest
 
 from amfast.read_side.explain.cluster import View, merged

@@ -1,7 +1,5 @@
 """Explain claims nothing that a stop, a kill or a replacement of a node may have hidden."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """What explain says of an alert whose page was still waiting when it ended."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A mute that has covered only a part of a firing is not passed off as the whole reason."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

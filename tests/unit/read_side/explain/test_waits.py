@@ -1,7 +1,5 @@
 """Explain names a wait as a reason only if it has held the alert back."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

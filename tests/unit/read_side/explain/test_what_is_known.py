@@ -1,7 +1,5 @@
 """Explain says "nobody" only where there is a record, and otherwise what is not known and why."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

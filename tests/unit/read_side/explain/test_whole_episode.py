@@ -1,7 +1,5 @@
 """Explain tells the whole episode: earlier pages, what came between them, and attempts that may have arrived."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Explain tells the whole story of a firing, and puts each page to the firing that it belongs to."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

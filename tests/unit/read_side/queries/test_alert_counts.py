@@ -1,7 +1,5 @@
 """Completion of labels, search for words, and counts of alerts by silence, against plain twins."""
 
-from __future__ import annotations
-
 import json
 import random
 from collections import Counter

@@ -1,7 +1,5 @@
 """Listings and counts of many alerts: in slices, whatever each alert costs."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import itertools

@@ -1,7 +1,5 @@
 """A storm is a few rows of the summary, a critical alert is never below a warning, and queued is not failed."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

@@ -1,7 +1,5 @@
 """What the summary says of a group's notifications and hosts, in whole nodes on virtual time."""
 
-from __future__ import annotations
-
 import gc
 import random
 from typing import Any

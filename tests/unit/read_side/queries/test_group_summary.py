@@ -1,7 +1,5 @@
 """The summary of groups against a plain twin, which is made from the full list of them."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

@@ -1,7 +1,5 @@
 """The tags of lists: whoever has the list with the same tag has the same list."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """A request costs what its answer shows. One that the node cannot afford is answered with less, and says so."""
 
-from __future__ import annotations
-
 import gc
 import random
 import tracemalloc

@@ -1,7 +1,5 @@
 """Which alerts of a flush are asked about: those that a silence or a rule may mute, and few others."""
 
-from __future__ import annotations
-
 import json
 import random
 

@@ -1,7 +1,5 @@
 """The summary lists each problem once and tells its story, in whole nodes on virtual time."""
 
-from __future__ import annotations
-
 import random
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Long answers are made in slices. Whatever comes and goes between two of them, each answer is whole."""
 
-from __future__ import annotations
-
 import json
 import random
 from collections.abc import Awaitable, Callable

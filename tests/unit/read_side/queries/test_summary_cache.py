@@ -1,7 +1,5 @@
 """Pages share summaries, and none gets an old one. On virtual time."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from random import Random

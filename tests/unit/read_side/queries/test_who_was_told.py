@@ -1,7 +1,5 @@
 """The list, explain and acknowledging agree on who has been told of an alert, in whole nodes on virtual time."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.nodes import Nodes

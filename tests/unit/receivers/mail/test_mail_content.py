@@ -1,7 +1,5 @@
 """What a mail contains and who gets it, tested against a real mail server."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 

@@ -1,7 +1,5 @@
 """When connections to a mail server are kept, shared and ended, and how they log in by XOAUTH2."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

@@ -1,7 +1,5 @@
 """The text of a mail, read with Python's own parser."""
 
-from __future__ import annotations
-
 from email import message_from_bytes, policy
 from email.header import decode_header, make_header
 from email.message import EmailMessage

@@ -1,7 +1,5 @@
 """The conversation with scripted mail servers that behave as few real ones do."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections.abc import Awaitable, Callable

@@ -1,7 +1,5 @@
 """The default mail of many alerts says the common part once, and stays small."""
 
-from __future__ import annotations
-
 import re
 from copy import replace
 from pathlib import Path

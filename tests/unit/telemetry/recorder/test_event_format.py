@@ -1,7 +1,5 @@
 """The words of events against the official protobuf library, which knows the messages from their field numbers."""
 
-from __future__ import annotations
-
 import json
 from copy import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """The events that the parts report to a recorder, and that they report none while there is no recorder."""
 
-from __future__ import annotations
-
 import json
 import logging
 import random

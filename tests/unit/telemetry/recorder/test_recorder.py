@@ -1,7 +1,5 @@
 """The recorder and its outputs: what is written where, what a slow output costs, what a reload and a stop do."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import logging

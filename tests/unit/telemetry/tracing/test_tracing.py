@@ -1,7 +1,5 @@
 """Traces: who is sampled, what a reload changes, what is refused, and that nothing is made while nobody wants any."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import logging
