@@ -429,3 +429,30 @@ def test_alerts_of_a_link_that_was_read_in_part_are_not_offered_for_a_silence(
     page.goto(f"{node.url}/#/alerts?filter=alertname%3DDiskFull,db1")
     expect(page.locator(".row")).to_have_count(1)
     expect(page.get_by_role("link", name="Silence these")).to_have_count(0)
+
+
+def test_a_late_reading_does_not_replace_an_end_that_is_being_typed(
+    node: OurAlertmanager, page: Page
+) -> None:
+    held = hold_readings(page, "2h")
+    page.goto(node.url + FORM)
+    page.get_by_label("Duration").fill("2h")
+    page.get_by_label("End", exact=True).press_sequentially("0109")
+    with page.expect_event("requestfinished", lambda request: "text=2h" in request.url):
+        held[0].continue_()
+    page.evaluate("fetch('api/v2/user').then((answer) => answer.text())")  # It is answered later.
+    assert page.get_by_label("End", exact=True).evaluate("(field) => field.validity.badInput")
+    expect(page.get_by_label("Duration")).to_have_value("")
+
+
+def test_a_browser_whose_zone_has_no_name_can_pick_an_end(node: OurAlertmanager, browser: Browser) -> None:
+    with browser.new_context(timezone_id="Europe/Berlin") as context:
+        context.add_init_script(
+            "if (location.host) localStorage.setItem('defaultCreator', 'mara');"
+            "Intl.DateTimeFormat.prototype.resolvedOptions = () => ({ timeZone: 'Etc/Unknown' });"
+        )
+        page = context.new_page()
+        page.goto(node.url + FORM)
+        page.get_by_label("End", exact=True).fill("2040-07-01T12:00")
+        send(page)
+        assert times_of(made(node, page))[1] == datetime(2040, 7, 1, 10, tzinfo=UTC)

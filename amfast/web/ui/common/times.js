@@ -99,6 +99,11 @@ export function shownZone() {
   return isUtc() ? "UTC" : Intl.DateTimeFormat().resolvedOptions().timeZone;
 }
 
+/** A browser knows no name for its zone if `TZ` has a file or an offset. */
+export function hasZoneName() {
+  return (shownZone() ?? "Etc/Unknown") !== "Etc/Unknown";
+}
+
 /** @param {Date} time */
 export function utc(time) {
   return `${time.toISOString().slice(0, 16).replace("T", " ")} UTC`;

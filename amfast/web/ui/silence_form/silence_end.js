@@ -43,6 +43,13 @@ export function silenceEnd(old, start) {
     leadingField = end;
     changed();
   });
+  // A date that is half typed fires no "input", so a late preview would replace it.
+  end.addEventListener("keydown", ({ key }) => {
+    if (leadingField !== end && end.value === "" && /^(\d|ArrowUp|ArrowDown)$/.test(key)) {
+      leadingField = end;
+      changed();
+    }
+  });
   if (old?.status?.state === "pending" && lengthOf(old) % MINUTE === 0) {
     setDuration(writeDuration(lengthOf(old))); // so that it keeps its length when its start is moved
     changed();

@@ -4,7 +4,7 @@
 
 import { readTime } from "../common/api.js";
 import { h } from "../common/dom.js";
-import { forInput } from "../common/times.js";
+import { forInput, hasZoneName } from "../common/times.js";
 
 /**
  * @param {string} label
@@ -47,6 +47,9 @@ export function timeField(label, incomplete) {
     }
     if (/^\d{5}/.test(input.value)) {
       return "That is too far ahead. A silence ends before the year 10000.";
+    }
+    if (!hasZoneName()) {
+      return new Date(input.value); // Only the browser knows the offsets of such a zone.
     }
     return readTime(input.value.replace("T", " "), "future");
   }
