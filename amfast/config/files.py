@@ -45,3 +45,23 @@ def read_secret(path: str | Path, *, may_wait: bool = False) -> str:
     """
     data = NAMED_FILES.read(str(path), may_wait=may_wait)[:_SECRET_BYTES_MAX]
     return data.decode().removeprefix("\ufeff").strip()
+
+
+def flaw_of(path: str, *, may_be_empty: bool = False) -> str:
+    """Why a file gives no secret; empty if it may. Docker mounts a folder for a file that the host lacks."""
+    file = Path(path)
+    try:
+        status = file.stat()
+        if stat.S_ISDIR(status.st_mode):
+            return "is a folder"
+        if not stat.S_ISREG(status.st_mode):
+            return ""  # A pipe gives its content only once.
+        with file.open("rb") as opened:
+            data = opened.read(_SECRET_BYTES_MAX)
+        if b"-----BEGIN" not in data:  # Around its blocks, a PEM file may have any bytes.
+            data.decode()
+    except UnicodeDecodeError:
+        return NOT_UTF8
+    except OSError, ValueError:
+        return "is missing or cannot be read"
+    return "" if may_be_empty or data.strip() else "is empty"

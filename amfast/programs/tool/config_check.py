@@ -8,7 +8,8 @@ from typing import Final
 
 from amfast.config.access import Access
 from amfast.config.extra_file import losses
-from amfast.config.files import read_bytes
+from amfast.config.file_names import files_in
+from amfast.config.files import NOT_UTF8, flaw_of, read_bytes
 from amfast.config.load import loads, read_extra_bytes
 from amfast.config.receivers.common import HttpIntegration
 from amfast.config.receivers.email import EmailConfig
@@ -82,6 +83,7 @@ def _passes(path: str, extra: str, call: Call, *, expand_env: bool, strict: bool
     # Notes are no warnings, because a file that has passed --strict in somebody's CI has to keep passing.
     notes = [*TimeTraps(config, root, findings.heartbeat_routes).notes(), *retirement_notes(config)]
     notes += merging_notes(config, root)
+    notes += _unreadable_secrets(config)
     if templates is not None:
         warnings += typos(config, templates)
         if any(receiver.extra.fallback for receiver in config.receivers):
@@ -103,6 +105,13 @@ def _passes(path: str, extra: str, call: Call, *, expand_env: bool, strict: bool
         call.warn(f"With --strict, '{printable(path)}' fails because of its warnings.\n")
         return False
     return not fault
+
+
+def _unreadable_secrets(config: Config) -> Iterator[str]:
+    """Files that are missing are not named, as CI has no secrets."""
+    for path in dict.fromkeys(files_in(tuple(receiver.integrations for receiver in config.receivers))):
+        if flaw_of(path) == NOT_UTF8:
+            yield f"notifications that need the file {path} fail, as it {NOT_UTF8}"
 
 
 def _of_templates(config: Config, fault: str, is_refused: bool) -> str:

@@ -1,11 +1,10 @@
-"""Finds the files that integrations would need for their next notification, and that are not there or empty.
+"""Finds the files that integrations would need for their next notification, and that give no secret.
 
 A secret's file is read only when something is sent. So a wrong path would otherwise show with the page that it loses.
 """
 
 import asyncio
 import logging
-import stat
 from collections.abc import Iterator, Mapping, Sequence
 from copy import replace
 from functools import partial
@@ -13,6 +12,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from amfast.config.file_names import files_in
+from amfast.config.files import flaw_of
 from amfast.config.receivers.common import HttpIntegration
 from amfast.config.receivers.email import EmailConfig
 from amfast.config.types import Config, IntegrationConfig, Receiver
@@ -26,7 +26,6 @@ _WATCH_INTERVAL_S: Final = 15.0
 _PATIENCE_S: Final = 1.0
 _HANGING_US: Final = 10_000_000
 """A search that takes less may only have waited for a thread."""
-_READ_BYTES: Final = 4096
 _HANGS: Final = "the files that integrations need cannot be looked at, as their disk does not answer"
 
 _log = logging.getLogger("amfast")
@@ -133,7 +132,7 @@ def _missing(needs: Mapping[str, _Need]) -> list[str]:
     return sorted(
         f"{need.integration} needs the file {_in_full(path)}, which {flaw}"
         for path, need in needs.items()
-        if (flaw := _flaw(path, may_be_empty=need.may_be_empty))
+        if (flaw := flaw_of(path, may_be_empty=need.may_be_empty))
     )
 
 
@@ -143,19 +142,3 @@ def _in_full(path: str) -> str:
         return str(Path(path).absolute())
     except OSError:  # A deploy has removed the working folder.
         return path
-
-
-def _flaw(path: str, *, may_be_empty: bool) -> str:
-    """Why a file gives no secret; empty if it may. Docker mounts a folder for a file that the host lacks."""
-    file = Path(path)
-    try:
-        status = file.stat()
-        if stat.S_ISDIR(status.st_mode):
-            return "is a folder"
-        if not stat.S_ISREG(status.st_mode):
-            return ""  # A pipe gives its content only once.
-        with file.open("rb") as opened:
-            is_usable = may_be_empty or bool(opened.read(_READ_BYTES).strip())
-            return "" if is_usable else "is empty"
-    except OSError, ValueError:
-        return "is missing or cannot be read"

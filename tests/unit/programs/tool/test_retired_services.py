@@ -58,8 +58,15 @@ def test_the_old_kind_is_advised_against_at_any_other_address(notes) -> None:
     assert note.endswith("may never post them: msteamsv2_configs sends the cards that it expects")
 
 
-def test_a_file_that_is_missing_or_no_text_or_a_pipe_gets_no_note(notes, tmp_path) -> None:
-    (tmp_path / "bytes").write_bytes(b"\x80")
+@pytest.mark.parametrize("content", [b"\x80", "https://example.org/hidden".encode("utf-16")])
+def test_a_file_that_is_no_utf_8_gets_a_note_that_says_so(notes, tmp_path, content) -> None:
+    (tmp_path / "url").write_bytes(content)
+    assert notes("msteamsv2", f"webhook_url_file: {tmp_path}/url") == [
+        f"Note: notifications that need the file {tmp_path}/url fail, as it is not UTF-8, save it as UTF-8"
+    ]
+
+
+def test_a_file_that_is_missing_or_a_pipe_gets_no_note(notes, tmp_path) -> None:
     os.mkfifo(tmp_path / "pipe")
-    for name in ("missing", "bytes", "pipe", "x" * 300, "a\\0b"):
+    for name in ("missing", "pipe", "x" * 300, "a\\0b"):
         assert notes("msteamsv2", f'webhook_url_file: "{tmp_path}/{name}"') == []

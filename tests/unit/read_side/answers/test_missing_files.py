@@ -32,6 +32,8 @@ def test_the_health_check_fails_for_as_long_as_a_secret_s_file_gives_nothing(tmp
         secret.rmdir()
         secret.write_text("\n")
         assert problems(nodes)[0].endswith("which is empty")
+        secret.write_text("http://page/", "utf-16")
+        assert problems(nodes)[0].endswith("which is not UTF-8, save it as UTF-8")
         secret.write_text("http://page/")
         assert nodes.get("cluster")["health"] == "ok"
 
