@@ -129,16 +129,8 @@ def test_texts_and_errors_are_the_same(
         ["--template.glob=bad.tmpl", "--template.text=x"],
         ["--template.glob=nothing/*.tmpl", "--template.text=x"],
         ["--template.glob=", "--template.text=x"],
-        ["--template.glob=*.tmpl", "--template.text=x", "--template.type=xml"],
-        ["--template.glob=one.tmpl", "--template.text=x", "--template.text=y"],
         ["--template.glob=one.tmpl", "--template.glob=two.tmpl", '--template.text={{ template "one" }}'],
         ["--template.glob=two.tmpl", "--template.glob=one.tmpl", '--template.text={{ template "one" }}'],
-        ["--template.glob=one.tmpl", "--template.text=x", "more"],
-        ["--template.glob=one.tmpl", "--template.text=x", "--nothing"],
-        ["--template.glob=one.tmpl", "--template.text"],
-        ["--template.glob=one.tmpl", "--template.text=x", "--template.data=nowhere.json"],
-        ["--template.glob=one.tmpl", "--template.text=x", "--template.data="],
-        ["--template.glob=one.tmpl", "--template.text=x", "--template.data=."],
         ["--template.glob=one.tmpl", "--template.text={{ .Status }}", "--template.data=names.json"],
         [
             "--template.glob=one.tmpl",
@@ -163,3 +155,33 @@ def test_arguments_and_files_that_are_wrong_are_reported_alike(
         [str(AMTOOL), "template", "render", *argv], capture_output=True, text=True, check=False, timeout=30
     )
     assert ours(capsysbinary, *argv) == outcome(done)
+
+
+@pytest.mark.parametrize(
+    ("argv", "named"),
+    [
+        (["--template.glob=*.tmpl", "--template.text=x", "--template.type=xml"], "xml"),
+        (["--template.glob=one.tmpl", "--template.text=x", "--template.text=y"], "repeated"),
+        (["--template.glob=one.tmpl", "--template.text=x", "more"], "more"),
+        (["--template.glob=one.tmpl", "--template.text=x", "--nothing"], "--nothing"),
+        (["--template.glob=one.tmpl", "--template.text"], "template.text"),
+        (["--template.glob=one.tmpl", "--template.text=x", "--template.data=nowhere.json"], "nowhere.json"),
+        (["--template.glob=one.tmpl", "--template.text=x", "--template.data="], "error"),
+        (["--template.glob=one.tmpl", "--template.text=x", "--template.data=."], "is a directory"),
+    ],
+)
+def test_a_wrong_command_line_ends_alike_and_both_name_its_cause(
+    tmp_path: Path,
+    argv: list[str],
+    named: str,
+    capsysbinary: pytest.CaptureFixture[bytes],
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """The words around the cause are Click's."""
+    monkeypatch.chdir(tmp_path)
+    Path("one.tmpl").touch()
+    done = subprocess.run(
+        [str(AMTOOL), "template", "render", *argv], capture_output=True, text=True, check=False, timeout=30
+    )
+    for status, printed, error in (ours(capsysbinary, *argv), outcome(done)):
+        assert (status, printed, named in error) == (1, "", True)

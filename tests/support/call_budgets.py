@@ -16,7 +16,7 @@ from tests.support.predictions import unchecked
 
 TABLE: Final = Path(__file__).parents[1] / "call_budgets.json"
 _PACKAGE: Final = f"{Path(amfast.__file__).parent}/"
-_SIMULATED: Final = f"{_PACKAGE}sim/", f"{_PACKAGE}virtual/"
+_SIMULATED: Final = f"{_PACKAGE}programs/virtual/"
 _ONLY_IN_SOME_PYTHONS: Final = frozenset({"<listcomp>", "<setcomp>", "<dictcomp>", "__annotate__"})
 _GROUPS: Final = 50
 _ALERTS_IN_GROUP: Final = 20

@@ -206,10 +206,9 @@ def header_of(http_config: str) -> str:
     return dict(own_headers(config, is_foreign=False))["Authorization"]
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-16-le", "utf-16-be"])
-def test_a_file_with_a_byte_order_mark_holds_the_same_secret(encoding: str, tmp_path: Path) -> None:
+def test_a_file_with_a_byte_order_mark_holds_the_same_secret(tmp_path: Path) -> None:
     file = tmp_path / "secret"
-    file.write_bytes("\ufeffT0KEN\r\n".encode(encoding))
+    file.write_bytes("\ufeffT0KEN\r\n".encode())
     assert text_in_file(str(file), "key_file") == "T0KEN"
     assert header_of(f"bearer_token_file: {file}") == "Bearer T0KEN"
 

@@ -57,7 +57,7 @@ from amfast.config.load import loads
 from amfast.model.notice import Notice
 from amfast.model.notification import NotifyError
 from amfast.notify.health.metrics import NotifyCounts
-from amfast.receivers.destinations import chat_of
+from amfast.receivers.destinations import channel_of
 from amfast.receivers.factory import build
 from tests.support.alerts import alert
 from tests.support.http import GivenHttp, at_once, notification, notify
@@ -66,7 +66,7 @@ from tests.support.templates import renderer
 text = "{route: {receiver: r}, receivers: [{name: r, pigeon_configs: [{loft_url: 'http://loft.example/'}]}]}"
 config = loads(text, "am.yml", extra="receivers: {r: {announce_acknowledgements: true}}")
 assert not config.warnings
-assert chat_of(config.receivers[0].integrations[0], renderer())
+assert channel_of(config.receivers[0].integrations[0], renderer())
 assert (("pigeon",), 0) in next(NotifyCounts().metrics()).samples
 
 http = GivenHttp([Answer(200, b"", {}), Answer(418, b"", {})])
