@@ -303,10 +303,12 @@ def test_a_change_of_one_window_that_would_change_its_recurring_silence_is_asked
     running, pending = before
     page.goto(f"{node.api.base_url}/#/silences/{running['id']}/edit")
     page.locator("form.silence input").first.fill('job=~"asked|other"')
-    page.locator("form.silence [type=submit]").click()
+    with page.expect_event("dialog"):
+        page.locator("form.silence [type=submit]").click()
     page.goto(f"{node.api.base_url}/#/silences/{pending['id']}/edit")
     page.get_by_label("Later").check()
-    page.locator("form.silence [type=submit]").click()
+    with page.expect_event("dialog"):
+        page.locator("form.silence [type=submit]").click()
     assert [question.partition(".")[0] for question in questions] == [
         "Other matchers hold for all coming windows too",
         "This ends the recurrence, and leaves a single silence",

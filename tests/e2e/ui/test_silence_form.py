@@ -436,6 +436,8 @@ def test_a_late_reading_does_not_replace_an_end_that_is_being_typed(
 ) -> None:
     held = hold_readings(page, "2h")
     page.goto(node.url + FORM)
+    page.get_by_label("End", exact=True).fill("2040-01-01T12:00")
+    expect(page.locator(".end .facts:visible")).to_contain_text("2040")  # Nor may this end come back.
     page.get_by_label("Duration").fill("2h")
     page.get_by_label("End", exact=True).press_sequentially("0109")
     with page.expect_event("requestfinished", lambda request: "text=2h" in request.url):

@@ -44,10 +44,10 @@ export function silenceEnd(old, start) {
     changed();
   });
   // A date that is half typed fires no "input", so a late preview would replace it.
-  end.addEventListener("keydown", ({ key }) => {
-    if (leadingField !== end && end.value === "" && /^(\d|ArrowUp|ArrowDown)$/.test(key)) {
-      leadingField = end;
-      changed();
+  end.addEventListener("keydown", ({ key, ctrlKey, altKey, metaKey }) => {
+    const isTyping = /^(\d|ArrowUp|ArrowDown)$/.test(key) && !(ctrlKey || altKey || metaKey);
+    if (isTyping && leadingField !== end && end.value === "") {
+      end.dispatchEvent(new Event("input"));
     }
   });
   if (old?.status?.state === "pending" && lengthOf(old) % MINUTE === 0) {
