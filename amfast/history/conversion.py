@@ -46,10 +46,15 @@ _TURNS: Final = (b"\tstarted\t", b"\tstopped\t", b"\tdamaged\t")
 _END_UNKNOWN: Final = "an earlier version has not noted how long it ran"
 
 
-def convert(connection: sqlite3.Connection, version: int, on_stored: Callable[[int], None]) -> None:
+def convert(
+    connection: sqlite3.Connection,
+    version: int,
+    on_stored: Callable[[int], None],
+    on_read: Callable[[], None],
+) -> None:
     """Convert a file within the open transaction. Raises what a reader raises.
 
-    ``on_stored`` gets the size of each row that was written, and may commit.
+    ``on_stored`` gets the size of each row that was written, and may commit. ``on_read`` is called for every row.
     """
     execute = connection.execute
     if version == OLD_VERSIONS[0]:
@@ -60,10 +65,12 @@ def convert(connection: sqlite3.Connection, version: int, on_stored: Callable[[i
         execute("BEGIN")
     reader = ConvertingReader(connection)
     for number, stored in execute("SELECT number, checksum FROM alerts ORDER BY number").fetchall():
+        on_read()
         if (alerts := with_checksum(*reader.alerts_row(number)))[-1] != stored:
             execute(STORE_ALERTS, alerts)
             on_stored(_size(alerts))
     for number, stored in execute("SELECT number, checksum FROM entries ORDER BY number").fetchall():
+        on_read()
         if (entries := with_checksum(*reader.entries_row(number)))[-1] != stored:
             execute(STORE_ENTRIES, entries)
             execute(_REWRITTEN_TABLE)

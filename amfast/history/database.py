@@ -6,7 +6,7 @@ transactions whose journals fit into the room that is kept for them.
 
 import contextlib
 import sqlite3
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from copy import replace
 from pathlib import Path
 from typing import Final
@@ -83,7 +83,7 @@ def translating_errors(reader: Reader | None = None) -> Iterator[None]:
 class Database:
     """An open database. The constructor and all methods raise OSError if the disk fails, and Unusable."""
 
-    def __init__(self, path: Path, size_max: int) -> None:
+    def __init__(self, path: Path, size_max: int, on_converted: Callable[[], None] = lambda: None) -> None:
         self._files = Files(path, size_max)
         self._room = Room(size_max)
         """The room for the change that is under way."""
@@ -113,12 +113,12 @@ class Database:
         self._pruner = Pruner(self.connection, self._reader, self._commit_if_large)
         try:
             with translating_errors():
-                self._prepare()
+                self._prepare(on_converted)
         except BaseException:
             self.connection.close()
             raise
 
-    def _prepare(self) -> None:
+    def _prepare(self, on_converted: Callable[[], None]) -> None:
         execute = self.connection.execute
         # Only this process uses the folder, so SQLite needs no shared memory, which some file systems lack.
         execute("PRAGMA locking_mode = EXCLUSIVE")
@@ -142,7 +142,7 @@ class Database:
                 if is_new:
                     self._create()
                 else:
-                    convert(self.connection, version, self._commit_if_much)
+                    convert(self.connection, version, self._commit_if_much, on_converted)
             self._give_back()
 
     def _create(self) -> None:

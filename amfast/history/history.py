@@ -132,6 +132,7 @@ class History:
         self._missed_ns = 0
         self._missed_because = ""
         """An event was last lost at this time, for this reason."""
+        self._patience: asyncio.TimerHandle
         self._is_stopping = False
         self._queries = 0
         """This many parts of answers wait for the thread, or have it."""
@@ -450,11 +451,19 @@ class History:
         """Wait for the disk however long it takes, and log it if the disk hangs."""
         # Queries that came first may have the thread until they time out, which is not the fault of the disk.
         patience_s = 2 * WAIT_MAX_S if self._queries else WAIT_MAX_S
-        hangs = asyncio.get_running_loop().call_later(patience_s, self._fail, TimeoutError(), 0)
+        self._expect_progress(patience_s)
         try:
             return await writing  # The thread continues even if a stop does not wait for it.
         finally:
-            hangs.cancel()
+            self._patience.cancel()
+
+    def _expect_progress(self, patience_s: float, converted_before: int | None = None) -> None:
+        """The conversion of a large file may take longer than that, and is no hang for as long as it gets on."""
+        if (converted := self._store.converted_rows) == converted_before:
+            self._fail(TimeoutError(), 0)
+        else:
+            loop = asyncio.get_running_loop()
+            self._patience = loop.call_later(patience_s, self._expect_progress, patience_s, converted)
 
     async def _changes(self, finder: ChangeFinder) -> tuple[list[Changes], bool]:
         """Scan for alerts that began to fire or were resolved. Also returns whether the scan is complete."""

@@ -59,6 +59,8 @@ class HistoryStore:
         self._database: Database | None = None
         self._damage: Unusable | None = None
         """The damage that was found outside of a write. A write might not notice it."""
+        self.converted_rows = 0
+        """Another thread can tell by this a long conversion from a disk that hangs."""
         self._was_removed = False
         self._has_warned = False
         """The shortage of room was logged since the disk last had enough."""
@@ -245,8 +247,15 @@ class HistoryStore:
 
     def _opened(self) -> Database:
         if self._database is None:
-            self._database = Database(self.path, self._files.size_max)
+            self._database = Database(self.path, self._files.size_max, self._count_converted)
         return self._database
+
+    def _count_converted(self) -> None:
+        if not self.converted_rows:
+            log.info(
+                "Converting the history of an earlier version", extra={"attrs": {"file": str(self.path)}}
+            )
+        self.converted_rows += 1
 
     def _give_up(self) -> None:
         with contextlib.suppress(OSError, Unusable):

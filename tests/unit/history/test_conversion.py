@@ -62,6 +62,16 @@ def errors_in(file: Path) -> list[str]:
     return [one["error"] for one in entries_in(file, "event=reloaded")]
 
 
+def test_a_conversion_is_logged_once_and_counts_its_rows(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
+    caplog.set_level("INFO")
+    with closing(HistoryStore(old_file(tmp_path, reloads_in_rows(5)), ROOM)) as store:
+        ask(store)
+        assert store.converted_rows > 1
+    assert caplog.messages.count("Converting the history of an earlier version") == 1
+
+
 def test_a_file_of_version_2_answers_as_it_did(tmp_path: Path) -> None:
     with closing(sqlite3.connect(tmp_path / "history.db")) as connection:
         connection.executescript((VECTORS / "version2.sql").read_text())

@@ -496,6 +496,26 @@ def test_nobody_waits_for_a_disk_that_hangs_and_what_waits_is_bounded(
     run_node(main, tmp_path, run=lambda: run)
 
 
+@pytest.mark.parametrize(("steps_with_progress", "failing"), [(20, 0), (5, 1)])
+def test_a_long_conversion_is_no_hang_for_as_long_as_it_gets_on(
+    tmp_path: Path, steps_with_progress: int, failing: int
+) -> None:
+    is_converted = asyncio.Event()
+
+    async def run(work: Callable[[], Any]) -> Any:
+        await is_converted.wait()
+        return work()
+
+    async def main(node: NodeWithHistory) -> None:
+        for step in range(20):
+            await node.clock.sleep(3)
+            node.app._history._store.converted_rows = min(step, steps_with_progress)
+        assert node.metric("failing") == failing
+        is_converted.set()
+
+    run_node(main, tmp_path, run=lambda: run)
+
+
 def test_a_second_node_on_the_folder_keeps_its_events_until_the_first_has_gone(tmp_path: Path) -> None:
     async def main(node: NodeWithHistory) -> None:
         from amfast.daemon.app import App
