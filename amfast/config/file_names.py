@@ -8,11 +8,13 @@ import hashlib
 import json
 import posixpath
 from collections.abc import Iterator
+from copy import replace
 from typing import Final
 
 from amfast.config.kinds import JoinedName
+from amfast.config.receivers.email import EmailConfig
 from amfast.config.schema import Block, rows_of
-from amfast.config.types import Config
+from amfast.config.types import Config, IntegrationConfig, Receiver
 
 FILE_NAMES: Final = "fileNames"
 _DIGEST_BYTES: Final = 8
@@ -46,3 +48,12 @@ def files_in(value: object, *, is_file: bool = False) -> Iterator[str]:
     elif isinstance(value, tuple):
         for item in value:
             yield from files_in(item, is_file=is_file)
+
+
+def files_of(config: IntegrationConfig, receiver: Receiver) -> Iterator[str]:
+    """The files that an integration reads. A mail inherits the global password also if it does not sign in."""
+    if not isinstance(config, EmailConfig):
+        return files_in(config)
+    if not config.auth_username:
+        config = replace(config, auth_password_file="", auth_secret_file="")
+    return files_in((config, receiver.extra.smtp_oauth2))

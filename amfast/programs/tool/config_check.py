@@ -8,7 +8,7 @@ from typing import Final
 
 from amfast.config.access import Access
 from amfast.config.extra_file import losses
-from amfast.config.file_names import files_in
+from amfast.config.file_names import files_of
 from amfast.config.files import NOT_UTF8, flaw_of, read_bytes
 from amfast.config.load import loads, read_extra_bytes
 from amfast.config.receivers.common import HttpIntegration
@@ -109,7 +109,13 @@ def _passes(path: str, extra: str, call: Call, *, expand_env: bool, strict: bool
 
 def _unreadable_secrets(config: Config) -> Iterator[str]:
     """Files that are missing are not named, as CI has no secrets."""
-    for path in dict.fromkeys(files_in(tuple(receiver.integrations for receiver in config.receivers))):
+    paths = (
+        path
+        for receiver in config.receivers
+        for integration in receiver.integrations
+        for path in files_of(integration, receiver)
+    )
+    for path in dict.fromkeys(paths):
         if flaw_of(path) == NOT_UTF8:
             yield f"notifications that need the file {path} fail, as it {NOT_UTF8}"
 

@@ -6,16 +6,14 @@ A secret's file is read only when something is sent. So a wrong path would other
 import asyncio
 import logging
 from collections.abc import Iterator, Mapping, Sequence
-from copy import replace
 from functools import partial
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from amfast.config.file_names import files_in
+from amfast.config.file_names import files_of
 from amfast.config.files import flaw_of
 from amfast.config.receivers.common import HttpIntegration
-from amfast.config.receivers.email import EmailConfig
-from amfast.config.types import Config, IntegrationConfig, Receiver
+from amfast.config.types import Config, IntegrationConfig
 from amfast.model.metric import Family, single
 from amfast.read_side.answers.in_force import InForce
 from amfast.runtime.clock import Clock
@@ -81,7 +79,7 @@ class MissingFiles:
         yield single(
             "amfast_config_missing_files",
             "gauge",
-            "Files that integrations need for a notification, and that are missing or empty.",
+            "Files that integrations need for a notification, and that are missing, empty or no UTF-8.",
             float(len(self._missing)),
         )
 
@@ -107,17 +105,8 @@ class MissingFiles:
             if not in_force.is_used(receiver.name):
                 continue
             for integration in in_force.health(receiver.name):
-                for path in _files_of(integration.config, receiver):
+                for path in files_of(integration.config, receiver):
                     yield path, _Need(str(integration), path == _password_file(integration.config))
-
-
-def _files_of(config: IntegrationConfig, receiver: Receiver) -> Iterator[str]:
-    """The files that an integration reads. A mail inherits the global password also if it does not sign in."""
-    if not isinstance(config, EmailConfig):
-        return files_in(config)
-    if not config.auth_username:
-        config = replace(config, auth_password_file="", auth_secret_file="")
-    return files_in((config, receiver.extra.smtp_oauth2))
 
 
 def _password_file(config: IntegrationConfig) -> str:
