@@ -776,6 +776,16 @@ async def _(node: RunningNode, most: int) -> None:
     )
 
 
+@holds("size of a regular expression, with its repetitions written out")
+async def _(node: RunningNode, most: int, of_repeat: int, classes: int) -> None:
+    await node.start()
+    matching = '{{$x := `%s`}}{{match $x ""}}'
+    repeats = ".{0,1000}" * (most // of_repeat)
+    rest = most % of_repeat - 2  # Every expression has two parts of its own.
+    await renders_up_to(node, lambda count: matching % (repeats + "x" * count), rest, f"at most {most}")
+    await renders_up_to(node, lambda count: matching % rf"\pL{{{count}}}", classes, "classes", classes)
+
+
 @holds("length of an error message")
 async def _(node: RunningNode, most: int) -> None:
     await node.start()

@@ -322,7 +322,8 @@ def test_the_form_asks_before_it_silences_a_whole_team_with_the_matcher_that_it_
 ) -> None:
     page, questions = sign_in(visitor, node, "db", "silences/new"), []
     page.on("dialog", lambda dialog: (questions.append(dialog.message), dialog.dismiss()))
-    button(page, "Silence").click()
+    with page.expect_event("dialog"):
+        button(page, "Silence").click()
     assert questions == ['Silence every alert with team="db"?']
     expect(button(page, "Silence")).to_be_enabled()
 
