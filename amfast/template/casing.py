@@ -28,6 +28,8 @@ _PARTING_LETTERS: Final = re.compile(
     "\U00011700-\U0001171a\U00011740-\U0001174f\U00017000-\U00018d08\U0001aff0-\U0001b2fb\U00020000-\U0003134a]"
 )
 """In these scripts words have no spaces between them, so each letter counts as a word."""
+_ASCII_WORD: Final = re.compile(r"[A-Za-z](?:\w++|[':.](?![':.]))*+", re.ASCII)
+"""The rules above for ASCII: a word from its first letter on."""
 _SIGMA: Final = "\u03a3"
 _STEP_CHARS: Final = 16_384
 """A long text is capitalized in steps of this size, with pauses between them."""
@@ -60,6 +62,8 @@ def _lower(char: str) -> str:
 
 def title(text: str) -> str:
     """Capitalize the first cased letter of every word, and lower all its other letters."""
+    if text.isascii() and len(text) <= _STEP_CHARS:
+        return _ASCII_WORD.sub(lambda word: word[0].capitalize(), text)
     parts: list[str] = []
     inside = after_middle = False
     for position, char in enumerate(text):
