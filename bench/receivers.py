@@ -3,6 +3,9 @@
 Both have groups of the same alerts, and send them once a second with the default texts, half a second after each other.
 What is measured is the processor time of each server's process over some seconds, divided by the notifications that
 came: that of a whole flush, from the timer to the log of notifications.
+
+    bench/receivers.py                          every kind, with groups of 1 and of 100 alerts
+    bench/receivers.py --alerts 10 slack jira   some kinds at one size, in seven seconds each
 """
 
 import argparse
@@ -17,6 +20,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from datetime import UTC, datetime, timedelta
+from itertools import product
 from pathlib import Path
 from typing import Final, cast
 
@@ -39,8 +43,11 @@ receivers: [{{name: r, {kind}_configs: [{{{entry}}}]}}{receivers}]
 """
 _WITH_RATES: Final = ("slack", "telegram", "discord", "msteams", "msteamsv2", "wechat")
 """amfast keeps the rate of these kinds, so each group needs a destination of its own."""
-_WARM_UP_S: Final = 2.0
+_SIZES: Final = (1, 100)
+"""The alerts in a group. The larger is more than the text of any chat has room for."""
 _APART_S: Final = 0.5
+_WARM_UP_S: Final = 0.9
+"""With this, each server is looked at just before its third burst."""
 _REPLIES: Final[dict[str, Reply]] = {
     "sns": (
         200,
@@ -190,14 +197,17 @@ def costs_us(servers: Sequence[str], kind: str, groups: int, alerts: int, second
             time.sleep(_APART_S)
 
         def look() -> dict[str, tuple[int, int]]:
-            """The notifications and the nanoseconds of processor time of each server."""
-            return {
-                server: (outside[server][0](), cpu_ns(node.pid)) for server, node in nodes.items() if node
-            }
+            """The notifications and the nanoseconds of processor time of each server, between two of its bursts."""
+            seen: dict[str, tuple[int, int]] = {}
+            for server, node in nodes.items():
+                time.sleep(_APART_S if seen else 0)
+                if node:
+                    seen[server] = outside[server][0](), cpu_ns(node.pid)
+            return seen
 
         time.sleep(_WARM_UP_S)
         before = look()
-        time.sleep(seconds)
+        time.sleep(seconds - _APART_S * (len(before) - 1))
         after = look()
     for server, (count, _) in before.items():
         if after[server][0] == count:
@@ -210,9 +220,9 @@ def costs_us(servers: Sequence[str], kind: str, groups: int, alerts: int, second
 
 
 def main() -> None:
-    """Print a row for each kind."""
+    """Print a row for each size and kind."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--alerts", type=int, default=1, help="in each group")
+    parser.add_argument("--alerts", type=int, action="append", help=f"in each group, in place of {_SIZES}")
     parser.add_argument("--groups", type=int, help="200, and fewer of many alerts, unless you say how many")
     parser.add_argument("--seconds", type=int, default=3)
     parser.add_argument("kinds", nargs="*", default=BUILT, help="kinds of receivers")
@@ -221,17 +231,18 @@ def main() -> None:
     for name in [name for name in os.environ if name.startswith("AWS_")]:
         del os.environ[name]
     os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
-    groups = arguments.groups or max(200 // arguments.alerts, 2)
     print("| kind | amfast | Alertmanager | times cheaper |\n| --- | ---: | ---: | ---: |")
-    for kind in arguments.kinds:
-        say(kind)
-        costs = costs_us(list(kinds()), kind, groups, arguments.alerts, arguments.seconds)
+    for alerts, kind in product(arguments.alerts or _SIZES, arguments.kinds):
+        title = kind if alerts == 1 else f"{kind}, {alerts:,} alerts"
+        say(title)
+        groups = arguments.groups or min(max(1000 // alerts, 2), 200)
+        costs = costs_us(list(kinds()), kind, groups, alerts, arguments.seconds)
         amfast_us, go_us = costs.get("amfast"), costs.get("go")
         if amfast_us is None:
-            print(f"| {kind} | does not start or send; is its extra installed? | - | - |", flush=True)
+            print(f"| {title} | does not start or send; is its extra installed? | - | - |", flush=True)
             continue
         cells = f"{amfast_us:,.0f} µs", f"{go_us:,.0f} µs" if go_us else ""
-        print(f"| {kind} | {' | '.join(cells)} | {ratio(*cells)} |", flush=True)
+        print(f"| {title} | {' | '.join(cells)} | {ratio(*cells)} |", flush=True)
     print(f"\n{conditions()}")
 
 
