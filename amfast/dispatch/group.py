@@ -50,7 +50,7 @@ from amfast.dispatch.group_state import (
 )
 from amfast.dispatch.group_timer import GroupTiming, RouteTiming
 from amfast.dispatch.route import Route
-from amfast.dispatch.snapshots import snapshot_at_once, snapshot_between_requests
+from amfast.dispatch.snapshots import MANY_ALERTS, share_hashes, snapshot_at_once, snapshot_between_requests
 from amfast.events import AlertResolved, GroupInfo, GroupMuted, Recording
 from amfast.memory.flush_gate import FlushGate
 from amfast.model.flush_alerts import Alerts
@@ -118,6 +118,8 @@ class GroupRoute:
     timing: RouteTiming = field(init=False)
     recorded_infos: WeakKeyDictionary[Group, GroupInfo] = field(default_factory=WeakKeyDictionary)
     """How the event recorder names each group. Without it, they need no room for that."""
+    large_hashes: dict[tuple[str, ...], tuple[int, ...]] = field(default_factory=dict)
+    """By the values of each large group, the hashes that its last snapshot had as firing."""
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "timing", RouteTiming(self.context.timing, self.interval_us))
@@ -668,6 +670,8 @@ class Group(GroupSchedule):
         snapshot = await snapshot_between_requests(
             self.rows, context.arrivals, context.clock, earlier, with_texts=with_texts
         )
+        if len(snapshot) >= MANY_ALERTS and with_texts:
+            share_hashes(snapshot, self._shared.large_hashes, self.values)
         flush = self.flush_at(now_ns, deadline_us, self, info, began_us, number)
         if has_receivers and self.route.options.labels_are_templates:
             labels, errors = await in_steps(
@@ -684,7 +688,7 @@ class Group(GroupSchedule):
             return
         for other_flush in self._running:
             if other_flush is not running:
-                other_flush.held += tuple(self.rows.stored())
+                other_flush.held += tuple(snapshot.stored_resolved())
         is_recorded = flush.group_info and snapshot.has_texts
         to_recorder = self._shared.context.recording.to_recorder if is_recorded else None
         if pending or to_recorder is not None:

@@ -13,6 +13,8 @@ from amfast.runtime.slices import STEP_ITEMS
 
 _COMPARISONS: Final = 20
 """Sorting takes at most this many comparisons for each alert, in a group of up to a million."""
+MANY_ALERTS: Final = 5000
+"""The hashes of so many alerts take a quarter of a megabyte as integer objects."""
 
 
 def snapshot_at_once(
@@ -55,6 +57,17 @@ async def snapshot_between_requests(
     while not snapshot.read(STEP_ITEMS, with_texts):
         await clock.pause()
     return snapshot
+
+
+def share_hashes[K](snapshot: Snapshot, known: dict[K, tuple[int, ...]], group: K) -> None:
+    """Give a large snapshot the integer objects of the group's last one, and keep its own for the next.
+
+    The log's entry and a flush that is still under way hold those objects anyway. Alerts leave a group only after a
+    snapshot has had them as resolved, so nothing is kept of a group that has become small.
+    """
+    firing = snapshot.share_hashes(known.pop(group, ()))
+    if len(firing) >= MANY_ALERTS:
+        known[group] = firing
 
 
 def take_snapshot(

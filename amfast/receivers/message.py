@@ -40,6 +40,8 @@ async def message(
         length += len(chunk)
         if length <= whole_bytes_max:
             chunks.append(chunk)
+        else:
+            chunks.clear()
         if is_done:
             break
         if turns is not None and length <= whole_bytes_max:

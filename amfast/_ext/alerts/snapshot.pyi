@@ -31,6 +31,9 @@ class Snapshot:
         snapshot then has the new times too. No message shows them.
         """
 
+    def share_hashes(self, known: tuple[int, ...]) -> tuple[int, ...]:
+        """Reuse the objects that this has given for the group's last snapshot, and give the hashes of all that fire."""
+
     def read_states(self, with_texts: bool) -> None:
         """Do as :meth:`read` does for all alerts, but leave their texts until something asks for them."""
 
@@ -39,6 +42,9 @@ class Snapshot:
 
     def alerts(self) -> SnapshotAlerts:
         """All alerts. Raises ValueError before all were read."""
+
+    def stored_resolved(self) -> list[StoredAlert]:
+        """The alerts that :meth:`forget_resolved` is about to remove, if none is pending."""
 
     def forget_resolved(self, pending: Container[int] = ...) -> int:
         """Remove the resolved alerts from the group unless they were posted again since, and give their number.

@@ -103,6 +103,23 @@ cdef class Snapshot:
             self.seen[i].ends, self.seen[i].updated = row.ends, row.updated
         return True
 
+    def share_hashes(self, tuple known not None):
+        """Those that are known have the group's order, and alerts that have joined since lie in between."""
+        cdef Seen* seen = self.alerts()._seen()
+        cdef Py_ssize_t next_known = 0
+        cdef uint32_t i
+        cdef list hashes = []
+        if self.all_hashes is None:
+            for i in range(self.size):
+                if next_known < len(known) and <uint64_t>known[next_known] == seen[i].hash:
+                    hashes.append(known[next_known])
+                    next_known += 1
+                else:
+                    hashes.append(seen[i].hash)
+            self.all_hashes = tuple(hashes)
+            hashes = None
+        return self.alerts().firing
+
     def read_states(self, bint with_texts):
         cdef uint32_t i
         self._note_states(with_texts)
@@ -218,6 +235,14 @@ cdef class Snapshot:
             group._resize(kept_count + kept_count // 2 + 4)
         return removed
 
+    def stored_resolved(self):
+        cdef list resolved = []
+        cdef uint32_t at = self._next_resolved(0)
+        while at < self.size:
+            resolved.append(self.table.look_at(self.rows[at]))
+            at = self._next_resolved(at + 1)
+        return resolved
+
     cdef uint32_t _next_resolved(self, uint32_t at) except? 0xFFFFFFFF:
         """The next alert that was resolved, was not posted again since, and whose resolution is not pending."""
         cdef Row* row
@@ -301,6 +326,13 @@ cdef inline Instant* start_of(Snapshot snapshot, uint32_t index) noexcept:
     if snapshot.seen != NULL:
         return &snapshot.seen[index].starts
     return &snapshot.table.rows[snapshot.rows[index]].starts
+
+
+cdef inline object hash_at(Snapshot snapshot, uint32_t index):
+    """Return the hash of an alert. An integer object takes 48 bytes, so all selections have the same one."""
+    if snapshot.all_hashes is None:
+        return snapshot.seen[index].hash
+    return snapshot.all_hashes[index]
 
 
 cdef bint reads_the_same(Seen* a, const uint32_t* pairs_a, Seen* b, const uint32_t* pairs_b) noexcept:
@@ -558,11 +590,12 @@ cdef class SnapshotAlerts:
 
     @property
     def hashes(self):
+        cdef uint32_t i
         if self.known_hashes is None and self.indexes == NULL:
             self.known_hashes = self.snapshot.all_hashes
         if self.known_hashes is None:
-            seen = self._seen()
-            self.known_hashes = tuple([seen[self._index(i)].hash for i in range(self.size)])
+            self._seen()
+            self.known_hashes = tuple([hash_at(self.snapshot, self._index(i)) for i in range(self.size)])
             if self.indexes == NULL:
                 self.snapshot.all_hashes = self.known_hashes
         return self.known_hashes
@@ -595,7 +628,9 @@ cdef class SnapshotAlerts:
         if count == 0:
             return ()
         return tuple([
-            seen[self._index(i)].hash for i in range(self.size) if seen[self._index(i)].has_ended == has_ended
+            hash_at(self.snapshot, self._index(i))
+            for i in range(self.size)
+            if seen[self._index(i)].has_ended == has_ended
         ])
 
     def json(self):

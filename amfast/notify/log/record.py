@@ -11,7 +11,7 @@ depend on the clocks of the nodes. ``formats.py`` says where each note is stored
 """
 
 from collections.abc import Collection, Iterable, Mapping
-from itertools import chain, repeat
+from itertools import chain, filterfalse, repeat
 from types import MappingProxyType
 from typing import Final, NamedTuple
 
@@ -161,7 +161,9 @@ class Record(NamedTuple):
 
         Those take no more memory than the old entries did, whatever peers send.
         """
-        listed = frozenset(entry.firing + entry.resolved)
+        listed = frozenset(chain(entry.firing, entry.resolved))
+        # A difference would need a second set of all alerts.
+        left_out = frozenset(filterfalse(listed.__contains__, self.firing))
         owed, resolved_ns = self.owed, self.resolved_ns
         if owed:
             # A peer whose flush has found an alert over lists it as resolved, even if nobody has announced it.
@@ -174,7 +176,7 @@ class Record(NamedTuple):
             resolved_ns = among(resolved_ns, resolved_ns.keys() - entry.firing)
         return self._replace(
             entry=entry,
-            left_out=frozenset(self.firing) - listed or self.left_out - listed or NO_HASHES,
+            left_out=left_out or self.left_out - listed or NO_HASHES,
             pending=self.pending if self.pending.isdisjoint(listed) else self.pending - listed,
             owed=owed,
             maybe_fired=self.maybe_fired and (self.maybe_fired & self.pending) - listed,

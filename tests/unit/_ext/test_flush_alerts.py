@@ -211,8 +211,31 @@ def test_a_group_forgets_what_had_ended_unless_it_was_posted_anew_since() -> Non
     group.post(alert(i="2", starts=9, ends=50))
     group.post(alert(i="3", starts=6, ends=7))
     group.post(alert(i="00", ends=5))
+    assert [stored.labels["i"] for stored in snapshot.stored_resolved()] == ["1"]
     assert snapshot.forget_resolved() == 1
     assert [one.labels["i"] for one in group.snapshot(at(10).ns).alerts()] == ["0", "00", "2", "3"]
+
+
+def test_the_hash_of_an_alert_that_goes_on_firing_stays_one_object_while_others_come_and_go() -> None:
+    rng, group = random.Random(SEED), OneGroup()
+    known: tuple[int, ...] = ()
+    for now in range(10, 200, 10):
+        group.post(*(alert(i=str(rng.random()), ends=now + rng.randrange(-5, 50)) for _ in range(20)))
+        snapshot, twin = group.snapshot(at(now).ns), plain(group, at(now).ns)
+        before, known = known, snapshot.share_hashes(known)
+        alerts = snapshot.alerts()
+        assert (alerts.hashes, known) == (twin.hashes, twin.firing)
+        assert set(map(id, before)) <= set(map(id, alerts.hashes))
+        assert set(map(id, alerts.without([0]).firing + alerts.resolved)) <= set(map(id, alerts.hashes))
+        snapshot.forget_resolved()
+
+
+def test_hashes_that_are_not_the_groups_own_change_nothing() -> None:
+    group = OneGroup()
+    group.post(*(alert(i=str(i), ends=50) for i in range(5)))
+    hashes = plain(group, START_NS).hashes
+    for known in (hashes[::-1], (7, *hashes), hashes * 2):
+        assert group.snapshot(START_NS).share_hashes(known) == hashes
 
 
 @pytest.mark.parametrize("text", TEXTS)
