@@ -146,7 +146,9 @@ class Alerts(Protocol):
         """The hashes of the resolved alerts."""
         ...
 
-    def json(self) -> AlertsJson: ...
+    def json(self, *, by_name: bool = False) -> AlertsJson:
+        """The fields of each alert are in the order of Go's struct, or sorted ``by_name`` as those of a map."""
+        ...
 
     def text_bytes(self) -> int:
         """How many bytes the labels, annotations and URLs have as JSON."""

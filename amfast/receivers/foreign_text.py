@@ -56,8 +56,9 @@ def defuse_additions(data: Data, defuse: Defuse) -> None:
     if common_name not in (None, SILENCE_ENDS_SOON):
         return
     for alerts in (data.alerts, data.alerts.worst_firing):
-        if alerts is not None and isinstance(alerts.source, FlushedAlerts):
-            alerts.source.prepare = partial(_defuse_reminder, defuse)
+        source = None if alerts is None else alerts.source
+        if isinstance(source, FlushedAlerts) and source.has_name(SILENCE_ENDS_SOON):
+            source.prepare = partial(_defuse_reminder, defuse)
     if common_name:
         _defuse_values(defuse, data.group_labels, data.common_labels, data.common_annotations)
 

@@ -69,7 +69,8 @@ def fields(config: JiraConfig, fallback: FallbackTexts, *, is_new: bool) -> dict
     if priority := fallback.word(config.priority):
         values["priority"] = {"name": priority}
     custom = {
-        name: in_order(render_deeply(value, fallback.text)) for name, value in (config.fields or {}).items()
+        name: in_order(render_deeply(value, fallback.text, texts=fallback.texts))
+        for name, value in (config.fields or {}).items()
     }
     # Labels in ``fields`` must not replace the label by which the issue is found.
     custom_labels = custom.pop("labels", None) or []

@@ -1,6 +1,6 @@
 """Sends events to PagerDuty: to its events API 1 with a service key, and to API 2 with a routing key."""
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from functools import lru_cache, partial
 from typing import Any, Final
 
@@ -24,7 +24,9 @@ _TOO_LONG: Final = f"With its details, the event has more than {_BYTES_MAX:,} by
 _DETAIL_CHARS_MAX: Final = 2 * _BYTES_MAX
 """The rendering of a detail stops here. A shorter one may still fit once its white space is read as YAML."""
 _SHORT_BYTES: Final = 1000
-"""A detail of this size, such as the number of alerts, is kept as it is when others list fewer alerts."""
+"""A list of alerts of this size is kept as it is when others list fewer."""
+_KEPT_BYTES: Final = _BYTES_MAX // 4
+"""So are the other details, such as a line for each alert, as far as they have no more than this together."""
 _SUMMARY_LIMIT: Final = Limit(1024)
 _SUMMARY: Final = default("pagerduty.default.description")
 _SOURCE: Final = "Alertmanager"
@@ -33,6 +35,8 @@ SEVERITIES: Final = ("critical", "error", "warning", "info")
 _NEAREST_SEVERITY: Final = {name: name for name in SEVERITIES} | {"none": "info"}
 
 Event = Mapping[str, Any]
+Details = Mapping[str, Any]
+_NONE: Final[Details] = {}
 
 
 class Pagerduty(Pager[PagerdutyConfig]):
@@ -121,9 +125,16 @@ def _client(config: PagerdutyConfig, fallback: FallbackTexts) -> dict[str, str]:
     return filled(client=fallback.text(config.client), client_url=fallback.word(config.client_url))
 
 
-def _details(config: PagerdutyConfig, fallback: FallbackTexts) -> Any:  # noqa: ANN401 - any JSON value
+def _details(config: PagerdutyConfig, fallback: FallbackTexts, kept: Details = _NONE) -> Details:
+    """Render the details, except those that are ``kept`` from a rendering with more alerts."""
     render = partial(fallback.text, chars_max=_DETAIL_CHARS_MAX, or_fewer=False)
-    return in_order(render_deeply(config.details, render, _DETAIL_CHARS_MAX))
+    details = {
+        name: render_deeply(value, render, _DETAIL_CHARS_MAX, fallback.texts)
+        for key, value in (config.details or {}).items()
+        if isinstance(key, str) and (name := render(key)) not in kept
+    }
+    ordered: Details = in_order(details | dict(kept))
+    return ordered
 
 
 def body(event: Event, config: PagerdutyConfig, fallback: FallbackTexts) -> bytes:
@@ -143,7 +154,7 @@ def body(event: Event, config: PagerdutyConfig, fallback: FallbackTexts) -> byte
     return _with_details(event, {"error": reason})
 
 
-def _with_details(event: Event, details: Mapping[str, Any]) -> bytes:
+def _with_details(event: Event, details: Details) -> bytes:
     if event["payload"] is None:
         return json_body({**event, "details": details})
     return json_body({**event, "payload": {**event["payload"], "custom_details": details}})
@@ -155,20 +166,17 @@ def _with_fewer_alerts(event: Event, size: int, config: PagerdutyConfig, fallbac
     failed = FAILED.encode()
     total = len(texts.data.alerts)
     details = event["details"] if event["payload"] is None else event["payload"]["custom_details"]
-    encoded = {name: json_body(detail) for name, detail in (details or {}).items()}
-    if size <= _BYTES_MAX and not any(failed in detail for detail in encoded.values()):
+    encoded = {name: json_body(detail)[:-1] for name, detail in details.items()}
+    sound = {name: len(detail) for name, detail in encoded.items() if failed not in detail}
+    if size <= _BYTES_MAX and len(sound) == len(details):
         return b""
-    short = {
-        name: details[name]
-        for name, detail in encoded.items()
-        if len(detail) <= _SHORT_BYTES and failed not in detail
-    }
+    kept = {name: encoded[name] for name in _staying_whole(details, sound)}
 
     @lru_cache(2)  # The search ends with the count that fits and the next one.
     def part(count: int) -> bytes:
         fewer = FallbackTexts(texts.of_first(count))
         note = {"truncated": f"{texts.left_out(count)}: {texts.alerts_url}"}
-        text = _with_details(event, (_details(config, fewer) or {}) | short | note)
+        text = _with_details(event, {**_details(config, fewer, kept), **note})
         if fewer.errors and size <= _BYTES_MAX:
             return b""  # The event was not too large, and fewer alerts have not mended its templates.
         return text
@@ -176,6 +184,16 @@ def _with_fewer_alerts(event: Event, size: int, config: PagerdutyConfig, fallbac
     too_large = size if size > _BYTES_MAX else 2 * _BYTES_MAX
     count = most_alerts(total, too_large, _BYTES_MAX, lambda count: len(part(count)) or too_large)
     return part(count) if 0 < count < total else b""
+
+
+def _staying_whole(details: Details, sizes: Mapping[str, int]) -> Iterator[str]:
+    """Yield the names of the details that need not list fewer alerts, among those with ``sizes``."""
+    room = _KEPT_BYTES
+    for name in sorted(sizes, key=sizes.__getitem__):
+        is_list_of_alerts = isinstance(details[name], bytes)
+        if sizes[name] <= (_SHORT_BYTES if is_list_of_alerts else room):
+            room -= sizes[name]
+            yield name
 
 
 def acceptable(event: Event, summary: str) -> Event:

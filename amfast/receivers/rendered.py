@@ -5,7 +5,8 @@ A text in quotes is the text within them, which is how ``toJson`` keeps a number
 Any other stays as it is, also if that reading would lose a part of it, as with ``[FIRING:1] DiskFull`` or ``#ops``.
 
 The values of a long text would take ten times its size. So each mapping in it is turned into JSON as soon as it is
-read, and stands in the value as ``bytes``.
+read, and stands in the value as ``bytes``. So does ``{{ .Alerts.Firing | toJson }}``, which is neither rendered nor
+read: the table holds what that would come to.
 
 See docs/development/alertmanager/notify.md, Webhook.
 """
@@ -21,7 +22,10 @@ from amfast.config.nodes import Mapping as MappingNode
 from amfast.config.nodes import Node, Scalar, Sequence
 from amfast.config.scalars import resolve
 from amfast.receivers.requests import in_order, json_body
+from amfast.receivers.texts import Texts
 from amfast.runtime.pausing import pause_point
+from amfast.template import gojson
+from amfast.template.alert_lists import AlertList, TemplateAlerts
 from amfast.template.meter import UNSTOPPED
 
 VALUES_MAX: Final = 100_000
@@ -45,25 +49,61 @@ _BEGINS_FLOW: Final = re.compile(r"\s*+[\[{]")
 _COMMENT: Final = re.compile(r"(?:^|\s)#")
 _HEADLINE: Final = re.compile(r"\s*\[(?:FIRING(?::\s*\d+)?|RESOLVED)\]")
 """The default subject begins like this. For a group without labels nothing follows, so it would be a valid list."""
+_LISTS: Final[Mapping[str, Callable[[TemplateAlerts], AlertList]]] = {
+    ".Alerts": lambda alerts: alerts,
+    ".Alerts.Firing": TemplateAlerts.firing,
+    ".Alerts.Resolved": TemplateAlerts.resolved,
+}
+_LISTS_AS_JSON: Final = {
+    action: select for name, select in _LISTS.items() for action in (f"{name} | toJson", f"toJson {name}")
+}
 
 
-def render_deeply(value: Any, text: Callable[[str], str], chars_max: int = UNSTOPPED) -> Any:  # noqa: ANN401 - any YAML or JSON value
+def render_deeply(
+    value: Any,  # noqa: ANN401 - any YAML value
+    text: Callable[[str], str],
+    chars_max: int = UNSTOPPED,
+    texts: Texts | None = None,
+) -> Any:  # noqa: ANN401 - any JSON value
     """Return the value with all its strings and keys rendered by ``text``. Keys that are not strings are dropped.
 
-    A text of more than ``chars_max`` characters is not read, because its rendering was stopped.
+    A text of more than ``chars_max`` characters is not read, because its rendering was stopped. Lists of alerts come
+    from ``texts``, which ``text`` renders with.
     """
     if isinstance(value, str):
+        if texts is not None and (alerts := _stored_list(value, texts, chars_max)):
+            return alerts
         rendered = text(value)
         return rendered if len(rendered) > chars_max else _meaning(rendered)
     if isinstance(value, tuple):
-        return [render_deeply(child, text, chars_max) for child in value]
+        return [render_deeply(child, text, chars_max, texts) for child in value]
     if isinstance(value, Mapping):
         return {
-            text(key): render_deeply(child, text, chars_max)
+            text(key): render_deeply(child, text, chars_max, texts)
             for key, child in value.items()
             if isinstance(key, str)
         }
     return value
+
+
+def _stored_list(template: str, texts: Texts, bytes_max: int) -> bytes | None:
+    """Return the JSON of a template that only lists alerts, which breaks off somewhere after ``bytes_max``.
+
+    Return None for any other, and for more than a rendering may give, so that the rendering reports it.
+    """
+    select = _LISTS_AS_JSON.get(texts.templates.sole_action(template))
+    if select is None or not (stored := gojson.stored_parts(select(texts.data.alerts), by_name=True)):
+        return None
+    parts: list[bytes] = []
+    size = 0
+    for part in stored:
+        parts.append(part)
+        size += len(part)
+        if size > texts.data.output_max:
+            return None
+        if size > bytes_max:
+            break
+    return b"".join(parts)
 
 
 def _meaning(rendered: str) -> Any:  # noqa: ANN401 - any JSON value

@@ -108,8 +108,8 @@ class Texts:
         if len(self.data.alerts) > 1:
             self.data.output_max = min(OUTPUT_MAX, turn.affordable_chars)
         if isinstance(source := self.data.alerts.source, FlushedAlerts):
-            source.kept_bytes = min(source.kept_bytes, turn.affordable_chars)
-            turn.on_end = source.clear
+            source.keep_at_most(turn.affordable_chars)
+            turn.on_end = source.forget
 
     def affordable_alerts(self, most: int, errors_with: Callable[[int], Iterable[str]]) -> int:
         """Return how many alerts to list, up to ``most``. ``errors_with`` renders so many, and gives the errors."""

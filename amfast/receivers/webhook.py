@@ -155,7 +155,7 @@ class Webhook:
         render = (
             fallback.texts.rendered if isinstance(payload, str) else lambda text: fallback.text(text, SUBJECT)
         )
-        value = render_deeply(payload, render)
+        value = render_deeply(payload, render, texts=fallback.texts)
         is_blank = value is None or (isinstance(value, str) and not value.strip())
         if is_blank and isinstance(payload, str) and TEMPLATE_MARK in payload:
             raise NotifyError("payload: the template renders nothing", retry=False)

@@ -8,7 +8,7 @@ Only amfast abridges. What ``max_alerts`` or ``only_changes`` leaves is all that
 """
 
 from array import array
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from itertools import compress, filterfalse
 from typing import ClassVar, Final, Self
 
@@ -16,7 +16,7 @@ from msgspec import Struct
 
 from amfast._ext.template.render_budget import running
 from amfast.model.flush_alerts import Alerts as FlushAlerts
-from amfast.model.flush_alerts import Moment
+from amfast.model.flush_alerts import AlertsJson, Moment
 from amfast.model.news import KnownAlerts, Ranking, standings_of
 from amfast.model.notification import Need, Notification
 from amfast.template import gotime
@@ -76,11 +76,24 @@ class AlertSource(dict[int, TemplateAlert]):
         """Return those of the positions whose alerts have a status."""
         return [position for position in positions if self[position].status == status]
 
+    def stored_json(self, positions: Sequence[int], *, by_name: bool) -> AlertsJson | None:  # noqa: ARG002 - for a flush
+        """Return a writer of the JSON that the table holds of some alerts, or None if only their objects have it."""
+        return None
+
 
 class FlushedAlerts(AlertSource):
     """The alerts of a flush. As a dict it has only those that were read lately."""
 
-    __slots__ = ("_alerts", "_held_bytes", "_known", "_notification", "kept_bytes", "prepare")
+    __slots__ = (
+        "_alerts",
+        "_held_bytes",
+        "_known",
+        "_notification",
+        "kept_bytes",
+        "prepare",
+        "room_for_rows",
+        "rows",
+    )
 
     def __init__(self, alerts: FlushAlerts, notification: Notification, known: KnownAlerts) -> None:
         self._alerts = alerts
@@ -90,6 +103,19 @@ class FlushedAlerts(AlertSource):
         self.kept_bytes = _KEPT_BYTES
         self.prepare: Callable[[TemplateAlert], None] | None = None
         """This may change each object before a template sees it."""
+        self.rows: dict[Hashable, dict[int, str]] = {}
+        """What each loop has printed, by position. See ``rows.py``."""
+        self.room_for_rows = _KEPT_BYTES // 3
+
+    def keep_at_most(self, kept_bytes: int) -> None:
+        """Keep fewer objects and rows, as memory is short."""
+        self.kept_bytes = min(self.kept_bytes, kept_bytes)
+        self.room_for_rows = min(self.room_for_rows, kept_bytes // 3)
+
+    def forget(self) -> None:
+        """Drop what was kept for the next texts."""
+        self.clear()
+        self.rows.clear()
 
     def __missing__(self, position: int) -> TemplateAlert:
         alert = self._alerts.made_at(position, _alert)
@@ -115,10 +141,19 @@ class FlushedAlerts(AlertSource):
             return array("I", filterfalse(alerts.has_ended, positions))
         return array("I", compress(positions, map(alerts.has_ended, positions)))
 
+    def stored_json(self, positions: Sequence[int], *, by_name: bool) -> AlertsJson | None:
+        return self._at(positions).json(by_name=by_name) if self.prepare is None else None
+
+    def has_name(self, alertname: str) -> bool:
+        """Return whether any alert has a name, without making their objects."""
+        return alertname in self._alerts.values_of("alertname")
+
     def ranking(self, positions: Sequence[int]) -> Ranking:
         """Rank the alerts at some positions, without making their objects."""
-        alerts = self._alerts if positions == range(len(self._alerts)) else self._alerts.at(positions)
-        return Ranking(positions, standings_of(alerts, self._notification, self._known), pause)
+        return Ranking(positions, standings_of(self._at(positions), self._notification, self._known), pause)
+
+    def _at(self, positions: Sequence[int]) -> FlushAlerts:
+        return self._alerts if positions == range(len(self._alerts)) else self._alerts.at(positions)
 
 
 def _alert(
@@ -140,7 +175,7 @@ def _alert(
     )
 
 
-class _AlertList(LazySlice):
+class AlertList(LazySlice):
     """Some alerts of a source. Python's ``len`` and iteration give the listed ones."""
 
     __slots__ = ("is_slice", "positions", "source", "unabridged")
@@ -148,12 +183,12 @@ class _AlertList(LazySlice):
     def __init__(self, alerts: Iterable[TemplateAlert] = ()) -> None:
         self.source = AlertSource(enumerate(alerts))
         self.positions: Sequence[int] = range(len(self.source))
-        self.unabridged: _AlertList | None = None
+        self.unabridged: AlertList | None = None
         """What the list would be if the message had room for all alerts; None if it has."""
         self.is_slice = False
 
     @classmethod
-    def at(cls, source: AlertSource, positions: Sequence[int], unabridged: _AlertList | None = None) -> Self:
+    def at(cls, source: AlertSource, positions: Sequence[int], unabridged: AlertList | None = None) -> Self:
         alerts = cls.__new__(cls)
         alerts.source, alerts.positions, alerts.unabridged = source, positions, unabridged
         alerts.is_slice = False
@@ -192,14 +227,14 @@ class _AlertList(LazySlice):
         return part
 
 
-class PlainAlerts(_AlertList):
+class PlainAlerts(AlertList):
     """A selection of alerts, as ``Firing`` and ``Resolved`` return it. It has no methods."""
 
     __slots__ = ()
     go_type = PLAIN_ALERTS
 
 
-class TemplateAlerts(_AlertList):
+class TemplateAlerts(AlertList):
     """The alerts of a notification."""
 
     go_type = ALERTS

@@ -10,10 +10,13 @@ from typing import Final, cast
 
 from amfast.template import nodes
 from amfast.template.access import FieldFault
+from amfast.template.alert_lists import ALERT
+from amfast.template.data import POINTER
 from amfast.template.errors import TemplateError
 from amfast.template.expressions import NIL, Code, Dot, Expressions, Variable
 from amfast.template.meter import DEPTH_MAX, Meter
 from amfast.template.nodes import ListNode, PipeNode, Tree
+from amfast.template.rows import RowsOfLoop, stands_alone
 from amfast.template.sites import entering, looping, printing
 from amfast.template.values import INT, STRING, Function, GoKind, Type
 
@@ -235,6 +238,8 @@ class _Body(Expressions):
             bindings: list[str] = []
             for number, variable in enumerate(reversed(node.pipe.variables)):
                 self._loop_variable(node.pipe, variable.names[0], number, targets, bindings)
+            if item_type is ALERT and self._stands_alone(node, self.variables[:outer_count]):
+                items = f"{self.name('w', RowsOfLoop(self.meter))}(run, {items})"
             self._emit(f"for {', '.join(targets)} in {items}:")
             with self._block(charge_from=1):
                 self.steps += 1
@@ -247,6 +252,10 @@ class _Body(Expressions):
             self.dot = outer_dot
             if node.otherwise is not None:
                 self._otherwise_of_range(node.pipe, node.otherwise, container)
+
+    def _stands_alone(self, loop: nodes.RangeNode, outer: list[Variable]) -> bool:
+        root = next(variable for variable in reversed(outer) if variable.name == "$")
+        return stands_alone(loop, [variable.name for variable in outer], is_root_data=root.static is POINTER)
 
     def _loop_variable(
         self, pipe: PipeNode, name: str, number: int, targets: list[str], bindings: list[str]

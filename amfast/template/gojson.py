@@ -5,11 +5,13 @@ import io
 import json
 import math
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from functools import lru_cache
 from typing import Any, Final
 
+from amfast.model.flush_alerts import AlertsJson
 from amfast.runtime.slices import STEP_BYTES
+from amfast.template.alert_lists import AlertList
 from amfast.template.floats import format_float
 from amfast.template.gotime import TIME, GoTime
 from amfast.template.meter import function_room, pause, spend
@@ -70,6 +72,20 @@ def body(value: Value, room: int) -> bytes:
     writer.value(value, ANY, 0)
     writer.written.write(b"\n")
     return writer.written.getvalue()
+
+
+def stored_parts(alerts: AlertList, *, by_name: bool = False) -> Iterator[bytes] | None:
+    """Return the JSON of a list of alerts in parts, as the table holds it. None if only their objects have it."""
+    writer = alerts.source.stored_json(alerts.positions, by_name=by_name)
+    return None if writer is None else _in_brackets(writer)
+
+
+def _in_brackets(writer: AlertsJson) -> Iterator[bytes]:
+    yield b"["
+    while not writer.advance(STEP_BYTES):
+        yield writer.take()
+        pause()
+    yield writer.take() + b"]"
 
 
 def _simply(value: Value, simple: Simple | None) -> str | None:
@@ -180,6 +196,10 @@ class _GoJsonWriter:
         elem = go_type.elem
         if elem is not None and elem.kind is GoKind.UINT8:
             self._write(f'"{base64.b64encode(bytes(value)).decode()}"')
+            return
+        if isinstance(value, AlertList) and (parts := stored_parts(value)):
+            for part in parts:
+                self._write_bytes(part)
             return
         simple = None if elem is None else _simple(elem, 1)
         separator = ""

@@ -113,6 +113,13 @@ class Renderer:
         """Render HTML: what comes from data is escaped for the context in which it stands. Raises TemplateError."""
         return "" if not text else self._render(self._templates.html, text, data, stop_at)
 
+    def sole_action(self, text: str) -> str:
+        """Return the pipeline that is all that a text prints, such as ``.Alerts | toJson``, or else ""."""
+        try:
+            return self._templates.sole_action(text) if TEMPLATE_MARK in text else ""
+        except TemplateError:
+            return ""  # Its rendering reports the error.
+
     def problem(self, text: str, *, is_html: bool = False) -> str | None:
         """Return why a text can never be rendered: it is malformed, or uses an unknown template or field."""
         if TEMPLATE_MARK not in text:

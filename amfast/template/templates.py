@@ -13,7 +13,7 @@ from amfast.template.compiler import compiled
 from amfast.template.errors import TemplateError
 from amfast.template.fields import mistake
 from amfast.template.meter import DEPTH_MAX, OUTPUT_MAX, UNSTOPPED, Meter
-from amfast.template.nodes import CallNode, DotNode, TextNode, Tree, called
+from amfast.template.nodes import ActionNode, CallNode, DotNode, TextNode, Tree, called
 from amfast.template.parser import is_empty, parse
 from amfast.template.quoting import whole
 from amfast.template.values import Function, Value
@@ -60,6 +60,8 @@ class _Prepared(NamedTuple):
     """This is the output if it does not depend on the data, as with many default texts."""
     is_apart: bool = False
     """This is true if a name may mean another template here than in other texts."""
+    sole_action: str = ""
+    """This is the pipeline of a text that has nothing else but white space."""
 
 
 type _Cache = dict[str, _Prepared]
@@ -100,9 +102,7 @@ class Templates:
         """
         if not text:
             return ""
-        prepared = self._texts.get(text)
-        if prepared is None:
-            prepared = _keep(self._texts, text, _direct(self._prepared(text)))
+        prepared = self._texts.get(text) or self._kept(text)
         if prepared.fixed is None:
             return self._rendered(prepared, data, stop_at)
         if len(self.fixed) >= _CACHED_MAX:
@@ -111,12 +111,16 @@ class Templates:
         self.fixed[text] = prepared.fixed
         return prepared.fixed
 
+    def sole_action(self, text: str) -> str:
+        """Return the pipeline that is all that a text prints, such as ``.Alerts | toJson``, or else "".
+
+        Raises TemplateError.
+        """
+        return (self._texts.get(text) or self._kept(text)).sole_action
+
     def missing(self, text: str) -> Iterator[str]:
         """Yield the names of undefined templates that the text calls, directly or through others."""
-        prepared = self._texts.get(text)
-        if prepared is None:
-            prepared = _keep(self._texts, text, _direct(self._prepared(text)))
-        main, definitions, *_ = prepared
+        main, definitions, *_ = self._texts.get(text) or self._kept(text)
         names = list(called(main.tree.root))
         seen = set[str]()
         while names:
@@ -152,6 +156,10 @@ class Templates:
                 definitions[name] = _Definition(tree, self._functions, self._meter)
                 if name and not self._calls_nameless:
                     self._calls_nameless = "" in called(tree.root)
+
+    def _kept(self, text: str) -> _Prepared:
+        prepared = _direct(self._prepared(text))
+        return _keep(self._texts, text, prepared._replace(sole_action=_sole_action(prepared.main.tree)))
 
     def _prepared(self, text: str) -> _Prepared:
         trees = parse("", text, self._functions)
@@ -224,6 +232,13 @@ def _direct(prepared: _Prepared) -> _Prepared:
         case [CallNode(name=name, pipe=pipe)] if name in prepared.definitions and str(pipe) == ".":
             return prepared._replace(main=prepared.definitions[name])
     return prepared
+
+
+def _sole_action(tree: Tree) -> str:
+    match [node for node in tree.root.nodes if not isinstance(node, TextNode) or node.text.strip(" \n")]:
+        case [ActionNode(pipe=pipe)]:
+            return str(pipe)
+    return ""
 
 
 def _fixed(tree: Tree, definitions: Mapping[str, _Definition], depth: int = 0) -> str | None:

@@ -109,8 +109,8 @@ class PlainAlerts:
     def resolved(self) -> tuple[int, ...]:
         return self.only_resolved().hashes
 
-    def json(self) -> PlainJson:
-        return PlainJson(self)
+    def json(self, *, by_name: bool = False) -> PlainJson:
+        return PlainJson(self, by_name)
 
     def at(self, positions: Sequence[int]) -> PlainAlerts:
         return PlainAlerts(tuple(self.alerts[position] for position in positions), self.now_ns)
@@ -142,12 +142,14 @@ class PlainJson:
     """The JSON of the alerts in a webhook message."""
 
     source: PlainAlerts
+    by_name: bool
 
     def advance(self, _step_bytes: int) -> bool:
         return True
 
     def take(self) -> bytes:
-        return encode_json([_as_json(one, self.source.now_ns) for one in self.source.alerts])[1:-1]
+        alerts = [_as_json(one, self.source.now_ns) for one in self.source.alerts]
+        return encode_json([dict(sorted(one.items())) if self.by_name else one for one in alerts])[1:-1]
 
     @property
     def common_labels(self) -> bytes:

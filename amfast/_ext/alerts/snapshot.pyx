@@ -633,8 +633,10 @@ cdef class SnapshotAlerts:
             if seen[self._index(i)].has_ended == has_ended
         ])
 
-    def json(self):
-        return SnapshotJson(self)
+    def json(self, *, bint by_name=False):
+        cdef SnapshotJson writer = SnapshotJson(self)
+        writer.by_name = by_name
+        return writer
 
     def text_bytes(self):
         cdef Pool pool = self.snapshot.table.pool
@@ -736,6 +738,7 @@ cdef class SnapshotJson(SnapshotWalk):
 
     cdef Text text
     cdef Second second  # the one that was written last
+    cdef bint by_name
 
     def __dealloc__(self):
         free(self.text.bytes)
@@ -746,7 +749,9 @@ cdef class SnapshotJson(SnapshotWalk):
         cdef bint follows
         while self.next < self.chosen.size and self.text.size < end:
             follows = self.next > 0
-            write_alert(&self.text, snapshot.table.pool, self.step(), snapshot.pairs, &self.second, follows)
+            write_alert(
+                &self.text, snapshot.table.pool, self.step(), snapshot.pairs, &self.second, follows, self.by_name
+            )
         return self.next == self.chosen.size
 
     def take(self):

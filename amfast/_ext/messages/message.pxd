@@ -47,7 +47,9 @@ cdef inline uint64_t row_hash(Pool pool, Row* row) except? 0:
         row.hash = hash_of(pool, row.labels, row.labels_size)
     return row.hash
 
-cdef int write_alert(Text* text, Pool pool, Seen* alert, const uint32_t* pairs, Second* second, bint follows) except -1
+cdef int write_alert(
+    Text* text, Pool pool, Seen* alert, const uint32_t* pairs, Second* second, bint follows, bint by_name
+) except -1
 cdef int put_text(Text* text, str source) except -1
 cdef bytes object_of(Pool pool, const uint32_t* pairs, uint32_t size)
 cdef uint32_t keep_common(

@@ -19,6 +19,11 @@ cdef enum:
     HASHED_BYTES = 2048  # label sets up to this size are hashed without an allocation
     FRAME_BYTES = 256  # of an alert's JSON, without its times and pairs
 
+cdef enum Field:
+    STATUS, LABELS, ANNOTATIONS, STARTS_AT, ENDS_AT, GENERATOR_URL, FINGERPRINT, FIELDS
+
+cdef Field[7] BY_NAME = [ANNOTATIONS, ENDS_AT, FINGERPRINT, GENERATOR_URL, LABELS, STARTS_AT, STATUS]
+
 
 cdef uint64_t hash_of(Pool pool, const uint32_t* labels, uint32_t size) except? 0:
     """Return the hash of a label set that ``fingerprint.alert_hash`` returns."""
@@ -61,42 +66,44 @@ cdef inline size_t size_of(Pool pool, const uint32_t* pairs, uint32_t size) noex
     return total
 
 
+cdef inline uint8_t* put_field(
+    uint8_t* at, Field field, Pool pool, Seen* alert, const uint32_t* labels, Second* second
+) noexcept:
+    """Write one field of an alert. A firing alert gets the zero time as its end."""
+    if field == STATUS:
+        return put(at, b'"status":"resolved"', 19) if alert.has_ended else put(at, b'"status":"firing"', 17)
+    if field == LABELS:
+        return put(put_pairs(put(at, b'"labels":{', 10), pool.pairs, labels, alert.labels_size), b"}", 1)
+    if field == ANNOTATIONS:
+        at = put(at, b'"annotations":{', 15)
+        return put(put_pairs(at, pool.pairs, labels + alert.labels_size, alert.notes_size), b"}", 1)
+    if field == STARTS_AT:
+        return put(write_nano(put(at, b'"startsAt":"', 12), &alert.starts, second), b'"', 1)
+    if field == ENDS_AT:
+        if not alert.has_ended:
+            return put(at, b'"endsAt":"0001-01-01T00:00:00Z"', 31)
+        return put(write_nano(put(at, b'"endsAt":"', 10), &alert.ends, second), b'"', 1)
+    if field == FINGERPRINT:
+        return put(put_hex(put(at, b'"fingerprint":"', 15), alert.fingerprint), b'"', 1)
+    if alert.url == NOTHING:
+        return put(at, b'"generatorURL":""', 17)
+    return put(at, <const char*>pool.pairs[alert.url].bytes, pool.pairs[alert.url].json_size)
+
+
 cdef int write_alert(
-    Text* text, Pool pool, Seen* alert, const uint32_t* pairs, Second* second, bint follows
+    Text* text, Pool pool, Seen* alert, const uint32_t* pairs, Second* second, bint follows, bint by_name
 ) except -1:
-    """Write one alert, after a comma if it follows another. A firing alert gets the zero time as its end."""
+    """Write one alert, after a comma if it follows another. Its fields are in Go's order, or sorted ``by_name``."""
     cdef const uint32_t* labels = pairs + alert.first
-    cdef const uint32_t* notes = labels + alert.labels_size
     cdef uint32_t size = alert.labels_size + alert.notes_size + (alert.url != NOTHING)
-    cdef Pair* url
     cdef uint8_t* at
+    cdef int i
     reserve(text, FRAME_BYTES + 2 * INSTANT_TEXT_MAX + size_of(pool, labels, size))
     at = text.bytes + text.size
-    if follows:
-        at = put(at, b",", 1)
-    if alert.has_ended:
-        at = put(at, b'{"status":"resolved","labels":{', 31)
-    else:
-        at = put(at, b'{"status":"firing","labels":{', 29)
-    at = put_pairs(at, pool.pairs, labels, alert.labels_size)
-    at = put(at, b'},"annotations":{', 17)
-    at = put_pairs(at, pool.pairs, notes, alert.notes_size)
-    at = put(at, b'},"startsAt":"', 14)
-    at = write_nano(at, &alert.starts, second)
-    at = put(at, b'","endsAt":"', 12)
-    if alert.has_ended:
-        at = write_nano(at, &alert.ends, second)
-    else:
-        at = put(at, b"0001-01-01T00:00:00Z", 20)
-    at = put(at, b'",', 2)
-    if alert.url != NOTHING:
-        url = pool.pairs[alert.url]
-        at = put(at, <const char*>url.bytes, url.json_size)
-    else:
-        at = put(at, b'"generatorURL":""', 17)
-    at = put(at, b',"fingerprint":"', 16)
-    at = put_hex(at, alert.fingerprint)
-    at = put(at, b'"}', 2)
+    at = put(at, b",{", 2) if follows else put(at, b"{", 1)
+    for i in range(FIELDS):
+        at = put(put_field(at, BY_NAME[i] if by_name else <Field>i, pool, alert, labels, second), b",", 1)
+    put(at - 1, b"}", 1)
     text.size = at - text.bytes
     return 0
 

@@ -94,7 +94,8 @@ def test_a_snapshot_has_what_the_plain_twin_has(count: int) -> None:
                 right.firing,
                 right.resolved,
             ), SEED
-            actual, expected = mine.json(), right.json()
+            by_name = rng.random() < 0.5
+            actual, expected = mine.json(by_name=by_name), right.json(by_name=by_name)
             taken = b""
             while not actual.advance(rng.choice((1, 1000))):
                 taken += actual.take()
