@@ -43,7 +43,8 @@ def figures(*, with_details: bool) -> dict[str, tuple[str, list[str]]]:
     }
     if not with_details:
         return headlines
-    leads = {kind: value(ratio(*cells[:2])) for kind, cells in rows(blocks()["receivers"]).items()}
+    of_kinds = {title: cells for title, cells in rows(blocks()["wide"]).items() if not title.startswith("`")}
+    leads = {kind: value(ratio(*cells[:2])) for kind, cells in of_kinds.items()}
     weakest = min(filter(leads.get, leads), key=leads.get, default="none")
     return headlines | {
         "CPU time of a node in a 3-minute outage of 30,000 alerts, with short timers": of_row("outage", _CPU),
@@ -52,10 +53,8 @@ def figures(*, with_details: bool) -> dict[str, tuple[str, list[str]]]:
         "duplicate notifications in the 3-minute outage": of_row("outage", "notifications copied"),
         "CPU time of a node in an outage of 1,000 alerts, with short timers": of_row("small_outage", _CPU),
         "CPU time of one notification to a webhook": of_column("notify_path", "CPU time each"),
-        "CPU time of one notification to a webhook, when many are due at once": of_row(
-            "receivers", "webhook"
-        ),
-        f"the same to `{weakest}`, which is amfast's worst case": of_row("receivers", weakest),
+        "CPU time of one notification to a webhook, when many are due at once": of_row("wide", "webhook"),
+        f"the same to `{weakest}`, which is amfast's worst case": of_row("wide", weakest),
     }
 
 
