@@ -5,10 +5,11 @@ from functools import partial
 from itertools import pairwise
 from typing import Any, Final
 
+from amfast._ext.template.characters import CharacterMap
 from amfast._ext.template.escape import query_escaped
 from amfast.template.access import pointed_at
 from amfast.template.conversions import VALUE, is_assignable, is_nillable, typed, zero
-from amfast.template.meter import in_pieces, translated
+from amfast.template.meter import in_pieces
 from amfast.template.printf import sprint, sprintf, sprintln, text
 from amfast.template.quoting import bytes_of, is_printable, text_of, valid
 from amfast.template.values import (
@@ -251,9 +252,7 @@ def _greater_or_equal(first: Value, second: Value) -> bool:
 
 # Escaping.
 
-_HTML: Final = str.maketrans(
-    {"\0": "\ufffd", '"': "&#34;", "'": "&#39;", "&": "&amp;", "<": "&lt;", ">": "&gt;"}
-)
+_HTML: Final = {"\0": "\ufffd", '"': "&#34;", "'": "&#39;", "&": "&amp;", "<": "&lt;", ">": "&gt;"}
 _JS: Final = {
     "\\": "\\\\", "'": "\\'", '"': '\\"', "<": "\\u003C", ">": "\\u003E", "&": "\\u0026", "=": "\\u003D",
 }  # fmt: skip
@@ -275,11 +274,11 @@ def _shown(values: tuple[Value, ...]) -> str:
 
 
 def _html(*values: Value) -> str:
-    return translated(_shown(values), _HTML)
+    return in_pieces(_for_html, _shown(values))
 
 
 def _js(*values: Value) -> str:
-    return in_pieces(lambda piece: "".join(map(_js_char, piece)), _shown(values))
+    return in_pieces(_for_js, _shown(values))
 
 
 def _js_char(char: str) -> str:
@@ -291,6 +290,10 @@ def _js_char(char: str) -> str:
     if char.isascii() or is_printable(valid(char)):
         return char
     return f"\\u{ord(char):04X}"
+
+
+_for_html: Final = CharacterMap(lambda char: _HTML.get(char, char))
+_for_js: Final = CharacterMap(_js_char)
 
 
 def _urlquery(*values: Value) -> str:

@@ -2,8 +2,9 @@
 
 import re
 import unicodedata
-from typing import Final
+from typing import Final, Literal
 
+from amfast._ext.template.characters import Capitalizer, CharacterMap
 from amfast.template.meter import in_pieces, pause
 from amfast.template.quoting import valid
 
@@ -28,25 +29,16 @@ _PARTING_LETTERS: Final = re.compile(
     "\U00011700-\U0001171a\U00011740-\U0001174f\U00017000-\U00018d08\U0001aff0-\U0001b2fb\U00020000-\U0003134a]"
 )
 """In these scripts words have no spaces between them, so each letter counts as a word."""
-_ASCII_WORD: Final = re.compile(r"[A-Za-z](?:\w++|[':.](?![':.]))*+", re.ASCII)
-"""The rules above for ASCII: a word from its first letter on."""
-_SIGMA: Final = "\u03a3"
-_STEP_CHARS: Final = 16_384
-"""A long text is capitalized in steps of this size, with pauses between them."""
 
 
 def upper(text: str) -> str:
     """Implement Go's ``strings.ToUpper``, which maps one character to one."""
-    return (
-        text.upper() if text.isascii() else in_pieces(lambda piece: "".join(map(_upper, piece)), valid(text))
-    )
+    return text.upper() if text.isascii() else in_pieces(_in_upper_case, valid(text))
 
 
 def lower(text: str) -> str:
     """Implement Go's ``strings.ToLower``, which maps one character to one."""
-    return (
-        text.lower() if text.isascii() else in_pieces(lambda piece: "".join(map(_lower, piece)), valid(text))
-    )
+    return text.lower() if text.isascii() else in_pieces(_in_lower_case, valid(text))
 
 
 def _upper(char: str) -> str:
@@ -56,43 +48,17 @@ def _upper(char: str) -> str:
     return char
 
 
-def _lower(char: str) -> str:
-    return char.lower()[0]
+def _role(char: str) -> Literal["a", "_", ".", " "]:
+    """Return a character of ASCII that plays the same role in a word."""
+    if char.islower() or char.isupper() or char.istitle():
+        return "a"
+    if char in _MIDDLE:
+        return "."
+    return " " if _parts_words(char) else "_"
 
 
-def title(text: str) -> str:
-    """Capitalize the first cased letter of every word, and lower all its other letters."""
-    if text.isascii() and len(text) <= _STEP_CHARS:
-        return _ASCII_WORD.sub(lambda word: word[0].capitalize(), text)
-    parts: list[str] = []
-    inside = after_middle = False
-    for position, char in enumerate(text):
-        if position % _STEP_CHARS == _STEP_CHARS - 1:
-            parts = ["".join(parts)]
-            pause()
-        middle = char in _MIDDLE
-        if after_middle and middle:
-            inside = False
-        after_middle = middle
-        if _has_case(char):
-            parts.append(_small(text, position) if inside else char.title())
-            inside = True
-        else:
-            parts.append(char)
-            if not middle and _parts_words(char):
-                inside = False
-    return "".join(parts)
-
-
-def _has_case(char: str) -> bool:
-    return char.islower() or char.isupper() or char.istitle()
-
-
-def _small(text: str, position: int) -> str:
-    """Lower a letter inside a word. A sigma has a form of its own at the end of a word."""
-    char = text[position]
-    if char != _SIGMA:
-        return char.lower()
+def _inner_sigma(text: str, position: int) -> str:
+    """A sigma has a form of its own at the end of a word."""
     return f"a{text[position : position + 1 + _IGNORED_MAX]}".lower()[1]
 
 
@@ -101,3 +67,9 @@ def _parts_words(char: str) -> bool:
     if _PARTING_LETTERS.match(char):
         return unicodedata.category(char)[0] != "M"
     return not (unicodedata.category(char) in _JOINING_CATEGORIES or _JOINING.match(char))
+
+
+_in_upper_case: Final = CharacterMap(_upper)
+_in_lower_case: Final = CharacterMap(lambda char: char.lower()[0])
+title: Final = Capitalizer(_role, str.title, str.lower, _inner_sigma, pause)
+"""This capitalizes the first cased letter of every word, and lowers all its other letters."""

@@ -4,15 +4,14 @@ import base64
 import re
 from typing import Final
 
-from amfast.template.meter import in_pieces
-from amfast.template.quoting import bytes_of, quote, text_of, whole
+from amfast._ext.template.escape import query_unescaped
+from amfast.template.quoting import bytes_of, quote, text_of
 from amfast.template.values import FunctionError
 
 _BLANKS: Final = b"\r\n"
 _WHOLE: Final = re.compile(rb"[A-Za-z0-9_-]*+={0,2}")
 _ALPHABET: Final = frozenset(b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_")
 _PAD: Final = ord("=")
-_PERCENT: Final = re.compile(rb"\+|%(?:([0-9a-fA-F]{2})|(.{0,2}))", re.DOTALL)
 
 
 def base64_encode(text: str) -> str:
@@ -64,12 +63,7 @@ def _next(data: bytes, position: int) -> int:
 
 def query_unescape(text: str) -> str:
     """Decode ``%41`` and ``+`` in a query. Raises a FunctionError that shows a wrong escape."""
-    return whole(in_pieces(lambda piece: text_of(_PERCENT.sub(_byte, bytes_of(piece))), text))
-
-
-def _byte(match: re.Match[bytes]) -> bytes:
-    if match[0] == b"+":
-        return b" "
-    if match[1] is None:
-        raise FunctionError(f"invalid URL escape {quote(text_of(match[0]))}")
-    return bytes.fromhex(match[1].decode())
+    try:
+        return text_of(query_unescaped(bytes_of(text)))
+    except ValueError as error:
+        raise FunctionError(f"invalid URL escape {quote(text_of(error.args[0]))}") from None

@@ -88,15 +88,8 @@ class GoTime:
         seconds, ns = divmod(self.ns, NS)
         moment = self.zone.at(seconds)
         days, rest = divmod(seconds + moment.offset_s, DAY_S)
-        return CivilTime(
-            *_calendar(days),
-            hour=rest // 3600,
-            minute=rest // 60 % 60,
-            second=rest % 60,
-            ns=ns,
-            zone=moment.abbreviation,
-            offset_s=moment.offset_s,
-        )
+        hour, minute, second = rest // 3600, rest // 60 % 60, rest % 60
+        return CivilTime(*_calendar(days), hour, minute, second, ns, moment.abbreviation, moment.offset_s)
 
     def format(self, layout: str) -> str:
         """Format the time by a layout. Raises FunctionError if the result is too long."""

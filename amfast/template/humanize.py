@@ -70,9 +70,10 @@ def _large(seconds: float) -> str:
     whole = int(seconds) if seconds <= MAX else MIN
     sign = -1 if whole < 0 else 1
     whole = abs(whole)
-    parts = [sign * part for part in (whole // 86400, whole // 3600 % 24, whole // 60 % 60, whole % 60)]
-    units = "dhms"
-    first = next((index for index, part in enumerate(parts[:3]) if part), None)
-    if first is None:
-        return format_float(seconds, "g", _DIGITS) + "s"
-    return " ".join(f"{part}{unit}" for part, unit in zip(parts[first:], units[first:], strict=True))
+    days, hours, minutes = sign * (whole // 86400), sign * (whole // 3600 % 24), sign * (whole // 60 % 60)
+    rest = f"{minutes}m {sign * (whole % 60)}s"
+    if days:
+        return f"{days}d {hours}h {rest}"
+    if hours:
+        return f"{hours}h {rest}"
+    return rest if minutes else format_float(seconds, "g", _DIGITS) + "s"

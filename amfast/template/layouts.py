@@ -3,7 +3,10 @@
 import re
 from collections.abc import Callable, Iterator
 from functools import lru_cache, partial
-from typing import Final, NamedTuple
+from operator import attrgetter
+from typing import Final
+
+from msgspec import Struct
 
 from amfast.template.durations import DAYS, MONTHS
 from amfast.template.values import FunctionError
@@ -27,7 +30,7 @@ ZONES: Final = frozenset(
 """The elements that print an offset."""
 
 
-class CivilTime(NamedTuple):
+class CivilTime(Struct, frozen=True, gc=False):
     """A time as calendar and clocks of its zone show it."""
 
     year: int
@@ -43,7 +46,7 @@ class CivilTime(NamedTuple):
     offset_s: int
 
 
-Show = Callable[[CivilTime], str]
+Field = Callable[[CivilTime], str | int]
 
 
 def elements(layout: str) -> Iterator[tuple[str, str]]:
@@ -67,11 +70,12 @@ def fraction_digits(element: str) -> int:
 def format_clock(clock: CivilTime, layout: str) -> str:
     """Format ``clock`` by a layout. Raises FunctionError if the result is longer than TEXT_MAX."""
     if len(layout) <= _CACHED_CHARS_MAX:
-        return "".join([literal + show(clock) for literal, show in _cached_pieces(layout)])
+        form, fields = _cached_form(layout)
+        return form % tuple([field(clock) for field in fields])
     parts: list[str] = []
     size = 0
-    for literal, show in _pieces(layout):
-        text = literal + show(clock)
+    for form, field in _pieces(layout):
+        text = form % field(clock)
         size += len(text)
         if size > TEXT_MAX:
             raise FunctionError(f"the formatted time is too long (at most {TEXT_MAX} characters)")
@@ -79,24 +83,23 @@ def format_clock(clock: CivilTime, layout: str) -> str:
     return "".join(parts)
 
 
-def _pieces(layout: str) -> Iterator[tuple[str, Show]]:
-    """Yield the literal texts of a layout, each with the function that formats the element after it."""
+def _pieces(layout: str) -> Iterator[tuple[str, Field]]:
+    """Yield each element of a layout, with the literal text before it, as a format of Python and its operand."""
     for literal, element in elements(layout):
+        field: Field
         if element in ZONES:
-            yield literal, partial(_zone_offset, element)
+            form, field = "%s", partial(_zone_offset, element)
         elif is_fraction(element):
-            yield literal, partial(_fraction, element)
+            form, field = "%s", partial(_fraction, element)
         else:
-            yield literal, _SHOWN.get(element, _nothing)
+            form, field = _SHOWN[element]
+        yield literal.replace("%", "%%") + form, field
 
 
 @lru_cache(256)
-def _cached_pieces(layout: str) -> tuple[tuple[str, Show], ...]:
-    return tuple(_pieces(layout))
-
-
-def _nothing(_: CivilTime) -> str:
-    return ""
+def _cached_form(layout: str) -> tuple[str, tuple[Field, ...]]:
+    forms, fields = zip(*_pieces(layout), strict=True)
+    return "".join(forms), fields
 
 
 def padded(number: int, width: int) -> str:
@@ -112,30 +115,31 @@ def _zone_name(clock: CivilTime) -> str:
     return clock.zone or _offset(clock.offset_s, "-0700")
 
 
-_SHOWN: Final[dict[str, Show]] = {
-    "2006": lambda clock: padded(clock.year, 4),
-    "06": lambda clock: padded(abs(clock.year) % 100, 2),
-    "January": lambda clock: MONTHS[clock.month - 1],
-    "Jan": lambda clock: MONTHS[clock.month - 1][:3],
-    "01": lambda clock: f"{clock.month:02d}",
-    "1": lambda clock: str(clock.month),
-    "Monday": lambda clock: DAYS[clock.weekday],
-    "Mon": lambda clock: DAYS[clock.weekday][:3],
-    "02": lambda clock: f"{clock.day:02d}",
-    "_2": lambda clock: f"{clock.day:2d}",
-    "2": lambda clock: str(clock.day),
-    "002": lambda clock: f"{clock.year_day:03d}",
-    "__2": lambda clock: f"{clock.year_day:3d}",
-    "15": lambda clock: f"{clock.hour:02d}",
-    "03": lambda clock: f"{_hour12(clock):02d}",
-    "3": lambda clock: str(_hour12(clock)),
-    "04": lambda clock: f"{clock.minute:02d}",
-    "4": lambda clock: str(clock.minute),
-    "05": lambda clock: f"{clock.second:02d}",
-    "5": lambda clock: str(clock.second),
-    "PM": lambda clock: "PM" if clock.hour >= _NOON else "AM",
-    "pm": lambda clock: "pm" if clock.hour >= _NOON else "am",
-    "MST": _zone_name,
+_SHOWN: Final[dict[str, tuple[str, Field]]] = {
+    "2006": ("%.4d", attrgetter("year")),
+    "06": ("%02d", lambda clock: abs(clock.year) % 100),
+    "January": ("%s", lambda clock: MONTHS[clock.month - 1]),
+    "Jan": ("%.3s", lambda clock: MONTHS[clock.month - 1]),
+    "01": ("%02d", attrgetter("month")),
+    "1": ("%d", attrgetter("month")),
+    "Monday": ("%s", lambda clock: DAYS[clock.weekday]),
+    "Mon": ("%.3s", lambda clock: DAYS[clock.weekday]),
+    "02": ("%02d", attrgetter("day")),
+    "_2": ("%2d", attrgetter("day")),
+    "2": ("%d", attrgetter("day")),
+    "002": ("%03d", attrgetter("year_day")),
+    "__2": ("%3d", attrgetter("year_day")),
+    "15": ("%02d", attrgetter("hour")),
+    "03": ("%02d", _hour12),
+    "3": ("%d", _hour12),
+    "04": ("%02d", attrgetter("minute")),
+    "4": ("%d", attrgetter("minute")),
+    "05": ("%02d", attrgetter("second")),
+    "5": ("%d", attrgetter("second")),
+    "PM": ("%s", lambda clock: "PM" if clock.hour >= _NOON else "AM"),
+    "pm": ("%s", lambda clock: "pm" if clock.hour >= _NOON else "am"),
+    "MST": ("%s", _zone_name),
+    "": ("%.0s", attrgetter("zone")),  # The end of a layout prints nothing.
 }
 
 

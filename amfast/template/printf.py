@@ -20,7 +20,7 @@ _NUMBER_LENGTH_MAX: Final = 8
 _CACHED_CHARS_MAX: Final = 200
 """A format of up to this length is cached in parsed form."""
 _SIMPLE_VERB: Final = re.compile(
-    r"%(?P<flags>[#0+\- ]*)(?P<width>[1-9][0-9]{0,3})?(?:\.(?P<precision>[0-9]{0,4}))?(?P<verb>[a-zA-Z])"
+    r"%%|%(?P<flags>[#0+\- ]*)(?P<width>[1-9][0-9]{0,3})?(?:\.(?P<precision>[0-9]{0,4}))?(?P<verb>[a-zA-Z])"
 )
 _DIGITS: Final = re.compile("[0-9]+")
 _FLAGS: Final = {"#": "sharp", "0": "zero", "+": "plus", "-": "minus", " ": "space"}
@@ -76,7 +76,8 @@ def sprintf(format: str, arguments: Sequence[Value]) -> str:  # noqa: A002 - Go'
         return _Format(format, arguments).run()
     printer = Printer()
     for (before, flags, verb), argument in zip(parts, arguments, strict=False):
-        printer.write(before)
+        if before:
+            printer.write(before)
         printer.flags = flags
         printer.argument(argument, verb)
     printer.write(parts[-1][0])
@@ -91,10 +92,16 @@ def _simple_parts(text: str) -> tuple[tuple[str, Flags, str], ...] | None:
     """
     parts: list[tuple[str, Flags, str]] = []
     position = 0
+    before = ""
     for match in _SIMPLE_VERB.finditer(text):
-        before = text[position : match.start()]
-        if "%" in before:
+        literal = text[position : match.start()]
+        if "%" in literal:
             return None
+        before += literal
+        position = match.end()
+        if match[0] == "%%":
+            before += "%"
+            continue
         flags = Flags(width=int(match["width"] or 0))
         if match["precision"] is not None:
             flags.precision = int(match["precision"] or 0)
@@ -104,9 +111,9 @@ def _simple_parts(text: str) -> tuple[tuple[str, Flags, str], ...] | None:
             flags.sharp_v, flags.sharp = flags.sharp, False
             flags.plus_v, flags.plus = flags.plus, False
         parts.append((before, flags, match["verb"]))
-        position = match.end()
+        before = ""
     rest = text[position:]
-    return None if "%" in rest else (*parts, (rest, Flags(), ""))
+    return None if "%" in rest else (*parts, (before + rest, Flags(), ""))
 
 
 def _decimal(digits: str) -> int | None:

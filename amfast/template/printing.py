@@ -15,6 +15,7 @@ from amfast.template.values import (
     Function,
     FunctionError,
     GoKind,
+    OwnLength,
     TooLongError,
     Type,
     Value,
@@ -34,6 +35,13 @@ _ADDRESS: Final = 0xC0_0001_2000
 _TEXT_VERBS: Final = "vsxXq"
 _INTEGER_BASES: Final = {"v": 10, "d": 10, "b": 2, "o": 8, "O": 8, "x": 16, "X": 16}
 _FLOAT_VERBS: Final = "vbgGxXfFeE"
+_PLAIN_KINDS: Final[dict[type, GoKind]] = {
+    str: GoKind.STRING,
+    int: GoKind.INT,
+    OwnLength: GoKind.INT,
+    float: GoKind.FLOAT64,
+}
+"""Values of these classes have neither methods nor parts."""
 _POINTERS: Final = (GoKind.POINTER, GoKind.FUNC, GoKind.MAP, GoKind.SLICE)
 
 
@@ -91,8 +99,9 @@ class Printer:
 
     def argument(self, value: Value, verb: str, go_type: Type | None = None) -> None:
         """Print one operand; ``go_type`` is what a pointer points at."""
-        if type(value) is str and verb in _TEXT_VERBS:
-            self.write(self._string(value, verb) or "")
+        kind = _PLAIN_KINDS.get(type(value))
+        if kind is not None and (text := self._scalar(value, kind, verb)) is not None:
+            self.write(text)
             return
         go_type = go_type or type_of(value)
         if value is None:

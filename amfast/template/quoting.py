@@ -1,7 +1,10 @@
 """Quotes strings as Go does, and reads them as bytes (the Go specification, "String literals"; package strconv)."""
 
 import re
+from functools import cache, partial
 from typing import Final
+
+from amfast._ext.template.characters import CharacterMap
 
 REPLACEMENT: Final = "\ufffd"
 """This character stands for anything that is not a valid character."""
@@ -81,9 +84,12 @@ def rune(code: int) -> str:
 
 def quote(text: str, mark: str = '"', *, ascii_only: bool = False) -> str:
     r"""Go's ``strconv.Quote``, or QuoteToASCII: what does not print is escaped, stray bytes as ``\xff``."""
-    if text.isascii() and text.isprintable() and mark not in text and "\\" not in text:
-        return mark + text + mark
-    return mark + "".join(_quoted(char, mark, ascii_only=ascii_only) for char in text) + mark
+    return mark + _quoting(mark, ascii_only)(text) + mark
+
+
+@cache
+def _quoting(mark: str, ascii_only: bool) -> CharacterMap:
+    return CharacterMap(partial(_quoted, mark=mark, ascii_only=ascii_only))
 
 
 def quote_rune(code: int, *, ascii_only: bool = False) -> str:

@@ -71,7 +71,10 @@ def matches(pattern: str, text: str) -> tuple[bool, int]:
     work = len(subject) * regexp.programsize
     if work > WORK_MAX:
         raise LimitError(f"match: the pattern is too much work for {len(subject)} bytes")
-    return regexp.search(subject) is not None, work // _WORK_PER_STEP
+    match = regexp.search(subject)
+    while match is not None and _is_inside_character(subject, start := match.span()[0]):
+        match = regexp.search(subject, start + 1)
+    return match is not None, work // _WORK_PER_STEP
 
 
 @_remembered
@@ -85,7 +88,7 @@ def replace_all(pattern: str, replacement: str, text: str) -> tuple[str, int]:
     except PatternError as error:
         name = f"`{pattern}`" if can_backquote(pattern) else quote(pattern)
         raise FunctionError(f"regexp: Compile({name}): error parsing regexp: {error}") from None
-    return _Replacing(regexp, replacement, text).run()
+    return _replaced(regexp, replacement, text)
 
 
 def _compile(pattern: str) -> re2._Regexp:
@@ -107,103 +110,119 @@ def _compiled(pattern: str) -> re2._Regexp | str:
     return regexp
 
 
-def _names(regexp: re2._Regexp) -> dict[str, int]:
-    return {name.decode(): index for name, index in regexp.groupindex.items()}
+def _replaced(regexp: re2._Regexp, replacement: str, text: str) -> tuple[str, int]:
+    """Return the new text, and the steps that it has cost."""
+    subject, source = _encoded(text)
+    size, instructions, room = len(subject), regexp.programsize, function_room()
+    found = regexp.finditer(subject)
+    parts: list[bytes | int] = []
+    out = bytearray()
+    position = last_end = count = work = 0
+    while position <= size:
+        work += (size - position) * instructions
+        if work > WORK_MAX:
+            raise LimitError(f"reReplaceAll: {count} matches in {size} bytes are too much work")
+        if (match := next(found, None)) is None:
+            break
+        start, end = match.span()
+        if start == end and _is_inside_character(subject, start):
+            continue
+        if not count:  # Most texts have no match.
+            parts = _parts(replacement, regexp)
+        count += 1
+        if not count % _MATCHES_PER_STEP:
+            pause()
+        out += source[last_end:start]
+        if end > last_end or start == 0:
+            _expand(parts, match, source, out, room)
+        last_end = end
+        if end > position:
+            position = end
+        else:  # The library would go on with the next byte, which may be inside a character.
+            position += _width(subject, position)
+            found = regexp.finditer(subject, position)
+    out += source[last_end:size]
+    if len(out) > room:
+        raise _too_long()
+    return text_of(bytes(out)), work // _WORK_PER_STEP
 
 
-class _Replacing:
-    """One text whose matches are replaced.
+def _encoded(text: str) -> tuple[bytes, bytes | _WithStrayBytes]:
+    """Return the bytes to search, and those to copy from."""
+    try:
+        data = text.encode()
+    except UnicodeEncodeError:
+        return valid(text).encode(), _WithStrayBytes(whole(text))
+    return data, data
 
-    Bytes that are no UTF-8 count as U+FFFD when the pattern is looked for, and stay as they are otherwise.
-    """
 
-    def __init__(self, regexp: re2._Regexp, replacement: str, text: str) -> None:
-        self._pattern = regexp
-        self._instructions: int = regexp.programsize
-        self._replacement = replacement
-        self._parsed: list[bytes | int] = []
-        """The parts of the replacement, from the first match on. Most texts have none."""
-        text = whole(text)
-        self._subject = valid(text).encode()
+def _expand(
+    parts: list[bytes | int], match: re2._Match, source: bytes | _WithStrayBytes, out: bytearray, room: int
+) -> None:
+    for part in parts:
+        out += part if isinstance(part, bytes) else source[slice(*match.span(part))]
+        if len(out) > room:
+            raise _too_long()
+
+
+def _too_long() -> TooLongError:
+    return TooLongError(f"reReplaceAll: the text is too long (at most {function_room()} bytes)")
+
+
+class _WithStrayBytes:
+    """Bytes that are no UTF-8 count as U+FFFD when the pattern is looked for, and stay as they are otherwise."""
+
+    def __init__(self, text: str) -> None:
         self._source = bytes_of(text)
-        self._offsets = None if self._subject == self._source else _offsets(text)
-        self._out: list[bytes] = []
-        self._room = function_room()
+        self._offsets = _offsets(text)
 
-    def run(self) -> tuple[str, int]:
-        """Return the new text, and the steps that it has cost."""
-        subject = self._subject
-        position = last_end = count = work = 0
-        while position <= len(subject):
-            work += (len(subject) - position) * self._instructions
-            if work > WORK_MAX:
-                raise LimitError(f"reReplaceAll: {count} matches in {len(subject)} bytes are too much work")
-            match = self._pattern.search(subject, position)
-            if match is None:
-                break
-            count += 1
-            if not count % _MATCHES_PER_STEP:
-                pause()
-            start, end = match.span()
-            self._copy(last_end, start)
-            if end > last_end or start == 0:
-                self._expand(match)
-            last_end = end
-            position = end if end > position else position + _width(subject, position)
-        self._copy(last_end, len(subject))
-        return text_of(b"".join(self._out)), work // _WORK_PER_STEP
+    def __getitem__(self, searched: slice[int, int, None]) -> bytes:
+        return self._source[self._offsets[searched.start] : self._offsets[searched.stop]]
 
-    def _copy(self, start: int, end: int) -> None:
-        if self._offsets is not None:
-            start = self._offsets[start]
-            end = self._offsets[end]
-        self._write(self._source[start:end])
 
-    def _write(self, data: bytes) -> None:
-        self._room -= len(data)
-        if self._room < 0:
-            raise TooLongError(f"reReplaceAll: the text is too long (at most {function_room()} bytes)")
-        self._out.append(data)
+def _parts(replacement: str, regexp: re2._Regexp) -> list[bytes | int]:
+    """Return the literal texts of a replacement, and the numbers of those of its groups that the pattern has."""
+    parse = _cached_parsed if len(replacement) <= _REMEMBERED_CHARS_MAX else _parsed
+    parts: list[bytes | int] = []
+    groups = None
+    for part in parse(replacement):
+        if isinstance(part, str):
+            groups = regexp.groupindex if groups is None else groups
+            if (group := groups.get(part.encode())) is not None:
+                parts.append(group)
+        elif isinstance(part, bytes) or part <= regexp.groups:
+            parts.append(part)
+    return parts
 
-    def _expand(self, match: re2._Match) -> None:
-        if not self._parsed:
-            self._parsed = list(self._parts(self._replacement))
-        for part in self._parsed:
-            if isinstance(part, bytes):
-                self._write(part)
-            else:
-                start, end = match.span(part)
-                if start >= 0:
-                    self._copy(start, end)
 
-    def _parts(self, replacement: str) -> Iterator[bytes | int]:
-        """Yield literal text and numbers of groups. A dollar that starts neither a name nor a number is literal."""
-        position = 0
-        names = _names(self._pattern)
-        while (dollar := replacement.find("$", position)) >= 0:
-            yield bytes_of(replacement[position:dollar])
-            position = dollar + 1
-            if replacement.startswith("$", position):
-                yield b"$"
-                position += 1
-                continue
-            braced = replacement.startswith("{", position)
-            start = position + braced
-            end = _name_end(replacement, start)
-            if end == start or (braced and not replacement.startswith("}", end)):
-                yield b"$"
-                continue
-            group = self._group(replacement[start:end], names)
-            if group is not None:
-                yield group
-            position = end + braced
-        yield bytes_of(replacement[position:])
+def _parsed(replacement: str) -> tuple[bytes | int | str, ...]:
+    return tuple(part for part in _scanned(replacement) if part != b"")
 
-    def _group(self, name: str, names: dict[str, int]) -> int | None:
+
+_cached_parsed: Final = lru_cache(PATTERNS_REMEMBERED)(_parsed)
+
+
+def _scanned(replacement: str) -> Iterator[bytes | int | str]:
+    """Yield literal text, and numbers and names of groups. A dollar that starts neither is literal."""
+    position = 0
+    while (dollar := replacement.find("$", position)) >= 0:
+        yield bytes_of(replacement[position:dollar])
+        position = dollar + 1
+        if replacement.startswith("$", position):
+            yield b"$"
+            position += 1
+            continue
+        braced = replacement.startswith("{", position)
+        start = position + braced
+        end = _name_end(replacement, start)
+        if end == start or (braced and not replacement.startswith("}", end)):
+            yield b"$"
+            continue
+        name = replacement[start:end]
         is_number = name.isascii() and name.isdigit() and len(name) <= _INDEX_DIGITS_MAX
-        if is_number and (name == "0" or name[0] != "0"):
-            return int(name) if int(name) <= self._pattern.groups else None
-        return names.get(name)
+        yield int(name) if is_number and (name == "0" or name[0] != "0") else name
+        position = end + braced
+    yield bytes_of(replacement[position:])
 
 
 def _name_end(text: str, position: int) -> int:
@@ -212,6 +231,11 @@ def _name_end(text: str, position: int) -> int:
     ):
         position += 1
     return position
+
+
+def _is_inside_character(data: bytes, position: int) -> bool:
+    r"""RE2 finds ``\B`` between the bytes of a character, where Go does not look."""
+    return b"\x80" <= data[position : position + 1] <= b"\xbf"
 
 
 def _width(data: bytes, position: int) -> int:

@@ -5,7 +5,7 @@ import time
 import zoneinfo
 from collections.abc import Callable
 from datetime import datetime, timedelta
-from typing import ClassVar, Final, NamedTuple
+from typing import ClassVar, Final
 
 from msgspec import Struct
 
@@ -22,7 +22,7 @@ _NAME: Final = re.compile(r"[A-Za-z0-9_+\-/]+")
 LOCATION: Final = Type("*time.Location", GoKind.POINTER)
 
 
-class Moment(NamedTuple):
+class Moment(Struct, frozen=True, gc=False):
     """The abbreviation and the offset of a zone at one time."""
 
     abbreviation: str
@@ -70,10 +70,9 @@ def load(name: str) -> Zone:
 def _by_rules(rules: zoneinfo.ZoneInfo, seconds: int) -> Moment:
     if seconds >= _END_S:
         seconds -= ((seconds - _END_S) // _CYCLE_S + 1) * _CYCLE_S
-    utc = datetime(1970, 1, 1, tzinfo=rules) + timedelta(seconds=max(seconds, _FIRST_S))
-    local = rules.fromutc(utc)
+    local = datetime.fromtimestamp(max(seconds, _FIRST_S), rules)
     offset = local.utcoffset() or timedelta()
-    return Moment(local.tzname() or "", offset // timedelta(seconds=1), bool(local.dst()))
+    return Moment(local.tzname() or "", int(offset.total_seconds()), bool(local.dst()))
 
 
 def _by_process(seconds: int) -> Moment:

@@ -66,6 +66,31 @@ def query_escaped(bytes text not None):
     return written
 
 
+cdef inline int digit_of(uint8_t byte) noexcept nogil:
+    if c"0" <= byte <= c"9":
+        return byte - c"0"
+    byte |= 32
+    return byte - c"a" + 10 if c"a" <= byte <= c"f" else -1
+
+
+def query_unescaped(bytes text not None):
+    cdef const uint8_t* source = <const uint8_t*>PyBytes_AS_STRING(text)
+    cdef Py_ssize_t i = 0, at = 0, size = PyBytes_GET_SIZE(text)
+    cdef bytes written = PyBytes_FromStringAndSize(NULL, size)
+    cdef uint8_t* to = <uint8_t*>PyBytes_AS_STRING(written)
+    while i < size:
+        if source[i] != c"%":
+            to[at] = c" " if source[i] == c"+" else source[i]
+            i += 1
+        elif i + 2 < size and digit_of(source[i + 1]) >= 0 and digit_of(source[i + 2]) >= 0:
+            to[at] = digit_of(source[i + 1]) << 4 | digit_of(source[i + 2])
+            i += 3
+        else:
+            raise ValueError(text[i : i + 3])
+        at += 1
+    return written[:at]
+
+
 def quoted_printable(bytes text not None):
     cdef const uint8_t* source = <const uint8_t*>PyBytes_AS_STRING(text)
     cdef Py_ssize_t i = 0, stop, run, size = PyBytes_GET_SIZE(text)

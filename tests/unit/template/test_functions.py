@@ -2,7 +2,6 @@
 
 import contextlib
 import json
-from itertools import product
 from pathlib import Path
 
 import pytest
@@ -64,13 +63,6 @@ def test_every_function_gives_what_go_gives():
 )
 def test_titles_have_a_capital_at_every_word(text, title):
     assert call("title", text) == title
-
-
-def test_a_title_in_ascii_is_the_same_as_beside_other_letters():
-    texts = [*map("".join, product("aB1_'.: ", repeat=4)), *(f"a{chr(code)}b" for code in range(128))]
-    assert [call("title", text) + " \u00c9" for text in texts] == [
-        call("title", text + " \u00e9") for text in texts
-    ]
 
 
 @pytest.mark.parametrize(

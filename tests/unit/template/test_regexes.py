@@ -62,3 +62,9 @@ def test_a_constant_expression_that_is_too_large_is_named_when_the_configuration
     templates = load_templates([], lambda: gotime.ZERO)
     assert "fails: expression too large" in templates.problem("{{ " + call.format("a{0,1000}" * 40) + " }}")
     assert templates.problem("{{ " + call.format("a{0,1000}") + " }}") is None
+
+
+def test_no_match_lies_inside_a_character() -> None:
+    assert not regexes.matches(r"\B", "aéb")
+    assert regexes.matches(r"\B", "aéé")
+    assert regexes.replace_all(r"\B", "-", "_🔥% aéb éé") == "_🔥-%- aéb -é-é-"
