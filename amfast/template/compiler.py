@@ -8,20 +8,28 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import Final, cast
 
+from amfast._ext.template.keyvalues import pairs_text
 from amfast.template import nodes
 from amfast.template.access import FieldFault
 from amfast.template.alert_lists import ALERT
 from amfast.template.data import POINTER
 from amfast.template.errors import TemplateError
 from amfast.template.expressions import NIL, Code, Dot, Expressions, Variable
+from amfast.template.labels import KV
 from amfast.template.meter import DEPTH_MAX, Meter
 from amfast.template.nodes import ListNode, PipeNode, Tree
 from amfast.template.rows import RowsOfLoop, stands_alone
-from amfast.template.sites import entering, looping, printing
+from amfast.template.sites import calling, entering, looping, printing
 from amfast.template.values import INT, STRING, Function, GoKind, Type
 
 NESTING_MAX: Final = 90
 """A generated line may nest this many brackets. Python's own limit is 200."""
+_PAIRS_TEXT: Final = Function("SortedPairs", (KV,), STRING, pairs_text, cost=60, rate=160)
+"""This takes the place of a loop over labels, and costs as many steps for many of them."""
+_PAIR_FIELDS: Final = {".Name": False, ".Value": True}
+_LAYOUT_PARTS_MAX: Final = 9
+_LAYOUT_CHARS_MAX: Final = 200
+"""No limit is checked while the pairs are written, so their text must stay in proportion to them."""
 
 
 def compiled(
@@ -49,7 +57,7 @@ class _Body(Expressions):
     def function(self) -> Callable[..., None]:
         self._emit("def execute(run, d0):")
         self._indent += 1
-        self._emit("out = run.output.append")
+        self._emit("output = run.output")
         self._emit("v0 = d0")
         self._emit("try:")
         with self._block():
@@ -60,6 +68,7 @@ class _Body(Expressions):
         self._check_nesting()
         namespace = self.namespace | {
             "FieldFault": FieldFault,
+            "enumerate": enumerate,
             "len": len,
             "locals": locals,
             "str": str,
@@ -77,10 +86,10 @@ class _Body(Expressions):
     def _emit_texts(self) -> None:
         texts, self._waiting = self._waiting, []
         if len(texts) == 1:
-            self._emit(f"out({texts[0]})")
+            self._emit(f"output.append({texts[0]})")
         elif texts:
             # Joining them here would copy a long text in each round of a loop, before the output is measured.
-            self._emit(f"run.output.extend(({', '.join(texts)}))")
+            self._emit(f"output.extend(({', '.join(texts)}))")
 
     def _check_nesting(self) -> None:
         for line in self._lines:
@@ -153,17 +162,17 @@ class _Body(Expressions):
         elif code.static is STRING and code.is_sure:
             self._waiting.append(code.text)
         elif code.static is STRING:
-            self._emit(f"out({code.text})")
+            self._emit(f"output.append({code.text})")
         elif code.static is INT:
-            self._emit(f"out(str({code.text}))")
+            self._emit(f"output.append(str({code.text}))")
         else:
             self.node = node
             show = self.name("p", printing(self.site(), node))
             value = self.temporary()
             if code.is_local:
-                self._emit(f"out({code.text} if type({code.text}) is str else {show}({code.text}))")
+                self._emit(f"output.append({code.text} if type({code.text}) is str else {show}({code.text}))")
             else:
-                self._emit(f"out({value} if type({value} := {code.text}) is str else {show}({value}))")
+                self._emit(f"output.append({value} if type({value} := {code.text}) is str else {show}({value}))")
 
     def _call(self, node: nodes.CallNode) -> None:
         self.node = node
@@ -215,6 +224,10 @@ class _Body(Expressions):
             value = self.pipe(
                 PipeNode(node.pipe.position, False, [], node.pipe.commands), stands_at=node.pipe
             )
+            if value.pairs_of and (layout := _layout(node)):
+                write = self.name("k", calling(self.site(), _PAIRS_TEXT.name, _PAIRS_TEXT))
+                self._emit(f"output.append({write}({value.pairs_of}, {self.name('c', layout)}))")
+                return
             self._emit(f"{container} = {value.text}")
             if node.pipe.assigns:
                 for variable in node.pipe.variables:
@@ -223,8 +236,9 @@ class _Body(Expressions):
             pairs = len(node.pipe.variables) > 1
             is_exact = value.static is not None and value.static.is_exact
             owner = value.static if is_exact else None
-            if owner is not None and owner.kind is GoKind.SLICE and not pairs:
-                self._emit(f"{items} = {container} or None")
+            if owner is not None and owner.kind is GoKind.SLICE:
+                entries = f"enumerate({container})" if pairs else container
+                self._emit(f"{items} = {entries} if {container} else None")
             else:
                 loop = self.name("r", looping(site, pairs=pairs))
                 self._emit(f"{items} = {loop}({container})")
@@ -285,3 +299,18 @@ class _Body(Expressions):
                     self.variables.append(Variable(variable.names[0], self.local("v")))
                     self._emit(f"{self.variables[-1].local} = {container}")
             self._listing(listing)
+
+
+def _layout(loop: nodes.RangeNode) -> tuple[str | bool, ...]:
+    """Return what a loop over pairs writes for each, if that is only short texts, its name and its value."""
+    if loop.pipe.variables or loop.otherwise is not None or len(loop.body.nodes) > _LAYOUT_PARTS_MAX:
+        return ()
+    layout: list[str | bool] = []
+    for node in loop.body.nodes:
+        if isinstance(node, nodes.TextNode) and len(node.text) <= _LAYOUT_CHARS_MAX:
+            layout.append(node.text)
+        elif isinstance(node, nodes.ActionNode) and str(node.pipe) in _PAIR_FIELDS:
+            layout.append(_PAIR_FIELDS[str(node.pipe)])
+        else:
+            return ()
+    return tuple(layout)

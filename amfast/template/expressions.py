@@ -13,6 +13,7 @@ from amfast.template.alert_lists import ALERTS, PLAIN_ALERTS
 from amfast.template.builtin import AND, CALL, EQ, GE, GT, LE, LEN, LT, NE, NOT, OR
 from amfast.template.conversions import VALUE, constant, conversion, is_assignable, parameter_type, wrong_call
 from amfast.template.errors import TemplateError, at
+from amfast.template.labels import KV
 from amfast.template.meter import Meter
 from amfast.template.nodes import CommandNode, Node, PipeNode, Tree
 from amfast.template.sites import Argument, ExecutedNode, Method, calling, failing
@@ -38,6 +39,8 @@ class Code(Struct, frozen=True):
     """This is true if the expression only reads a field or key of a value whose type is known."""
     in_interface: str = _NO
     """This code says whether a nil has the type ``interface {}``. It is evaluated after the value."""
+    pairs_of: str = ""
+    """If the expression gives the sorted pairs of some labels, this is the code for those labels."""
 
     @property
     def is_simple(self) -> bool:
@@ -268,7 +271,7 @@ class Expressions:
         code = self._chain(node, root, node.names, arguments, final, None)
         if final_first is None or final is None or final.text == final_first:
             return code
-        return replace(code, text=f"({final_first}, {code.text})[1]")
+        return replace(code, text=f"({final_first}, {code.text})[1]", pairs_of="")
 
     def _chain(
         self,
@@ -327,7 +330,8 @@ class Expressions:
         field = find_field(owner, name)
         if method is not None and not wrong_call(name, method, 0, 0):
             getter = self.name("g", chain.field(index).calling(method))
-            return Code(f"{getter}({code.text})", _static_result(owner, method.result))
+            pairs_of = code.text if method is KV.methods["SortedPairs"] else ""
+            return Code(f"{getter}({code.text})", _static_result(owner, method.result), pairs_of=pairs_of)
         if method is not None or not owner.is_exact:
             return None
         access = None
@@ -475,14 +479,13 @@ class Expressions:
                 return Code(f"len({codes[0].text})", INT)
             codes = [*codes, Code(codes[0].in_interface)]
         call = self.name("k", calling(site, name, function))
-        static = function.result if function.result in (STRING, BOOL) else None
-        are_literals = [code.is_constant and code.static is STRING for code in codes]
-        if function in (EQ, NE) and are_literals == [False, True]:
+        static = function.result if function is LEN or function.result in (STRING, BOOL) else None
+        if function in (EQ, NE) and codes[1:] and all(_is_literal(code) for code in codes[1:]):
             first, value = self.saved(codes[0])
-            constant_name = codes[1].text
+            literals = "".join(f"{code.text}, " for code in codes[1:])
             return Code(
-                f"({value.text} {_SIGNS[function]} {constant_name} if type({first}) is str"
-                f" else {call}({value.text}, {constant_name}))",
+                f"({value.text} {'in' if function is EQ else 'not in'} ({literals}) if type({first}) is str"
+                f" else {call}({value.text}, {literals}))",
                 BOOL,
             )
         return Code(f"{call}({', '.join(code.text for code in codes)})", static)
@@ -502,16 +505,17 @@ class Expressions:
         final_first = None
         if final is not None and not final.is_simple:
             final_first, final = self.saved(final)
-        texts = []
+        codes = []
         for number, node in enumerate(arguments):
             # Only the first operand is sure to be evaluated.
             scope = self._maybe_skipped() if number else nullcontext()
             with scope:
-                texts.append(self._argument(node, VALUE).text)
+                codes.append(self._argument(node, VALUE))
         if final is not None:
-            texts.append(final.text)
-        text = f"({f' {word} '.join(texts)})"
-        return Code(text if final_first is None else f"({final_first}, {text})[1]")
+            codes.append(final)
+        text = f"({f' {word} '.join(code.text for code in codes)})"
+        static = codes[0].static if all(code.static is codes[0].static for code in codes) else None
+        return Code(text if final_first is None else f"({final_first}, {text})[1]", static)
 
     def _argument(self, node: Node, target: Type) -> Code:
         """Return the code for an argument of type ``target``."""
@@ -549,6 +553,10 @@ class Expressions:
         first, value = self.saved(code)
         checked = f"{convert}({value.text}, {code.in_interface})"
         return Code(f"({value.text} if type({first}) is str else {checked})", STRING)
+
+
+def _is_literal(code: Code) -> bool:
+    return code.is_constant and code.static is STRING
 
 
 def _static_result(owner: Type, result: Type) -> Type | None:

@@ -46,5 +46,13 @@ def sorted_pairs(labels):
     return pairs
 
 
+def pairs_text(labels, tuple layout not None):
+    cdef list parts = []
+    for name in names_of(labels):
+        for part in layout:
+            parts.append(name if part is False else labels[name] if part is True else part)
+    return "".join(parts)
+
+
 def sorted_values(labels):
     return [labels[name] for name in names_of(labels)]
