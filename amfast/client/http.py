@@ -22,12 +22,12 @@ from amfast.client.credentials import (
 from amfast.client.dial_metrics import DialMetrics
 from amfast.client.errors import HttpError
 from amfast.client.exchange import WHILE_DIALLING, Exchange, PreparedRequest
-from amfast.client.timeouts import Timeout, Timeouts
 from amfast.client.tokens import Tokens
 from amfast.config.http import HttpConfig
 from amfast.model.errors import AmfastError
 from amfast.model.notification import ANSWER_S, STEP_SHARE
 from amfast.runtime.clock import Clock
+from amfast.runtime.timeouts import Timeout, Timeouts
 from amfast.runtime.tracing import Attribute, CurrentTracer
 
 REQUESTS_MAX: Final = 10

@@ -172,7 +172,9 @@ class _Body(Expressions):
             if code.is_local:
                 self._emit(f"output.append({code.text} if type({code.text}) is str else {show}({code.text}))")
             else:
-                self._emit(f"output.append({value} if type({value} := {code.text}) is str else {show}({value}))")
+                self._emit(
+                    f"output.append({value} if type({value} := {code.text}) is str else {show}({value}))"
+                )
 
     def _call(self, node: nodes.CallNode) -> None:
         self.node = node

@@ -19,7 +19,7 @@ from amfast.config.receivers import BUILT
 from amfast.dispatch.flush import STAGGER, Flush
 from amfast.model.metric import Family
 from amfast.model.notification import NotifyError
-from amfast.model.pace import Destination
+from amfast.model.pace import Destination, Rate
 from amfast.notify.decision.due import Due
 from amfast.notify.decision.rules import Fate, settle
 from amfast.notify.health.failure_log import outage_since_ns
@@ -30,10 +30,12 @@ from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.writer import writer_of
 from amfast.notify.queue import rate_log
 from amfast.notify.queue.destination_queue import DestinationQueue
+from amfast.notify.queue.limits import ARRIVAL_US
 from amfast.notify.queue.traffic import Traffic
 from amfast.notify.sending.progress import Hold, Waiting
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.rounds import Signal
+from amfast.runtime.timeouts import Timeout, Timeouts
 
 DAY_US: Final = 86_400 * 1_000_000
 """One day. This is a unit of time, and no limit by itself."""
@@ -107,6 +109,9 @@ class _DestinationState(Struct):
     """The timer of a report that was put off; None if the peers have been told everything."""
     hang_watch: Timer | None = None
     """The timer that reports to the peers again if the attempts under way stay unanswered for too long."""
+    reported_rate: Rate | None = None
+    """The announced rate that the last report has named."""
+    is_reported_hanging: bool = False
 
 
 class Outbox:
@@ -124,6 +129,7 @@ class Outbox:
         self.traffic = Traffic(clock, peer_wait_s)
         self._destinations: dict[bytes, _DestinationState] = {}
         self._sweep_at = _SWEEP_MIN
+        self._disk_waits = Timeouts()
         self.began = Signal()
         """Signals that a message is on its way after none was. It wakes the periodic check for attempts that hang."""
         self.sending: dict[Key, tuple[Sending, ...]] = {}
@@ -339,6 +345,21 @@ class Outbox:
             return
         self._report_soon(destination, state)
 
+    def report_delivery(self, destination: Destination, began_us: int) -> None:
+        """Do :meth:`report_use` after a success, unless :meth:`report_attempt` has told the peers all that matters.
+
+        That report has assumed an arrival ``ARRIVAL_US`` after the attempt began, and most answers come sooner. Peers
+        then count the message a moment too long, which is safe, and the log and the gossip are spared a second entry.
+        """
+        state = self._state_of(destination.kind, destination.digest)
+        queue = state.queue
+        has_news = state.is_reported_hanging or queue.announced != state.reported_rate
+        if has_news or queue.in_line or destination.shared or state.used_us > began_us + ARRIVAL_US:
+            self.report_use(destination, is_delivered=True)
+        elif state.hang_watch is not None and not queue.under_way_us:
+            state.hang_watch.cancel()
+            state.hang_watch = None
+
     def _report_soon(self, destination: Destination, state: _DestinationState) -> None:
         """Report to the peers now, or set a timer for that if the last report on this destination was too recent."""
         left_us = state.quiet_until_us - self._clock.monotonic_us()
@@ -367,9 +388,8 @@ class Outbox:
             if state.next_report is not None:
                 self._report(counted, state)
         self._nflog.hurry()
-        with suppress(TimeoutError):
-            async with asyncio.timeout(_DISK_WAIT_S):
-                await self._nflog.wait_written()
+        with suppress(TimeoutError), Timeout(self._disk_waits, _DISK_WAIT_S):
+            await self._nflog.wait_written()
 
     def _report(self, destination: Destination, state: _DestinationState) -> None:
         """Write this process's use of a destination's rate to the notification log, which takes it to the peers."""
@@ -385,6 +405,7 @@ class Outbox:
             arrivals_us = queue.arrivals_for_peers(is_hanging=is_hanging)
         use = rate_log.RateUse(arrivals_us, state.busy_us, state.urgent_us, queue.announced, is_hanging)
         rate_log.record_use(self._nflog, self._clock, destination, self._process, use, queue.period.length_us)
+        state.reported_rate, state.is_reported_hanging = queue.announced, is_hanging
         state.quiet_until_us = self._clock.monotonic_us() + _REPORT_SPACING_US
 
     def _watch_for_hanging(self, destination: Destination, state: _DestinationState) -> bool:

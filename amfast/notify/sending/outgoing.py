@@ -178,7 +178,7 @@ class Outgoing(OutgoingState):
         self._report.succeeded()
         queue.on_delivered(ticket)
         if queue.in_line or destination.shared or destination.pace.rates or queue.announced:
-            self._context.outbox.report_use(destination, is_delivered=True)
+            self._context.outbox.report_delivery(destination, ticket.began_us)
         if (wait := self._wait) is not None:
             wait.error = None
         if partial_mail is not None and partial_mail.stop_leaving_out(notification):

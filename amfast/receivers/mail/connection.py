@@ -27,7 +27,6 @@ from aiosmtplib.protocol import SMTPProtocol
 from amfast.client.dial_metrics import CALLER
 from amfast.client.errors import HttpError
 from amfast.client.sockets import UNREAD_BYTES, SlowReaderWatch, connected_socket
-from amfast.client.timeouts import Timeout, Timeouts
 from amfast.client.tls import ClientTlsContexts
 from amfast.client.tokens import CredentialsRefusedError, Tokens
 from amfast.config.addresses import HostPort
@@ -52,6 +51,7 @@ from amfast.receivers.payload import Pause
 from amfast.runtime.handover import handing_over
 from amfast.runtime.named_files import NAMED_FILES
 from amfast.runtime.slices import STEP_BYTES
+from amfast.runtime.timeouts import Timeout, Timeouts
 
 REUSED_REPLY_S: Final = 2.0
 """A reused connection gets this long for its first reply, so that a dead one does not delay a notification."""
@@ -369,7 +369,8 @@ class SmtpConnection:
             if (protocol := self._smtp.protocol) is None or (transport := self._smtp.transport) is None:
                 raise SMTPServerDisconnected("")
             watch = SlowReaderWatch(transport) if len(message) > UNREAD_BYTES else None
-            writing = asyncio.create_task(_write(protocol, message, pause))
+            # Most mails are written in the first step, which then takes no iteration of the event loop.
+            writing = asyncio.create_task(_write(protocol, message, pause), eager_start=True)
             try:
                 reply = await protocol.read_response()  # A server may refuse before it has read all.
                 if reply.code != SMTPStatus.completed or not writing.done():

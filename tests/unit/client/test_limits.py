@@ -5,7 +5,7 @@ import random
 
 import pytest
 
-from amfast.client.timeouts import Timeout, Timeouts
+from amfast.runtime.timeouts import Timeout, Timeouts
 from tests.support.virtual import VirtualClock, run_virtual
 
 

@@ -72,6 +72,47 @@ def test_a_peer_knows_of_each_attempt_before_it_is_made_and_the_first_does_not_w
     run_virtual(main)
 
 
+@pytest.mark.parametrize(("answer_s", "entries", "turn_s"), [(0.2, 1, 60.5), (3, 2, 63)])
+def test_a_quick_answer_needs_no_second_report_and_no_peer_sends_too_soon(answer_s, entries, turn_s) -> None:
+    async def main(clock: VirtualClock) -> None:
+        first, second = pair(clock, paced(1, 60))
+        reports = []
+        second.log.peer_watchers.append(reports.append)
+        ticket = first.begin()
+        await first.outbox.report_attempt(first.destination)
+        await clock.sleep(answer_s)
+        first.deliver(ticket)
+        first.outbox.report_delivery(first.destination, ticket.began_us)
+        assert await second.permit_s(second.wait()) == turn_s
+        assert len(reports) == entries
+
+    run_virtual(main)
+
+
+def test_a_quick_answer_is_reported_if_it_names_a_rate_or_ends_a_hang() -> None:
+    async def main(clock: VirtualClock) -> None:
+        first, second = pair(clock, Pace(is_announced=True))
+
+        async def deliver_quickly() -> None:
+            ticket = first.begin()
+            await first.outbox.report_attempt(first.destination)
+            first.queue.on_announced(Rate(100, 60))
+            first.deliver(ticket)
+            first.outbox.report_delivery(first.destination, ticket.began_us)
+            await clock.sleep(1)
+
+        await deliver_quickly()
+        assert second.queue.announced == Rate(100, 60)
+        first.fill()
+        await first.outbox.report_attempt(first.destination)
+        await clock.sleep(11)
+        assert second.queue.hanging_peers
+        await deliver_quickly()
+        assert not second.queue.hanging_peers
+
+    run_virtual(main)
+
+
 def test_a_peer_learns_of_a_burst_in_two_reports() -> None:
     async def main(clock: VirtualClock) -> None:
         first, second = pair(clock, paced(10, 60))

@@ -14,7 +14,6 @@ from pathlib import Path
 import pytest
 import uvloop
 
-from amfast.client.timeouts import Timeouts
 from amfast.config.addresses import HostPort
 from amfast.config.kinds import Secret
 from amfast.config.tls import TlsConfig
@@ -23,6 +22,7 @@ from amfast.receivers.default_timeout import DefaultTimeout
 from amfast.receivers.email import Email
 from amfast.receivers.mail import connection, pool
 from amfast.receivers.mail.pool import SmtpPool
+from amfast.runtime.timeouts import Timeouts
 from tests.support.alerts import alert
 from tests.support.certificates import Authority
 from tests.support.http import at_once, notification

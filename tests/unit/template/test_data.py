@@ -96,3 +96,25 @@ def test_what_an_alert_lacks_is_as_good_as_empty() -> None:
     found = data(first, alert(x="1"))
     assert dict(found.common_annotations) == {"empty": ""}
     assert dict(found.common_labels) == {"x": "1"}
+
+
+@pytest.mark.parametrize("body", [" - {{ .Name }} = {{ .Value }}\n", "{{ .Value }}{{ .Value }}", "x", ""])
+@pytest.mark.parametrize("labels", [".CommonLabels", ".CommonAnnotations", "(index .Alerts 1).Labels"])
+def test_a_plain_loop_over_labels_writes_what_any_other_loop_does(labels: str, body: str) -> None:
+    def rendered(head: str) -> str:
+        return renderer().text(f"{{{{ range {head}{labels}.SortedPairs }}}}{body}{{{{ end }}}}", TWO)
+
+    assert rendered("") == rendered("$pair := ")
+
+
+def test_a_plain_loop_over_labels_makes_no_pairs(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delattr("amfast.template.labels.sorted_pairs")
+    text = "{{ range .Alerts }}{{ range .Labels.SortedPairs }}{{ .Name }}={{ .Value }} {{ end }}{{ end }}"
+    assert renderer().text(text, TWO) == "alertname=X a=1 job=j zone=z alertname=X a=2 job=j zone=z "
+
+
+def test_an_endless_loop_over_many_labels_that_writes_nothing_is_stopped() -> None:
+    many = data(alert(alertname="X"), route_labels={f"l{number}": "" for number in range(2000)})
+    text = "{{ range 2000 }}{{ range $.RouteLabels.SortedPairs }}{{ .Value }}{{ end }}{{ end }}"
+    with pytest.raises(TemplateError, match="takes too long"):
+        renderer().text(text, many)

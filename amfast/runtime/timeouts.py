@@ -1,4 +1,4 @@
-"""Time limits for many concurrent requests, which share one timer."""
+"""Time limits for many concurrent waits, which share one timer."""
 
 import asyncio
 import math
@@ -12,7 +12,7 @@ _RESOLUTION_S: Final = 0.01
 class Timeouts:
     """Watches deadlines more cheaply than ``asyncio.timeout``, which sets and cancels a timer for each.
 
-    Nearly all requests end long before their deadline, so one timer for the earliest deadline is enough.
+    Nearly all waits end long before their deadline, so one timer for the earliest deadline is enough.
     """
 
     def __init__(self) -> None:
