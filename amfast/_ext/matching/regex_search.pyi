@@ -26,6 +26,13 @@ class Regex:
 
         With ``is_apart`` the search releases the interpreter's lock, and may use more memory.
         """
+    def rest(self) -> None:
+        """Free what earlier searches have left to speed up the next."""
+
+    @property
+    def kept_bytes(self) -> int:
+        """The size of that."""
+
     def expected_after_end(self, value: str, work_max: int) -> list[int] | None:
         r"""Give the code points that the expression expects behind a ``\z`` which it reaches at the end of a value.
 

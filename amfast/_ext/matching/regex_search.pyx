@@ -16,6 +16,7 @@ from amfast._ext.matching.char_ranges cimport Range
 from amfast._ext.matching.regex_program cimport (
     ASSERT,
     CHAR,
+    CLASS,
     FOUND,
     JUMP,
     LINE_END,
@@ -63,8 +64,7 @@ cdef struct State:
     uint32_t waiting  # assertions behind them
     uint32_t tag
     uint8_t before  # what the last character was, if an assertion asks
-    uint32_t[128] next  # by character
-    # the steps follow
+    # The next state for each column follows, and then the steps.
 
 cdef struct Far:
     # Where a character beyond ASCII leads to.
@@ -94,12 +94,44 @@ cdef struct Automaton:
     uint32_t now
     uint32_t* stack
     Threads current, advanced  # before and after the character that is being read
-    Far[FAR_SIZE] far
+    uint8_t[128] column  # by ASCII character; those that the program cannot tell apart share one
+    uint32_t columns
+    Far* far  # NULL until a character beyond ASCII comes
     int64_t work  # steps that were looked at
     int64_t work_max  # the search is broken off when ``work`` exceeds this
     uint32_t widest  # threads that there were at one time
 
 cdef size_t kept_bytes = 0  # by all automata together
+
+
+cdef void _choose_columns(Automaton* automaton) noexcept nogil:
+    """Most expressions name a dozen characters, and a state with a column for each of 128 would be mostly empty."""
+    cdef const Program* program = automaton.program
+    cdef uint64_t[2] own = [0, 0], edges = [0, 0]  # by character: whether it is named, or begins or follows a range
+    cdef const uint64_t* ascii
+    cdef uint32_t i, op, operand, shared = NOTHING
+    cdef bint needs_all = program.size > FEW_STEPS  # A large program is not read for this.
+    for i in range(0 if needs_all else program.size):
+        op, operand = program.steps[i].code & OP, program.steps[i].code >> OP_BITS
+        if op == CHAR and operand < 128:
+            own[operand >> 6] |= 1ULL << (operand & 63)
+        elif op == CLASS:
+            ascii = program.classes[operand].ascii
+            edges[0] |= ascii[0] ^ ascii[0] << 1
+            edges[1] |= ascii[1] ^ (ascii[1] << 1 | ascii[0] >> 63)
+        elif op == ASSERT and operand != TEXT_START and operand != TEXT_END:
+            needs_all = True
+    for i in range(128):
+        if edges[i >> 6] >> (i & 63) & 1:
+            shared = NOTHING
+        if needs_all or own[i >> 6] >> (i & 63) & 1:
+            automaton.column[i] = automaton.columns
+            automaton.columns += 1
+            continue
+        if shared == NOTHING:
+            shared = automaton.columns
+            automaton.columns += 1
+        automaton.column[i] = shared
 
 
 cdef Automaton* _new_automaton(const Program* program) noexcept nogil:
@@ -123,7 +155,7 @@ cdef Automaton* _new_automaton(const Program* program) noexcept nogil:
     automaton.advanced.at = automaton.seen + 4 * size
     automaton.advanced.waiting = automaton.seen + 5 * size
     memset(automaton.slots, 0xFF, (automaton.mask + 1) * sizeof(uint32_t))
-    memset(automaton.far, 0xFF, sizeof(automaton.far))
+    _choose_columns(automaton)
     return automaton
 
 
@@ -140,7 +172,8 @@ cdef void _forget_states(Automaton* automaton) noexcept nogil:
     automaton.round += 1
     automaton.first = NOTHING
     memset(automaton.slots, 0xFF, (automaton.mask + 1) * sizeof(uint32_t))
-    memset(automaton.far, 0xFF, sizeof(automaton.far))
+    free(automaton.far)
+    automaton.far = NULL
 
 
 cdef void _free_automaton(Automaton* automaton) noexcept nogil:
@@ -160,7 +193,8 @@ cdef inline size_t _share_of(Automaton* automaton) noexcept nogil:
 cdef inline size_t _size_of(Automaton* automaton) noexcept nogil:
     """Bytes that were ever touched: most of a large program is never reached."""
     cdef size_t touched_words = automaton.program.size + 5 * <size_t>automaton.widest
-    return sizeof(Automaton) + automaton.bytes + sizeof(uint32_t) * touched_words
+    cdef size_t far_bytes = 0 if automaton.far == NULL else FAR_SIZE * sizeof(Far)
+    return sizeof(Automaton) + far_bytes + automaton.bytes + sizeof(uint32_t) * touched_words
 
 
 # Steps
@@ -251,8 +285,12 @@ cdef bint _reach(Automaton* automaton, Threads* threads, uint32_t first, uint8_t
 
 # States
 
-cdef inline uint32_t* _steps_of(State* state) noexcept nogil:
+cdef inline uint32_t* _next_of(State* state) noexcept nogil:
     return <uint32_t*>(state + 1)
+
+
+cdef inline uint32_t* _steps_of(Automaton* automaton, State* state) noexcept nogil:
+    return _next_of(state) + automaton.columns
 
 
 cdef bint _grow_slots(Automaton* automaton) noexcept nogil:
@@ -289,13 +327,13 @@ cdef uint32_t _state(Automaton* automaton, Threads* threads, uint8_t before) noe
             and state.size == threads.size
             and state.waiting == threads.waiting_size
             and state.before == before
-            and memcmp(_steps_of(state), threads.at, size) == 0
-            and memcmp(_steps_of(state) + threads.size, threads.waiting, waiting) == 0
+            and memcmp(_steps_of(automaton, state), threads.at, size) == 0
+            and memcmp(_steps_of(automaton, state) + threads.size, threads.waiting, waiting) == 0
         ):
             return automaton.slots[slot]
         slot = (slot + 1) & automaton.mask
     automaton.widest = max(automaton.widest, threads.size + threads.waiting_size)
-    bytes = sizeof(State) + size + waiting
+    bytes = sizeof(State) + automaton.columns * sizeof(uint32_t) + size + waiting
     if automaton.bytes + bytes > _share_of(automaton) + automaton.lent:
         _forget_states(automaton)
     if automaton.size == automaton.room:
@@ -312,9 +350,9 @@ cdef uint32_t _state(Automaton* automaton, Threads* threads, uint8_t before) noe
     state.waiting = threads.waiting_size
     state.tag = tag
     state.before = before
-    memset(state.next, 0xFF, sizeof(state.next))
-    memcpy(_steps_of(state), threads.at, size)
-    memcpy(_steps_of(state) + threads.size, threads.waiting, waiting)
+    memset(_next_of(state), 0xFF, automaton.columns * sizeof(uint32_t))
+    memcpy(_steps_of(automaton, state), threads.at, size)
+    memcpy(_steps_of(automaton, state) + threads.size, threads.waiting, waiting)
     slot = tag & automaton.mask
     while automaton.slots[slot] != NOTHING:
         slot = (slot + 1) & automaton.mask
@@ -347,7 +385,7 @@ cdef uint32_t _first_state(Automaton* automaton) noexcept nogil:
 cdef bint _go_on(Automaton* automaton, State* state, uint8_t behind) noexcept nogil:
     """Advance the threads whose assertions wait for the next character. Returns true if one reaches the end."""
     cdef Threads* current = &automaton.current
-    cdef uint32_t* steps = _steps_of(state)
+    cdef uint32_t* steps = _steps_of(automaton, state)
     cdef uint32_t i, step
     _begin(automaton, current)
     memcpy(current.at, steps, state.size * sizeof(uint32_t))
@@ -367,7 +405,7 @@ cdef uint32_t _behind(Automaton* automaton, State* state, int32_t char) noexcept
     """The state that a character leads to."""
     cdef const Program* program = automaton.program
     cdef Threads* advanced = &automaton.advanced
-    cdef uint32_t* steps = _steps_of(state)
+    cdef uint32_t* steps = _steps_of(automaton, state)
     cdef uint32_t i, size = state.size
     cdef uint8_t kind = _kind(char)
     if automaton.work + size > automaton.work_max:
@@ -391,8 +429,13 @@ cdef uint32_t _behind(Automaton* automaton, State* state, int32_t char) noexcept
 
 cdef uint32_t _behind_far(Automaton* automaton, uint32_t number, int32_t char) noexcept nogil:
     """As :func:`_behind`, for a character beyond ASCII; some are remembered."""
-    cdef Far* far = &automaton.far[(<uint32_t>char * 31 + number) % FAR_SIZE]
     cdef uint32_t round = automaton.round, following
+    if automaton.far == NULL:
+        automaton.far = <Far*>malloc(FAR_SIZE * sizeof(Far))
+        if automaton.far == NULL:
+            return NOTHING
+        memset(automaton.far, 0xFF, FAR_SIZE * sizeof(Far))
+    cdef Far* far = &automaton.far[(<uint32_t>char * 31 + number) % FAR_SIZE]
     if far.state == number and far.char == char:
         return far.next
     following = _behind(automaton, automaton.states[number], char)
@@ -437,16 +480,16 @@ cdef inline int _follow(
         char = at[0]
         if char < 0x80:
             at += 1
-            following = state.next[char]
+            following = _next_of(state)[automaton.column[char]]
             if following == number:
                 # Most of a long text stays in one state, as under `.*`. Here no load has to wait for the one before.
-                while at < limit and at[0] < 0x80 and state.next[at[0]] == number:
+                while at < limit and at[0] < 0x80 and _next_of(state)[automaton.column[at[0]]] == number:
                     at += 1
             elif following == NOTHING:
                 round = automaton.round
                 following = _behind(automaton, state, char)
                 if automaton.round == round and automaton.work <= automaton.work_max:  # else this one was forgotten
-                    state.next[char] = following
+                    _next_of(state)[automaton.column[char]] = following
         elif char < 0xE0:
             following = _behind_far(automaton, number, (char & 0x1F) << 6 | (at[1] & 0x3F))
             at += 2
@@ -587,6 +630,14 @@ cdef class Regex:
     def matches(self, str value not None, int64_t work_max, bint is_apart=False):
         cdef int outcome = self._run(value, work_max, is_apart, None)
         return None if outcome < 0 else outcome == 1
+
+    def rest(self):
+        self.searches = 0
+        self._keep(NULL)
+
+    @property
+    def kept_bytes(self):
+        return self.automaton_bytes
 
     def expected_after_end(self, str value not None, int64_t work_max):
         cdef list expected = []
