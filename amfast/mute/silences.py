@@ -8,7 +8,6 @@ older value of it would have been: a node that was away may still have that one,
 import logging
 from collections.abc import Callable, Collection, Generator, Iterable, Iterator, Sequence
 from copy import replace
-from operator import attrgetter
 
 from msgspec import Struct
 
@@ -27,6 +26,7 @@ from amfast._ext.codec.silence_records import (
 )
 from amfast._ext.containers.large import large_list
 from amfast._ext.http.request_timer import TimedFunction
+from amfast._ext.listing.silence_list import SilenceList, count_states
 from amfast.events import Recording, SilenceChanged, SilenceCreated, SilenceUpdated
 from amfast.matching.budget import Budget
 from amfast.matching.matcher_index import MatcherIndex, MatcherSets, Needs, filed_by
@@ -34,7 +34,7 @@ from amfast.matching.regex import Pattern, may_be_large
 from amfast.model.alert import NEVER_NS
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, Histogram, Kind, single
-from amfast.model.silence import REPEAT, Silence, SilenceNotFound, SilenceRefused
+from amfast.model.silence import REPEAT, MatcherSpec, Silence, SilenceNotFound, SilenceRefused
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
 from amfast.mute.large_silences import SMALL_BYTES_MAX, LargeSilences, is_large, read
@@ -144,14 +144,23 @@ class Silences:
 
     def list(self) -> Iterator[Silence]:
         """Every silence until its retention is over, in the order they came."""
-        for stored in sorted(self._shown(), key=attrgetter("arrival")):
-            yield decoded(stored)
+        for stored in large_list(self._by_id.values()):
+            if not self._is_past(stored):
+                yield decoded(stored)
+
+    def listing(self, states: Collection[str], matchers: Iterable[MatcherSpec]) -> SilenceList:
+        """Begin a list of the silences that have one of the states and all of the matchers."""
+        now_ns = self._clock.now_ns()
+        return SilenceList(self._by_id.values(), states, matchers, now_ns, now_ns - self._retention_ns)
 
     def get(self, silence_id: str) -> Silence | None:
+        stored = self.shown_record(silence_id)
+        return None if stored is None else decoded(stored)
+
+    def shown_record(self, silence_id: str) -> SilenceRecord | None:
+        """What :meth:`get` would decode."""
         stored = self._by_id.get(silence_id)
-        if stored is None or self._is_past(stored):
-            return None
-        return decoded(stored)
+        return None if stored is None or self._is_past(stored) else stored
 
     def stored(self, silence_ids: Sequence[str]) -> Iterable[Silence]:
         """The silences as they are now, which have to be here. Each is decoded when it is reached."""
@@ -190,8 +199,9 @@ class Silences:
             yield
         return ending, until_ns
 
-    def _shown(self) -> Iterator[SilenceRecord]:
-        return (stored for stored in self._by_id.values() if not self._is_past(stored))
+    def _count_shown(self) -> dict[str, int]:
+        now_ns = self._clock.now_ns()
+        return count_states(self._by_id.values(), now_ns, now_ns - self._retention_ns)
 
     def _is_past(self, stored: SilenceRecord) -> bool:
         """Whether the silence is only kept to win over its older values."""
@@ -362,7 +372,7 @@ class Silences:
         """Raise SilenceRefused unless the limit leaves room for so many new silences."""
         limit = self._limits.silences_max
         if more and 0 < limit < len(self._by_id) + more:
-            count = sum(1 for _ in self._shown()) + more - 1
+            count = sum(self._count_shown().values()) + more - 1
             if limit <= count:
                 raise SilenceRefused(f"exceeded maximum number of silences: {count} (limit: {limit})")
 
@@ -693,11 +703,7 @@ class Silences:
             yield
 
     def metrics(self) -> Iterator[Family]:
-        now_ns = self._clock.now_ns()
-        states = {"active": 0, "expired": 0, "pending": 0}
-        for stored in self._shown():
-            states[stored.state(now_ns)] += 1
-        samples = [((state,), float(count)) for state, count in states.items()]
+        samples = [((state,), float(count)) for state, count in self._count_shown().items()]
         yield Family("alertmanager_silences", "gauge", "Silences by state.", samples, ("state",))
         yield Family(
             "alertmanager_silences_matcher_compile_errors_total",

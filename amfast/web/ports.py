@@ -6,6 +6,8 @@ from typing import Final, Literal, NamedTuple, Protocol
 from msgspec import Struct, field
 
 from amfast._ext.alerts.alert_parser import PostedAlerts
+from amfast._ext.codec.silence_records import SilenceRecord
+from amfast._ext.listing.silence_list import SilenceList
 from amfast.history.query import Counting, HistoryQuery
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher
@@ -13,7 +15,7 @@ from amfast.model.health_check import HealthCheckResult
 from amfast.model.labels import Labels
 from amfast.model.members import Unasked
 from amfast.model.permission import Grants
-from amfast.model.silence import Silence
+from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import Time
 from amfast.oncall.acknowledgements import NewAcknowledgement, TakenBack
 from amfast.oncall.recurring_edits import RecurringEdits
@@ -194,8 +196,12 @@ class SilenceStore(Protocol):
         """Return the time at which the next silence becomes active or expires."""
         ...
 
-    def list(self) -> Iterable[Silence]:
-        """Return all silences in the order of their arrival."""
+    def listing(self, states: Collection[str], matchers: Iterable[MatcherSpec]) -> SilenceList:
+        """Begin a list of the silences that have one of the states and all of the matchers."""
+        ...
+
+    def shown_record(self, silence_id: str) -> SilenceRecord | None:
+        """Return what :meth:`get` would decode."""
         ...
 
     def get(self, silence_id: str) -> Silence | None: ...

@@ -26,10 +26,8 @@ from amfast._ext.codec.protobuf cimport (
 from amfast._ext.codec.xxh64 cimport xxh64
 
 cdef enum:
-    NS_PER_S = 1_000_000_000
     REMEMBERED = 1024
 
-cdef int64_t CENTURY_S = 3_153_600_000
 cdef uint64_t NOT_ASCII = 0x8080808080808080ULL
 
 
@@ -39,16 +37,10 @@ cdef inline Moment _instant(int64_t now_ns) noexcept nogil:
     return moment
 
 
-cdef Moment _moment(ns):
+cdef Moment moment_of(ns):
     cdef Moment moment
     moment.seconds, moment.nanos = divmod(ns, <object>NS_PER_S)
     return moment
-
-
-cdef inline int64_t _apart_ns(Moment* a, Moment* b) noexcept nogil:
-    """Return how much later the first time is than the second, up to a century."""
-    cdef int64_t seconds = min(max(a.seconds - b.seconds, -CENTURY_S), CENTURY_S)
-    return seconds * NS_PER_S + a.nanos - b.nanos
 
 
 @cython.final
@@ -56,22 +48,14 @@ cdef inline int64_t _apart_ns(Moment* a, Moment* b) noexcept nogil:
 cdef class SilenceRecord:
     """A silence as its encoded record, with the few fields that are needed without decoding it."""
 
-    cdef bytes whole  # many records, or only this one
-    cdef Py_ssize_t start  # the offset of this record in ``whole``
-    cdef readonly Py_ssize_t size
-    cdef readonly str id
-    cdef public object silence
-    cdef public long arrival
-    cdef Moment starts_at, ends_at, updated_at, expires_at
-
     def __init__(self, silence, bytes data not None, expires_at_ns):
         self.whole = data
         self.size = len(data)
         self.id = silence.id
-        self.starts_at = _moment(silence.starts_at_ns)
-        self.ends_at = _moment(silence.ends_at_ns)
-        self.updated_at = _moment(silence.updated_at_ns)
-        self.expires_at = _moment(expires_at_ns)
+        self.starts_at = moment_of(silence.starts_at_ns)
+        self.ends_at = moment_of(silence.ends_at_ns)
+        self.updated_at = moment_of(silence.updated_at_ns)
+        self.expires_at = moment_of(expires_at_ns)
         self.silence = silence
 
     @property
@@ -82,9 +66,7 @@ cdef class SilenceRecord:
 
     def state(self, int64_t now_ns):
         cdef Moment now = _instant(now_ns)
-        if _is_pending(self, &now):
-            return "pending"
-        return "active" if _is_active(self, &now) else "expired"
+        return ("active", "pending", "expired")[state_at(self, &now)]
 
     def needs(self, filed_by not None):
         cdef _Needs needs = _Needs(filed_by, False)
@@ -110,28 +92,16 @@ cdef class SilenceRecord:
         return nanoseconds(self.expires_at)
 
 
-cdef inline bint _is_pending(SilenceRecord record, Moment* now) noexcept:
-    return _apart_ns(now, &record.starts_at) < 0 and _apart_ns(&record.starts_at, &record.updated_at)
-
-
-cdef inline bint _is_active(SilenceRecord record, Moment* now) noexcept:
-    return (
-        not _is_pending(record, now)
-        and _apart_ns(now, &record.ends_at) < 0
-        and _apart_ns(&record.ends_at, &record.updated_at)
-    )
-
-
 def next_change_ns(records, now_ns):
     cdef SilenceRecord record
-    cdef Moment now = _moment(now_ns), soonest
+    cdef Moment now = moment_of(now_ns), soonest
     cdef Moment* time
     cdef bint is_found = False
     cdef int i
     for record in records:
         for i in range(2):
             time = &record.starts_at if i else &record.ends_at
-            if _apart_ns(time, &now) > 0 and (not is_found or _apart_ns(time, &soonest) < 0):
+            if apart_ns(time, &now) > 0 and (not is_found or apart_ns(time, &soonest) < 0):
                 soonest = time[0]
                 is_found = True
     return nanoseconds(soonest) if is_found else None
@@ -172,7 +142,7 @@ def active_of(tuple ids not None, dict known not None, int64_t now_ns):
     cdef Moment now = _instant(now_ns)
     for silence_id in ids:
         record = PyDict_GetItemWithError(known, silence_id)
-        if record != NULL and _is_active(<SilenceRecord?><object>record, &now):
+        if record != NULL and state_at(<SilenceRecord?><object>record, &now) == ACTIVE:
             active_ids.append(silence_id)
     return ids if len(active_ids) == len(ids) else tuple(active_ids)
 
@@ -509,8 +479,8 @@ def scan_news(bytes data not None, dict known not None):
         old = <SilenceRecord?>known.get(record.id, record)
         if (
             old is record
-            or _apart_ns(&old.updated_at, &record.updated_at) < 0
-            or _apart_ns(&old.expires_at, &record.expires_at) < 0
+            or apart_ns(&old.updated_at, &record.updated_at) < 0
+            or apart_ns(&old.expires_at, &record.expires_at) < 0
         ):
             news.append(record)
     join_records(news)
@@ -541,7 +511,7 @@ cdef bint _next_matchers(Reader* silence, Reader* matchers) except -1:
     return False
 
 
-cdef Reader _silence_in(SilenceRecord record) except *:
+cdef Reader silence_in(SilenceRecord record) except *:
     cdef Reader reader, none
     cdef uint64_t tag
     reader.at = <const unsigned char*><const char*>record.whole + record.start
@@ -556,7 +526,7 @@ cdef Reader _silence_in(SilenceRecord record) except *:
 
 
 cdef bint _same_matchers(SilenceRecord first, SilenceRecord second) except -1:
-    cdef Reader silence = _silence_in(first), other_silence = _silence_in(second), matchers, other_matchers
+    cdef Reader silence = silence_in(first), other_silence = silence_in(second), matchers, other_matchers
     cdef bint has_more
     while True:
         has_more = _next_matchers(&silence, &matchers)
@@ -617,15 +587,15 @@ def kept_as_long(SilenceRecord record not None, SilenceRecord other not None):
 def store_many(records not None, dict known not None, long arrivals, now_ns):
     cdef list stored = [], refused = []
     cdef SilenceRecord record, old
-    cdef Moment now = _moment(now_ns)
+    cdef Moment now = moment_of(now_ns)
     cdef Py_ssize_t changed = 0
     cdef int64_t longer_ns
     cdef bint is_new, is_later
     for record in records:
         old = <SilenceRecord?>known.get(record.id, record)
         is_new = old is record
-        is_later = is_new or _apart_ns(&old.updated_at, &record.updated_at) < 0
-        longer_ns = _apart_ns(&record.expires_at, &old.expires_at)
+        is_later = is_new or apart_ns(&old.updated_at, &record.updated_at) < 0
+        longer_ns = apart_ns(&record.expires_at, &old.expires_at)
         if is_new:
             record.arrival = arrivals + 1
         elif is_later:
@@ -639,7 +609,7 @@ def store_many(records not None, dict known not None, long arrivals, now_ns):
             record = _kept_as_long(old, record)
         else:
             continue  # The stored version is at least as new, and is kept at least as long.
-        if _apart_ns(&record.expires_at, &now) < 0:
+        if apart_ns(&record.expires_at, &now) < 0:
             continue
         if record.size > DELIMITED_BYTES_MAX:
             refused.append(record)

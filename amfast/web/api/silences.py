@@ -1,18 +1,15 @@
 """``/api/v2/silences`` and ``/api/v2/silence/{silenceID}`` (docs/development/alertmanager/api.md, Silences)."""
 
 import asyncio
-from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from copy import replace
 from functools import partial
-from heapq import merge
-from itertools import islice
+from itertools import chain
 from typing import Final
 from urllib.parse import unquote
 
-from xxhash import xxh3_64
-
-from amfast._ext.codec.instant import format_times_ms
-from amfast._ext.messages.message import json_labels, json_text
+from amfast._ext.listing.silence_list import SilenceList, silence_json
+from amfast._ext.messages.message import json_text
 from amfast.matching.matcher import MatcherMode, valid_label_name
 from amfast.matching.regex import Pattern, may_be_large
 from amfast.matching.search_thread import SearchThread
@@ -21,12 +18,13 @@ from amfast.model.permission import ALL_GRANTS, Grants
 from amfast.model.silence import CHANGED_BY, UNDO_NS, MatcherSpec, Silence, SilenceNotFound, SilenceRefused
 from amfast.oncall.recurring_edits import RecurringEdits
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, in_steps
+from amfast.runtime.slices import STEP_BYTES, in_steps
 from amfast.web.api.filters import BadParameter, parse_filter
 from amfast.web.api.parse_silence import parse_silence, patterns_in
 from amfast.web.api.uri import is_uuid
+from amfast.web.compression import CACHED_BYTES_MAX
 from amfast.web.errors import wrong_format
-from amfast.web.json_out import JSON_HEADERS, error_response, json_in_portions, json_response
+from amfast.web.json_out import JSON_HEADERS, error_response, json_response
 from amfast.web.message import Response, WebRequest
 from amfast.web.params import params_of
 from amfast.web.ports import Decisions, SilenceStore
@@ -58,43 +56,14 @@ class SilencesApi:
         except BadParameter as error:
             return json_response(400, str(error))
         specs = {MatcherSpec(int(matcher.type), matcher.name, matcher.value) for matcher in matchers}
-        states = {state for state in _STATES if params.flag(state)}
-        now_ns = self._clock.now_ns()
-        silences = iter(self._store.list())
-        digest = None if request.header(b"if-none-match") is None else xxh3_64()
+        listing = self._store.listing([state for state in _STATES if params.flag(state)], specs)
+        is_tagged = request.header(b"if-none-match") is not None
+        return _answer(listing, is_tagged) if listing.choose() else self._choose_on(listing, is_tagged)
 
-        def choose() -> list[Silence] | None:
-            """Filter and sort the silences of the next step. Returns None at the end."""
-            batch = list(islice(silences, STEP_ITEMS))
-            chosen = [
-                silence for silence in batch if silence.state(now_ns) in states and _has(silence, specs)
-            ]
-            if digest is not None:
-                digest.update(
-                    repr(
-                        [(silence.id, silence.updated_at_ns, silence.state(now_ns)) for silence in chosen]
-                    ).encode()
-                )
-            chosen.sort(key=partial(_order, now_ns=now_ns))
-            return chosen if batch else None
-
-        first = choose()
-        second = choose()
-        if first is None or second is None:
-            return _tagged(_listing([first or []], now_ns), digest)
-        return self._choose_on([first, second], choose, now_ns, digest)
-
-    async def _choose_on(
-        self,
-        chosen: list[list[Silence]],
-        choose: Callable[[], list[Silence] | None],
-        now_ns: int,
-        digest: xxh3_64 | None,
-    ) -> Response:
-        while (batch := choose()) is not None:
-            chosen.append(batch)
+    async def _choose_on(self, listing: SilenceList, is_tagged: bool) -> Response:
+        while not listing.choose():
             await self._clock.pause()
-        return _tagged(_listing(chosen, now_ns), digest)
+        return _answer(listing, is_tagged)
 
     def post(self, request: WebRequest) -> Response | Awaitable[Response]:
         """Create or update a silence. Raises RequestRefused."""
@@ -182,12 +151,11 @@ class SilencesApi:
     def get_one(self, request: WebRequest) -> Response:
         """Show one silence. Raises RequestRefused."""
         silence_id = _id_in_path(request)
-        silence = self._store.get(silence_id)
-        if silence is None:
+        record = self._store.shown_record(silence_id)
+        if record is None:
             return Response(404)
-        if (refusal := _unshowable(silence)) is not None:
-            return refusal
-        return Response(200, _shown(silence, self._clock.now_ns()) + b"\n", JSON_HEADERS)
+        shown = silence_json(record, self._clock.now_ns())
+        return _unshowable(silence_id) if shown is None else Response(200, shown + b"\n", JSON_HEADERS)
 
     def delete(self, request: WebRequest) -> Response | Awaitable[Response]:
         """End one silence, or the recurring silence that has a window with this id. Raises RequestRefused."""
@@ -241,13 +209,6 @@ def _match_alike(old: Silence, new: Silence) -> bool:
     return list(map(set, old.matcher_sets)) == list(map(set, new.matcher_sets))
 
 
-def _tagged(response: Response, digest: xxh3_64 | None) -> Response:
-    """Add an ``ETag`` to a streamed list, whose content is not known when its head is sent."""
-    if digest is not None and response.parts is not None:
-        response.headers = (*response.headers, ("ETag", f'W/"{digest.hexdigest()}"'))
-    return response
-
-
 def _id_in_path(request: WebRequest) -> str:
     """Raises RequestRefused."""
     silence_id = unquote(request.target.raw_path.rstrip("/").rpartition("/")[2])
@@ -256,78 +217,21 @@ def _id_in_path(request: WebRequest) -> str:
     return silence_id
 
 
-def _has(silence: Silence, specs: set[MatcherSpec]) -> bool:
-    """Whether one set of the silence has every matcher of a filter, compared as text."""
-    return any(specs.issubset(matcher_set) for matcher_set in silence.matcher_sets)
-
-
-def _order(silence: Silence, now_ns: int) -> tuple[int, int]:
-    state = silence.state(now_ns)
-    if state == "active":
-        return 0, silence.ends_at_ns
-    if state == "pending":
-        return 1, silence.starts_at_ns
-    return 2, -silence.ends_at_ns
-
-
-def _unshowable(silence: Silence) -> Response | None:
-    """Return an error response if version 2 of the API cannot represent the silence."""
-    if len(silence.matcher_sets) <= 1:
-        return None
-    text = f"silence {silence.id} has several sets of matchers, which API version 2 cannot show"
+def _unshowable(silence_id: str) -> Response:
+    text = f"silence {silence_id} has several sets of matchers, which API version 2 cannot show"
     return json_response(500, text)
 
 
-def _listing(chosen: Sequence[Sequence[Silence]], now_ns: int) -> Response:
-    """Merge sorted lists into one response."""
-    for batch in chosen:
-        for silence in batch:
-            if (refused := _unshowable(silence)) is not None:
-                return refused
-    return json_in_portions(_portions(merge(*chosen, key=partial(_order, now_ns=now_ns)), now_ns))
+def _answer(listing: SilenceList, is_tagged: bool) -> Response:
+    """Send a list whole if its compressed form can be cached. A longer one is streamed, and needs a tag of its own.
 
-
-def _portions(silences: Iterable[Silence], now_ns: int) -> Iterator[bytes]:
-    written = bytearray(b"[")
-    comma = b""
-    for silence in silences:
-        written += comma + _shown(silence, now_ns)
-        comma = b","
-        if len(written) >= STEP_BYTES:
-            yield bytes(written)
-            written.clear()
-    yield bytes(written) + b"]\n"
-
-
-def _shown(silence: Silence, now_ns: int) -> bytes:
-    times = silence.updated_at_ns, silence.ends_at_ns, silence.starts_at_ns
-    updated, ends, starts = format_times_ms([(time_ns, 0) for time_ns in times])
-    notes = b""
-    if silence.annotations:
-        notes = b',"annotations":%b' % json_labels(silence.annotations)
-    matchers = b",".join([_shown_matcher(spec) for specs in silence.matcher_sets for spec in specs])
-    return (
-        b'{"id":%b,"status":{"state":"%b"},"updatedAt":"%b"%b,"comment":%b,"createdBy":%b,"endsAt":"%b",'
-        b'"matchers":[%b],"startsAt":"%b"}'
-    ) % (
-        json_text(silence.id),
-        silence.state(now_ns).encode(),
-        updated.encode(),
-        notes,
-        json_text(silence.comment),
-        json_text(silence.created_by),
-        ends.encode(),
-        matchers,
-        starts.encode(),
-    )
-
-
-def _shown_matcher(spec: MatcherSpec) -> bytes:
-    is_equal = b"true" if spec.type in (0, 1) else b"false"
-    is_regex = b"true" if spec.type in (1, 3) else b"false"
-    return b'{"isEqual":%b,"isRegex":%b,"name":%b,"value":%b}' % (
-        is_equal,
-        is_regex,
-        json_text(spec.name),
-        json_text(spec.pattern),
-    )
+    It is written while it is sent, so not at all for a client that has the tag.
+    """
+    if listing.unshowable is not None:
+        return _unshowable(listing.unshowable)
+    first = listing.portion(CACHED_BYTES_MAX) if listing.stored_bytes < CACHED_BYTES_MAX else b""
+    if listing.is_written:
+        return Response(200, first, JSON_HEADERS)
+    portions = chain(filter(None, [first]), iter(partial(listing.portion, STEP_BYTES), b""))
+    tag = (("ETag", f'W/"{listing.digest:016x}"'),) if is_tagged else ()
+    return Response(200, b"", (*JSON_HEADERS, *tag), parts=portions)

@@ -28,7 +28,8 @@ def test_many_silences_are_gone_through_and_written_in_slices() -> None:
         stand_ins.silences.set(Silence("", matchers, now_ns, end_ns, 0, "me", "why", {}))
 
     async def whole(path: str) -> tuple[list[dict[str, object]], list[int]]:
-        response = await ask(site, path)
+        answer = ask(site, path)
+        response = answer if isinstance(answer, Response) else await answer
         portions = [response.body] if response.parts is None else list(response.parts)
         return json.loads(b"".join(portions)), [len(portion) for portion in portions]
 
