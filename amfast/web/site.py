@@ -5,6 +5,7 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator
 from contextlib import suppress
 from copy import replace
 from functools import partial
+from typing import cast
 
 from amfast.model.duration import format_go_duration
 from amfast.model.metric import Family, Measured
@@ -80,16 +81,11 @@ class Site:
         labels = {route.path: route.label for route in api_routes}
         self._http = HttpMetrics(stopwatch_ns or (lambda: clock.monotonic_us() * 1000), labels)
         self._router = self._build_router()
-        by_slots = {
-            Slots.PROBE: self._answer_routed,
-            Slots.SCRAPE: self._limits_of_scrapes.wrap(self._answer_routed),
-        }
-        self._never_behind_lists: dict[str, Handler] = {
-            self._prefix + route.path: by_slots[route.slots]
+        self._never_behind_lists = {
+            self._prefix + route.path: route.slots
             for route in self.routes
-            if route.slots in by_slots
+            if route.slots in (Slots.PROBE, Slots.SCRAPE)
         }
-        self._limited_router = self._limits.wrap(self._answer_routed)
 
     def handle(self, request: WebRequest) -> Response | Awaitable[Response]:
         """Answer one request."""
@@ -146,7 +142,18 @@ class Site:
             return self._find_in_api(request, raw_path.removeprefix(self._prefix))
         if raw_path == "*":
             return _answer_asterisk
-        return self._never_behind_lists.get(raw_path, self._answer_elsewhere)
+        return self._find_elsewhere(request)
+
+    def _find_elsewhere(self, request: WebRequest) -> Handler:
+        raw_path = request.target.raw_path
+        slots = self._never_behind_lists.get(raw_path)
+        if slots is Slots.PROBE:
+            return self._find_routed(request)
+        if slots is Slots.SCRAPE:
+            return self._limits_of_scrapes.wrap(self._find_routed(request))
+        if request.method != "CONNECT" and self._clean_path(request) != raw_path:
+            return self._to_clean_path
+        return self._limits.wrap(self._find_routed(request))
 
     def _find_in_api(self, request: WebRequest, raw_path: str) -> Handler:
         route, handler = self._v2.find(request, raw_path)
@@ -171,30 +178,22 @@ class Site:
         yield from self._http.metrics()
         yield from self._access.metrics()
 
-    def _redirected(self, request: WebRequest) -> Response | None:
-        """Redirect an unclean path, or the API's path without its slash, as Go's multiplexer does.
+    def _clean_path(self, request: WebRequest) -> str:
+        """Return the path without empty and dot segments, and that of the API with its slash."""
+        cleaned = clean_path(request.target.raw_path)
+        return self._v2_path if cleaned + "/" == self._v2_path else cleaned
 
-        Go escapes the escapes of such a path once more.
-        """
-        raw_path = request.target.raw_path
-        cleaned = clean_path(raw_path)
-        if cleaned + "/" == self._v2_path:
-            cleaned += "/"
-        if cleaned == raw_path or request.method == "CONNECT":
-            return None
+    def _to_clean_path(self, request: WebRequest) -> Response:
+        """Redirect as Go's multiplexer does, which escapes the escapes of such a path once more."""
         query = f"?{request.target.query}" if request.target.query else ""
-        return redirect(307, cleaned.replace("%", "%25") + query, request.method)
+        return redirect(307, self._clean_path(request).replace("%", "%25") + query, request.method)
 
-    def _answer_elsewhere(self, request: WebRequest) -> Response | Awaitable[Response]:
-        if (redirection := self._redirected(request)) is not None:
-            return redirection
-        return self._limited_router(request)
-
-    def _answer_routed(self, request: WebRequest) -> Response | Awaitable[Response]:
+    def _find_routed(self, request: WebRequest) -> Handler:
         route = self._router.find(request)
         if not isinstance(route, WebRoute):
-            return route  # This is a redirect or an error.
-        return self._http.wrap(route.handler, request.method, route.label, sized=True)(request)
+            # This is a redirect or an error. Each request needs its own, as a response is changed on its way.
+            return cast("Handler", self._router.find)
+        return self._http.wrap(route.handler, request.method, route.label, sized=True)
 
     def _build_router(self) -> PathRouter:
         router = PathRouter(self._prefix)
