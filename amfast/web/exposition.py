@@ -1,13 +1,19 @@
 """Metrics as scrapers read them: the text format 0.0.4, and protobuf, which alone has native histograms."""
 
 import struct
-from collections.abc import Iterable, Iterator
-from itertools import accumulate
-from typing import Final
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import lru_cache
+from itertools import accumulate, groupby
+from typing import Final, NamedTuple
 
 from amfast.model.metric import Family, Histogram, Summary, Value
 from amfast.runtime.slices import batches
 
+KEPT_BYTES_MAX: Final = 4 << 20
+"""A format keeps this much of a scrape for the next one."""
+_SERIES_BYTES: Final = 300
+"""What a series that is kept takes besides its bytes."""
+_FAMILIES_MAX: Final = 512
 _TYPES: Final = {"counter": 0, "gauge": 1, "summary": 2, "histogram": 4}
 _VALUES: Final = {"counter": 3, "gauge": 2}
 """The fields of a ``Metric`` that hold a number."""
@@ -18,15 +24,81 @@ _BYTES: Final = [bytes((value,)) for value in range(256)]
 _DOUBLE: Final = struct.Struct("<d").pack
 
 
-def as_text(families: Iterable[Family]) -> Iterator[bytes]:
-    """Yield the text format, one piece for each step. A family without series is left out."""
-    for family in families:
-        lines = [f"# HELP {family.name} {_escaped(family.help)}", f"# TYPE {family.name} {family.kind}"]
-        for samples in batches(family.samples):
-            for values, value in samples:
-                lines += _lines(family, values, value)
-            yield "".join(f"{line}\n" for line in lines).encode("utf-8", "replace")
-            lines = []
+type _Labels = tuple[str, ...]
+type _Samples = Sequence[tuple[_Labels, Value]]
+
+
+class _Slice(NamedTuple):
+    """Some series of a family, as they were written."""
+
+    states: Sequence[object]
+    series: Sequence[bytes]
+    whole: bytes
+
+
+_UNWRITTEN: Final = _Slice((), (), b"")
+
+
+class _ScrapeFormat:
+    """Writes a series again only if it has changed since the last scrape. Most do not."""
+
+    def __init__(self, write: Callable[[Family, _Labels, Value], bytes]) -> None:
+        self._write = write
+        self._written: dict[tuple[str, int], _Slice] = {}
+
+    def _slices(self, families: Iterable[Family]) -> Iterator[tuple[Family, int, bytes]]:
+        """Yield the series of each family in numbered pieces, one for each step."""
+        written = {}
+        room_bytes = KEPT_BYTES_MAX
+        for family in families:
+            for number, samples in enumerate(batches(family.samples)):
+                states = samples if family.kind in _VALUES else list(map(_state, samples))
+                piece = self._written.get((family.name, number), _UNWRITTEN)
+                if piece.states != states:
+                    piece = self._renewed(piece, family, samples, states)
+                room_bytes -= 2 * len(piece.whole) + _SERIES_BYTES * len(samples)
+                if room_bytes > 0:
+                    written[family.name, number] = piece
+                yield family, number, piece.whole
+        self._written = written
+
+    def _renewed(self, old: _Slice, family: Family, samples: _Samples, states: Sequence[object]) -> _Slice:
+        series = [
+            old.series[at]
+            if at < len(old.states) and old.states[at] == state
+            else self._write(family, *samples[at])
+            for at, state in enumerate(states)
+        ]
+        return _Slice(states, series, b"".join(series))
+
+
+def _state(sample: tuple[_Labels, Value]) -> object:
+    """What tells whether a series has changed. Observations change a histogram or a summary in place."""
+    labels, value = sample
+    if isinstance(value, Histogram):
+        return labels, value.counts, value.total
+    return (labels, value.count, value.total) if isinstance(value, Summary) else sample
+
+
+class TextFormat(_ScrapeFormat):
+    """The text format."""
+
+    def __init__(self) -> None:
+        super().__init__(_as_text)
+
+    def pieces(self, families: Iterable[Family]) -> Iterator[bytes]:
+        """Yield one piece for each step. A family without series is left out."""
+        for family, number, piece in self._slices(families):
+            yield piece if number else _head_as_text(family.name, family.help, family.kind) + piece
+
+
+@lru_cache(_FAMILIES_MAX)
+def _head_as_text(name: str, help_text: str, kind: str) -> bytes:
+    return f"# HELP {name} {_escaped(help_text)}\n# TYPE {name} {kind}\n".encode("utf-8", "replace")
+
+
+def _as_text(family: Family, values: _Labels, value: Value) -> bytes:
+    return "\n".join([*_lines(family, values, value), ""]).encode("utf-8", "replace")
 
 
 def _lines(family: Family, values: tuple[str, ...], value: Value) -> Iterator[str]:
@@ -34,8 +106,9 @@ def _lines(family: Family, values: tuple[str, ...], value: Value) -> Iterator[st
     label_text = f"{{{','.join(labels)}}}" if labels else ""
     if isinstance(value, Histogram):
         counts = list(accumulate(value.counts))
-        for bound, count in zip([*value.bounds, _INFINITE], counts, strict=True):
-            yield f"{family.name}_bucket{{{','.join([*labels, _label('le', _bound(bound))])}}} {count}"
+        start = f"{family.name}_bucket{{{','.join([*labels, 'le='])}"
+        for bound, count in zip(_quoted_bounds(value.bounds), counts, strict=True):
+            yield f"{start}{bound}}} {count}"
         yield f"{family.name}_sum{label_text} {_number(value.total)}"
         yield f"{family.name}_count{label_text} {counts[-1]}"
     elif isinstance(value, Summary):
@@ -66,23 +139,38 @@ def _bound(bound: float) -> str:
     return f"{bound:.0e}" if _LARGE <= bound < _INFINITE else _number(bound)
 
 
-def as_protobuf(families: Iterable[Family], since_ns: int) -> Iterator[bytes]:
-    """Yield delimited ``io.prometheus.client.MetricFamily`` messages, one piece, perhaps empty, for each step.
+@lru_cache(_FAMILIES_MAX)
+def _quoted_bounds(bounds: tuple[float, ...]) -> tuple[str, ...]:
+    return tuple(f'"{_bound(bound)}"' for bound in (*bounds, _INFINITE))
 
-    All counters were 0 at ``since_ns``.
-    """
-    seconds, ns = divmod(since_ns, 1_000_000_000)
-    since = _uint(1, seconds) + _uint(2, ns)
-    for family in families:
-        slices: list[bytes] = []
-        for samples in batches(family.samples):
-            metrics = (_part(4, _metric(family, values, value, since)) for values, value in samples)
-            slices.append(b"".join(metrics))
-            yield b""
-        if slices:
-            head = _text(1, family.name) + _text(2, family.help) + _uint(3, _TYPES[family.kind])
+
+class ProtobufFormat(_ScrapeFormat):
+    """Delimited ``io.prometheus.client.MetricFamily`` messages. All counters were 0 at ``since_ns``."""
+
+    def __init__(self, since_ns: int) -> None:
+        seconds, ns = divmod(since_ns, 1_000_000_000)
+        since = _uint(1, seconds) + _uint(2, ns)
+        super().__init__(lambda family, values, value: _part(4, _metric(family, values, value, since)))
+
+    def pieces(self, families: Iterable[Family]) -> Iterator[bytes]:
+        """Yield one piece, perhaps empty, for each step."""
+        for head, steps in groupby(self._slices(families), _head_of_slice):
+            slices: list[bytes] = []
+            for _, _, piece in steps:
+                slices.append(piece)
+                yield b""
             yield _varint(len(head) + sum(map(len, slices))) + head
             yield from slices
+
+
+def _head_of_slice(piece: tuple[Family, int, bytes]) -> bytes:
+    family = piece[0]
+    return _head_as_protobuf(family.name, family.help, family.kind)
+
+
+@lru_cache(_FAMILIES_MAX)
+def _head_as_protobuf(name: str, help_text: str, kind: str) -> bytes:
+    return _text(1, name) + _text(2, help_text) + _uint(3, _TYPES[kind])
 
 
 def _metric(family: Family, values: tuple[str, ...], value: Value, since: bytes) -> bytes:

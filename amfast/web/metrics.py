@@ -13,7 +13,7 @@ from amfast.runtime.pacer import Pacer
 from amfast.runtime.slices import STEP_BYTES
 from amfast.runtime.tasks import Tasks
 from amfast.web.compression import GZIP, takes_gzip
-from amfast.web.exposition import as_protobuf, as_text
+from amfast.web.exposition import ProtobufFormat, TextFormat
 from amfast.web.message import Response, WebRequest
 from amfast.web.negotiation import accepted
 from amfast.web.params import params_of
@@ -88,6 +88,7 @@ class MetricsPage:
         self._build = build
         self._scrapes = dict.fromkeys(_PATH_CODES, 0)
         self._process = ProcessMetrics()
+        self._text, self._protobuf = TextFormat(), ProtobufFormat(self._process.started_ns)
 
     async def get(self, request: WebRequest) -> Response:
         """Expose everything, or the families named by ``name[]``."""
@@ -116,7 +117,7 @@ class MetricsPage:
         if takes_gzip(request.header(b"accept-encoding") or ""):
             packer = zlib.compressobj(1, wbits=GZIP)
             headers.append(("Content-Encoding", "gzip"))
-        pieces = as_protobuf(families, self._process.started_ns) if is_protobuf else as_text(families)
+        pieces = (self._protobuf if is_protobuf else self._text).pieces(families)
         body = bytearray()
         pacer = Pacer(asyncio.get_running_loop(), self._clock.monotonic_us)
         for piece in _joined(pieces):

@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 from prometheus_client.parser import text_string_to_metric_families
 
 from amfast.model.metric import Family, Histogram, Summary, single
-from amfast.web.exposition import as_protobuf, as_text
+from amfast.web.exposition import KEPT_BYTES_MAX, ProtobufFormat, TextFormat
 from amfast.web.metrics import takes_protobuf
 from tests.support.scrapes import families, native_buckets
 
@@ -36,7 +36,7 @@ def everything() -> list[Family]:
 
 
 def text(found: list[Family]) -> str:
-    return b"".join(as_text(found)).decode()
+    return b"".join(TextFormat().pieces(found)).decode()
 
 
 def test_the_text_says_what_the_families_hold() -> None:
@@ -65,10 +65,10 @@ def test_the_text_says_what_the_families_hold() -> None:
 
 def test_many_series_are_written_in_pieces_and_read_as_one_family() -> None:
     many = Family("many", "gauge", "", [((str(number),), number) for number in range(1200)], ("number",))
-    assert len(list(as_text([many]))) == 12
+    assert len(list(TextFormat().pieces([many]))) == 12
     (family,) = text_string_to_metric_families(text([many]))
     assert [sample.value for sample in family.samples] == list(range(1200))
-    pieces = list(as_protobuf([many], 0))
+    pieces = list(ProtobufFormat(0).pieces([many]))
     assert max(map(len, pieces)) < 20_000
     assert len(families(b"".join(pieces))["many"].metric) == 1200
 
@@ -81,7 +81,7 @@ def test_every_number_is_read_back_from_the_text(value: float) -> None:
 
 
 def test_protobuf_says_the_same_and_since_when_it_is_counted() -> None:
-    found = families(b"".join(as_protobuf(everything(), SINCE_NS)))
+    found = families(b"".join(ProtobufFormat(SINCE_NS).pieces(everything())))
     assert [(name, family.type) for name, family in found.items()] == [
         ("a_total", 0), ("b", 1), ("c_seconds", 4), ("d_seconds", 2),
     ]  # fmt: skip
@@ -105,7 +105,9 @@ def test_protobuf_has_the_native_buckets(values: list[float]) -> None:
     for value in values:
         histogram.observe(value)
     read = (
-        families(b"".join(as_protobuf([single("x", "histogram", "", histogram)], 0)))["x"].metric[0].histogram
+        families(b"".join(ProtobufFormat(0).pieces([single("x", "histogram", "", histogram)])))["x"]
+        .metric[0]
+        .histogram
     )
     assert (read.schema, read.zero_count, native_buckets(read)) == histogram.sparse()
     assert read.zero_threshold == 2**-128
@@ -127,3 +129,35 @@ def test_protobuf_has_the_native_buckets(values: list[float]) -> None:
 )
 def test_protobuf_is_for_those_who_like_it_better(accept: str, is_taken: bool) -> None:
     assert takes_protobuf(accept) is is_taken
+
+
+@pytest.mark.parametrize("new_format", [TextFormat, lambda: ProtobufFormat(SINCE_NS)])
+def test_a_series_is_written_again_when_it_has_changed_and_only_then(new_format) -> None:
+    histogram, summary, numbers = Histogram(), Summary(), {("a",): 1.0, ("b",): 2.0}
+    scraped = [
+        Family("n", "gauge", "", numbers.items(), ("l",)),
+        single("h", "histogram", "", histogram),
+        single("s", "summary", "", summary),
+    ]
+    kept, written = new_format(), []
+    write = kept._write
+    kept._write = lambda family, *series: written.append(family.name) or write(family, *series)
+    for change, names in (
+        (bool, "nnhs"),
+        (bool, ""),
+        (lambda: histogram.observe(0.0), "h"),
+        (lambda: summary.observe(0.0), "s"),
+        (lambda: numbers.update({("a",): 2.0, ("c",): 2.0}), "nn"),
+        (lambda: numbers.pop(("c",)), ""),
+    ):
+        change()
+        written.clear()
+        assert b"".join(kept.pieces(scraped)) == b"".join(new_format().pieces(scraped))
+        assert "".join(written) == names
+
+
+def test_only_so_much_of_a_scrape_is_kept() -> None:
+    samples = [((f"{number:01000}",), 1.0) for number in range(2 * KEPT_BYTES_MAX // 1000)]
+    kept = TextFormat()
+    assert sum(map(len, kept.pieces([Family("n", "gauge", "", samples, ("l",))]))) > 2 * KEPT_BYTES_MAX
+    assert 0 < sum(len(piece.whole) for piece in kept._written.values()) < KEPT_BYTES_MAX
