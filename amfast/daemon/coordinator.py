@@ -50,6 +50,7 @@ from amfast.notify.pipeline import Pipeline
 from amfast.notify.reading.backlogs import backlogs
 from amfast.notify.reading.channel_groups import GroupsByChannel
 from amfast.notify.reading.health import IntegrationHealth, health_of
+from amfast.notify.reading.health_watch import HealthWatch
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget
 from amfast.notify.sending.outgoing import Outgoing
 from amfast.notify.sending.progress import MessageState
@@ -117,6 +118,8 @@ class PreparedConfig(Struct, frozen=True):
     known: Mapping[str, Sequence[TrackedIntegration]]
     """The integrations of each receiver, with the state of sending through them."""
     audiences: Audiences
+    routed_receivers: int
+    used_integrations: int
 
 
 class Coordinator:
@@ -141,6 +144,7 @@ class Coordinator:
         """Halted dispatchers whose groups the present one has not taken over yet, the latest last."""
         self._former = FormerGroups(parts.store, parts.context, parts.clock, parts.log)
         self._secret_files = SecretFiles(parts.run)
+        self.health_watch = HealthWatch(parts.context.nflog, parts.context.clock)
         self._succeeded = False
         self._succeeded_at_s = 0.0
         self.warnings: Sequence[str] = ()
@@ -219,10 +223,9 @@ class Coordinator:
 
     def _failing(self) -> list[tuple[IntegrationHealth, int]]:
         """The integrations that are failing, and since when."""
-        receivers = () if self._in_force is None else self._in_force.known
         return [
             (health, health.failure[0])
-            for name in receivers
+            for name in self.health_watch.restless()
             for health in self.health(name)
             if health.failure
         ]
@@ -380,10 +383,13 @@ class Coordinator:
 
         This runs in a thread, as there may be mebibytes of matchers.
         """
-        audiences, root = audiences_of(config), build_routes(config.route)
-        if self._in_force is not None and self._in_force.config.inhibit_rules == config.inhibit_rules:
+        audiences, old = audiences_of(config), self._in_force
+        if old is not None and old.config is config:
+            return audiences, old.root, old.route_cache, old.inhibitor
+        root = build_routes(config.route)
+        if old is not None and old.config.inhibit_rules == config.inhibit_rules:
             # It remembers the inhibitions that have ended, which do not count towards an escalation.
-            return audiences, root, RouteCache(root), self._in_force.inhibitor
+            return audiences, root, RouteCache(root), old.inhibitor
         inhibitor = Inhibitor(
             config.inhibit_rules,
             self._parts.clock,
@@ -422,7 +428,17 @@ class Coordinator:
         )
         pipelines = builder.for_routes(root)
         return PreparedConfig(
-            config, templates, root, route_cache, inhibitor, pipelines, builder, by_receiver, audiences
+            config,
+            templates,
+            root,
+            route_cache,
+            inhibitor,
+            pipelines,
+            builder,
+            by_receiver,
+            audiences,
+            routed_receivers=len({route.options.receiver for route in root.walk()}),
+            used_integrations=sum(len(pipeline.deliveries) for pipeline in pipelines.values()),
         )
 
     async def _put_in_force(self, new: PreparedConfig, timers: Mapping[GroupName, int] | None = None) -> None:
@@ -498,6 +514,7 @@ class Coordinator:
     def _follow_receivers(self, previous: PreparedConfig | None, new: PreparedConfig) -> None:
         """Have the log, the counts and the outbox, which outlast reloads, follow the receivers of a configuration."""
         context = self._parts.context
+        self.health_watch.follow(new.known)
         moved = self.nflog.follow(new.audiences)
         for receiver_name, integrations in new.known.items():
             earlier = () if previous is None else previous.known.get(receiver_name, ())
@@ -600,9 +617,6 @@ class Coordinator:
         if self._in_force is not None:
             config = self._in_force.config
             dispatcher = self._parts.queries.dispatcher
-            used = set()
-            if dispatcher:
-                used = {route.options.receiver for route in dispatcher.root.walk()}
             yield single(
                 "alertmanager_config_hash",
                 "gauge",
@@ -627,12 +641,13 @@ class Coordinator:
                 "Heartbeats, fallbacks and entries of the file of --config.extra that catch nothing.",
                 float(len(self.holes)),
             )
-            yield single("alertmanager_receivers", "gauge", "Receivers that routes name.", float(len(used)))
+            used = float(self._in_force.routed_receivers)
+            yield single("alertmanager_receivers", "gauge", "Receivers that routes name.", used)
             yield single(
                 "alertmanager_integrations",
                 "gauge",
                 "Integrations of receivers that routes name.",
-                float(sum(len(pipeline.deliveries) for pipeline in self._in_force.pipelines.values())),
+                float(self._in_force.used_integrations),
             )
             rules = float(len(config.inhibit_rules))
             yield single("alertmanager_inhibition_rules", "gauge", "Inhibition rules.", rules)

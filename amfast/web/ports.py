@@ -369,11 +369,11 @@ class StatusReader(Protocol):
     def cluster(self) -> ClusterStatus: ...
 
     def receivers(self) -> Sequence[tuple[str, Labels]]:
-        """Return the name and labels of every receiver, in the order of the configuration."""
+        """Return the name and labels of every receiver, in the order of the configuration. Nobody changes them."""
         ...
 
-    def integrations(self, receiver: str) -> Iterable[IntegrationStatus]:
-        """Return the integrations of a configured receiver, in their order."""
+    def integrations(self) -> Mapping[str, Sequence[IntegrationStatus]]:
+        """Return the integrations of each receiver, both in their order. What it has returned never changes."""
         ...
 
     def routes(self, labels: Labels, budget: Budget | None, /) -> RouteStatus:

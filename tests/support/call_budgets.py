@@ -31,7 +31,7 @@ receivers:
 """
 
 
-def _calls(work: Callable[[], object]) -> int:
+def calls_in(work: Callable[[], object]) -> int:
     """How often a function of the node begins or resumes during the work."""
     calls = 0
 
@@ -70,7 +70,7 @@ def _flush(*, notifies: bool, size: int = 1, extra: str = "") -> float:
         )
         nodes.pass_s(_INTERVAL_S + 5)
         assert len(nodes.notified) == _GROUPS
-        calls = _calls(lambda: nodes.pass_s(_FLUSHES * _INTERVAL_S))
+        calls = calls_in(lambda: nodes.pass_s(_FLUSHES * _INTERVAL_S))
         assert [sent.node for sent in nodes.notified[_GROUPS:]] == [0] * _GROUPS * _FLUSHES * notifies
     return calls / _GROUPS / _FLUSHES
 
@@ -94,7 +94,7 @@ def _muted_flush() -> float:
         )
         nodes.pass_s(_INTERVAL_S + 5)
         assert [len(sent.firing) for sent in nodes.notified] == [_ALERTS_IN_GROUP // 2] * _GROUPS
-        return _calls(lambda: nodes.pass_s(_FLUSHES * _INTERVAL_S)) / _GROUPS / _FLUSHES
+        return calls_in(lambda: nodes.pass_s(_FLUSHES * _INTERVAL_S)) / _GROUPS / _FLUSHES
 
 
 def _followers_flush() -> float:
@@ -115,13 +115,13 @@ def _new_alert() -> float:
                 assert nodes.request("POST", "/alerts", alerts[first : first + 64])[0] == 200
             nodes.pass_s(9)
 
-        return _calls(post) / len(alerts)
+        return calls_in(post) / len(alerts)
 
 
 def _idle_minute() -> float:
     with _cluster() as nodes:
         nodes.pass_s(60)
-        return _calls(lambda: nodes.pass_s(600)) / 10
+        return calls_in(lambda: nodes.pass_s(600)) / 10
 
 
 WORK: Final[dict[str, Callable[[], float]]] = {

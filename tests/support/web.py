@@ -115,7 +115,10 @@ class StandIns:
     def receivers(self) -> Sequence[tuple[str, Labels]]:
         return self._receivers
 
-    def integrations(self, receiver: str) -> Sequence[IntegrationStatus]:
+    def integrations(self) -> dict[str, Sequence[IntegrationStatus]]:
+        return {name: self._integrations_of(name) for name, _ in self._receivers}
+
+    def _integrations_of(self, receiver: str) -> Sequence[IntegrationStatus]:
         never = IntegrationStatus("webhook", 0, send_resolved=True)
         failing = IntegrationStatus(
             "webhook",

@@ -97,6 +97,8 @@ class Attempts:
         self.outages_begun = 0
         """How many outages this node has begun as the first in turn since it last delivered."""
         self.doubt: Doubt | None = None
+        self.on_change: Callable[[], object] = bool
+        """Is called when an attempt begins or fails."""
         self._last: Attempt | None = None
         self._failing: dict[str, Attempt] = {}
         """The group that has failed last comes last."""
@@ -107,8 +109,16 @@ class Attempts:
         """How many groups are remembered as failing."""
         return len(self._failing)
 
+    @property
+    def is_at_rest(self) -> bool:
+        """Whether all attempts have ended, and none is to be repeated."""
+        last = self._last
+        has_last_ended = last is None or (last.took_us is not None and last.next_us is None)
+        return has_last_ended and not self._failing and not self._under_way
+
     def begin(self, group_key: str, attempt: Attempt, now_us: int, alerts: Alerts | None = None) -> None:
         """Note that an attempt begins. If the group's last notification has failed, its error stays on show."""
+        self.on_change()
         attempt.began_us = now_us
         attempt.took_us = None
         attempt.next_us = None
@@ -128,6 +138,7 @@ class Attempts:
         self, group_key: str, attempt: Attempt, error: str, next_us: int | None, *, is_given_up: bool = False
     ) -> None:
         """Note that an attempt has failed, and when the next is due."""
+        self.on_change()
         attempt.error = error
         attempt.next_us = next_us
         if is_given_up:

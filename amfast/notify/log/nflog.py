@@ -20,7 +20,7 @@ from amfast.model.metric import Family, Histogram, single
 from amfast.notify.log import formats
 from amfast.notify.log.audiences import Audiences, unparked
 from amfast.notify.log.formats import hidden, revealed
-from amfast.notify.log.log_keys import RATE, IntegrationName, Key
+from amfast.notify.log.log_keys import ALL_GROUPS, RATE, IntegrationName, Key
 from amfast.notify.log.receiver_data import texts_in
 from amfast.notify.log.record import NO_HASHES, NO_RECORD, NO_TIMES, RESOLVED_KEPT_NS, Record
 from amfast.notify.log.writer import is_later, signature, writer_of
@@ -52,6 +52,8 @@ class NotificationLog:
         """Is called with the delimited record of every entry that this node writes."""
         self.on_hurry: Callable[[], object] = bool
         """Is called if the peers have to get those records at once."""
+        self.on_groupless: Callable[[str], object] = bool
+        """Is called with the receiver of every entry that belongs to no group, as that of an outage does."""
         self.peer_watchers: list[Callable[[EntryFields], object]] = []
         """Each is called with every entry that is taken over from a peer."""
         self._writer = ""
@@ -225,6 +227,8 @@ class NotificationLog:
             self._ahead_since_us.pop(key, None)
         if key[1] in self._changes:
             self._changes[key[1]] += 1
+        if key[0] == ALL_GROUPS:
+            self.on_groupless(key[1])
         record = None if shared is entry else LogRecord(shared).record
         notified_ns = 0 if old is None else old.notified_ns
         logged = self._logged[key] = LogRecord(entry, notified_ns, record)

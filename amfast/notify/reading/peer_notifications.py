@@ -2,7 +2,7 @@
 
 import re
 from collections import deque
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Final
 
 from amfast._ext.codec.pb import EntryFields
@@ -59,6 +59,7 @@ class PeerNotifications:
         """The routes are filed by their receiver and key."""
         self._groups: dict[tuple[bytes, str], GroupInfo] = {}
         self._latest: dict[IntegrationName, Writer] = {}
+        self._notified: dict[str, None] = {}
         nflog.peer_watchers.append(self._take)
 
     def begin(self, in_force: Callable[[], tuple[Config, Route]]) -> Iterator[None]:
@@ -80,6 +81,11 @@ class PeerNotifications:
     def latest(self, integration: IntegrationName) -> Writer | None:
         """Return who last notified an integration according to peers and files, and when."""
         return self._latest.get(integration)
+
+    def take_notified(self) -> Iterable[str]:
+        """Return the receivers for which :meth:`latest` has changed since the last call."""
+        notified, self._notified = self._notified, {}
+        return notified
 
     def _take(self, entry: EntryFields) -> None:
         if self._in_force is None:
@@ -115,6 +121,7 @@ class PeerNotifications:
         before = self._latest.get(integration)
         if before is None or before.at_ns < writer.at_ns:
             self._latest[integration] = writer
+            self._notified[integration[0]] = None
         return writer, resolved, notes
 
     def _read(self, config: Config, root: Route) -> None:
@@ -128,6 +135,7 @@ class PeerNotifications:
                 )
                 self._sends_resolved[receiver.name, integration.kind, index] = integration.send_resolved
         self._latest = {name: writer for name, writer in self._latest.items() if name in self._sends_resolved}
+        self._notified = dict.fromkeys(receiver for receiver, _, _ in self._latest)
         self._routes = {(route.options.receiver, route.key): route for route in reversed(list(root.walk()))}
 
     def _group(self, raw_key: bytes, receiver: str) -> GroupInfo:

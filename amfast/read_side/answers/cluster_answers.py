@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import Mapping, Sequence
 from copy import replace
+from itertools import compress
 from typing import Final
 
 from msgspec import Struct
@@ -10,6 +11,7 @@ from msgspec import Struct
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.search_thread import SearchThread
 from amfast.matching.transfer import SentMatcher, matchers_from, specs_of
+from amfast.model.derived import Derived
 from amfast.model.members import Unasked, coverage
 from amfast.model.timestamp import NS
 from amfast.model.wire import Nothing
@@ -59,6 +61,9 @@ class ClusterAnswers:
         self._clock = clock
         self._asking: dict[str, tuple[int, asyncio.Task[tuple[dict[str, _Deliveries], list[Unasked]]]]] = {}
         """By member, the last request for its deliveries and when it began. All clients share one that is under way."""
+        self._merged: Derived[tuple[object, ...], Sequence[IntegrationStatus]] = Derived()
+        self._merged_nodes: list[str] = []
+        self._attempted: Derived[Sequence[IntegrationStatus], list[IntegrationStatus]] = Derived()
         members.serve(_EXPLAIN, self._serve_explain)
         members.serve(_DELIVERIES, self._serve_deliveries)
 
@@ -95,13 +100,14 @@ class ClusterAnswers:
     async def integrations(self) -> tuple[Mapping[str, Sequence[IntegrationStatus]], Sequence[Unasked]]:
         """Return each receiver's integrations with the attempt that matters most in the cluster."""
         peer_statuses, unasked = await self._statuses_of_others()
-        by_receiver = {
-            receiver: [
-                self._foremost(receiver, own_status, peer_statuses)
-                for own_status in self._status.integrations(receiver)
-            ]
-            for receiver, _ in self._status.receivers()
-        }
+        if (nodes := [self._members.name, *peer_statuses]) != self._merged_nodes:
+            self._merged, self._merged_nodes = Derived(), nodes
+        own = self._status.integrations()
+        of_peers = [map(deliveries.by_receiver.get, own) for deliveries in peer_statuses.values()]
+        by_receiver = self._merged.of(
+            dict(zip(own, zip(own.values(), *of_peers, strict=True), strict=True)),
+            lambda receiver: [self._foremost(receiver, status, peer_statuses) for status in own[receiver]],
+        )
         return by_receiver, sorted(unasked)
 
     async def _statuses_of_others(self) -> tuple[dict[str, _Deliveries], list[Unasked]]:
@@ -142,12 +148,11 @@ class ClusterAnswers:
         return replace(status, send_resolved=own_status.send_resolved)
 
     async def _serve_deliveries(self, _request: Nothing) -> _Deliveries:
-        by_receiver: dict[str, list[IntegrationStatus]] = {}
-        for receiver, _ in self._status.receivers():
-            for status in self._status.integrations(receiver):
-                if status.attempted_at_ns is not None:
-                    by_receiver.setdefault(receiver, []).append(status)
-        return _Deliveries(by_receiver)
+        own = self._status.integrations()
+        attempted = self._attempted.of(
+            own, lambda receiver: [status for status in own[receiver] if status.attempted_at_ns is not None]
+        )
+        return _Deliveries(dict(compress(attempted.items(), attempted.values())))
 
 
 def _rank(status: IntegrationStatus) -> tuple[bool, int]:

@@ -7,6 +7,7 @@ from amfast.config.types import Config
 from amfast.dispatch.route import Route
 from amfast.model.stranded import Stranded
 from amfast.notify.reading.health import IntegrationHealth
+from amfast.notify.reading.health_watch import HealthWatch
 
 
 class InForce(Protocol):
@@ -16,6 +17,7 @@ class InForce(Protocol):
     warnings: Sequence[str]
     holes: Sequence[str]
     templates_digest: str
+    health_watch: HealthWatch
 
     @property
     def config(self) -> Config: ...

@@ -1,7 +1,7 @@
 """Answers the API's questions about the node."""
 
 import asyncio
-from collections.abc import Iterator, Sequence
+from collections.abc import Mapping, Sequence
 from copy import replace
 from typing import Final
 
@@ -9,6 +9,7 @@ from amfast.cluster.peer import Peer
 from amfast.config.secret_digests import digests
 from amfast.dispatch.route import Route
 from amfast.matching.budget import Budget
+from amfast.model.derived import Derived
 from amfast.model.labels import Labels
 from amfast.model.timestamp import Time
 from amfast.notify.reading.health import IntegrationHealth
@@ -36,6 +37,9 @@ class StatusQueries:
         self._uptime = uptime
         self._digests: dict[int, asyncio.Future[dict[str, str]]] = {}
         """This has at most one entry, under the hash of the configuration that was last asked for."""
+        self._receivers: dict[int, Sequence[tuple[str, Labels]]] = {}
+        """So has this."""
+        self._integrations: Derived[int, Sequence[IntegrationStatus]] = Derived()
 
     @property
     def uptime(self) -> Time:
@@ -60,10 +64,20 @@ class StatusQueries:
         return self._in_force.resolve_timeout_ns
 
     def receivers(self) -> Sequence[tuple[str, Labels]]:
-        return [(receiver.name, dict(receiver.labels)) for receiver in self._in_force.config.receivers]
+        config = self._in_force.config
+        if config.hash_of_both not in self._receivers:
+            listed = [(receiver.name, dict(receiver.labels)) for receiver in config.receivers]
+            self._receivers = {config.hash_of_both: listed}
+        return self._receivers[config.hash_of_both]
 
-    def integrations(self, receiver: str) -> Iterator[IntegrationStatus]:
-        return map(self._status, self._in_force.health(receiver))
+    def integrations(self) -> Mapping[str, Sequence[IntegrationStatus]]:
+        watch = self._in_force.health_watch
+        for receiver in () if self._logged is None else self._logged.take_notified():
+            watch.stir(receiver)
+        return self._integrations.of(watch.versions(), self._integrations_of)
+
+    def _integrations_of(self, receiver: str) -> Sequence[IntegrationStatus]:
+        return tuple(map(self._status, self._in_force.health(receiver)))
 
     def _status(self, health: IntegrationHealth) -> IntegrationStatus:
         """Show this node's attempt, unless the notification log has a later one by another node."""

@@ -4,7 +4,7 @@ See docs/development/alertmanager/api.md, Status and receivers.
 """
 
 import logging
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
 from typing import Final
 
@@ -12,19 +12,55 @@ from msgspec.structs import asdict
 
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import MatcherMode, MatchType
+from amfast.model.derived import Derived
 from amfast.model.duration import format_go_duration
 from amfast.model.errors import AmfastError
+from amfast.model.json_text import encode
 from amfast.model.labels import Labels, make_labels
+from amfast.model.members import Unasked
 from amfast.model.timestamp import Time, format_ms
 from amfast.web.api.filters import OF_FILTER, BadParameter, parse_filter
 from amfast.web.api.large_queries import Answer, LargeQueries
-from amfast.web.json_out import json_response, unless_empty
+from amfast.web.json_out import JSON_HEADERS, json_response, unless_empty
 from amfast.web.message import Response, WebRequest
 from amfast.web.params import params_of
 from amfast.web.ports import BuildInfo, ClusterReader, IntegrationStatus, Retest, RouteStatus, StatusReader
 
 _NAME_CHARS_MAX: Final = 200
 _Receivers = Sequence[tuple[str, Labels]]
+
+
+class _ReceiverList:
+    """Writes the list of some receivers, and of that only what differs from the last time."""
+
+    def __init__(self, known: _Receivers, unasked: Sequence[Unasked] = ()) -> None:
+        self.known = known
+        self.unasked = unasked
+        self._labels = dict(known)
+        self._entries: Derived[Sequence[IntegrationStatus], bytes] = Derived()
+        self._whole: tuple[Mapping[str, bytes] | None, bytes] = None, b""
+        """The body with all receivers, and the entries of which it was made."""
+
+    def response(
+        self, chosen: _Receivers, integrations: Mapping[str, Sequence[IntegrationStatus]]
+    ) -> Response:
+        entries = self._entries.of(integrations, lambda name: self._entry(name, integrations[name]))
+        if len(chosen) < len(entries):
+            return Response(200, b"[%b]\n" % b",".join([entries[name] for name, _ in chosen]), JSON_HEADERS)
+        if entries is not self._whole[0]:
+            self._whole = entries, b"[%b]\n" % b",".join(entries.values())
+        return Response(200, self._whole[1], JSON_HEADERS)
+
+    def _entry(self, name: str, integrations: Iterable[IntegrationStatus]) -> bytes:
+        """Each receiver names the members that could not be asked, because the answer has to remain a list."""
+        return _json(
+            {
+                "integrations": [_integration(status) for status in integrations],
+                "labels": dict(self._labels[name]),
+                "name": name,
+                **unless_empty("unasked", [member.as_json() for member in self.unasked]),
+            }
+        )
 
 
 class StatusApi:
@@ -43,6 +79,9 @@ class StatusApi:
         self._build = build
         self._mode = mode
         self._large = large
+        self._list = _ReceiverList(())
+        self._config_texts = "", ""
+        self._config_json = b""
 
     def get(self, request: WebRequest) -> Response:
         """The state of the cluster, the configuration, the start of the API, who is signed in, and the version."""
@@ -54,12 +93,8 @@ class StatusApi:
         ]
         shown["status"] = cluster.status
         build = self._build
-        extra = self._status.extra_config_text()
-        return json_response(
-            200,
+        rest = _json(
             {
-                "cluster": shown,
-                "config": {"original": self._status.config_text()} | unless_empty("extra", extra),
                 "uptime": format_ms(self._status.uptime),
                 **unless_empty("user", request.user),
                 "versionInfo": {
@@ -70,8 +105,17 @@ class StatusApi:
                     "revision": build.revision,
                     "version": build.version,
                 },
-            },
+            }
         )
+        body = b'{"cluster":%b,"config":%b,%b\n' % (_json(shown), self._config(), rest[1:])
+        return Response(200, body, JSON_HEADERS)
+
+    def _config(self) -> bytes:
+        original, extra = texts = self._status.config_text(), self._status.extra_config_text()
+        if texts != self._config_texts or not self._config_json:
+            self._config_json = _json({"original": original} | unless_empty("extra", extra))
+        self._config_texts = texts
+        return self._config_json
 
     async def get_digests(self, _request: WebRequest) -> Response:
         """Return the digests by which the tool compares the secrets of a file with those in force."""
@@ -87,28 +131,31 @@ class StatusApi:
     def _find_receivers(self, request: WebRequest, known: _Receivers, budget: Budget | None) -> _Receivers:
         texts = params_of(request.target.query).many("receiver_matchers")
         matchers = parse_filter(texts, self._mode, "failed to parse receiver_matchers param: ")
+        if not matchers:
+            return known
         return [
             (name, labels)
             for name, labels in known
             if all(matcher.matches_filter(labels, budget) for matcher in matchers)
         ]
 
-    async def _show_receivers(
-        self, request: WebRequest, known: _Receivers, receivers: _Receivers
-    ) -> Response:
-        """Each receiver names the members that could not be asked, because the answer has to remain a list."""
-        of_cluster, unasked = (None, ()) if self._members is None else await self._members.integrations()
-        if self._status.receivers() != known:  # A reload has come since they were chosen.
-            again = self.get_receivers(request)
-            return again if isinstance(again, Response) else await again
-        integrations_of = self._status.integrations if of_cluster is None else of_cluster.__getitem__
-        unasked_field = {}
-        if unasked:
-            unasked_field = {"unasked": [member.as_json() for member in unasked]}
-        return json_response(
-            200,
-            [_receiver(name, labels, integrations_of(name)) | unasked_field for name, labels in receivers],
-        )
+    def _show_receivers(self, request: WebRequest, known: _Receivers, chosen: _Receivers) -> Answer:
+        def show(
+            integrations: Mapping[str, Sequence[IntegrationStatus]], unasked: Sequence[Unasked]
+        ) -> Answer:
+            if (present := self._status.receivers()) is not known and present != known:
+                return self.get_receivers(request)  # A reload has come since they were chosen.
+            if self._list.known is not known or self._list.unasked != unasked:
+                self._list = _ReceiverList(known, unasked)
+            return self._list.response(chosen, integrations)
+
+        async def show_of_cluster(members: ClusterReader) -> Response:
+            answer = show(*await members.integrations())
+            return answer if isinstance(answer, Response) else await answer
+
+        if self._members is None:
+            return show(self._status.integrations(), ())
+        return show_of_cluster(self._members)
 
     def get_routes(self, request: WebRequest) -> Answer:
         """Return the tree of routes. Given the labels of an alert as ``filter=name="value"``, mark those that match."""
@@ -151,12 +198,8 @@ def _route(route: RouteStatus) -> dict[str, object]:
     }
 
 
-def _receiver(name: str, labels: Labels, integrations: Iterable[IntegrationStatus]) -> dict[str, object]:
-    return {
-        "integrations": [_integration(status) for status in integrations],
-        "labels": dict(labels),
-        "name": name,
-    }
+def _json(value: object) -> bytes:
+    return encode(value).encode("utf-8", "replace")
 
 
 def _integration(status: IntegrationStatus) -> dict[str, object]:

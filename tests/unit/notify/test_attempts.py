@@ -65,7 +65,7 @@ class Shown:
         post(self.node.store, alert(ends=6000, a=group, **labels))
 
     def one(self) -> IntegrationStatus:
-        (one,) = self.queries.integrations("r")
+        (one,) = self.queries.integrations()["r"]
         return one
 
     def times(self) -> tuple[float | None, float | None, str, float | None]:
@@ -92,7 +92,7 @@ def run(main: Any, config: str = CONFIG) -> None:
 def test_all_configured_integrations_are_shown_even_if_they_have_never_sent() -> None:
     async def main(shown: Shown) -> None:
         assert shown.one() == IntegrationStatus("webhook", 0, send_resolved=True)
-        assert list(shown.queries.integrations("unused")) == [
+        assert list(shown.queries.integrations()["unused"]) == [
             IntegrationStatus("webhook", 0, send_resolved=True),
             IntegrationStatus("webhook", 1, send_resolved=False),
         ]
@@ -240,7 +240,7 @@ def test_a_reload_forgets_only_what_was_known_of_integrations_that_it_changes() 
         shown.fire("x", *[400] * 9)
         await shown.clock.sleep(6)
         await shown.node.reload(config("new", "2", "1", "1"))
-        errors = [bool(one.error) for one in shown.queries.integrations("r")]
+        errors = [bool(one.error) for one in shown.queries.integrations()["r"]]
         assert errors == [False, True, True, False]
 
     run(main, config("1", "2"))
