@@ -13,6 +13,7 @@ from typing import Final
 
 from amfast.config.kinds import JoinedName
 from amfast.config.receivers.email import EmailConfig
+from amfast.config.remembered import remembered
 from amfast.config.schema import Block, rows_of
 from amfast.config.types import Config, IntegrationConfig, Receiver
 
@@ -42,12 +43,20 @@ def files_in(value: object, *, is_file: bool = False) -> Iterator[str]:
     if isinstance(value, str) and value and is_file:
         yield value
     elif isinstance(value, Block):
-        for row in rows_of(type(value)):
-            if row.kind is not None:
-                yield from files_in(getattr(value, row.field), is_file=row.name.endswith(("_file", "files")))
+        yield from _files_in_block(value)
     elif isinstance(value, tuple):
         for item in value:
             yield from files_in(item, is_file=is_file)
+
+
+@remembered
+def _files_in_block(block: Block) -> tuple[str, ...]:
+    return tuple(
+        name
+        for row in rows_of(type(block))
+        if row.kind is not None and (value := getattr(block, row.field))
+        for name in files_in(value, is_file=row.name.endswith(("_file", "files")))
+    )
 
 
 def files_of(config: IntegrationConfig, receiver: Receiver) -> Iterator[str]:

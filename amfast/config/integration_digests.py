@@ -2,14 +2,16 @@
 
 import hashlib
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import fields, is_dataclass
-from typing import Final
+from dataclasses import Field, fields, is_dataclass
+from functools import cache
+from typing import Any, Final
 
 from amfast.config.files import read_secret
 from amfast.config.kinds import JoinedName, Secret
 from amfast.config.receivers.common import block_of, header_values, value_of
+from amfast.config.remembered import remembered
 from amfast.config.schema import rows_of
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import IntegrationConfig
@@ -18,17 +20,20 @@ from amfast.config.url import Url
 _HOST: Final = re.compile(r"://(?:[^/?#]*@)?([^/?#]*)")
 _URL_PASSWORD: Final = re.compile(r"^(\w+://[^/?#:]*):[^/?#]*@")
 _MAY_READ_RECEIVER: Final = re.compile(r"(?s)\{\{.*(?:Receiver|\btemplate\b|\bblock\b)")
+_REVEALED: Final = Secret, Url
 _DIGITS: Final = 8
 _AUDIENCE_BYTES: Final = 6
 _CREDENTIALS_BYTES: Final = 2
 """These are too few to confirm the guess of a password."""
 
 
+@remembered
 def settings_digest(config: IntegrationConfig) -> str:
     """Changes with any key. Those at their defaults are left out, so that a version with a new key agrees."""
     return _digest(_plain(config))
 
 
+@remembered
 def audience_digest(config: IntegrationConfig, receiver_name: str) -> bytes:
     """Changes only with what decides who reads the messages, as the file has it.
 
@@ -41,6 +46,7 @@ def audience_digest(config: IntegrationConfig, receiver_name: str) -> bytes:
     return _hashed([config.kind, audience, name])[:_AUDIENCE_BYTES]
 
 
+@remembered
 def credentials_digest(config: IntegrationConfig) -> bytes:
     """Tells apart integrations with one audience, by secrets, files and headers as written, and by a payload."""
     credentials = [_written_text(value) for value in _credentials(config)]
@@ -48,11 +54,12 @@ def credentials_digest(config: IntegrationConfig) -> bytes:
     return _hashed([credentials, _plain(getattr(config, "payload", None))])[:_CREDENTIALS_BYTES]
 
 
+@remembered
 def login_digest(config: IntegrationConfig) -> str:
     """Is the same for integrations that reach their service in the same way, and with the same credentials."""
     audience = config.audience_keys()
     keys = [row.field for row in rows_of(block_of(config.kind)) if row.field not in audience]
-    credentials = [_written_text(value) for key in keys for value in _credentials(getattr(config, key), key)]
+    credentials = [_written_text(value) for value in _credentials_at(config, keys)]
     return _hashed([credentials, _as_written(getattr(config, "http_config", None))]).hex()
 
 
@@ -65,19 +72,32 @@ def _credentials(value: object, key: str = "") -> Iterator[object]:
     elif isinstance(value, tuple):
         for item in value:
             yield from _credentials(item, key)
-    elif is_dataclass(value):
-        for field in fields(value):
-            yield from _credentials(getattr(value, field.name), field.name)
+    elif names := _fields(value.__class__):
+        yield from _credentials_at(value, names)
+
+
+def _credentials_at(block: object, keys: Iterable[str]) -> Iterator[object]:
+    for key in keys:
+        if (value := getattr(block, key)) or isinstance(value, _REVEALED):
+            yield from _credentials(value, key)
+
+
+@cache
+def _fields(kind: type) -> Mapping[str, Field[Any]]:
+    """The fields of a data class by their names; none for another class."""
+    return {field.name: field for field in fields(kind)} if is_dataclass(kind) else {}
 
 
 def _as_written(value: object) -> object:
     """A value without what is unset, without the order of its lists, and without the password of a URL."""
     if isinstance(value, Mapping):
-        return sorted((name, written) for name, item in value.items() if (written := _as_written(item)))
+        return sorted(
+            (name, written) for name, item in value.items() if item and (written := _as_written(item))
+        )
     if isinstance(value, tuple):
         return sorted(map(_as_written, value), key=ascii)
-    if is_dataclass(value) and not isinstance(value, Secret | Url):
-        return _as_written({field.name: getattr(value, field.name) for field in fields(value)})
+    if (names := _fields(value.__class__)) and not isinstance(value, _REVEALED):
+        return _as_written({name: getattr(value, name) for name in names})
     return _URL_PASSWORD.sub(r"\1@", _written_text(value)) if value else ""
 
 
@@ -86,7 +106,7 @@ def _written_text(value: object) -> str:
         value = value.written
     if isinstance(value, Secret) and value.written:
         return value.written
-    return value.reveal() if isinstance(value, Secret | Url) else str(value)
+    return value.reveal() if isinstance(value, _REVEALED) else str(value)
 
 
 def address_digest(config: IntegrationConfig) -> str:
@@ -94,7 +114,8 @@ def address_digest(config: IntegrationConfig) -> str:
     return audience_digest(config, "").hex()
 
 
-def address_templates(config: IntegrationConfig) -> list[str]:
+@remembered
+def address_templates(config: IntegrationConfig) -> Sequence[str]:
     """The templates that choose where the messages go, or to whom."""
     values = [_plain(value_of(config, key)) for key in config.audience_keys()]
     return list(dict.fromkeys(text for text in _texts_in(values) if TEMPLATE_MARK in text))
@@ -134,12 +155,12 @@ def _address_in(path: str) -> str:
 
 
 def _plain(value: object) -> object:
-    if isinstance(value, Secret | Url):
+    if isinstance(value, _REVEALED):
         return value.reveal()
     if isinstance(value, JoinedName):
         return value.written
-    if is_dataclass(value):
-        keys = [key for key in fields(value) if key.compare and getattr(value, key.name) != key.default]
+    if known := _fields(value.__class__):
+        keys = [key for key in known.values() if key.compare and getattr(value, key.name) != key.default]
         return [(key.name, _plain(getattr(value, key.name))) for key in keys]
     if isinstance(value, Mapping):
         # A payload may have numbers among its keys.

@@ -32,6 +32,7 @@ def load(
     template_problem: TemplateProblem = any_template,
     extra: str | Path = "",
     expand_env: bool = False,
+    earlier: Config | None = None,
     *,
     keeps_variables: bool = False,
 ) -> Config:
@@ -41,20 +42,26 @@ def load(
     ``expand_env``, secrets may refer to variables of the environment; the hashes stay those of the files. With
     ``keeps_variables`` they may do so too, and a variable that is not read or not set stays as it is written. Such a
     configuration is only good for tests and replays.
+    ``earlier`` was loaded by this process with the same arguments, and is returned if the files have not changed.
     Valid settings that amfast does not support are in :attr:`Config.unsupported`. Raises ConfigError with one line for
     each problem: file, line, column and reason.
     """
     data = read_bytes(path, "the configuration file")
-    return loads(
+    extra_data = read_extra_bytes(extra)
+    files_digest = hashlib.sha256(b"%d\n%b%b" % (len(data), data, extra_data or b"")).digest()
+    if earlier is not None and earlier.files_digest == files_digest:
+        return earlier
+    config = loads(
         data,
         str(path),
         mode,
         template_problem,
-        extra=read_extra_bytes(extra),
+        extra=extra_data,
         extra_name=str(extra),
         expand_env=expand_env,
         keeps_variables=keeps_variables,
     )
+    return replace(config, files_digest=files_digest)
 
 
 def read_extra_bytes(path: str | Path) -> bytes | None:

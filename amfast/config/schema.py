@@ -138,7 +138,7 @@ def key(
 class Block:
     """The base of all dataclasses that describe a mapping with known keys."""
 
-    __slots__ = ()
+    __slots__ = ("_remembered",)  # See remembered.py.
 
     NOT_BUILT: ClassVar[tuple[str, ...]] = ()
     """Keys of Alertmanager that this version does not have. An error names them."""

@@ -127,6 +127,8 @@ class Config:
     """The same for this file and ``amfast.yml`` together. Without that file, it equals ``hash``."""
     content_digest: str = field(compare=False)
     """Files that differ only in comments and layout have the same. ``amfast.yml`` does not count."""
+    files_digest: bytes = field(default=b"", repr=False, compare=False)
+    """A digest of the bytes of both files, if it was read from files."""
     warnings: tuple[str, ...] = ()
     """One line each, for the log: settings that work but should be changed."""
     intervals: Intervals = ()

@@ -12,7 +12,7 @@ from amfast.model.errors import AmfastError, ConfigError
 from amfast.runtime.clock import Clock
 from amfast.telemetry.recorder import recorder
 from amfast.template import gotime, zones
-from amfast.template.loading import load_templates
+from amfast.template.loading import TemplateLoader
 from amfast.template.rendering import Renderer
 from amfast.template.rendering import problem as template_problem
 
@@ -28,13 +28,15 @@ class ConfigFile:
         self._expand_env = options.config_expand_env
         self._read = environment.read_config
         self._run = environment.run
-        self._clock = clock
         self._mode = matcher_mode(options)
         self._has_recorder = "event-recorder" in options.features
         self._watch = FileWatch(*(Path(path) for path in (self._path, self._extra) if path))
         self._token_watch = FileWatch()
         """A reload fails if the file of a token comes later than its entry, and has to be tried again then."""
         self._read_ahead: Config | None = None
+        self._latest: Config | None = None
+        """What was last read without an error. Most reloads find it unchanged."""
+        self._templates = TemplateLoader(lambda: gotime.GoTime(clock.now_ns(), zones.LOCAL))
 
     def has_rules(self) -> bool:
         """Return whether what :meth:`load` gives next has access rules. Raises AmfastError as that does."""
@@ -55,7 +57,9 @@ class ConfigFile:
         self._watch.reading()
         self._token_watch.reading()
         try:
-            config = self._read(self._path, self._mode, template_problem, self._extra, self._expand_env)
+            config = self._latest = self._read(
+                self._path, self._mode, template_problem, self._extra, self._expand_env, self._latest
+            )
             self._check_supported(config)
         except AmfastError as error:
             log_lines(_log, "Loading configuration file failed", error, **attrs)
@@ -72,7 +76,7 @@ class ConfigFile:
     def load_templates(self, config: Config) -> Renderer:
         """Read the files of ``templates``. Raises AmfastError, after it was logged."""
         try:
-            return load_templates(config.templates, lambda: gotime.GoTime(self._clock.now_ns(), zones.LOCAL))
+            return self._templates.load(config.templates)
         except AmfastError as error:
             log_lines(_log, "Loading templates failed", error)
             raise

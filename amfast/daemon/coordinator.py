@@ -57,7 +57,7 @@ from amfast.notify.sending.progress import MessageState
 from amfast.notify.view.stages import Stage
 from amfast.read_side.queries.alert_queries import AlertQueries
 from amfast.receivers.mail.client import MailClient
-from amfast.receivers.template_warnings import typos
+from amfast.receivers.template_warnings import Typos
 from amfast.runtime.clock import Clock
 from amfast.runtime.pausing import steps_of
 from amfast.runtime.rounds import UNTIL_WOKEN, Rounds, Signal
@@ -144,6 +144,7 @@ class Coordinator:
         """Halted dispatchers whose groups the present one has not taken over yet, the latest last."""
         self._former = FormerGroups(parts.store, parts.context, parts.clock, parts.log)
         self._secret_files = SecretFiles(parts.run)
+        self._typos = Typos()
         self.health_watch = HealthWatch(parts.context.nflog, parts.context.clock)
         self._succeeded = False
         self._succeeded_at_s = 0.0
@@ -426,7 +427,7 @@ class Coordinator:
             parts.log,
             parts.dry_targets,
         )
-        pipelines = builder.for_routes(root)
+        pipelines = builder.for_routes(root, None if self._in_force is None else self._in_force.builder)
         return PreparedConfig(
             config,
             templates,
@@ -562,7 +563,7 @@ class Coordinator:
     def _warn(self, new: PreparedConfig, findings: Findings) -> None:
         """Log what cannot work in a configuration, beyond what reading it logged, and keep it for the health check."""
         log = self._parts.log
-        broken_texts = list(typos(new.config, new.templates))
+        broken_texts = self._typos.find(new.config, new.templates)
         self.warnings = (*new.config.warnings, *broken_texts, *findings.warnings)
         self.holes = findings.holes
         self.templates_digest = new.templates.digest

@@ -22,7 +22,7 @@ from amfast.runtime.slices import RunInThread
 from amfast.storage.atomic_files import take_folder
 from amfast.storage.disk import Disk
 
-ReadConfig = Callable[[str | Path, MatcherMode, TemplateProblem, str | Path, bool], Config]
+ReadConfig = Callable[[str | Path, MatcherMode, TemplateProblem, str | Path, bool, Config | None], Config]
 """This is the signature of :func:`amfast.config.load.load`."""
 
 

@@ -5,15 +5,18 @@ from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from copy import replace
 
+from msgspec import Struct
+
 from amfast.client.http import HttpClient
 from amfast.config.receivers.common import block_of
-from amfast.config.types import Config, Receiver
+from amfast.config.types import Config, IntegrationConfig, Receiver
 from amfast.daemon.former_flush import FormerPipeline
 from amfast.dispatch.route import Route
 from amfast.model.errors import AmfastError
-from amfast.model.pace import TemplatedAddress
+from amfast.model.notification import Integration, NotifyError
+from amfast.model.pace import ChannelOf, DestinationOf, TemplatedAddress
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.health.attempts import TrackedIntegration
+from amfast.notify.health.attempts import Attempts, TrackedIntegration
 from amfast.notify.health.failed_addresses import FailedAddresses
 from amfast.notify.log.log_keys import IntegrationName
 from amfast.notify.pipeline import Pipeline
@@ -22,9 +25,21 @@ from amfast.notify.sending.fallback import FallbackSettings, notified_and_owner
 from amfast.notify.traced import TracedPipeline
 from amfast.notify.view.stages import Stage
 from amfast.receivers.destinations import address_of, announcing_channel_of, channel_of, destination_of
-from amfast.receivers.factory import build
+from amfast.receivers.factory import build, files_needed
 from amfast.receivers.mail.client import MailClient
+from amfast.receivers.notifier import text_in_file
 from amfast.template.rendering import Renderer
+
+
+class _Whereabouts(Struct, frozen=True):
+    """Where the messages of an integration go."""
+
+    sources: tuple[Receiver, Renderer, list[str | None]]
+    """This decides it: the receiver, the templates, and the texts in the integration's files."""
+    destination: DestinationOf
+    address: TemplatedAddress | None
+    announcing_channel: ChannelOf | None
+    channel: ChannelOf | None
 
 
 class PipelineBuilder:
@@ -52,10 +67,17 @@ class PipelineBuilder:
         self._sharers: dict[str, list[str]] = {}
         """The receivers, by the names of their templated addresses."""
         self._targets: dict[str, list[DeliveryTarget]] = {}
+        self.whereabouts: dict[Attempts, _Whereabouts] = {}
+        """The next builder takes over those that are still true."""
         self._former: dict[tuple[IntegrationName, str], Pipeline] = {}
 
-    def for_routes(self, root: Route) -> dict[str, Pipeline]:
+    def for_routes(self, root: Route, previous: PipelineBuilder | None = None) -> dict[str, Pipeline]:
         """Make a pipeline for each receiver that can be notified. Raises AmfastError."""
+        if previous is not None:
+            kept = {attempts for integrations in self._known.values() for _, attempts in integrations}
+            self.whereabouts = {
+                attempts: where for attempts, where in previous.whereabouts.items() if attempts in kept
+            }
         config, targets = self._config, self._targets
         used = {route.options.receiver for route in root.walk()} | config.notified_without_route
         pipeline = Pipeline if config.tracing is None else TracedPipeline
@@ -113,20 +135,32 @@ class PipelineBuilder:
             self._log.error("A receiver cannot be built", extra={"attrs": {"err": str(error)}})
             raise
         return [
-            DeliveryTarget(
-                integration,
-                attempts,
-                destination_of(integration_config, self._templates, receiver),
-                failed_addresses=self._failed_addresses(
-                    address_of(integration_config, self._templates), receiver.name
-                ),
-                announcing_channel=announcing_channel_of(integration_config, self._templates, receiver),
-                channel=channel_of(integration_config, self._templates),
-            ).with_keys(receiver.extra, integration_config)
-            for integration, (integration_config, attempts) in zip(
-                integrations, self._known[receiver.name], strict=True
-            )
+            self._target(integration, receiver, *tracked)
+            for integration, tracked in zip(integrations, self._known[receiver.name], strict=True)
         ]
+
+    def _target(
+        self, integration: Integration, receiver: Receiver, config: IntegrationConfig, attempts: Attempts
+    ) -> DeliveryTarget:
+        templates = self._templates
+        sources = receiver, templates, list(map(_text_in, files_needed(config)))
+        where = self.whereabouts.get(attempts)
+        if where is None or where.sources != sources:
+            where = self.whereabouts[attempts] = _Whereabouts(
+                sources,
+                destination_of(config, templates, receiver),
+                address_of(config, templates),
+                announcing_channel_of(config, templates, receiver),
+                channel_of(config, templates),
+            )
+        return DeliveryTarget(
+            integration,
+            attempts,
+            where.destination,
+            failed_addresses=self._failed_addresses(where.address, receiver.name),
+            announcing_channel=where.announcing_channel,
+            channel=where.channel,
+        ).with_keys(receiver.extra, config)
 
     def _failed_addresses(self, address: TemplatedAddress | None, receiver: str) -> FailedAddresses | None:
         if address is None:
@@ -134,6 +168,13 @@ class PipelineBuilder:
         sharers = self._sharers.setdefault(address.name, [])
         sharers.append(receiver)
         return FailedAddresses(self._context.nflog, self._context.clock, address, receiver, sharers)
+
+
+def _text_in(path: str) -> str | None:
+    try:
+        return text_in_file(path, "")
+    except NotifyError:  # The first attempt reports this.
+        return None
 
 
 def _fallback(

@@ -9,6 +9,7 @@ from amfast.client.http import HttpClient
 from amfast.config.http import HttpConfig
 from amfast.config.receivers import BUILT
 from amfast.config.receivers.robots import ROBOTS
+from amfast.config.remembered import remembered
 from amfast.config.types import IntegrationConfig, Receiver
 from amfast.model.errors import AmfastError
 from amfast.model.notification import Integration, Notification
@@ -61,9 +62,15 @@ def build(
             integration = Hinted(integration, config)
         if receiver.extra.only_changes:
             integration = OnlyChanges(integration)
-        files = tuple(dict.fromkeys(files_of(config)))
+        files = files_needed(config)
         built.append(FileRetry(integration, files) if files else integration)
     return tuple(built)
+
+
+@remembered
+def files_needed(config: IntegrationConfig) -> tuple[str, ...]:
+    """The paths of the files from which an integration takes values, each once."""
+    return tuple(dict.fromkeys(files_of(config)))
 
 
 def shown_text(config: IntegrationConfig, templates: Renderer, notification: Notification) -> str:

@@ -31,17 +31,35 @@ class _TemplateFile(NamedTuple):
         return self.path.rpartition("/")[2]
 
 
-def load_templates(globs: Sequence[str], now: Callable[[], gotime.GoTime]) -> Renderer:
-    """Read and parse the files of the patterns in their order, and those of one pattern by name.
+class TemplateLoader:
+    """Gives the same renderer, with all that it has compiled, for as long as the files are the same.
 
-    ``now`` is the clock of the functions ``now`` and ``since``. Raises ConfigError with one line for each wrong file,
-    which names the file, the line and the error.
+    ``now`` is the clock of the functions ``now`` and ``since``.
     """
-    files = [*_files(globs)]
-    try:
-        return Renderer([(file.name, file.text) for file in files], now, _DEFAULTS)
-    except TemplateError as error:
-        raise ConfigError("\n".join(_problems(files)) or str(error)) from error
+
+    def __init__(self, now: Callable[[], gotime.GoTime]) -> None:
+        self._now = now
+        self._files: list[_TemplateFile] = []
+        self._renderer: Renderer | None = None
+
+    def load(self, globs: Sequence[str]) -> Renderer:
+        """Read and parse the files of the patterns in their order, and those of one pattern by name.
+
+        Raises ConfigError with one line for each wrong file, which names the file, the line and the error.
+        """
+        files = [*_files(globs)]
+        if self._renderer is None or files != self._files:
+            try:
+                self._renderer = Renderer([(file.name, file.text) for file in files], self._now, _DEFAULTS)
+            except TemplateError as error:
+                raise ConfigError("\n".join(_problems(files)) or str(error)) from error
+            self._files = files
+        return self._renderer
+
+
+def load_templates(globs: Sequence[str], now: Callable[[], gotime.GoTime]) -> Renderer:
+    """Load the files once: see :class:`TemplateLoader`."""
+    return TemplateLoader(now).load(globs)
 
 
 def _files(globs: Sequence[str]) -> Iterator[_TemplateFile]:

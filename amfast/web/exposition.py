@@ -28,7 +28,7 @@ type _Labels = tuple[str, ...]
 type _Samples = Sequence[tuple[_Labels, Value]]
 
 
-class _Slice(NamedTuple):
+class _WrittenSeries(NamedTuple):
     """Some series of a family, as they were written."""
 
     states: Sequence[object]
@@ -36,7 +36,7 @@ class _Slice(NamedTuple):
     whole: bytes
 
 
-_UNWRITTEN: Final = _Slice((), (), b"")
+_UNWRITTEN: Final = _WrittenSeries((), (), b"")
 
 
 class _ScrapeFormat:
@@ -44,7 +44,7 @@ class _ScrapeFormat:
 
     def __init__(self, write: Callable[[Family, _Labels, Value], bytes]) -> None:
         self._write = write
-        self._written: dict[tuple[str, int], _Slice] = {}
+        self._written: dict[tuple[str, int], _WrittenSeries] = {}
 
     def _slices(self, families: Iterable[Family]) -> Iterator[tuple[Family, int, bytes]]:
         """Yield the series of each family in numbered pieces, one for each step."""
@@ -62,14 +62,16 @@ class _ScrapeFormat:
                 yield family, number, piece.whole
         self._written = written
 
-    def _renewed(self, old: _Slice, family: Family, samples: _Samples, states: Sequence[object]) -> _Slice:
+    def _renewed(
+        self, old: _WrittenSeries, family: Family, samples: _Samples, states: Sequence[object]
+    ) -> _WrittenSeries:
         series = [
             old.series[at]
             if at < len(old.states) and old.states[at] == state
             else self._write(family, *samples[at])
             for at, state in enumerate(states)
         ]
-        return _Slice(states, series, b"".join(series))
+        return _WrittenSeries(states, series, b"".join(series))
 
 
 def _state(sample: tuple[_Labels, Value]) -> object:

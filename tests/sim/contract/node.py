@@ -60,7 +60,7 @@ class ContractNode:
         self.lives = 0
         self.started_us = 0
         """When the process began."""
-        self.config_texts = ("", "")
+        self.config_texts = self._loaded_texts = ("", "")
         """The two files of the configuration, as this machine has last read them."""
         self._context = context
         self._port = port
@@ -158,9 +158,15 @@ class ContractNode:
         template_problem: TemplateProblem,
         _extra_path: str | Path,
         _expand_env: bool,
+        earlier: Config | None,
     ) -> Config:
-        text, extra = self.config_texts = self._context.config(), self._context.extra()
-        return loads(text, str(path), mode, template_problem, extra=extra)
+        texts = self._context.config(), self._context.extra()
+        text, extra = self.config_texts = texts
+        if earlier is not None and texts == self._loaded_texts:
+            return earlier
+        config = loads(text, str(path), mode, template_problem, extra=extra)
+        self._loaded_texts = texts
+        return config
 
     def clients(self, process: VirtualProcess) -> tuple[Http, MailClient | None]:
         """Return the clients through which a process reaches receivers."""

@@ -170,7 +170,7 @@ async def start(node: RunningNode) -> None:
         enable_feature="event-recorder",
         history_size=10 << 20,
     )
-    assert (await node.reload(NOBODY)).status == 200
+    assert (await node.reload(f"{NOBODY} # Other bytes are read anew.")).status == 200
 
 
 async def ask_everything(node: RunningNode) -> None:
