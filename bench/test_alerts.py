@@ -1,5 +1,7 @@
 """Benchmarks of alerts: hashes, routing, the decision to notify, and the notification log."""
 
+from copy import replace
+
 import pytest
 from pytest_benchmark.fixture import BenchmarkFixture
 
@@ -67,7 +69,7 @@ def test_entry_decode(benchmark: BenchmarkFixture) -> None:
 def test_decision_that_the_log_knows_it_all(benchmark: BenchmarkFixture) -> None:
     ten = "a b c d e f g h i j"
     case = case_of(ten, told(ten))
-    assert benchmark(decide, case._replace(alerts=flushed_alerts(*case.alerts))).why is Why.UNCHANGED
+    assert benchmark(decide, replace(case, alerts=flushed_alerts(*case.alerts))).why is Why.UNCHANGED
 
 
 @pytest.mark.parametrize("routes", [1, 50, 2000])

@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Sequence
+from copy import replace
 from typing import Final
 
 from amfast._ext.alerts.grouping import GroupRows
@@ -68,7 +69,7 @@ class FormerGroup(DetachedGroup):
         nflog, now_us = pipeline.context.nflog, self._clock.monotonic_us()
         record = nflog.record_of(self.key)
         # What has waited was taken over by the new groups. An attempt without an answer may have opened the incident.
-        nflog.keep(self.key, record._replace(owed=NO_HASHES).with_pending(record.maybe_fired))
+        nflog.keep(self.key, replace(record, owed=NO_HASHES).with_pending(record.maybe_fired))
         group_key = self.key[0].decode(errors="replace")
         labels = group_labels_in(group_key)
         self._flushes += 1
@@ -102,7 +103,7 @@ class FormerGroup(DetachedGroup):
 
     async def renew(self, flush: Flush, _alerts: Alerts) -> tuple[Flush, Alerts]:
         return await self._with_alerts(
-            flush._replace(now_ns=self._clock.now_ns(), muted=(), muted_resolved=())
+            replace(flush, now_ns=self._clock.now_ns(), muted=(), muted_resolved=())
         )
 
     async def _with_alerts(self, flush: Flush) -> tuple[Flush, Alerts]:

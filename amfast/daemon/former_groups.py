@@ -13,6 +13,7 @@ them from sending twice. ``former_flush.py`` sends the resolution.
 import logging
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from copy import replace
 from functools import partial
 from typing import Final
 
@@ -177,7 +178,7 @@ class FormerGroups:
                     if record.entry is None:
                         nflog.keep(
                             heirs_key,
-                            record.with_pending(told)._replace(maybe_fired=record.maybe_fired | told),
+                            replace(record.with_pending(told), maybe_fired=record.maybe_fired | told),
                         )
             await self._clock.pause()
 

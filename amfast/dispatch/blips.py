@@ -7,9 +7,12 @@ at every twelfth flush.
 
 from collections import OrderedDict
 from collections.abc import Mapping
+from copy import replace
 from itertools import islice
 from types import MappingProxyType
-from typing import Final, NamedTuple
+from typing import Final
+
+from msgspec import Struct
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.alerts.snapshot import SnapshotAlerts
@@ -24,7 +27,7 @@ CATCHES_IN_A_ROW: Final = 4
 """A group gets this many extra flushes in a row for different alerts, and then one in each interval."""
 
 
-class Blips(NamedTuple):
+class Blips(Struct, frozen=True):
     """The recent blips of a group, by their hashes."""
 
     found_ns: Mapping[int, int] = MappingProxyType({})
@@ -70,7 +73,7 @@ class Blips(NamedTuple):
     def catching(self, now_ns: int) -> Blips:
         """What is known once an extra flush is asked for. Alerts that fire together share one."""
         booking_ns = 0 if abs(now_ns - self.caught_ns) < NS else self.interval_ns
-        return self._replace(caught_ns=now_ns, booked_until_ns=max(self.booked_until_ns, now_ns) + booking_ns)
+        return replace(self, caught_ns=now_ns, booked_until_ns=max(self.booked_until_ns, now_ns) + booking_ns)
 
     def matters(self, now_ns: int) -> bool:
         """Whether a further blip could still be counted with one of these."""

@@ -4,6 +4,8 @@ from collections.abc import Awaitable, Callable, Generator, Mapping, Sequence
 from types import MappingProxyType
 from typing import Final, NamedTuple, Protocol
 
+from msgspec import Struct
+
 from amfast.events import GroupInfo
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
@@ -206,7 +208,7 @@ class AwaitedFallback(NamedTuple):
     """The hashes of the alerts that have ended before they arrived. They may have begun to fire again."""
 
 
-class Unusual(NamedTuple):
+class Unusual(Struct, frozen=True):
     """All that sets a flush apart from the plain ones, which have :data:`USUAL`.
 
     Whatever a new feature has to tell the deliveries belongs here. A flush in which any field is set goes to the
@@ -268,7 +270,7 @@ class Unusual(NamedTuple):
 USUAL: Final = Unusual()
 
 
-class Flush(NamedTuple):
+class Flush(Struct, frozen=True):
     """One run of a group through its receiver's pipeline.
 
     The group sets the first fields. The others are notes that one step leaves for a later one, in a copy of the flush.
@@ -357,7 +359,7 @@ async def finished(outcome: Outcome) -> frozenset[int]:
     return outcome
 
 
-class Staged(NamedTuple):
+class Staged(Struct, frozen=True):
     """A flush whose alerts have been through the stages, with what is left to do."""
 
     flush: Flush

@@ -7,6 +7,7 @@ group through its life. Alertmanager's groups are in docs/development/alertmanag
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable
+from copy import replace
 from dataclasses import dataclass, field
 from functools import partial
 from typing import Final
@@ -214,7 +215,7 @@ class Group(GroupSchedule):
         With ``at_once`` the group flushes now, unless it still waits for its first flush, and then keeps its phase.
         """
         if old._unusual is not USUAL_GROUP:
-            self._unusual = self._unusual._replace(escalation=old.escalation, blips=old._unusual.blips)
+            self._unusual = replace(self._unusual, escalation=old.escalation, blips=old._unusual.blips)
         if old.route.options != self.route.options or (due_us := old.next_due_us()) is None:
             return
         if self.route.active_time_intervals or self.route.mute_time_intervals:
@@ -263,7 +264,7 @@ class Group(GroupSchedule):
             self._first_starts_ns = 0
             self.timer.start(self)
             if self._shared.ended and (blips := self._shared.ended.pop(self.key, None)) is not None:
-                self._unusual = self._unusual._replace(blips=blips)
+                self._unusual = replace(self._unusual, blips=blips)
                 self._await(self._awaited)
 
     def is_in_group_wait(self) -> bool:
@@ -334,7 +335,7 @@ class Group(GroupSchedule):
             running.is_cut_off = True
             running.cancel()
             began_us = self._unusual.cut_off_began_us or running.began_us
-            self._unusual = self._unusual._replace(cut_off_began_us=began_us)
+            self._unusual = replace(self._unusual, cut_off_began_us=began_us)
 
     async def let_go(self) -> None:
         """Release all alerts."""
@@ -371,7 +372,7 @@ class Group(GroupSchedule):
         latest.due_us = None
         alerts = None if latest.snapshot is None else latest.snapshot.alerts()
         if alerts is not None and (alerts.resolved or self._unusual.undelivered):
-            self._unusual = self._unusual._replace(undelivered=frozenset(alerts.resolved))
+            self._unusual = replace(self._unusual, undelivered=frozenset(alerts.resolved))
         if self.state is GroupState.OVERDUE:
             self._begin_flush(self._shared.context.clock.monotonic_us())
             return
@@ -425,7 +426,7 @@ class Group(GroupSchedule):
             self._await(Awaited.NONE)
         running.began_us = unusual.cut_off_began_us or running.began_us
         if unusual.cut_off_began_us or unusual.fired:
-            self._unusual = unusual._replace(cut_off_began_us=0, fired=running.only_for)
+            self._unusual = replace(unusual, cut_off_began_us=0, fired=running.only_for)
 
     def _keeps_awaiting(self, due_us: int) -> bool:
         """Whether the flush that begins comes too early for the awaited alerts, which then stay awaited."""
@@ -506,8 +507,8 @@ class Group(GroupSchedule):
         now_ns = self._time_of_flush_ns(due_us)
         flush, snapshot = await self._prepare(now_ns, running.deadline_us, running.began_us, running.number)
         alerts = snapshot.alerts()
-        flush = running.flush = self._with_unusual(flush, running)._replace(
-            is_extra_flush=running.is_extra_flush
+        flush = running.flush = replace(
+            self._with_unusual(flush, running), is_extra_flush=running.is_extra_flush
         )
         self._note_snapshot(running, snapshot, alerts, now_ns)
         return await self._shared.pipeline(flush, alerts)
@@ -531,7 +532,7 @@ class Group(GroupSchedule):
         unusual = Unusual(
             lingering=self._unusual.undelivered, is_standby=running.is_standby, only_for=running.only_for
         )
-        return flush._replace(unusual=unusual)
+        return replace(flush, unusual=unusual)
 
     def _note_snapshot(
         self, running: RunningFlush, snapshot: Snapshot, alerts: SnapshotAlerts, now_ns: int
@@ -564,7 +565,7 @@ class Group(GroupSchedule):
         if alerts.resolved or before.found_ns:
             blips = before.after_flush(alerts, now_ns, self.route.options.group_interval_ns)
             if blips is not before:
-                self._unusual = self._unusual._replace(blips=blips)
+                self._unusual = replace(self._unusual, blips=blips)
                 self._await(self._awaited)
         if (running.number == 1 or self._unusual.pending) and not (alerts.firing or self.has_firing()):
             # A reload or a repeated resolution makes a group of alerts that are long over. It ends with this flush,
@@ -586,14 +587,15 @@ class Group(GroupSchedule):
         if has_ended and not self._unusual.fired and self._running:
             flushed = self._running[-1].snapshot
             if flushed is not None:
-                self._unusual = self._unusual._replace(fired=frozenset(flushed.alerts().firing))
+                self._unusual = replace(self._unusual, fired=frozenset(flushed.alerts().firing))
         is_calm = self._awaited in (Awaited.NONE, Awaited.OLDER)
         if has_ended and is_calm and not (self.is_halted or self.escalation.has_begun):
             # Its end may now be sent before Alertmanager would. What fires next must not wait for a whole interval.
             self._await(Awaited.RELAPSE if alerts.firing else Awaited.SUCCESSOR)
         first_now_ns = flush.unusual.first_now_ns or flush.now_ns
-        return renewed._replace(
-            unusual=renewed.unusual._replace(lingering=flush.unusual.lingering, first_now_ns=first_now_ns)
+        return replace(
+            renewed,
+            unusual=replace(renewed.unusual, lingering=flush.unusual.lingering, first_now_ns=first_now_ns),
         ), alerts
 
     def mark_muted(self, intervals: tuple[str, ...], alerts: Alerts) -> None:
@@ -677,7 +679,7 @@ class Group(GroupSchedule):
             labels, errors = await in_steps(
                 context.render_labels(flush, snapshot.alerts()), context.clock.pause
             )
-            flush = flush._replace(route_labels=labels)
+            flush = replace(flush, route_labels=labels)
             for error in errors:
                 self._log(logging.ERROR, "A route label is left out", err=error)
         return flush, snapshot
@@ -699,7 +701,7 @@ class Group(GroupSchedule):
                         to_recorder(AlertResolved(alert, self.info))
             pending = pending.intersection(resolved.hashes)
         if pending or self._unusual is not USUAL_GROUP:
-            unusual = self._unusual._replace(pending=pending or NO_HASHES, undelivered=NO_HASHES)
+            unusual = replace(self._unusual, pending=pending or NO_HASHES, undelivered=NO_HASHES)
             self._unusual = USUAL_GROUP if unusual == USUAL_GROUP else unusual
         snapshot.forget_resolved(pending)
         if pending and len(pending) == len(self.rows) and not self.has_firing():

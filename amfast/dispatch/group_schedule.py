@@ -9,6 +9,7 @@ mute ends (``daemon/brief_mutes.py``). All reach ``GroupTimer.ask_for``, which k
 """
 
 from collections.abc import Callable, Mapping
+from copy import replace
 from functools import partial
 from typing import Protocol
 
@@ -150,7 +151,7 @@ class GroupSchedule:
 
     @escalation.setter
     def escalation(self, escalation: Escalation) -> None:
-        self._unusual = self._unusual._replace(escalation=escalation)
+        self._unusual = replace(self._unusual, escalation=escalation)
 
     # Flushes that other parts ask for
 
@@ -163,7 +164,7 @@ class GroupSchedule:
     def flush_for(self, hashes: frozenset[int]) -> None:
         """Flush now for the integrations that lack one of these alerts, or for all if more is asked for."""
         if self._awaited is Awaited.EXTRA_FLUSH or not self.timer.is_asked_for:
-            self._unusual = self._unusual._replace(fired=self._unusual.fired | hashes)
+            self._unusual = replace(self._unusual, fired=self._unusual.fired | hashes)
             self._await(Awaited.EXTRA_FLUSH)
         self.timer.ask_for(self._shared.context.clock.monotonic_us())
 
@@ -303,7 +304,7 @@ class GroupSchedule:
             and alert.ends_at_ns > now_ns
             and self._unusual.blips.is_to_catch(alert, now_ns)
         ):
-            self._unusual = self._unusual._replace(blips=self._unusual.blips.catching(now_ns))
+            self._unusual = replace(self._unusual, blips=self._unusual.blips.catching(now_ns))
             self.flush_by(clock.monotonic_us())
 
     # Escalation

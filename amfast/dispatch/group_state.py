@@ -3,7 +3,7 @@
 import asyncio
 from collections.abc import Callable
 from enum import Enum, auto
-from typing import Final, NamedTuple
+from typing import Final
 
 from msgspec import Struct
 
@@ -53,7 +53,7 @@ class Awaited(Enum):
     """This follows ``ANY``. The last flush may have lacked an older alert that was lost, or posted during the stop."""
 
 
-class UnusualGroup(NamedTuple):
+class UnusualGroup(Struct, frozen=True):
     """What a group carries from one flush to a later one. Most have none of it, and share :data:`USUAL_GROUP`."""
 
     cut_off_began_us: int = 0

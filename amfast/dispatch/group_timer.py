@@ -15,7 +15,7 @@ from the log instead, because an entry is written an unknown time after its flus
 """
 
 from collections.abc import Callable
-from typing import Final, NamedTuple, Protocol
+from typing import Final, Protocol
 
 from msgspec import Struct
 
@@ -64,7 +64,7 @@ class TimedGroup(Protocol):
     def origin(self) -> tuple[object, Labels]: ...
 
 
-class RouteTiming(NamedTuple):
+class RouteTiming(Struct, frozen=True):
     """What the timers of one route share."""
 
     timing: GroupTiming

@@ -1,12 +1,14 @@
 """What silences or inhibition rules have said of a group's alerts, in a form that its next flush can use again."""
 
 from collections.abc import Sequence
-from typing import Final, NamedTuple
+from typing import Final
+
+from msgspec import Struct
 
 from amfast.model.alert import NEVER_NS
 
 
-class MutesFound(NamedTuple):
+class MutesFound(Struct, frozen=True):
     """The muted alerts of one flush. The other fields say for how long the answer holds."""
 
     positions: list[int]

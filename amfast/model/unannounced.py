@@ -3,6 +3,8 @@
 from enum import StrEnum
 from typing import NamedTuple
 
+from msgspec import Struct
+
 
 class Hindrance(StrEnum):
     """The history stores these values, and the API shows them."""
@@ -30,7 +32,7 @@ class WhyUnannounced(NamedTuple):
     setting_ns: int
 
 
-class GroupWaits(NamedTuple):
+class GroupWaits(Struct, frozen=True):
     """The waits of a group, between its last flush and the next."""
 
     flushed_ns: int | None

@@ -1,6 +1,7 @@
 """The pipeline of one receiver: the stages one after the other, then all integrations side by side."""
 
 from collections.abc import Awaitable, Callable, Iterator, Sequence
+from copy import replace
 from functools import partial, reduce
 from itertools import filterfalse
 from typing import ClassVar, Final
@@ -127,7 +128,7 @@ class Pipeline:
             flush, left = outcome
             if left is not passed and (dropped := len(passed) - len(left)):
                 drops.append((stage.reason, dropped))
-                flush = flush._replace(is_quiet_time=True) if stage.is_by_time else flush
+                flush = replace(flush, is_quiet_time=True) if stage.is_by_time else flush
                 if not (passed := left):
                     break
         if drops:
@@ -294,8 +295,8 @@ class Pipeline:
             if stage.is_idle(flush, passed) and self._skips_idle_stages:
                 continue
             if stage.needs_background and self.deliveries:
-                flush = flush._replace(
-                    unusual=flush.unusual._replace(background=self._background(flush, alerts))
+                flush = replace(
+                    flush, unusual=replace(flush.unusual, background=self._background(flush, alerts))
                 )
             elif not count:
                 continue
@@ -304,11 +305,11 @@ class Pipeline:
             before, passed = passed, await step(flush, passed)
             if stage.is_by_age and self.deliveries and (held := len(before.firing) - len(passed.firing)):
                 young = YoungAlerts(held, self.min_age_ns + spacing_ns(self.min_age_ns))
-                flush = flush._replace(unusual=flush.unusual._replace(young=young))
+                flush = replace(flush, unusual=replace(flush.unusual, young=young))
             if dropped := count - len(passed):
                 count -= dropped
                 drops.append((stage.reason, dropped))
-                flush = flush._replace(is_quiet_time=True) if stage.is_by_time else flush
+                flush = replace(flush, is_quiet_time=True) if stage.is_by_time else flush
         if drops:
             flush = self._note_drops(flush, alerts, passed, drops, is_counted=is_counted)
         return flush, passed
@@ -331,7 +332,8 @@ class Pipeline:
         if self._resolves_while_muted and not alerts.firing:
             flush = self._note_end_under_mute(flush, alerts)
         has_passed = frozenset(passed.hashes).__contains__
-        return flush._replace(
+        return replace(
+            flush,
             muted=tuple(filterfalse(has_passed, alerts.hashes)),
             muted_among=alerts,
             muted_resolved=tuple(filterfalse(has_passed, alerts.resolved)),
@@ -345,8 +347,8 @@ class Pipeline:
         run_out = self.context.run_out
         if run_out is not None and completed(run_out.finding(alerts, self.context.clock)):
             return flush
-        unusual = flush.unusual._replace(is_over_under_mute=True, is_over_in_quiet_time=is_quiet)
-        return flush._replace(unusual=unusual)
+        unusual = replace(flush.unusual, is_over_under_mute=True, is_over_in_quiet_time=is_quiet)
+        return replace(flush, unusual=unusual)
 
     def _background(self, flush: Flush, alerts: Alerts) -> Background:
         cases = [delivery.case(flush, alerts) for delivery in self.deliveries]

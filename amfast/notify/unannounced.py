@@ -6,7 +6,8 @@ the entry that shows what the receiver knew. It records only afterwards, because
 
 from collections import defaultdict
 from collections.abc import Callable, Generator, Sequence
-from typing import NamedTuple
+
+from msgspec import Struct
 
 from amfast.dispatch.flush import Flush
 from amfast.events import Recording, Unannounced
@@ -16,7 +17,7 @@ from amfast.notify.decision.case import Case
 from amfast.runtime.slices import STEP_ITEMS
 
 
-class Announced(NamedTuple):
+class Announced(Struct, frozen=True):
     """What one integration has of a group."""
 
     hashes: frozenset[int]

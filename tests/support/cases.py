@@ -1,6 +1,7 @@
 """Cases for the rules of delivery, without a log or a clock. Alerts are written as in ``deliveries.py``."""
 
 from collections.abc import Iterable
+from copy import replace
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.timestamp import NS
@@ -51,5 +52,5 @@ def set_notes(
     nflog: NotificationLog, key: Key, *, next_us: int | None = None, **notes: Iterable[int]
 ) -> None:
     """Replace some notes of a record whose group is flushed next at a time."""
-    record = nflog.record_of(key)._replace(**{name: frozenset(noted) for name, noted in notes.items()})
+    record = replace(nflog.record_of(key), **{name: frozenset(noted) for name, noted in notes.items()})
     nflog.keep(key, record, flush_at(0, next_us=next_us))

@@ -1,5 +1,7 @@
 """Flushes and stages for tests that have no whole node."""
 
+from copy import replace
+
 from amfast._ext.alerts.table import ALL_MARKS
 from amfast.dispatch.flush import DetachedGroup, Flush, Unusual
 from amfast.events import Recording
@@ -20,8 +22,8 @@ def flush_at(now_ns: int, **fields) -> Flush:
 
 def with_fields(flush: Flush, **fields) -> Flush:
     """A copy of a flush with other fields, which may be its own or those of what is unusual about it."""
-    unusual = {name: fields.pop(name) for name in Unusual._fields if name in fields}
-    return flush._replace(unusual=flush.unusual._replace(**unusual), **fields)
+    unusual = {name: fields.pop(name) for name in Unusual.__struct_fields__ if name in fields}
+    return replace(flush, unusual=replace(flush.unusual, **unusual), **fields)
 
 
 def silencer(silences: Silences, clock: Clock, recording: Recording | None = None) -> RecordingSilences:

@@ -4,6 +4,7 @@ import asyncio
 import logging
 import random
 from collections.abc import Callable
+from copy import replace
 
 from amfast._ext.alerts.table import ALL_MARKS
 from amfast.dispatch.flush import DetachedGroup, Flush, finished
@@ -62,7 +63,7 @@ class Renewing(DetachedGroup):
     async def renew(self, flush: Flush, _alerts: Alerts) -> tuple[Flush, Alerts]:
         assert self._later is not None, "nobody has a reason to take the alerts anew"
         now_ns = self._clock.now_ns()
-        return flush._replace(now_ns=now_ns, muted=(), muted_resolved=()), PlainAlerts(self._later, now_ns)
+        return replace(flush, now_ns=now_ns, muted=(), muted_resolved=()), PlainAlerts(self._later, now_ns)
 
 
 class FakeIntegration:

@@ -6,6 +6,7 @@ Likewise a mute that a group has remembered is worked out anew.
 import inspect
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from copy import replace
 from functools import wraps
 from unittest.mock import patch
 
@@ -22,11 +23,11 @@ from amfast.notify.sending import delivery
 
 def _comparable(decision: rules.Decision) -> tuple[object, ...]:
     """Selections of alerts are compared by what they have."""
-    why, case, due = decision
-    case = case._replace(alerts=(case.alerts.firing, case.alerts.resolved))
+    why, case, due = decision.why, decision.case, decision.due
+    case = replace(case, alerts=(case.alerts.firing, case.alerts.resolved))
     if due is None:
         return why, case
-    return why, case, due._replace(case=None, sent_alerts=(due.sent_alerts.firing, due.sent_alerts.resolved))
+    return why, case, replace(due, case=None, sent_alerts=(due.sent_alerts.firing, due.sent_alerts.resolved))
 
 
 class Predictions:

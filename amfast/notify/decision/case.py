@@ -1,7 +1,10 @@
 """The case: all that a decision for one integration may look at."""
 
 from collections.abc import Callable, Collection, Sequence
+from copy import replace
 from typing import NamedTuple
+
+from msgspec import Struct
 
 from amfast._ext.alerts.table import StoredAlert
 from amfast._ext.codec.pb import EntryFields
@@ -15,7 +18,7 @@ from amfast.notify.log.record import NO_HASHES, Hashes, Record
 from amfast.notify.view.restored_alerts import RestoredAlerts
 
 
-class IntegrationRole(NamedTuple):
+class IntegrationRole(Struct, frozen=True):
     """What the configuration says of an integration."""
 
     kind: str
@@ -29,7 +32,7 @@ class IntegrationRole(NamedTuple):
     resolves_while_muted: bool = False
 
 
-class NodeFacts(NamedTuple):
+class NodeFacts(Struct, frozen=True):
     """What the node knows besides. The functions only look something up."""
 
     restored: RestoredAlerts
@@ -61,7 +64,7 @@ class Partner(NamedTuple):
     is_failing: bool = False
 
 
-class Case(NamedTuple):
+class Case(Struct, frozen=True):
     """One flush, for one integration. Each rule that chooses alerts gives a changed copy."""
 
     key: Key
@@ -108,10 +111,10 @@ class Case(NamedTuple):
 
     def of(self, partner: Partner) -> Case:
         """The same flush as another integration sees it."""
-        return self._replace(role=partner.role, record=partner.record, delay=partner.delay)
+        return replace(self, role=partner.role, record=partner.record, delay=partner.delay)
 
     def without(self, hashes: Collection[int]) -> Case:
-        return self._replace(alerts=without(self.alerts, hashes)) if hashes else self
+        return replace(self, alerts=without(self.alerts, hashes)) if hashes else self
 
     def noting(self, record: Record) -> Case:
-        return self if record is self.record else self._replace(record=record)
+        return self if record is self.record else replace(self, record=record)

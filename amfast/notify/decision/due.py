@@ -2,7 +2,9 @@
 
 from collections.abc import Sequence
 from operator import attrgetter
-from typing import Final, NamedTuple
+from typing import Final
+
+from msgspec import Struct
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.flush_alerts import Alerts
@@ -20,7 +22,7 @@ _news: Final = attrgetter(
 )
 
 
-class Due(NamedTuple):
+class Due(Struct, frozen=True):
     """What :func:`amfast.notify.decision.rules.decide` has found to be due."""
 
     case: Case

@@ -13,8 +13,6 @@ is the news. But if db2 fires with a later start than the entry, only the rules 
 (``tests/support/predictions.py``).
 """
 
-from typing import Final
-
 from amfast.dispatch.flush import USUAL
 from amfast.model.notification import ESCALATION_LABEL
 from amfast.notify.decision.case import Case
@@ -22,8 +20,6 @@ from amfast.notify.decision.due import ALL_RESOLVED, FIRST, MORE_FIRING, REPEAT,
 from amfast.notify.decision.rules import Decision, Why, begun_anew, has_muted_news, muted_alerts_stay_open
 from amfast.notify.decision.terms import listed_ago_ns
 from amfast.notify.log.record import NO_HASHES, NO_RECORD, Record
-
-_NO_NOTES: Final = NO_RECORD[1:]
 
 
 def predict(case: Case) -> Decision | None:
@@ -62,9 +58,7 @@ def _is_plain(case: Case) -> bool:
     entry = record.entry
     if flush.unusual != USUAL or role.is_fallback or ESCALATION_LABEL in flush.route_labels:
         return False
-    if record[1:] != _NO_NOTES and record != Record(
-        entry, pending=record.pending, resolved_ns=record.resolved_ns
-    ):
+    if record != Record(entry, pending=record.pending, resolved_ns=record.resolved_ns):
         return False
     if case.stand_ins and any(partner.record is not NO_RECORD for partner in case.stand_ins):
         return False

@@ -17,8 +17,11 @@ the others change nothing, and ``plain.py`` predicts the decision.
 """
 
 from collections.abc import Callable, Collection, Mapping, Sequence
+from copy import replace
 from enum import Enum, StrEnum, auto
 from typing import Final, NamedTuple
+
+from msgspec import Struct
 
 from amfast.config.receivers.common import block_of
 from amfast.dispatch.flush import FLUSH_TIME_MIN_S, MARGIN_US
@@ -73,7 +76,7 @@ class Fate(Enum):
     """It is tried no more in this form, and some recipients may have it."""
 
 
-class Decision(NamedTuple):
+class Decision(Struct, frozen=True):
     """``case`` has the new record. Without ``due``, nothing is sent."""
 
     why: Why
@@ -134,7 +137,7 @@ def muted_alerts_stay_open(case: Case) -> Case:
     if not (pending or record.pending):
         return case
     # An unchanged note is made again all the same, since the log would let it expire.
-    return case.noting(record._replace(pending=pending))
+    return case.noting(replace(record, pending=pending))
 
 
 def has_muted_news(case: Case) -> bool:
@@ -197,7 +200,7 @@ def _what_it_knows(case: Case) -> Case:
     hashes = record.told_or_owed | terms.resolved_only_at_fallback(case)
     if record.firing and any(first.is_failing for first in case.firsts):
         hashes |= firing - paged
-    return case._replace(record=record, alerts=only(case.alerts, hashes))
+    return replace(case, record=record, alerts=only(case.alerts, hashes))
 
 
 def _whole_group(case: Case) -> Case:
@@ -245,14 +248,14 @@ def _add_acknowledged(case: Case) -> Case:
         known |= acknowledged.firing
     if not (added := known & acknowledged.hashes):
         return case
-    return case._replace(alerts=only(acknowledged.among, added.union(case.alerts.hashes)))
+    return replace(case, alerts=only(acknowledged.among, added.union(case.alerts.hashes)))
 
 
 def _add_ended_under_mute(case: Case) -> Case:
     """With ``resolve_while_muted`` an incident closes when its cause is mended, and not when the silence ends."""
     if not (ended := _ended_under_mute(case)) or (among := case.flush.muted_among) is None:
         return case
-    return case._replace(alerts=only(among, ended.union(case.alerts.hashes)))
+    return replace(case, alerts=only(among, ended.union(case.alerts.hashes)))
 
 
 def _hold_doubted(case: Case) -> Case:
@@ -269,11 +272,11 @@ def _hold_doubted(case: Case) -> Case:
             record = record.with_pending(doubted.intersection(alerts.firing, record.firing))
         if case.is_first_to_hear:
             record = record.owing(restored.overtaken(alerts).difference(record.told, record.resolved))
-        case = case._replace(alerts=trusted, record=record, doubted=doubted)
+        case = replace(case, alerts=trusted, record=record, doubted=doubted)
     if (has_lapsed or case.doubted) and (left_us := (restored.doubted_until_ns - case.now_ns) // 1000) > 0:
         # Once something is notified, further extra flushes would page for every change of the group.
         wait_us = left_us if trusted.firing and not has_lapsed else min(left_us, FLUSH_AGAIN_US)
-        return case._replace(flush_again_us=wait_us + MARGIN_US)
+        return replace(case, flush_again_us=wait_us + MARGIN_US)
     return case
 
 
@@ -344,11 +347,11 @@ def _announce_or_give_up(case: Case) -> Case:
         lost |= given_up
         is_refused = case.delay is None or case.delay.down_error is None or not case.delay.down_error.retry
         earlier = record.refused.intersection(case.alerts.resolved) if is_refused else NO_HASHES
-        record = record._replace(lost=Lost(lost | earlier, case.now_ns, is_refused))
-    record = record._replace(owed=owed - lost if lost else owed).with_pending(lost & record.maybe_fired)
-    case = case._replace(record=record, missed=ended - lost, given_up=given_up)
+        record = replace(record, lost=Lost(lost | earlier, case.now_ns, is_refused))
+    record = replace(record, owed=owed - lost if lost else owed).with_pending(lost & record.maybe_fired)
+    case = replace(case, record=record, missed=ended - lost, given_up=given_up)
     if lost and not case.role.is_fallback:
-        return case._replace(fallback_debts=[_debts(case, stand_in, lost) for stand_in in case.stand_ins])
+        return replace(case, fallback_debts=[_debts(case, stand_in, lost) for stand_in in case.stand_ins])
     return case
 
 
@@ -452,7 +455,7 @@ def _resolved_at_fallback(case: Case) -> Hashes:
 # Whether the message is sent
 
 
-class _DraftMessage(NamedTuple):
+class _DraftMessage(Struct, frozen=True):
     """The message as it would be, beside the last one."""
 
     case: Case
@@ -601,11 +604,11 @@ def _without_message(draft: _DraftMessage, why: Why) -> Case:
     if why is Why.AWAITS_SENDER:
         if case.now_ns >= case.node.restored.doubted_until_ns:
             return case
-        return case._replace(flush_again_us=min(case.flush_again_us or FLUSH_AGAIN_US, FLUSH_AGAIN_US))
+        return replace(case, flush_again_us=min(case.flush_again_us or FLUSH_AGAIN_US, FLUSH_AGAIN_US))
     if why is Why.NOT_OVER:
         record = record.with_pending(record.told.intersection(draft.resolved))
     if record.left_out:
-        record = record._replace(left_out=NO_HASHES)
+        record = replace(record, left_out=NO_HASHES)
     has_unsent_ends = draft.resolved and not (
         case.role.send_resolved or case.role.is_fallback or case.is_outdated
     )
@@ -628,7 +631,7 @@ def _arrived(record: Record, due: Due) -> Settled:
     if case.stand_ins and (sent_ns := terms.to_correct(case, due.firing)):
         # The entry forgets these alerts when they end. The note must not be rounded to before the resolution.
         corrected_ns = {alert_hash: at_ns + READING_STEP_NS for alert_hash, at_ns in sent_ns.items()}
-        record = record._replace(corrected_ns={**record.corrected_ns, **corrected_ns})
+        record = replace(record, corrected_ns={**record.corrected_ns, **corrected_ns})
     corrects_go = False
     if (acknowledged := flush.unusual.acknowledged) is not None and role.send_resolved:
         recovered = acknowledged.hashes.intersection(due.resolved).difference(due.case.record.resolved)
@@ -637,7 +640,7 @@ def _arrived(record: Record, due: Due) -> Settled:
             due.firing
         )
     if record.left_out:
-        record = record._replace(left_out=NO_HASHES)
+        record = replace(record, left_out=NO_HASHES)
     return Settled(
         record, max(flush.repeat_interval_ns, FALLBACK_KEPT_NS if role.is_fallback else 0), corrects_go
     )
@@ -663,14 +666,14 @@ def _may_have_opened(record: Record, due: Due) -> Record:
     role, block = due.case.role, block_of(due.case.role.kind)
     if not (role.send_resolved and (block.may_keep_incidents or block.kept_for_a_group)):
         return record
-    return record._replace(maybe_fired=record.maybe_fired | due.newly_firing())
+    return replace(record, maybe_fired=record.maybe_fired | due.newly_firing())
 
 
 def _may_have_closed(record: Record, due: Due) -> Record:
     """The last word may be "resolved", so a relapse has to be sent. A copy does less harm."""
     if not due.case.role.send_resolved:
         return record
-    before = record._replace(entry=due.entry)
+    before = replace(record, entry=due.entry)
     ended = frozenset(before.firing).intersection(due.resolved)
     if ended <= before.unlogged_ends:
         return record
@@ -683,7 +686,7 @@ def _lose_unknown_resolutions(record: Record, due: Due) -> Record:
     if not (unknown := frozenset(due.resolved).difference(due.case.record.firing)):
         return record
     hashes = unknown | record.refused.intersection(due.alerts.resolved)
-    return record._replace(lost=Lost(hashes, due.case.now_ns, is_refused=True))
+    return replace(record, lost=Lost(hashes, due.case.now_ns, is_refused=True))
 
 
 def _note_recipients(record: Record, due: Due) -> Record:
@@ -693,7 +696,7 @@ def _note_recipients(record: Record, due: Due) -> Record:
     if is_known or record.entry is not due.entry:
         return record
     partial = Partial(due.reached, alerts.firing, alerts.resolved, due.case.now_ns, record.at_ns)
-    return record._replace(last_partial=partial)
+    return replace(record, last_partial=partial)
 
 
 def _follow_recipients(record: Record, due: Due) -> Record:
@@ -725,8 +728,8 @@ def after_wait(case: Case, before: Alerts) -> Record:
 def after_flush(case: Case) -> Record:
     """When nothing is left to send, the notes on the attempts end, so that the same alerts can be news to all again."""
     record = case.record
-    record = record._replace(owed=_still_owed(case), maybe_fired=record.maybe_fired & record.pending)
-    return record._replace(last_partial=None) if record.partial and case.alerts else record
+    record = replace(record, owed=_still_owed(case), maybe_fired=record.maybe_fired & record.pending)
+    return replace(record, last_partial=None) if record.partial and case.alerts else record
 
 
 # The tables

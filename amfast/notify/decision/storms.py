@@ -6,6 +6,8 @@ as resolved, and the record notes that (``named_ns``). Nothing is noted before t
 lost. ``sending/storm.py`` chooses which of these messages a notice replaces.
 """
 
+from copy import replace
+
 from amfast.model.news import only
 from amfast.model.unconfirmed import RESOLVED_WITHIN_NS
 from amfast.notify.decision.case import Case
@@ -38,6 +40,6 @@ def drop_named(case: Case) -> Case:
     """An alert that a notice has named as over is owed no more, and its resolution is no news."""
     if not (named := named_as_over(case.record, case.alerts)):
         return case
-    case = case._replace(record=case.record.not_owing(named), named=named & case.record.owed)
+    case = replace(case, record=case.record.not_owing(named), named=named & case.record.owed)
     # Without send_resolved no message shows them, and they may have to clear the entry.
     return case.without(named) if case.role.send_resolved else case

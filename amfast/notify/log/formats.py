@@ -22,6 +22,7 @@ The file may be read under another configuration. So before the first row of an 
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
+from copy import replace
 from functools import lru_cache
 from itertools import islice
 from typing import Final, NamedTuple
@@ -99,15 +100,15 @@ def read_side_entry(
     key = with_receiver(side_key, name[: name.rindex(" (")])
     record = record_of(key)
     if name.endswith(_ENDED):
-        record = record._replace(ended_ns=_times_in(entry))
+        record = replace(record, ended_ns=_times_in(entry))
     elif name.endswith(_CORRECTED):
-        record = record._replace(corrected_ns=_times_in(entry))
+        record = replace(record, corrected_ns=_times_in(entry))
     elif name.endswith(_NAMED):
-        record = record._replace(named_ns=_times_in(entry))
+        record = replace(record, named_ns=_times_in(entry))
     elif name.endswith(_LOST):
-        record = record._replace(lost=None if entry is None else _lost_in(entry))
+        record = replace(record, lost=None if entry is None else _lost_in(entry))
     elif name.endswith(_PARTIAL):
-        record = record._replace(last_partial=None if entry is None else _partial_in(entry))
+        record = replace(record, last_partial=None if entry is None else _partial_in(entry))
     return key, record
 
 
@@ -244,8 +245,8 @@ def read_row(
     receiver, is_resolved, time = name.removesuffix(")").rpartition(_RESOLVED_ROW)
     if is_resolved and (times_ns := _numbers_in(time)):
         record = record_of(key := filed(log_key(group_key, receiver, kind, index)))
-        return key, record._replace(
-            resolved_ns=latest(record.resolved_ns, dict.fromkeys(hashes, times_ns[0]))
+        return key, replace(
+            record, resolved_ns=latest(record.resolved_ns, dict.fromkeys(hashes, times_ns[0]))
         )
     record = record_of(key := filed(log_key(group_key, name.removesuffix(_OWED_ROW), kind, index)))
     # An entry that is older than the file may list an alert for an earlier outage.
@@ -255,7 +256,7 @@ def read_row(
         return key, record.owing(hashes)
     # A row does not say whether a pending alert has arrived, or was only in an attempt without an answer.
     unsure = record.maybe_fired | hashes.difference(record.firing)
-    return key, record.with_pending(hashes)._replace(maybe_fired=unsure)
+    return key, replace(record.with_pending(hashes), maybe_fired=unsure)
 
 
 # Firing alerts that Go members must not see

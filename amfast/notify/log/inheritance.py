@@ -7,6 +7,7 @@ that stops leaves its debts to the peers, in one entry for all groups.
 
 from collections import defaultdict
 from collections.abc import Collection
+from copy import replace
 from typing import Final
 
 from msgspec import Struct, field
@@ -91,7 +92,7 @@ class Inheritance:
             if at_ns > heard.firing_ns.get(alert_hash, 0)
         }
         if ended_ns and not record.ended_ns:
-            self._nflog.keep(key, record._replace(ended_ns=ended_ns), flush)
+            self._nflog.keep(key, replace(record, ended_ns=ended_ns), flush)
 
     def _all_heard(self) -> dict[IntegrationName, _Heard]:
         if self._heard is not None:

@@ -7,6 +7,7 @@ each a record (``record.py``). Both are filed under the keys that the configurat
 """
 
 from collections.abc import Callable, Collection, Generator, Iterable, Iterator, Sequence
+from copy import replace
 from typing import Final
 
 from amfast._ext.codec.log_records import LogRecord, without_known
@@ -237,7 +238,7 @@ class NotificationLog:
         )
         if (noted := self._noted.get(key)) is not None and noted.entry is not entry:
             # Deliveries compare entries by identity, so a record must never have another one than the log.
-            self._noted[key] = noted._replace(entry=entry)
+            self._noted[key] = replace(noted, entry=entry)
         if key[1].endswith(formats.SIDE_SUFFIXES):
             self._note(*formats.read_side_entry(key, entry, self.record_of))
         return logged
@@ -284,7 +285,7 @@ class NotificationLog:
                 self.persistence.add(self._store(shared[:4], revealed(shared), there, shared).record)
         for key, (record, next_flush_us) in notes.items():
             present = self.record_of(new_key := moved(key))
-            joined = record._replace(entry=present.entry).owing(present.owed).with_pending(present.pending)
+            joined = replace(record, entry=present.entry).owing(present.owed).with_pending(present.pending)
             self._note(new_key, joined)
             if next_flush_us is not None:
                 self._next_flush_us[new_key] = next_flush_us
@@ -325,7 +326,7 @@ class NotificationLog:
             self.record(*side_entry)
 
     def _note(self, key: Key, record: Record) -> None:
-        if any(record[1:]):
+        if record.has_notes:
             self._noted[key] = record
         else:
             self._noted.pop(key)
@@ -395,9 +396,9 @@ class NotificationLog:
     def _forget_old_notes(self, key: Key, now_ns: int) -> None:
         record = self.record_of(key)
         if (self._next_flush_us.get(key) or 0) + ABANDONED_US <= self._clock.monotonic_us():
-            record = record._replace(owed=NO_HASHES, pending=NO_HASHES, maybe_fired=NO_HASHES)
+            record = replace(record, owed=NO_HASHES, pending=NO_HASHES, maybe_fired=NO_HASHES)
         if record.resolved_ns and abs(max(record.resolved_ns.values()) - now_ns) >= RESOLVED_KEPT_NS:
-            record = record._replace(resolved_ns=NO_TIMES)
+            record = replace(record, resolved_ns=NO_TIMES)
         self._note(key, record)
 
     def _forget_entry(self, key: Key) -> None:
@@ -406,7 +407,7 @@ class NotificationLog:
         self._ahead_since_us.pop(key, None)
         self._collided.discard(key[0])
         if (record := self._noted.get(key)) is not None:
-            self._note(key, record._replace(entry=None, left_out=NO_HASHES))
+            self._note(key, replace(record, entry=None, left_out=NO_HASHES))
         if key[1].endswith(formats.SIDE_SUFFIXES):
             self._note(*formats.read_side_entry(key, None, self.record_of))
 

@@ -11,9 +11,13 @@ depend on the clocks of the nodes. ``formats.py`` says where each note is stored
 """
 
 from collections.abc import Collection, Iterable, Mapping
+from copy import replace
 from itertools import chain, filterfalse, repeat
 from types import MappingProxyType
 from typing import Final, NamedTuple
+
+from msgspec import Struct
+from msgspec.structs import astuple
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.timestamp import NS
@@ -54,7 +58,7 @@ class Partial(NamedTuple):
     """The timestamp of the entry when the mail was sent. If that has changed, all were notified since."""
 
 
-class Record(NamedTuple):
+class Record(Struct, frozen=True):
     """The entry of the notification log, and the notes."""
 
     entry: EntryFields | None = None
@@ -76,6 +80,10 @@ class Record(NamedTuple):
     last_partial: Partial | None = None
     named_ns: Times = NO_TIMES
     """When a notice has named them as over, in place of their own messages (``decision/storms.py``)."""
+
+    @property
+    def has_notes(self) -> bool:
+        return any(astuple(self)[1:])
 
     # What the integration has got
 
@@ -136,25 +144,25 @@ class Record(NamedTuple):
 
     def owing(self, hashes: Collection[int]) -> Record:
         return (
-            self._replace(owed=self.owed.union(hashes) if self.owed else frozenset(hashes))
+            replace(self, owed=self.owed.union(hashes) if self.owed else frozenset(hashes))
             if hashes
             else self
         )
 
     def not_owing(self, hashes: Iterable[int]) -> Record:
-        return self._replace(owed=self.owed.difference(hashes)) if self.owed else self
+        return replace(self, owed=self.owed.difference(hashes)) if self.owed else self
 
     def with_pending(self, hashes: Collection[int]) -> Record:
         if not hashes:
             return self
         is_known = self.pending.issuperset(hashes)
-        return self._replace(pending=self.pending if is_known else united(self.pending, frozenset(hashes)))
+        return replace(self, pending=self.pending if is_known else united(self.pending, frozenset(hashes)))
 
     def with_ends(self, hashes: Collection[int], at_ns: int) -> Record:
-        return self._replace(ended_ns={**self.ended_ns, **dict.fromkeys(hashes, at_ns)}) if hashes else self
+        return replace(self, ended_ns={**self.ended_ns, **dict.fromkeys(hashes, at_ns)}) if hashes else self
 
     def with_named(self, hashes: Collection[int], at_ns: int) -> Record:
-        return self._replace(named_ns={**self.named_ns, **dict.fromkeys(hashes, at_ns)}) if hashes else self
+        return replace(self, named_ns={**self.named_ns, **dict.fromkeys(hashes, at_ns)}) if hashes else self
 
     def merge(self, entry: EntryFields, now_ns: int, *, is_of_go_member: bool = False) -> Record:
         """Take a later entry. It ends the notes on its alerts, and what only the old entry said becomes notes.
@@ -174,7 +182,8 @@ class Record(NamedTuple):
             )
         if resolved_ns and not resolved_ns.keys().isdisjoint(entry.firing):
             resolved_ns = among(resolved_ns, resolved_ns.keys() - entry.firing)
-        return self._replace(
+        return replace(
+            self,
             entry=entry,
             left_out=left_out or self.left_out - listed or NO_HASHES,
             pending=self.pending if self.pending.isdisjoint(listed) else self.pending - listed,
@@ -193,7 +202,7 @@ class Record(NamedTuple):
             firing=tuple(alert_hash for alert_hash in self.firing if alert_hash not in doubtful),
             resolved=tuple(alert_hash for alert_hash in self.resolved if alert_hash not in doubtful),
         )
-        return self._replace(entry=entry, left_out=self.left_out | doubtful)
+        return replace(self, entry=entry, left_out=self.left_out | doubtful)
 
 
 NO_RECORD: Final = Record()

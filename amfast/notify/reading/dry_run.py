@@ -231,12 +231,12 @@ class DryRun:
         is_extra_flush = (
             self._group.timer.due_after(at_us - TIMER_RESOLUTION_US) > at_us + TIMER_RESOLUTION_US
         )
-        flush = self._group.flush_at(at_ns, at_us, group)._replace(is_extra_flush=is_extra_flush)
+        flush = replace(self._group.flush_at(at_ns, at_us, group), is_extra_flush=is_extra_flush)
         if scope.only_for:
             # Who is passed over depends on the last regular flush, which is worked out from these two times.
             regular_us = self._group.timer.due_after(at_us)
-            flush = flush._replace(
-                unusual=Unusual(only_for=scope.only_for), began_us=at_us, next_us=regular_us
+            flush = replace(
+                flush, unusual=Unusual(only_for=scope.only_for), began_us=at_us, next_us=regular_us
             )
         pipeline = self._pipeline
         if scope.positions is not None:

@@ -8,6 +8,7 @@ they resolve, because the integration has yet to hear of them or of their end.
 
 import logging
 from collections.abc import Awaitable, Callable, Sequence
+from copy import replace
 from functools import partial
 from typing import NamedTuple
 
@@ -404,7 +405,7 @@ class Delivery(DeliveryRecords):
         # The result is not needed. The call feeds the metrics of the log's queries, which Alertmanager has too.
         self.context.nflog.query(key)
         case = self.case(flush, alerts, key)
-        return self._decide(case._replace(is_outdated=True) if are_stale else case)
+        return self._decide(replace(case, is_outdated=True) if are_stale else case)
 
     def _decide(self, before: Case) -> Due | None:
         """Ask the rules what is due, and apply their side effects, such as updating the log's record. Send nothing."""
@@ -415,11 +416,13 @@ class Delivery(DeliveryRecords):
             decision = decide(before)
             if decision.why is Why.NOT_OVER and context.on_kept_open is not None:
                 context.on_kept_open(decision.case.record.told.intersection(decision.case.alerts.resolved))
-        why, case, due = decision
+        case, due = decision.case, decision.due
         if context.log.isEnabledFor(logging.DEBUG):
             group_key, receiver, kind, index = case.key
             attrs = {"receiver": receiver, "integration": f"{kind}[{index}]", "aggrGroup": group_key.decode()}
-            context.log.debug("Decided", extra={"attrs": {**attrs, "due": due is not None, "why": why.value}})
+            context.log.debug(
+                "Decided", extra={"attrs": {**attrs, "due": due is not None, "why": decision.why.value}}
+            )
         if case.given_up:
             report_loss(context, case)
         if case.named:

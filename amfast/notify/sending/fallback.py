@@ -7,6 +7,7 @@ runs the deliveries to both. The rules say what the fallback gets, ``fallback_cl
 
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
+from copy import replace
 from functools import partial
 from typing import Any, Final, NamedTuple
 
@@ -158,7 +159,7 @@ class Fallback:
         has_hours = flush.active_time_intervals or flush.mute_time_intervals
         if not has_hours or (awaited := self._awaited(flush)) is flush.unusual.awaited:
             return flush
-        return flush._replace(unusual=flush.unusual._replace(awaited=awaited))
+        return replace(flush, unusual=replace(flush.unusual, awaited=awaited))
 
     def _awaited(self, flush: Flush) -> AwaitedFallback | None:
         """Since when the group's receiver has been failing, if the fallback has yet to be notified of that.
@@ -422,11 +423,12 @@ class Fallback:
         if info is not None:
             info = info._replace(receiver=receiver)
         labels = {**flush.route_labels, FOR_LABEL: receiver_seen(self.settings.owner), REASON_LABEL: reason}
-        return flush._replace(
+        return replace(
+            flush,
             receiver=receiver,
             route_labels=dict(sorted(labels.items())),
             group_info=info,
-            unusual=flush.unusual._replace(fallback_for=self.settings.owner, is_fallback_due=bool(failure)),
+            unusual=replace(flush.unusual, fallback_for=self.settings.owner, is_fallback_due=bool(failure)),
             repeat_interval_ns=flush.repeat_interval_ns if failure else FALLBACK_KEPT_NS,
         )
 

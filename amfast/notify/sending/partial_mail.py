@@ -17,6 +17,7 @@ The mail integration skips the recipients in ``Notification.done``, and adds tho
 progress there, namely the attempts that may have opened an issue. That is recorded and recalled in the same way.
 """
 
+from copy import replace
 from typing import Final
 
 from amfast.config.receivers.common import block_of
@@ -74,7 +75,7 @@ class PartialMail:
         """After an attempt that has not reached all recipients, note in the record which of them have the mail."""
         notification.done -= self.left_out
         if notification.done:
-            self._context.outbox.settle(due._replace(reached=frozenset(notification.done)), Fate.REACHED_SOME)
+            self._context.outbox.settle(replace(due, reached=frozenset(notification.done)), Fate.REACHED_SOME)
 
     def stop_leaving_out(self, notification: Notification) -> bool:
         """After a successful attempt, return whether one more is needed for the recipients who were left out.

@@ -1,6 +1,7 @@
 """The stage that escalates: it holds alerts back from a receiver until they have reached its ``min_age``."""
 
 from collections.abc import Iterable, Iterator, Mapping
+from copy import replace
 from typing import Final
 
 from amfast.dispatch.flush import (
@@ -61,7 +62,7 @@ class MinAge(Stage):
 
     async def annotate(self, flush: Flush, _alerts: Alerts) -> Flush:
         labels = {**flush.route_labels, ESCALATION_LABEL: format_duration(self._min_age_ns)}
-        return flush._replace(route_labels=dict(sorted(labels.items())))
+        return replace(flush, route_labels=dict(sorted(labels.items())))
 
     async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
         if (background := flush.unusual.background) is None:  # The receiver has no integrations.

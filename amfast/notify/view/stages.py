@@ -9,6 +9,7 @@ For a receiver without integrations, such as ``null``, the alerts have labels bu
 
 from abc import abstractmethod
 from collections.abc import Sequence
+from copy import replace
 from typing import Final
 
 from amfast.dispatch.flush import MARGIN_US, Acknowledged, Flush
@@ -174,10 +175,11 @@ class ActiveIntervals(_IntervalStage):
         intervals = self._muters.intervals
         now_ns = flush.now_ns
         on_duty = (twin for twin in flush.shifts[1:] if not intervals.muted_spans([twin], now_ns, now_ns))
-        return flush._replace(
-            unusual=flush.unusual._replace(
-                has_twin_on_duty=any(_has_group(twin, flush, alerts) for twin in on_duty)
-            )
+        return replace(
+            flush,
+            unusual=replace(
+                flush.unusual, has_twin_on_duty=any(_has_group(twin, flush, alerts) for twin in on_duty)
+            ),
         )
 
     def _muting(self, flush: Flush, at_ns: int) -> tuple[str, ...]:
@@ -250,10 +252,11 @@ class SilenceStage(_MuteStage):
             for position, end_ns in ends_ns.items()
             if hashes[position] not in resolved
         }
-        return flush._replace(
-            unusual=flush.unusual._replace(
-                acknowledged=Acknowledged(alerts, acknowledged, acknowledged - resolved, ended)
-            )
+        return replace(
+            flush,
+            unusual=replace(
+                flush.unusual, acknowledged=Acknowledged(alerts, acknowledged, acknowledged - resolved, ended)
+            ),
         )
 
     async def next_change_ns(self, flush: Flush, alerts: Alerts) -> int | None:
@@ -269,8 +272,8 @@ async def _with_muted_after_end(muter: Muter, flush: Flush, alerts: Alerts) -> F
         for position, alert in enumerate(ended)
         if position in spans and _begins_between(spans[position], alert.ends_at_ns, flush.now_ns)
     )
-    return flush._replace(
-        unusual=flush.unusual._replace(muted_after_end=flush.unusual.muted_after_end.union(hashes))
+    return replace(
+        flush, unusual=replace(flush.unusual, muted_after_end=flush.unusual.muted_after_end.union(hashes))
     )
 
 
@@ -323,8 +326,9 @@ class AwaitSenders(Stage):
         has_refused = refused_for_ns > 0
         if has_refused and not alerts.firing:
             flush.group.flush_by(context.clock.monotonic_us() + refused_for_ns // 1000 + MARGIN_US)
-        return flush._replace(
-            unusual=flush.unusual._replace(unconfirmed=unconfirmed, cut_off=cut_off, has_refused=has_refused)
+        return replace(
+            flush,
+            unusual=replace(flush.unusual, unconfirmed=unconfirmed, cut_off=cut_off, has_refused=has_refused),
         )
 
     async def __call__(self, _flush: Flush, alerts: Alerts) -> Alerts:
@@ -364,8 +368,8 @@ class AwaitInhibitors(Stage):
         if not (held := await cold_start.maybe_inhibited(alerts)):
             return flush
         flush.group.flush_by(cold_start.until_us)
-        return flush._replace(
-            unusual=flush.unusual._replace(maybe_inhibited=held - flush.unusual.unconfirmed)
+        return replace(
+            flush, unusual=replace(flush.unusual, maybe_inhibited=held - flush.unusual.unconfirmed)
         )
 
     def is_idle(self, _flush: Flush, alerts: Alerts) -> bool:

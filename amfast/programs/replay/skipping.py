@@ -2,6 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
+from copy import replace
 from typing import Final
 
 from amfast.config.types import InhibitRule
@@ -66,7 +67,7 @@ class Skipping:
         ):
             change_ns = None
         else:
-            change_ns = await pipeline.next_change_ns(flush._replace(repeat_interval_ns=FAR_NS), alerts)
+            change_ns = await pipeline.next_change_ns(replace(flush, repeat_interval_ns=FAR_NS), alerts)
         if self._changed_us >= flush.began_us:
             return  # An alert has changed during the flush, which may not have seen it.
         if change_ns is None and not self.has_repeats:

@@ -1,6 +1,7 @@
 """Notifications that wait for their permit at one destination."""
 
 import asyncio
+from copy import replace
 
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Pace, Rate
@@ -80,4 +81,4 @@ KEY = LogKey(b"{}:{}", "team", "webhook", 0)
 def due_with(*severities: str) -> Due:
     """The first notification of a group with an alert for each severity."""
     alerts = flushed_alerts(*(alert(job=str(job), severity=name) for job, name in enumerate(severities)))
-    return Due(case_of()._replace(alerts=alerts), tuple(alerts.hashes), (), FIRST, alerts)
+    return Due(replace(case_of(), alerts=alerts), tuple(alerts.hashes), (), FIRST, alerts)

@@ -1,5 +1,7 @@
 """Each decision names its reason, and the rules change nothing that they are given."""
 
+from copy import replace
+
 import pytest
 
 from amfast.dispatch.flush import Acknowledged
@@ -20,15 +22,16 @@ RELEASED = Acknowledged(alerts_of("a"), hashes(""), hashes(""), dict.fromkeys(ha
 def repeat_from_disk() -> Case:
     before = OneGroup()
     before.post(alert(i="a", starts=0, ends=100_220), now_ns=NOW_NS - 20 * NS)
-    return case_of(record=told("a", 2 * HOUR_NS))._replace(
+    return replace(
+        case_of(record=told("a", 2 * HOUR_NS)),
         alerts=before.begin_anew(NOW_NS).snapshot(NOW_NS).alerts(),
-        node=NODE._replace(restored=RestoredAlerts([(NOW_NS - 10 * NS, NOW_NS)])),
+        node=replace(NODE, restored=RestoredAlerts([(NOW_NS - 10 * NS, NOW_NS)])),
     )
 
 
 def beside_fallback(case: Case, fallback_has: str) -> Case:
-    role = case.role._replace(is_fallback=True, send_resolved=True)
-    return case._replace(stand_ins=[Partner(role, told(fallback_has, NS))])
+    role = replace(case.role, is_fallback=True, send_resolved=True)
+    return replace(case, stand_ins=[Partner(role, told(fallback_has, NS))])
 
 
 SENT = {
@@ -48,8 +51,9 @@ BY_REASON = SENT | {
 }
 WITH_NOTES = {
     "missed": case_of("-b -c -d", told("a", owed="b", pending="c", left_out="d")),
-    "lost": beside_fallback(case_of("a -b", told("", owed="ab", maybe_fired="b")), "")._replace(
-        delay=Delay(NOW_NS - NS, REFUSED, NOW_NS, 0)
+    "lost": replace(
+        beside_fallback(case_of("a -b", told("", owed="ab", maybe_fired="b")), ""),
+        delay=Delay(NOW_NS - NS, REFUSED, NOW_NS, 0),
     ),
     "corrected": beside_fallback(case_of("a", told("a"), send_resolved=False), "-a"),
     "acknowledged": case_of(
@@ -61,7 +65,7 @@ CASES = BY_REASON | WITH_NOTES
 
 def with_changeable_times(case: Case) -> Case:
     """The log holds times in plain dictionaries, to which a rule could write."""
-    return case.noting(case.record._replace(resolved_ns={1: 1}, ended_ns={2: 2}, corrected_ns={3: 3}))
+    return case.noting(replace(case.record, resolved_ns={1: 1}, ended_ns={2: 2}, corrected_ns={3: 3}))
 
 
 def state_of(case: Case) -> str:
@@ -85,7 +89,7 @@ def test_deciding_changes_nothing_in_the_case(name):
 
 @pytest.mark.parametrize("name", SENT | WITH_NOTES)
 def test_settling_changes_nothing_in_the_record_or_the_message(name):
-    due = decide(with_changeable_times(CASES[name])).due._replace(reached=frozenset({"ann"}))
+    due = replace(decide(with_changeable_times(CASES[name])).due, reached=frozenset({"ann"}))
     record = due.case.record
     for answer in Fate:
         before = repr((record, due)), state_of(due.case)

@@ -1,5 +1,6 @@
 """What the notification log keeps beside the last message of each group, and for how long."""
 
+from copy import replace
 from functools import partial
 
 import pytest
@@ -89,7 +90,7 @@ def test_a_word_among_the_hidden_alerts_that_is_no_hash_costs_only_itself(word):
 
 @pytest.mark.parametrize(("send_resolved", "owed"), [(True, "a"), (False, "")])
 def test_recipients_who_alone_have_got_an_alert_are_owed_its_resolution(send_resolved, owed):
-    due = decide(case_of("a", send_resolved=send_resolved)).due._replace(reached=frozenset({"ann"}))
+    due = replace(decide(case_of("a", send_resolved=send_resolved)).due, reached=frozenset({"ann"}))
     record = settle(due.case.record, due, Fate.REACHED_SOME).record
     assert settle(record, due, Fate.LEFT_WITH_SOME).record.pending == hashes(owed)
 

@@ -1,5 +1,7 @@
 """An alert that ends before it has arrived is still sent as firing, unless its service stays down for too long."""
 
+from copy import replace
+
 import pytest
 
 from amfast.model.notification import ESCALATION_LABEL
@@ -345,8 +347,8 @@ def test_a_muted_alert_stays_owed_in_a_quiet_time_or_to_a_fallback_if_it_had_end
         node.flush(A, until_s=1)
         flush = flush_at(at(1).ns, group_key=GROUP, muted=tuple(hashes(A)), **mute)
         case = node.delivery.case(flush, PlainAlerts((), at(1).ns))
-        stand_ins = [Partner(case.role._replace(is_fallback=True), NO_RECORD)] if has_fallback else []
-        assert bool(after_flush(case._replace(stand_ins=stand_ins)).owed) == is_owed
+        stand_ins = [Partner(replace(case.role, is_fallback=True), NO_RECORD)] if has_fallback else []
+        assert bool(after_flush(replace(case, stand_ins=stand_ins)).owed) == is_owed
 
 
 def test_a_fallback_is_tried_for_longer_as_nobody_stands_behind_it():

@@ -1,5 +1,6 @@
 """When an alert that an integration has got is news to it again: new episodes, relapses and reminders."""
 
+from copy import replace
 from functools import partial
 
 import pytest
@@ -105,8 +106,9 @@ def test_an_acknowledgement_that_ends_while_a_message_lists_it_is_still_reminded
         team.deliver("a", acknowledged="b")
         ends_ns = dict.fromkeys(hashes("b"), team.clock.now_ns() - NS)
         flush, alerts = team.flush("a b", released="b")
-        flush = flush._replace(
-            unusual=flush.unusual._replace(acknowledged=flush.unusual.acknowledged._replace(ends_ns=ends_ns))
+        flush = replace(
+            flush,
+            unusual=replace(flush.unusual, acknowledged=flush.unusual.acknowledged._replace(ends_ns=ends_ns)),
         )
         team.run(team.first.deliver(flush, alerts, flush.group.renew, 0))
         assert team.pager.messages == ["a b", "a b"]
@@ -248,7 +250,7 @@ def test_such_an_end_says_nothing_of_an_entry_that_lacks_the_alert():
         lose_the_answer(team, "-a")
         record = team.nflog.record_of(KEY)
         assert record.unlogged_ends == hashes("a")
-        assert record._replace(entry=record.entry._replace(firing=())).unlogged_ends == hashes("")
+        assert replace(record, entry=record.entry._replace(firing=())).unlogged_ends == hashes("")
 
 
 @pytest.mark.parametrize(

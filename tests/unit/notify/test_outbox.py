@@ -2,6 +2,7 @@
 
 import asyncio
 import random
+from copy import replace
 
 import pytest
 
@@ -279,7 +280,7 @@ def test_an_alert_that_fires_again_is_owed_although_the_last_message_had_it_as_r
         member, due = Member(clock, "first"), due_with("critical")
         member.log.record(KEY, (), due.firing, HOUR_NS)
         member.outbox.note(
-            flush_at(clock.now_ns()), due._replace(case=due.case.noting(member.log.record_of(KEY)))
+            flush_at(clock.now_ns()), replace(due, case=due.case.noting(member.log.record_of(KEY)))
         )
         assert member.log.record_of(KEY).owed == set(due.firing)
 
@@ -293,8 +294,8 @@ def test_the_page_of_a_peer_ends_a_wait_and_is_told_to_the_fallback() -> None:
         second.outbox.on_peer_page = {"team": paged.append}
         due = due_with("critical")
         for receiver in ("team", "sms"):
-            case = due.case._replace(key=KEY._replace(receiver=receiver))
-            second.outbox.note(flush_at(clock.now_ns()), due._replace(case=case))
+            case = replace(due.case, key=KEY._replace(receiver=receiver))
+            second.outbox.note(flush_at(clock.now_ns()), replace(due, case=case))
         first.log.record(KEY, due.firing, (), HOUR_NS)
         assert paged == ["{}:{}"]
         assert [key.receiver for key in second.outbox.waiting] == ["sms"]

@@ -1,5 +1,7 @@
 """Which of the notifications that wait for one destination goes first."""
 
+from copy import replace
+
 import pytest
 
 from amfast._ext.codec.pb import EntryFields
@@ -21,7 +23,7 @@ def rank_of_new(*severities: str) -> int:
 
 def rank_of_reminder(severity: str) -> int:
     due = due_with(severity)
-    return completed(ranking(due._replace(reason=REPEAT, reminders=frozenset(due.firing))))
+    return completed(ranking(replace(due, reason=REPEAT, reminders=frozenset(due.firing))))
 
 
 def test_the_worst_new_alert_gives_a_notification_its_rank() -> None:
@@ -48,9 +50,9 @@ def test_an_alert_that_ended_in_line_goes_last_unless_its_message_has_more_to_sa
     firing, missed, other = alerts.hashes
     notified = (firing, other) if was_other_notified else (firing,)
     entry = EntryFields(*KEY, 1, notified, (), b"", b"", 2)
-    case = case_of(record=Record(entry))._replace(alerts=alerts, missed=frozenset({missed}))
+    case = replace(case_of(record=Record(entry)), alerts=alerts, missed=frozenset({missed}))
     due = Due(case, (firing,), (missed, other), SOME_RESOLVED, alerts)
-    assert news_of(due._replace(is_repeat_due=is_repeat_due))[0] is news
+    assert news_of(replace(due, is_repeat_due=is_repeat_due))[0] is news
 
 
 def test_the_best_rank_and_the_longest_wait_alternate() -> None:

@@ -1,6 +1,7 @@
 """What holds for a record whichever entries it meets, and that its notes come back from where they are stored."""
 
 import json
+from copy import replace
 
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -30,7 +31,7 @@ def entry_of(firing, resolved, at_ns: int, writer: str = "peer") -> EntryFields:
 
 ENTRIES = st.builds(entry_of, HASHES, HASHES, TIME, st.sampled_from("ab"))
 RECORDS = st.builds(
-    NO_RECORD._replace,
+    Record,
     entry=st.none() | ENTRIES,
     left_out=HASHES,
     pending=HASHES,
@@ -106,7 +107,7 @@ def test_a_restart_gets_the_notes_back_from_the_rows_and_is_unsure_of_the_pendin
         team.nflog.keep(KEY, record)
         restarted = team.new_log()
         restarted.restore_rows(json.loads(json.dumps(list(team.nflog.rows()))), NOW_NS)
-        assert restarted.record_of(KEY) == record._replace(maybe_fired=pending)
+        assert restarted.record_of(KEY) == replace(record, maybe_fired=pending)
 
 
 @CHEAP

@@ -1,5 +1,7 @@
 """The stored forms of a record. Commit 2c99d281 has written the expected values, and other releases read them."""
 
+from copy import replace
+
 import pytest
 
 from amfast._ext.codec.pb import EntryFields, decode_entries
@@ -82,7 +84,7 @@ def test_hidden_firing_alerts_keep_their_form(nflog):
 
 
 def test_the_rows_keep_their_form(nflog):
-    nflog.keep(KEY, DEBTS._replace(resolved_ns={29: NOW_NS}))
+    nflog.keep(KEY, replace(DEBTS, resolved_ns={29: NOW_NS}))
     assert list(nflog.rows()) == [
         ["{}:{}", "team", "webhook", 0, [28]],
         ["{}:{}", "team (unannounced)", "webhook", 0, [26, 27]],
