@@ -140,9 +140,12 @@ class Pipeline:
 
     def _departures(self, flush: Flush, alerts: Alerts) -> Departures | None:
         """What finds out for the history why alerts have ended unannounced; None if none can have."""
-        if flush.group_info and self.deliveries and alerts.resolved and (waits := flush.group.waits()):
-            return Departures(waits, partial(self._announced, flush))
-        return None
+        if not (flush.group_info and self.deliveries and (resolved := alerts.resolved)):
+            return None
+        before = self._announced(flush)
+        if all(announced.covers(resolved) for announced in before) or (waits := flush.group.waits()) is None:
+            return None
+        return Departures(waits, before, partial(self._announced, flush))
 
     def _announced(self, flush: Flush) -> list[Announced]:
         announced = []

@@ -6,6 +6,7 @@ the entry that shows what the receiver knew. It records only afterwards, because
 
 from collections import defaultdict
 from collections.abc import Callable, Generator, Sequence
+from itertools import compress
 
 from msgspec import Struct
 
@@ -14,6 +15,7 @@ from amfast.events import Recording, Unannounced
 from amfast.model.flush_alerts import Alerts
 from amfast.model.unannounced import GroupWaits, Hindrance, WhyUnannounced
 from amfast.notify.decision.case import Case
+from amfast.notify.log.record import united
 from amfast.runtime.slices import STEP_ITEMS
 
 
@@ -27,28 +29,31 @@ class Announced(Struct, frozen=True):
     logged_firing: Sequence[int]
     send_resolved: bool
 
+    def covers(self, resolved: Sequence[int]) -> bool:
+        """Whether it is plain that none of these alerts has ended unannounced to the integration."""
+        return self.send_resolved and self.hashes.issuperset(resolved)
+
 
 class Departures:
-    """The resolved alerts of one flush. ``read`` says what each integration of the receiver has by then."""
+    """The resolved alerts of one flush. Each integration has had ``before``, and ``read`` says what it has by then."""
 
-    def __init__(self, waits: GroupWaits, read: Callable[[], Sequence[Announced]]) -> None:
+    def __init__(
+        self, waits: GroupWaits, before: Sequence[Announced], read: Callable[[], Sequence[Announced]]
+    ) -> None:
         self._waits = waits
         self._read = read
-        self._before = read()
+        self._before = before
         self._by_cause: dict[Hindrance, list[int]] = defaultdict(list)
 
     def sorting_out(self, alerts: Alerts, now_ns: int) -> Generator[None]:
         """Find the causes, in steps. ``alerts`` are all of the flush, also the muted."""
         resolved = frozenset(alerts.resolved)
-        if all(announced.send_resolved and announced.hashes >= resolved for announced in self._before):
-            self._before = ()  # The sets of a flood would take megabytes until the flush ends.
-            return
         stale = [_of_earlier_firings(alerts, resolved, announced) for announced in self._before]
         no_news = frozenset[int]().union(*stale)
         unknown = resolved.difference(
             *[announced.hashes - hashes for announced, hashes in zip(self._before, stale, strict=True)]
         )
-        if not (unknown or no_news):
+        if not (suspects := united(unknown, no_news)):
             return
         logged_ns = max(announced.logged_ns for announced in self._before)
         # A node remembers a page beyond the next entry only for the sake of its resolution.
@@ -56,16 +61,14 @@ class Departures:
         is_news_to_some = unknown - no_news.intersection(*stale)
         for first in range(0, len(alerts), STEP_ITEMS):
             hashes = alerts.hashes[first : first + STEP_ITEMS]
-            times_ns = alerts.episodes_ns(first, len(hashes)), alerts.starts_ns(first, len(hashes))
-            for position, (alert_hash, episode_ns, starts_ns) in enumerate(
-                zip(hashes, *times_ns, strict=True), first
+            for position, alert_hash in compress(
+                enumerate(hashes, first), map(suspects.__contains__, hashes)
             ):
-                if alert_hash not in unknown and alert_hash not in no_news:
-                    continue
                 ends_ns = alerts.stored_at(position).ends_at_ns
                 # An entry from after the end may have replaced that of a page. Its writer has judged the alert.
                 if not logged_ns < ends_ns <= alerts.now_ns:
                     continue
+                (episode_ns,), (starts_ns,) = alerts.episodes_ns(position, 1), alerts.starts_ns(position, 1)
                 cause = self._waits.cause_of(episode_ns, starts_ns, ends_ns, now_ns)
                 if cause and alert_hash in no_news:
                     self._by_cause[Hindrance.NO_NEWS].append(alert_hash)

@@ -269,8 +269,8 @@ async def _with_muted_after_end(muter: Muter, flush: Flush, alerts: Alerts) -> F
         return flush
     hashes = (
         ended.hashes[position]
-        for position, alert in enumerate(ended)
-        if position in spans and _begins_between(spans[position], alert.ends_at_ns, flush.now_ns)
+        for position, ended_ns in enumerate(ended.ends_ns(flush.now_ns))
+        if position in spans and _begins_between(spans[position], ended_ns, flush.now_ns)
     )
     return replace(
         flush, unusual=replace(flush.unusual, muted_after_end=flush.unusual.muted_after_end.union(hashes))
