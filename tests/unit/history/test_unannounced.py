@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 
@@ -35,6 +36,17 @@ def test_each_cause_of_a_flush_has_its_entry_and_a_notified_alert_has_none(nodes
     nodes.post(THIRD, ends_in_s=50)
     nodes.pass_s(300)
     assert recorded(nodes) == [("group_interval", "5m", 1), ("held_back", "5m", 1)]
+
+
+def test_no_cause_is_sought_for_the_end_of_a_notified_alert(tmp_path: Path) -> None:
+    with (
+        Nodes(CONFIG, 1, "chat pager lead").with_histories(tmp_path) as nodes,
+        patch("amfast.notify.pipeline.Departures", wraps=Departures) as departures,
+    ):
+        nodes.post(PAGE, ends_in_s=200)
+        nodes.pass_s(400)
+        assert nodes.notified[-1].resolved
+        assert not departures.called
 
 
 def test_a_resolution_that_its_sender_repeats_is_not_unannounced(nodes: Nodes) -> None:

@@ -1,5 +1,6 @@
 """Plain flushes are decided without a task and without the rules, and come to what the long way would."""
 
+import cProfile
 import json
 import re
 from collections import Counter
@@ -92,6 +93,21 @@ def test_a_group_that_is_too_large_for_one_step_takes_the_long_way_and_is_still_
         nodes.pass_s(100)
         assert got(nodes, "page") == [(40, STEP_ITEMS + 1, 0)]
         assert ways == {"long": 2, "tasks": 2}
+
+
+def test_a_flush_that_sends_nothing_makes_no_named_tuple():
+    """Python code makes each, at several times the cost of a ``Struct``."""
+    groups = 100
+    with cluster() as nodes:
+        nodes.post(*({"alertname": f"Down{number}"} for number in range(groups)))
+        nodes.pass_s(20)
+        with cProfile.Profile() as profile:
+            nodes.pass_s(60)
+    calls: Counter[str] = Counter()
+    for entry in profile.getstats():
+        calls[entry.code if isinstance(entry.code, str) else entry.code.co_qualname] += entry.callcount
+    assert calls["Group._take_short_way"] == groups
+    assert sum(count for name, count in calls.items() if "method __new__ of type" in name) < groups
 
 
 def test_the_metrics_count_the_flushes_and_decisions_of_each_way():
