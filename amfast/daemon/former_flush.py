@@ -10,7 +10,7 @@ from amfast._ext.alerts.table import StoredAlert
 from amfast.alerts.store import AlertStore
 from amfast.config.types import DEFAULT_GROUP_INTERVAL_NS, DEFAULT_REPEAT_INTERVAL_NS
 from amfast.dispatch.flush import DetachedGroup, Flush, finished
-from amfast.dispatch.snapshots import snapshot_between_requests
+from amfast.dispatch.snapshots import RouteSnapshots
 from amfast.events import GroupInfo
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, Notification, NotifyError
@@ -108,9 +108,7 @@ class FormerGroup(DetachedGroup):
 
     async def _with_alerts(self, flush: Flush) -> tuple[Flush, Alerts]:
         """If an alert fires again, the flush gets none: its present group notifies it."""
-        snapshot = await snapshot_between_requests(
-            self.rows, self._arrivals, self._clock, None, with_texts=True
-        )
+        snapshot = await RouteSnapshots().take(self.rows, self._arrivals, self._clock, None, with_texts=True)
         alerts = snapshot.alerts()
         return flush, alerts.first(0) if alerts.firing else alerts
 

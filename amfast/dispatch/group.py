@@ -51,7 +51,7 @@ from amfast.dispatch.group_state import (
 )
 from amfast.dispatch.group_timer import GroupTiming, RouteTiming
 from amfast.dispatch.route import Route
-from amfast.dispatch.snapshots import MANY_ALERTS, share_hashes, snapshot_at_once, snapshot_between_requests
+from amfast.dispatch.snapshots import RouteSnapshots, snapshot_at_once
 from amfast.events import AlertResolved, GroupInfo, GroupMuted, Recording
 from amfast.memory.flush_gate import FlushGate
 from amfast.model.flush_alerts import Alerts
@@ -119,8 +119,7 @@ class GroupRoute:
     timing: RouteTiming = field(init=False)
     recorded_infos: WeakKeyDictionary[Group, GroupInfo] = field(default_factory=WeakKeyDictionary)
     """How the event recorder names each group. Without it, they need no room for that."""
-    large_hashes: dict[tuple[str, ...], tuple[int, ...]] = field(default_factory=dict)
-    """By the values of each large group, the hashes that its last snapshot had as firing."""
+    snapshots: RouteSnapshots = field(default_factory=RouteSnapshots)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "timing", RouteTiming(self.context.timing, self.interval_us))
@@ -669,11 +668,9 @@ class Group(GroupSchedule):
             if each is not None
         ]
         earlier = taken.pop() if taken else None
-        snapshot = await snapshot_between_requests(
+        snapshot = await self._shared.snapshots.take(
             self.rows, context.arrivals, context.clock, earlier, with_texts=with_texts
         )
-        if len(snapshot) >= MANY_ALERTS and with_texts:
-            share_hashes(snapshot, self._shared.large_hashes, self.values)
         flush = self.flush_at(now_ns, deadline_us, self, info, began_us, number)
         if has_receivers and self.route.options.labels_are_templates:
             labels, errors = await in_steps(

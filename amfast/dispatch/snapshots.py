@@ -14,13 +14,13 @@ from amfast.runtime.slices import STEP_ITEMS
 _COMPARISONS: Final = 20
 """Sorting takes at most this many comparisons for each alert, in a group of up to a million."""
 MANY_ALERTS: Final = 5000
-"""The hashes of so many alerts take a quarter of a megabyte as integer objects."""
+"""A group with so many alerts is large: its snapshot takes a megabyte."""
 
 
 def snapshot_at_once(
     rows: GroupRows, arrivals: Arrivals, clock: Clock, *, with_texts: bool
 ) -> Snapshot | None:
-    """What :func:`snapshot_between_requests` gives, if that takes one step and no wait; otherwise None.
+    """What :meth:`RouteSnapshots.take` gives, if that takes one step and no wait; otherwise None.
 
     Most flushes send nothing, so the texts are left in the table until ``Snapshot.hold_texts``.
     """
@@ -31,43 +31,60 @@ def snapshot_at_once(
     return snapshot
 
 
-async def snapshot_between_requests(
-    rows: GroupRows, arrivals: Arrivals, clock: Clock, earlier: Snapshot | None, *, with_texts: bool
-) -> Snapshot:
-    """Take a snapshot at a moment when no request is half stored, so that none is split over two flushes.
+class RouteSnapshots:
+    """Takes the snapshots of a route's groups. Those of a large group share what they can."""
 
-    It judges the alerts by the time of that moment. By an earlier one, those that a request has resolved would fire.
-    It shares the memory of the ``earlier`` snapshot if the alerts have not changed.
-    """
-    first_waited_us = None
-    while True:
-        if not rows.sort(STEP_ITEMS * _COMPARISONS):
+    def __init__(self) -> None:
+        self._being_read: dict[tuple[str, ...], Snapshot] = {}
+        """Integrations that are down retry together. The others wait for the copy of the first, and may borrow it."""
+        self._hashes: dict[tuple[str, ...], tuple[int, ...]] = {}
+        """Those that fired in the last snapshot. The log's entry holds these integer objects anyway.
+
+        Alerts leave a group only after a snapshot has had them as resolved, so nothing stays of one that has shrunk.
+        """
+
+    async def take(
+        self, rows: GroupRows, arrivals: Arrivals, clock: Clock, earlier: Snapshot | None, *, with_texts: bool
+    ) -> Snapshot:
+        """Take a snapshot at a moment when no request is half stored, so that none is split over two flushes.
+
+        It judges the alerts by the time of that moment. By an earlier one, those that a request has resolved would
+        fire. It shares the memory of the ``earlier`` snapshot if the alerts have not changed.
+        """
+        first_waited_us = None
+        while True:
+            being_read = self._being_read.get(rows.values)
+            earlier = being_read or earlier
+            if being_read is not None or not rows.sort(STEP_ITEMS * _COMPARISONS):
+                await clock.pause()
+                continue
+            if not arrivals.is_under_way:
+                break
+            if first_waited_us is None:
+                first_waited_us = clock.monotonic_us()
+            elif clock.monotonic_us() - first_waited_us >= OTHERS_S * 1e6:
+                break
+            await arrivals.wait()
+        snapshot = Snapshot(rows, clock.now_ns(), make_alert)
+        if earlier is not None and with_texts and snapshot.read_like(earlier):
+            return snapshot
+        if with_texts and len(snapshot) >= MANY_ALERTS:
+            return await self._read_large(snapshot, rows.values, clock)
+        while not snapshot.read(STEP_ITEMS, with_texts):
             await clock.pause()
-            continue
-        if not arrivals.is_under_way:
-            break
-        if first_waited_us is None:
-            first_waited_us = clock.monotonic_us()
-        elif clock.monotonic_us() - first_waited_us >= OTHERS_S * 1e6:
-            break
-        await arrivals.wait()
-    snapshot = Snapshot(rows, clock.now_ns(), make_alert)
-    if earlier is not None and with_texts and snapshot.read_like(earlier):
         return snapshot
-    while not snapshot.read(STEP_ITEMS, with_texts):
-        await clock.pause()
-    return snapshot
 
-
-def share_hashes[K](snapshot: Snapshot, known: dict[K, tuple[int, ...]], group: K) -> None:
-    """Give a large snapshot the integer objects of the group's last one, and keep its own for the next.
-
-    The log's entry and a flush that is still under way hold those objects anyway. Alerts leave a group only after a
-    snapshot has had them as resolved, so nothing is kept of a group that has become small.
-    """
-    firing = snapshot.share_hashes(known.pop(group, ()))
-    if len(firing) >= MANY_ALERTS:
-        known[group] = firing
+    async def _read_large(self, snapshot: Snapshot, group: tuple[str, ...], clock: Clock) -> Snapshot:
+        self._being_read[group] = snapshot
+        try:
+            while not snapshot.read(STEP_ITEMS, with_texts=True):
+                await clock.pause()
+        finally:
+            del self._being_read[group]
+        firing = snapshot.share_hashes(self._hashes.pop(group, ()))
+        if len(firing) >= MANY_ALERTS:
+            self._hashes[group] = firing
+        return snapshot
 
 
 def take_snapshot(

@@ -37,7 +37,7 @@ cdef class SnapshotAlerts:
     cdef Snapshot snapshot
     cdef uint32_t* indexes  # of the selected alerts in the snapshot; NULL if all are selected
     cdef uint32_t size
-    cdef bytes own_seen  # a changed copy of the snapshot's ``seen``; None if that holds
+    cdef bytes revived  # for each alert of the snapshot, whether it counts as firing despite its end; None if none does
     cdef tuple known_hashes, known_firing, known_resolved
 
     cdef uint32_t _index(self, uint32_t i) noexcept

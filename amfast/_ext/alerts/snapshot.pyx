@@ -335,6 +335,18 @@ cdef inline object hash_at(Snapshot snapshot, uint32_t index):
     return snapshot.all_hashes[index]
 
 
+cdef inline bint is_over(SnapshotAlerts chosen, Seen* seen, uint32_t i) noexcept:
+    """Return whether a selection has one of its alerts as resolved."""
+    cdef uint32_t index = chosen._index(i)
+    return seen[index].has_ended and (chosen.revived is None or not (<const char*>chosen.revived)[index])
+
+
+cdef inline Seen shown_at(SnapshotAlerts chosen, Seen* seen, uint32_t i) noexcept:
+    cdef Seen shown = seen[chosen._index(i)]
+    shown.has_ended = is_over(chosen, seen, i)
+    return shown
+
+
 cdef bint reads_the_same(Seen* a, const uint32_t* pairs_a, Seen* b, const uint32_t* pairs_b) noexcept:
     """Compare what messages show of two alerts. Both snapshots hold their pairs, so equal texts have equal numbers."""
     return (
@@ -379,7 +391,7 @@ cdef class SnapshotAlerts:
     cdef Seen* _seen(self) except NULL:
         if self.snapshot.seen == NULL:
             raise ValueError("the snapshot has no texts")
-        return self.snapshot.seen if self.own_seen is None else <Seen*><char*>self.own_seen
+        return self.snapshot.seen
 
     cdef Seen* _seen_with_texts(self) except NULL:
         self.snapshot.hold_texts()
@@ -389,15 +401,17 @@ cdef class SnapshotAlerts:
         """Select the alerts at these indexes of the snapshot. The result owns the malloc'ed array."""
         cdef SnapshotAlerts selection = SnapshotAlerts.__new__(SnapshotAlerts)
         selection.snapshot = self.snapshot
-        selection.own_seen = self.own_seen
+        selection.revived = self.revived
         selection.indexes = indexes
         selection.size = size
         return selection
 
     def __iter__(self):
         cdef uint32_t i
+        cdef Seen seen
         for i in range(self.size):
-            yield self._alert(&self._seen_with_texts()[self._index(i)])
+            seen = shown_at(self, self._seen_with_texts(), i)
+            yield self._alert(&seen)
 
     cdef object _alert(self, Seen* seen):
         cdef Table table = self.snapshot.table
@@ -463,10 +477,10 @@ cdef class SnapshotAlerts:
         cdef Seen* own_seen = self._seen_with_texts()
         cdef Seen* their_seen = theirs._seen_with_texts()
         cdef uint32_t i
+        cdef Seen own, their
         for i in range(self.size):
-            if not reads_the_same(
-                &own_seen[self._index(i)], self.snapshot.pairs, &their_seen[theirs._index(i)], theirs.snapshot.pairs
-            ):
+            own, their = shown_at(self, own_seen, i), shown_at(theirs, their_seen, i)
+            if not reads_the_same(&own, self.snapshot.pairs, &their, theirs.snapshot.pairs):
                 return False
         return True
 
@@ -484,7 +498,7 @@ cdef class SnapshotAlerts:
     def has_ended(self, uint32_t i):
         if i >= self.size:
             raise IndexError(i)
-        return bool(self._seen()[self._index(i)].has_ended)
+        return is_over(self, self._seen(), i)
 
     # Selections
 
@@ -525,23 +539,23 @@ cdef class SnapshotAlerts:
 
     cpdef SnapshotAlerts still_firing(self):
         cdef Seen* seen = self._seen()
-        return self.without([i for i in range(self.size) if seen[self._index(i)].has_ended])
+        return self.without([i for i in range(self.size) if is_over(self, seen, i)])
 
     def as_firing(self, hashes):
         cdef uint32_t i
         cdef Seen* seen = self._seen_with_texts()
         cdef uint32_t* indexes = NULL if self.indexes == NULL else copied(self.indexes, self.size)
         cdef SnapshotAlerts shown = self._select(indexes, self.size)
-        shown.own_seen = PyBytes_FromStringAndSize(<char*>seen, self.snapshot.size * sizeof(Seen))
-        seen = shown._seen()
+        cdef bytearray revived = bytearray(self.revived or self.snapshot.size)
         for i in range(self.snapshot.size):
             if seen[i].has_ended and seen[i].hash in hashes:
-                seen[i].has_ended = False
+                revived[i] = 1
+        shown.revived = bytes(revived)
         return shown
 
     def only_resolved(self):
         cdef Seen* seen = self._seen()
-        return self.without([i for i in range(self.size) if not seen[self._index(i)].has_ended])
+        return self.without([i for i in range(self.size) if not is_over(self, seen, i)])
 
     def begun_before(self, time_ns):
         cdef Seen* seen = self._seen()
@@ -565,7 +579,7 @@ cdef class SnapshotAlerts:
         cdef Seen* seen = self._seen()
         cdef uint32_t i
         return [
-            total_ns(&seen[self._index(i)].ends) if seen[self._index(i)].has_ended else of_firing_ns
+            total_ns(&seen[self._index(i)].ends) if is_over(self, seen, i) else of_firing_ns
             for i in range(self.size)
         ]
 
@@ -622,7 +636,7 @@ cdef class SnapshotAlerts:
         cdef Seen* seen = self._seen()
         cdef uint32_t i, count = 0
         for i in range(self.size):
-            count += seen[self._index(i)].has_ended == has_ended
+            count += is_over(self, seen, i) == has_ended
         if count == self.size:
             return self.hashes
         if count == 0:
@@ -630,7 +644,7 @@ cdef class SnapshotAlerts:
         return tuple([
             hash_at(self.snapshot, self._index(i))
             for i in range(self.size)
-            if seen[self._index(i)].has_ended == has_ended
+            if is_over(self, seen, i) == has_ended
         ])
 
     def json(self, *, bint by_name=False):
@@ -656,7 +670,7 @@ cdef class SnapshotAlerts:
         if i >= self.size:
             raise IndexError(i)
         cdef Table table = self.snapshot.table
-        cdef Seen* seen = &self._seen_with_texts()[self._index(i)]
+        cdef Seen seen = shown_at(self, self._seen_with_texts(), i)
         cdef const uint32_t* labels = self.snapshot.pairs + seen.first
         return make(
             table._texts(labels, seen.labels_size),
@@ -702,6 +716,7 @@ cdef class SnapshotWalk:
 
     cdef SnapshotAlerts chosen
     cdef uint32_t next
+    cdef Seen last
     cdef uint32_t* labels  # in common so far
     cdef uint32_t* notes
     cdef uint32_t labels_size, notes_size
@@ -723,7 +738,8 @@ cdef class SnapshotWalk:
     cdef Seen* step(self) except NULL:
         """The next alert."""
         cdef Pool pool = self.chosen.snapshot.table.pool
-        cdef Seen* seen = &self.chosen._seen()[self.chosen._index(self.next)]
+        self.last = shown_at(self.chosen, self.chosen._seen(), self.next)
+        cdef Seen* seen = &self.last
         cdef const uint32_t* labels = self.chosen.snapshot.pairs + seen.first
         cdef const uint32_t* notes = labels + seen.labels_size
         self.labels_size = keep_common(pool, self.labels, self.labels_size, labels, seen.labels_size)

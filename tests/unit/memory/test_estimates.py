@@ -84,7 +84,7 @@ def test_what_a_first_flush_leaves_behind(tmp_path, unflushed_bytes, repeats):
 def test_a_flush_that_waits_through_several_intervals(tmp_path, unflushed_bytes):
     with Measured(tmp_path, "path", wait="0s", interval="1s") as node:
         node.post(range(3000))
-        wait_until(lambda: node.metric(FAILED_FLUSHES) >= 3000)
+        wait_until(lambda: node.metric(FAILED_FLUSHES) >= 2 * 3000)
         peak_bytes = node.peak_bytes()
     assert_covers(
         estimates.WAITING_BYTES + estimates.ENTRY_BYTES, (peak_bytes - unflushed_bytes("path", 3000)) / 3000
@@ -114,8 +114,10 @@ def test_the_objects_of_groups_are_no_smaller_than_the_count_of_reusable_memory_
 
 def test_an_alerts_part_of_a_flush_that_succeeds(tmp_path, unflushed_bytes):
     with closing(Sink()) as sink, Measured(tmp_path, "alertname", sink.url(), "0s", "1s") as node:
-        node.post(range(60_000))
-        wait_until(lambda: any(b"/59999" in body for _, body in sink.posts()))
+        # It takes most if the log's entry has nearly all alerts already.
+        for numbers in (range(59_000), range(59_000, 60_000)):
+            node.post(numbers)
+            wait_until(lambda last=b"/%d" % numbers[-1]: any(last in body for _, body in sink.posts()))
         node.post(range(1), endsAt="2001-01-01T00:00:00Z")
         wait_until(lambda: b'"resolved"' in sink.posts()[-1][1])
         added = node.peak_bytes() - unflushed_bytes("alertname", 60_000)
@@ -126,10 +128,13 @@ def test_an_alerts_part_of_a_flush_that_succeeds(tmp_path, unflushed_bytes):
 def test_an_alerts_part_of_a_flush_that_retries_while_its_group_changes(tmp_path, unflushed_bytes, hooks):
     with Measured(tmp_path, "alertname", wait="2s", interval="3s", hooks=hooks) as node:
         node.post(range(60_000))
-        for number in range(3):
-            attempts = node.metric(FAILED_FLUSHES)
-            node.post(range(number, number + 1), endsAt="2001-01-01T00:00:00Z")
-            wait_until(lambda before=attempts: node.metric(FAILED_FLUSHES) > before)
+        numbers, failed = iter(range(60_000)), node.metric(FAILED_FLUSHES)
+
+        def have_two_flushes_failed():
+            node.post([next(numbers)], endsAt="2001-01-01T00:00:00Z")  # No retry finds the group as it was.
+            return node.metric(FAILED_FLUSHES) >= failed + 2 * hooks
+
+        wait_until(have_two_flushes_failed)
         added = node.peak_bytes() - unflushed_bytes("alertname", 60_000)
     assert_covers(estimates.ALERT_BYTES * (1 + hooks) / 2, added / 60_000)
 
