@@ -4,6 +4,7 @@ from typing import Final
 
 from amfast._ext.alerts import episodes
 from amfast._ext.alerts.table import StoredAlert, Table
+from amfast._ext.containers.large import fit
 from amfast.memory.budget import MemoryBudget
 from amfast.memory.estimates import ENTRY_BYTES
 from amfast.model.episode import QUIET_S, Episode
@@ -90,3 +91,4 @@ class Episodes:
                 if fingerprint in set_aside and set_aside[fingerprint][1] <= ended_us:
                     del set_aside[fingerprint]
             await self._clock.pause()
+        fit(set_aside)

@@ -1,4 +1,4 @@
-"""Keeps Python's cycle collector to few objects at a time, because it stops the event loop while it runs."""
+"""Gives freed memory back, and keeps Python's cycle collector to few objects at a time, as it stops the event loop."""
 
 import gc
 import sys
@@ -21,6 +21,7 @@ The incremental collector examines a share of all objects each time, which a hig
 """
 OLD_ROUNDS: Final = (1 << 31) - 1
 """Python never starts a full collection, which may take a second. :class:`LeakGuard` starts one if it is needed."""
+GIVE_BACK_INTERVAL_S: Final = 20
 GUARD_INTERVAL_S: Final = 6 * 3600
 GROWTH: Final = 1.5
 LEAKED_OBJECTS: Final = 1_000
@@ -43,6 +44,15 @@ def collect_young() -> None:
     """
     if gc.isenabled() and young_objects() > LEFT_OBJECTS:
         gc.collect(1 if gc.get_count()[1] >= YOUNG_ROUNDS else 0)
+
+
+async def give_back_freed() -> None:
+    """Give the free pages of the heap back to the system. The node calls this every :data:`GIVE_BACK_INTERVAL_S`.
+
+    By itself the C library only shortens the heap. But the texts of new alerts come to lie behind the buffers of
+    messages and lists, so the heap would stay as large as it was in its busiest moment.
+    """
+    give_back()
 
 
 def resident_pages() -> int:

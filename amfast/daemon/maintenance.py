@@ -57,7 +57,7 @@ class Maintenance:
         """Begin all periodic work."""
         tasks.every(options.alerts_gc_interval_s, self._collect_alerts)
         self._memory.begin(tasks)
-        tasks.every(IDLE_INTERVAL_S, self._store.collect_idle)
+        tasks.every(IDLE_INTERVAL_S, self._collect_idle)
         tasks.keep(partial(self._reload_when_asked, coordinator))
         tasks.every(options.data_maintenance_interval_s, coordinator.renew_outages)
         coordinator.watch_hanging(tasks, WATCH_INTERVAL_S)
@@ -70,6 +70,12 @@ class Maintenance:
     async def _collect_alerts(self) -> None:
         await self._store.collect_garbage()
         await in_steps(self._mutes.inhibitor.collect_garbage(), self._clock.pause)
+
+    async def _collect_idle(self) -> None:
+        # Otherwise only a list of alerts makes the rules let go of the sources that have ended.
+        while not self._mutes.inhibitor.expire():
+            await self._clock.pause()
+        await self._store.collect_idle()
 
     async def _poll(self) -> None:
         """Look at the things whose changes nobody announces."""

@@ -94,6 +94,7 @@ async def _run(options: Options) -> int:
         if starting.done():
             starting.result()
             garbage.freeze_after_start()
+            tasks.every(garbage.GIVE_BACK_INTERVAL_S, garbage.give_back_freed)
             tasks.every(garbage.GUARD_INTERVAL_S, garbage.LeakGuard().poll)
             tasks.begin(_tell_when_ready(app, systemd))
             await signalled

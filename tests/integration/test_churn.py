@@ -1,6 +1,7 @@
 """Memory follows what fires, in a whole node on virtual time whose alerts come and go."""
 
 import gc
+import sys
 import tracemalloc
 from collections.abc import Iterable
 from pathlib import Path
@@ -46,6 +47,25 @@ def test_resolved_alerts_do_not_pile_up_until_the_regular_collection(tmp_path: P
     async def main(app: App, clock: VirtualClock, _data: Path) -> None:
         await churn(app, clock, range(25))
         assert app.store.table.held <= 5 * A_MINUTE
+
+    run(main, tmp_path, text=CONFIG)
+
+
+def test_sources_that_run_out_go_although_nobody_lists_alerts(tmp_path: Path) -> None:
+    async def main(app: App, clock: VirtualClock, _data: Path) -> None:
+        await churn(app, clock, range(25), "source")
+        assert app.store.table.held <= 5 * A_MINUTE
+
+    run(main, tmp_path, text=CONFIG)
+
+
+def test_no_room_is_kept_for_the_episodes_of_a_flood_that_is_over(tmp_path: Path) -> None:
+    async def main(app: App, clock: VirtualClock, _data: Path) -> None:
+        post_minute(app, 0, ends=5)
+        await clock.sleep(270)
+        assert len(app.store.table.set_aside) == A_MINUTE
+        await clock.sleep(120)
+        assert sys.getsizeof(app.store.table.set_aside) == sys.getsizeof({})
 
     run(main, tmp_path, text=CONFIG)
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Hashable, Iterable, Iterator
 from types import GenericAlias
-from typing import final
+from typing import Any, final
 
 @final
 class LargeDict[K: Hashable, V]:
@@ -23,6 +23,9 @@ class LargeDict[K: Hashable, V]:
     @property
     def parts(self) -> tuple[dict[K, V], ...]:
         """Return the parts, so that the caller can scan or free them one at a time."""
+
+def fit(items: dict[Any, Any]) -> None:
+    """Shrink a dict that has lost most of its items. Python does that only after as many others have been added."""
 
 def large_list[T](items: Iterable[T]) -> list[T]:
     """Return a list that the garbage collector ignores, as scanning a hundred thousand items takes it 50 ms.

@@ -14,6 +14,8 @@ from amfast._ext.containers.untracked cimport untracked
 cdef enum:
     WHOLE_MAX = 1024  # up to so many items stay in one dict, which can be split within a millisecond
     PART_BITS = 8
+    ROOMY_ITEM_BYTES = 128  # a dict that has only grown takes less than half of that for an item
+    SMALL_DICT_BYTES = 1024
 cdef uint64_t SPREAD = 0x9E3779B97F4A7C15  # within a part, Python goes by the low bits of a hash
 
 
@@ -52,7 +54,11 @@ cdef class LargeDict:
         cdef dict part = self._part(key)
         cdef Py_ssize_t old_size = len(part)
         stored = part.pop(key, None)
-        self._count += len(part) - old_size
+        cdef Py_ssize_t size = len(part)
+        if size < old_size:
+            self._count -= 1
+            if size & (size - 1) == 0:
+                fit(part)
         return stored
 
     def __contains__(self, key):
@@ -67,6 +73,13 @@ cdef class LargeDict:
     @property
     def parts(self):
         return tuple(self._parts)
+
+
+def fit(dict items not None):
+    if items.__sizeof__() > SMALL_DICT_BYTES + ROOMY_ITEM_BYTES * len(items):
+        kept = dict(items)
+        items.clear()
+        items.update(kept)
 
 
 def large_list(items):

@@ -1,6 +1,7 @@
 """A dict that grows a part at a time."""
 
 import random
+import sys
 
 import pytest
 
@@ -47,3 +48,14 @@ def test_an_iteration_sees_each_key_that_stays_once_while_others_come_and_go(siz
             large.pop(key + 1)
             large[-key - 1] = large[-key - 2] = 0
     assert sorted(seen) == list(range(0, size, 2))
+
+
+@pytest.mark.parametrize("staying", [0, 10, 2000])
+def test_it_shrinks_when_most_items_have_gone(staying: int) -> None:
+    large: LargeDict[int, int] = LargeDict()
+    for number in range(100_000):
+        large[number] = number
+    for number in range(staying, 100_000):
+        large.pop(number)
+    assert sum(map(sys.getsizeof, large.parts)) < 500_000  # It has had ten times as much.
+    assert (len(large), [large[number] for number in range(staying)]) == (staying, list(range(staying)))

@@ -1,14 +1,20 @@
-"""How Python looks for cycles among the objects of a node that runs: never at so many that others would notice."""
+"""How a node gives memory back, and looks for cycles: never among so many objects that others would notice."""
 
 import asyncio
 import gc
 import subprocess
 import sys
 import weakref
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
 
+import psutil
 import pytest
 
 from amfast.daemon.garbage import IS_INCREMENTAL, LEAKED_OBJECTS, YOUNG_OBJECTS, LeakGuard, resident_pages
+from tests.support.node_process import NOBODY, NodeProcess
+from tests.support.runaway_rule import post
+from tests.support.waiting import wait_until
 
 LOOKED_AT_MAX = 6_000
 """Objects at once, which takes some milliseconds."""
@@ -72,3 +78,31 @@ def test_old_cycles_are_looked_for_only_when_memory_has_grown(
 
     assert resident_pages() > 0
     assert asyncio.run(main()) == searched
+
+
+HASTY_NODE = """
+from amfast.__main__ import main
+from amfast.daemon import garbage
+garbage.GIVE_BACK_INTERVAL_S = 0.1
+main()
+"""
+
+
+def test_memory_goes_back_to_the_system_although_alerts_that_stay_lie_behind_it(tmp_path: Path) -> None:
+    flags = "--alerts.gc-interval=100ms", "--history.size=0"
+    config = NOBODY.replace("nobody}", "nobody, group_wait: 0s, group_interval: 100ms}", 1)
+    with NodeProcess(tmp_path, *flags, config=config, command=[sys.executable, "-c", HASTY_NODE]) as node:
+
+        def report(number: int, text: str, *, minutes: int) -> None:
+            alert = {"labels": {"i": str(number)}, "annotations": {"text": f"{number}{text}"}}
+            ends = datetime.now(UTC) + timedelta(minutes=minutes)
+            post(node, [{**alert, "endsAt": ends.isoformat(), "generatorURL": "http://prometheus/"}])
+
+        process = psutil.Process(node.pid)
+        for number in range(100):
+            report(number, "x" * 300_000, minutes=4)
+            report(-number - 1, "x" * 20_000, minutes=4)
+        full_bytes = process.memory_info().rss
+        for number in range(100):
+            report(number, "", minutes=0)
+        wait_until(lambda: process.memory_info().rss < full_bytes - 20_000_000)
