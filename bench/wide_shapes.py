@@ -43,11 +43,11 @@ def time_in(**span: float) -> str:
     return (datetime.now(UTC) + timedelta(**span)).isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
 
-def posted(alerts: list[Json]) -> bytes:
-    """The body in which Prometheus sends firing alerts."""
+def posted(alerts: list[Json], minutes: int = 4) -> bytes:
+    """The body in which Prometheus sends firing alerts, which end in so many minutes."""
     rest = {
         "startsAt": time_in(minutes=-1),
-        "endsAt": time_in(minutes=15),
+        "endsAt": time_in(minutes=minutes),
         "generatorURL": "http://prometheus.example:9090/graph?g0.expr=up+%3D%3D+0&g0.tab=1",
     }
     return json.dumps([alert | rest for alert in alerts], ensure_ascii=False, separators=(",", ":")).encode()
