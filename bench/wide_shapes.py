@@ -17,7 +17,9 @@ _TIMERS = {"group_wait": "1s", "group_interval": "1h", "repeat_interval": "4h"}
 _ENGLISH = (
     "the error rate of api-gateway in eu-west is above 5% for 10 minutes, and requests don't finish in time"
 )
-_FOREIGN = "Größe der Warteschlange überschritten: очередь растёт, 磁盘空间不足 🔥 «l'écriture échoue» <b>&</b>\nΣΦΛ"
+_FOREIGN = (
+    "Größe der Warteschlange überschritten: очередь растёт, 磁盘空间不足 🔥 «l'écriture échoue» <b>&</b>\nΣΦΛ"
+)
 
 
 @dataclass(frozen=True, slots=True)

@@ -74,7 +74,9 @@ class Site(Link):
         self._numbers = itertools.count(size)
         self.silence_ids = [self.add_silence(shape.silence(number)) for number in range(size)]
         for numbers in itertools.batched(range(size), BATCH, strict=False):
-            self.post("/api/v2/alerts", posted([shape.alert(number, self.teams) for number in numbers], minutes=60))
+            self.post(
+                "/api/v2/alerts", posted([shape.alert(number, self.teams) for number in numbers], minutes=60)
+            )
 
     def unused(self) -> int:
         """A number that no alert or silence has had."""

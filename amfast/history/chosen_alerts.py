@@ -121,9 +121,12 @@ class ChosenAlerts:
             group_id, receiver = tag.decode().split(" ", 1)
             return self._group_id in ("", group_id) and self.takes_group(group_id, json.loads(receiver))
 
+        matching = self.matching
         for row in self._reader.alerts_rows():
+            if matching is not None and not matching.has_any(row.hashes()):
+                continue
             for alert, line in row.alerts():
-                if any(map(is_asked, line.split(b"\t")[1:])):
+                if (matching is None or alert in matching) and any(map(is_asked, line.split(b"\t")[1:])):
                     yield alert
 
     def _moved_into_groups(self) -> Iterator[int]:

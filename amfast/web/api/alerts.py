@@ -207,7 +207,7 @@ class AlertsApi:
             return _EVERYTHING
         params = params_of(request.target.query)
         read_at = self._in_force()
-        selection = read_filter(params, self._mode, dict(self._status.receivers()), budget, error_prefix)
+        selection = read_filter(params, self._mode, self._status.receivers, budget, error_prefix)
         if (takes := selection.takes_receivers) is None:
             return selection
 
@@ -216,7 +216,7 @@ class AlertsApi:
             nonlocal read_at, takes
             if read_at != self._in_force():
                 read_at = self._in_force()
-                takes = receiver_filter(params, self._mode, dict(self._status.receivers()), None)
+                takes = receiver_filter(params, self._mode, self._status.receivers, None)
             return takes is None or takes(names)
 
         return replace(selection, takes_receivers=takes_in_force)

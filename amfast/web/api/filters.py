@@ -1,7 +1,7 @@
 """What the query of a listing of alerts asks for (docs/development/alertmanager/api.md, Listing alerts)."""
 
 import re
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass
 from typing import Final
 from weakref import WeakValueDictionary
@@ -13,7 +13,8 @@ from amfast.model.labels import Labels
 from amfast.web.params import Params
 from amfast.web.ports import STATES, AlertFilter, GroupSortKey, LabelsAsked, ReceiverFilter, SummaryPage
 
-type ReceiverLabels = Mapping[str, Labels]
+type Receivers = Callable[[], Iterable[tuple[str, Labels]]]
+"""Gives the names and labels of the receivers. Most queries need none."""
 
 PAGE_GROUPS: Final = 50
 PAGE_GROUPS_MAX: Final = 1000
@@ -111,7 +112,7 @@ def _parse(texts: Iterable[str], mode: MatcherMode) -> ParsedFilter:
 def read_filter(
     params: Params,
     mode: MatcherMode,
-    receiver_labels: ReceiverLabels,
+    receivers: Receivers,
     budget: Budget | None = None,
     error_prefix: str = "",
 ) -> AlertFilter:
@@ -123,7 +124,7 @@ def read_filter(
         params.flag("silenced"),
         params.flag("inhibited"),
         params.flag("muted"),
-        receiver_filter(params, mode, receiver_labels, budget),
+        receiver_filter(params, mode, receivers, budget),
         read_words(params),
         params.last("id"),
         params.flag("acknowledged") if params.many("acknowledged") else None,
@@ -183,7 +184,7 @@ def read_page(params: Params) -> SummaryPage:
 
 
 def receiver_filter(
-    params: Params, mode: MatcherMode, receiver_labels: ReceiverLabels, budget: Budget | None
+    params: Params, mode: MatcherMode, receivers: Receivers, budget: Budget | None
 ) -> ReceiverFilter | None:
     """Return a test of whether any of some receivers fits the query; None if the query does not select receivers."""
     pattern = receiver_pattern(params)
@@ -194,11 +195,12 @@ def receiver_filter(
         return None
 
     # The receivers are matched here, where a long search can be awaited, and not while the list is written.
-    by_name = {name for name in receiver_labels if pattern is None or pattern.matches(name, budget)}
+    receiver_labels = dict(receivers())
+    by_name = {name for name in receiver_labels if pattern is not None and pattern.matches(name, budget)}
     by_labels = {
         name
         for name, labels in receiver_labels.items()
-        if all(matcher.matches_filter(labels, budget) for matcher in matchers)
+        if matchers and all(matcher.matches_filter(labels, budget) for matcher in matchers)
     }
 
     def takes(names: Collection[str]) -> bool:
