@@ -80,7 +80,8 @@ def sprintf(format: str, arguments: Sequence[Value]) -> str:  # noqa: A002 - Go'
             printer.write(before)
         printer.flags = flags
         printer.argument(argument, verb)
-    printer.write(parts[-1][0])
+    if rest := parts[-1][0]:
+        printer.write(rest)
     return printer.text()
 
 

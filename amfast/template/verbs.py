@@ -96,7 +96,7 @@ def quoted_character(value: int, flags: Flags) -> str:
 
 def string(text: str, flags: Flags) -> str:
     """Format ``%s``."""
-    return flags.padded(flags.cut(text))
+    return flags.padded(flags.cut(text)) if flags.width or flags.precision is not None else text
 
 
 def quoted(text: str, flags: Flags) -> str:

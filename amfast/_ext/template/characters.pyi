@@ -22,8 +22,10 @@ class Capitalizer:
         inner_sigma: Callable[[str, int], str],
         pause: Callable[[], object],
     ) -> None:
-        """``role`` names what a character is like: a cased letter, a sign that continues a word, one that ends it if
-        it follows another of its kind, or one that ends it.
+        """``role`` names a character that is like the given one.
+
+        These are a cased letter, a sign that continues a word, one that ends it if it follows another of its kind,
+        and one that ends it.
 
         ``inner_sigma`` gets the text and a position, as that letter depends on what follows it. ``pause`` is called
         now and then in a long text.

@@ -10,8 +10,7 @@ cdef extern from "Python.h":
     ctypedef struct PyUnicodeWriter:
         pass
     PyUnicodeWriter* PyUnicodeWriter_Create(Py_ssize_t length) except NULL
-    int PyUnicodeWriter_WriteChar(PyUnicodeWriter* writer, Py_UCS4 char) except -1
-    int PyUnicodeWriter_WriteStr(PyUnicodeWriter* writer, object text) except -1
+    int PyUnicodeWriter_WriteUCS4(PyUnicodeWriter* writer, uint32_t* chars, Py_ssize_t size) except -1
     str PyUnicodeWriter_Finish(PyUnicodeWriter* writer)
     void PyUnicodeWriter_Discard(PyUnicodeWriter* writer)
     int PyUnicode_KIND(object text)
@@ -22,12 +21,43 @@ cdef enum:
     ASCII_END = 128  # these have slots of their own
     SHARED_SLOTS = 4096
     SEVERAL = 0x110000  # no character: the result is a text of another length than one
+    BATCH_CHARS = 256
     PAUSE_CHARS = 16384
     CAPITAL_SIGMA = 0x3A3
 
 cdef struct Slot:
     uint32_t key  # the character plus one, so that a zeroed slot is empty
     uint32_t result
+
+cdef struct Output:
+    PyUnicodeWriter* writer  # It takes a batch several times faster than its characters.
+    Py_ssize_t waiting
+    uint32_t batch[BATCH_CHARS]
+
+
+cdef int begin(Output* out, Py_ssize_t size) except -1:
+    out.writer = PyUnicodeWriter_Create(size)
+    out.waiting = 0
+    return 0
+
+
+cdef int flush(Output* out) except -1:
+    PyUnicodeWriter_WriteUCS4(out.writer, out.batch, out.waiting)
+    out.waiting = 0
+    return 0
+
+
+cdef inline int put(Output* out, uint32_t code) except -1:
+    out.batch[out.waiting] = code
+    out.waiting += 1
+    return flush(out) if out.waiting == BATCH_CHARS else 0
+
+
+cdef int put_text(Output* out, str text) except -1:
+    cdef Py_UCS4 code
+    for code in text:
+        put(out, code)
+    return 0
 
 
 cdef inline uint32_t slot_of(uint32_t code) noexcept nogil:
@@ -66,24 +96,26 @@ cdef class CharacterMap:
             self.learn(code)
         return self.slots[slot_of(code)].result
 
-    cdef inline int write(self, PyUnicodeWriter* writer, uint32_t code) except -1:
+    cdef inline int write(self, Output* out, uint32_t code) except -1:
         cdef uint32_t result = self.result(code)
         if result == SEVERAL:
-            return PyUnicodeWriter_WriteStr(writer, self.several[slot_of(code)])
-        return PyUnicodeWriter_WriteChar(writer, result)
+            return put_text(out, self.several[slot_of(code)])
+        return put(out, result)
 
     def __call__(self, text not None):
         cdef Py_ssize_t i, size = length_of(text)
         cdef int kind = PyUnicode_KIND(text)
         cdef void* source = PyUnicode_DATA(text)
-        cdef PyUnicodeWriter* writer = PyUnicodeWriter_Create(size)
+        cdef Output out
+        begin(&out, size)
         try:
             for i in range(size):
-                self.write(writer, PyUnicode_READ(kind, source, i))
+                self.write(&out, PyUnicode_READ(kind, source, i))
+            flush(&out)
         except BaseException:
-            PyUnicodeWriter_Discard(writer)
+            PyUnicodeWriter_Discard(out.writer)
             raise
-        return PyUnicodeWriter_Finish(writer)
+        return PyUnicodeWriter_Finish(out.writer)
 
 
 cdef Py_ssize_t length_of(text) except -1:
@@ -112,7 +144,8 @@ cdef class Capitalizer:
         cdef uint32_t code
         cdef int role, role_before = 0
         cdef bint in_word = False
-        cdef PyUnicodeWriter* writer = PyUnicodeWriter_Create(size)
+        cdef Output out
+        begin(&out, size)
         try:
             for i in range(size):
                 if i % PAUSE_CHARS == PAUSE_CHARS - 1:
@@ -120,18 +153,19 @@ cdef class Capitalizer:
                 code = PyUnicode_READ(kind, source, i)
                 role = self.roles.result(code)
                 if role != c"a":
-                    PyUnicodeWriter_WriteChar(writer, code)
+                    put(&out, code)
                     if role == c" " or role == role_before == c".":
                         in_word = False
                 elif not in_word:
-                    self.first.write(writer, code)
+                    self.first.write(&out, code)
                     in_word = True
                 elif code == CAPITAL_SIGMA:
-                    PyUnicodeWriter_WriteStr(writer, self.inner_sigma(text, i))
+                    put_text(&out, self.inner_sigma(text, i))
                 else:
-                    self.inner.write(writer, code)
+                    self.inner.write(&out, code)
                 role_before = role
+            flush(&out)
         except BaseException:
-            PyUnicodeWriter_Discard(writer)
+            PyUnicodeWriter_Discard(out.writer)
             raise
-        return PyUnicodeWriter_Finish(writer)
+        return PyUnicodeWriter_Finish(out.writer)

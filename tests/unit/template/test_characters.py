@@ -20,8 +20,10 @@ def converted(char: str) -> str:
 
 def test_characters_that_push_each_other_out_of_the_table_are_converted_all_the_same() -> None:
     rng, table = random.Random(1), CharacterMap(converted)
-    for _ in range(500):
-        text = "".join(rng.choices([*SHARING_SLOTS, "\0", "\udcff", "\U0010ffff"], k=rng.randrange(12)))
+    for _ in range(100):
+        text = "".join(
+            rng.choices([*SHARING_SLOTS, "\0", "\udcff", "\U0010ffff"], k=rng.choice((0, 1, 9, 600)))
+        )
         assert table(text) == "".join(map(converted, text))
 
 
