@@ -8,6 +8,8 @@ from contextlib import suppress
 from copy import replace
 from typing import Any, Final
 
+from msgspec import Struct
+
 from amfast.config.kinds import Secret
 from amfast.config.receivers.common import HttpIntegration, IntegrationBlock, value_of
 from amfast.config.url import Url
@@ -29,6 +31,13 @@ NOTICE_COLOR: Final = "808080"
 _SURE_BYTES: Final = 1000
 """A notice that was refused is sent once more at this size."""
 _UNSAFE_IN_LINK: Final = re.compile(r"(?P<spared>^\w+://[^/\s]*)|[^A-Za-z0-9/:?#&=%+,;._-]")
+
+
+class Post(Struct):
+    """The body of a request, and the texts in it that readers see."""
+
+    body: bytes
+    shown: tuple[str, ...]
 
 
 class Chat[C: HttpIntegration](Pager[C]):

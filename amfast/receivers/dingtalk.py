@@ -1,13 +1,12 @@
 """Sends notifications through a custom robot of DingTalk."""
 
-import json
 from collections.abc import Iterable
 from typing import ClassVar, Final
 from urllib.parse import urlencode, urlsplit, urlunsplit
 
 from amfast.config.receivers.robots import EVERYBODY, MARKDOWN_MESSAGE, DingtalkConfig
 from amfast.receivers import robot
-from amfast.receivers.chat import NoticeText
+from amfast.receivers.chat import NoticeText, Post
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import markdown_note
 from amfast.receivers.markups import WITHOUT_ESCAPES
@@ -39,7 +38,7 @@ class Dingtalk(Robot[DingtalkConfig]):
     )
 
     def shown(self, fallback: FallbackTexts) -> Iterable[str]:
-        return (json.loads(self._body(fallback))["markdown"]["text"],)
+        return self._written(fallback).shown
 
     def notice_request(self, url: str, notice: NoticeText, texts: Texts) -> Request:
         keyword = self.config.keyword
@@ -55,11 +54,11 @@ class Dingtalk(Robot[DingtalkConfig]):
         return Request(_signed(url, secret, texts) if secret else url, body)
 
     def request(self, url: str, fallback: FallbackTexts) -> Request:
-        body = self._body(fallback)
+        body = self._written(fallback).body
         secret = self.signing_secret(self.config)
         return Request(_signed(url, secret, fallback.texts) if secret else url, body)
 
-    def _body(self, fallback: FallbackTexts) -> bytes:
+    def _written(self, fallback: FallbackTexts) -> Post:
         config = self.config
         title = self.title(fallback, config.keyword)
         users = mentioned(fallback, config.mentions)
@@ -70,12 +69,17 @@ class Dingtalk(Robot[DingtalkConfig]):
         # DingTalk notifies a mentioned user only if the text has the mention too.
         names = " ".join(f"@{person}" for person in (*numbers, *ids))
 
+        def markdown(text: str) -> str:
+            return "\n\n".join(filter(None, (f"#### {self.heading(title)}", text, names)))
+
         def build(text: str) -> bytes:
-            markdown = "\n\n".join(filter(None, (f"#### {self.heading(title)}", text, names)))
-            message = {"msgtype": "markdown", "markdown": {"title": title, "text": markdown}}
+            message = {"msgtype": "markdown", "markdown": {"title": title, "text": markdown(text)}}
             return json_body(message | filled(at=at))
 
-        return fallback.body(self.message(fallback), _BODY_BYTES, build, MARKDOWN_MESSAGE, note=markdown_note)
+        text, body = fallback.text_and_body(
+            self.message(fallback), _BODY_BYTES, build, MARKDOWN_MESSAGE, note=markdown_note
+        )
+        return Post(body, (markdown(text),))
 
 
 def _signed(url: str, secret: str, texts: Texts) -> str:

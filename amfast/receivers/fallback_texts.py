@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Callable
+from functools import lru_cache
 from typing import Final
 
 from amfast.config.receivers.robots import MARKDOWN_MESSAGE
@@ -136,12 +137,31 @@ class FallbackTexts:
         note: Note = text_note,
     ) -> bytes:
         """Return the body that ``build`` makes around a text, which is :meth:`fitted` to ``most`` bytes of body."""
+        return self.text_and_body(template, most, build, instead, required=required, note=note)[1]
+
+    def text_and_body(
+        self,
+        template: str,
+        most: int,
+        build: Callable[[str], bytes],
+        instead: str = "",
+        *,
+        required: bool = False,
+        note: Note = text_note,
+    ) -> tuple[str, bytes]:
+        """Do :meth:`body`, and return the text in it too."""
         text = self.to_fit(template, instead, required, stop_at(most), note)
         body = build(text)
         if len(body) <= most:
-            return body
-        limit = Limit(most, lambda shorter: len(build(shorter)), note)
-        return build(self._fit(text, template, limit, instead, required))
+            return text, body
+
+        @lru_cache(2)  # The search ends with the text that fits and the next one.
+        def body_of(tried: str) -> bytes:
+            return body if tried is text else build(tried)
+
+        limit = Limit(most, lambda tried: len(body_of(tried)), note)
+        shorter = self._fit(text, template, limit, instead, required)
+        return shorter, body_of(shorter)
 
     def instead_of_blank(self, instead: str = "", chars_max: int = UNSTOPPED) -> str:
         """Render a text for a message that would be blank. The result is not blank, whatever the templates define."""

@@ -1,13 +1,12 @@
 """Sends notifications through a custom robot of Feishu or Lark."""
 
-import json
 import re
 from collections.abc import Iterable, Mapping
 from typing import ClassVar, Final
 
 from amfast.config.receivers.robots import MARKDOWN_MESSAGE, FeishuConfig
 from amfast.receivers import robot
-from amfast.receivers.chat import NOTICE_TITLE, NoticeText
+from amfast.receivers.chat import NOTICE_TITLE, NoticeText, Post
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import markdown_note
 from amfast.receivers.markups import HTML_MARKS, MARKDOWN_MARKS, Markup, escaping
@@ -56,8 +55,7 @@ class Feishu(Robot[FeishuConfig]):
         return reply.get("code", reply.get("StatusCode")), reply.get("msg", reply.get("StatusMessage"))
 
     def shown(self, fallback: FallbackTexts) -> Iterable[str]:
-        card = json.loads(self._body(fallback, {}))["card"]
-        return card["header"]["title"]["content"], *(element["content"] for element in card["elements"])
+        return self._written(fallback, {}).shown
 
     def notice_request(self, url: str, notice: NoticeText, texts: Texts) -> Request:
         secret = self.signing_secret(self.config)
@@ -70,9 +68,9 @@ class Feishu(Robot[FeishuConfig]):
 
     def request(self, url: str, fallback: FallbackTexts) -> Request:
         secret = self.signing_secret(self.config)
-        return Request(url, self._body(fallback, _signed(secret, fallback.texts) if secret else {}))
+        return Request(url, self._written(fallback, _signed(secret, fallback.texts) if secret else {}).body)
 
-    def _body(self, fallback: FallbackTexts, signed: Mapping[str, str]) -> bytes:
+    def _written(self, fallback: FallbackTexts, signed: Mapping[str, str]) -> Post:
         config = self.config
         title = self.title(fallback, config.keyword)
         color = "red" if fallback.texts.is_firing else "green"
@@ -82,9 +80,10 @@ class Feishu(Robot[FeishuConfig]):
             return _card(signed, title, color, _without_refused_parts(text, fallback), names)
 
         template = self.message(fallback)
-        return fallback.body(
+        text, body = fallback.text_and_body(
             template, _BODY_BYTES, build, MARKDOWN_MESSAGE, required=True, note=markdown_note
         )
+        return Post(body, (title, _without_refused_parts(text, fallback), names))
 
 
 def _card(signed: Mapping[str, str], title: str, color: str, *contents: str) -> bytes:

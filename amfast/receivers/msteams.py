@@ -1,17 +1,15 @@
 """Sends notifications to a channel of Microsoft Teams through a connector."""
 
-import json
-from collections.abc import Iterable
 from typing import Final
 
 from amfast.config.receivers.common import default
 from amfast.config.receivers.msteams import MsteamsConfig
-from amfast.receivers.chat import NOTICE_COLOR, NOTICE_TITLE
+from amfast.receivers.chat import NOTICE_COLOR, NOTICE_TITLE, Post
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import markdown_note
 from amfast.receivers.markups import HTML_MARKS, MARKDOWN_MARKS, Markup, escaping
 from amfast.receivers.requests import json_body
-from amfast.receivers.teams import CARD_BYTES, TITLE_CHARS, Teams
+from amfast.receivers.teams import TITLE_CHARS, Teams
 
 _TITLE: Final = default("msteams.default.title")
 _TEXT: Final = default("msteams.default.text")
@@ -28,16 +26,12 @@ class Msteams(Teams[MsteamsConfig]):
     )
     """A connector's card takes underscores for emphasis also within a word."""
 
-    def shown(self, fallback: FallbackTexts) -> Iterable[str]:
-        card = json.loads(self.card(fallback, CARD_BYTES))
-        return card["title"], card["text"]
-
     def notice_card(self, summary: str, text: str) -> bytes:
         return json_body(
             _CARD | {"title": NOTICE_TITLE, "summary": summary, "text": text, "themeColor": NOTICE_COLOR}
         )
 
-    def card(self, fallback: FallbackTexts, most: int) -> bytes:
+    def card(self, fallback: FallbackTexts, most: int) -> Post:
         """Build a message card, the format of connectors. They refuse one that has neither summary nor text."""
         config = self.config
         title = fallback.line(config.title, TITLE_CHARS, _TITLE)
@@ -53,4 +47,7 @@ class Msteams(Teams[MsteamsConfig]):
             return json_body(_CARD | card)
 
         required = not (summary.strip() and title.strip())
-        return fallback.body(config.text, most, build, _TEXT, required=required, note=markdown_note)
+        text, body = fallback.text_and_body(
+            config.text, most, build, _TEXT, required=required, note=markdown_note
+        )
+        return Post(body, (title, text))

@@ -1,18 +1,16 @@
 """Sends notifications to a channel of Microsoft Teams through a workflow."""
 
-import json
-from collections.abc import Iterable
 from functools import partial
 from typing import Final
 
 from amfast.config.receivers.common import default
 from amfast.config.receivers.msteamsv2 import Msteamsv2Config
-from amfast.receivers.chat import NOTICE_TITLE
+from amfast.receivers.chat import NOTICE_TITLE, Post
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import markdown_note
 from amfast.receivers.markups import HTML_MARKS, MARKDOWN_MARKS, Markup, escaping
 from amfast.receivers.requests import json_body
-from amfast.receivers.teams import CARD_BYTES, TITLE_CHARS, Teams
+from amfast.receivers.teams import TITLE_CHARS, Teams
 
 _TITLE: Final = default("msteamsv2.default.title")
 _TEXT: Final = default("msteamsv2.default.text")
@@ -26,18 +24,14 @@ class Msteamsv2(Teams[Msteamsv2Config]):
     )
     """Two braces would begin a function of adaptive cards, such as ``DATE``."""
 
-    def shown(self, fallback: FallbackTexts) -> Iterable[str]:
-        (attachment,) = json.loads(self.card(fallback, CARD_BYTES))["attachments"]
-        return [block["text"] for block in attachment["content"]["body"]]
-
     def notice_card(self, summary: str, text: str) -> bytes:  # noqa: ARG002 - an adaptive card has no summary
         return _body(NOTICE_TITLE, "Default", text)
 
-    def card(self, fallback: FallbackTexts, most: int) -> bytes:
+    def card(self, fallback: FallbackTexts, most: int) -> Post:
         """Build an adaptive card."""
         words = fallback.line(self.config.title, TITLE_CHARS, _TITLE)
         color = "Attention" if fallback.texts.is_firing else "Good"
-        return fallback.body(
+        text, body = fallback.text_and_body(
             self.config.text,
             most,
             partial(_body, words, color),
@@ -45,6 +39,7 @@ class Msteamsv2(Teams[Msteamsv2Config]):
             required=not words.strip(),
             note=markdown_note,
         )
+        return Post(body, (words, text))
 
 
 def _body(title: str, color: str, text: str) -> bytes:

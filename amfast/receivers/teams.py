@@ -2,6 +2,7 @@
 
 import re
 from abc import abstractmethod
+from collections.abc import Iterable
 from functools import partial
 from typing import ClassVar, Final
 
@@ -9,7 +10,7 @@ from amfast.client.answers import Answer
 from amfast.config.receivers.msteams import MsteamsConfig
 from amfast.config.receivers.msteamsv2 import Msteamsv2Config
 from amfast.model.notification import NotifyError
-from amfast.receivers.chat import Chat, NoticeText
+from amfast.receivers.chat import Chat, NoticeText, Post
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.foreign_text import without_markdown
 from amfast.receivers.markups import Markup
@@ -35,12 +36,15 @@ class Teams[C: (MsteamsConfig, Msteamsv2Config)](Chat[C]):
     """The escapes of a notice."""
 
     @abstractmethod
-    def card(self, fallback: FallbackTexts, most: int) -> bytes:
+    def card(self, fallback: FallbackTexts, most: int) -> Post:
         """Build a request's body of at most ``most`` bytes."""
 
     @abstractmethod
     def notice_card(self, summary: str, text: str) -> bytes:
         """Build a request's body with the parts of :meth:`card` around the Markdown of a notice."""
+
+    def shown(self, fallback: FallbackTexts) -> Iterable[str]:
+        return self.card(fallback, CARD_BYTES).shown
 
     async def announce(self, fallback: FallbackTexts, notice: NoticeText) -> None:  # noqa: ARG002 - the address is no template
         config = self.config
@@ -56,8 +60,8 @@ class Teams[C: (MsteamsConfig, Msteamsv2Config)](Chat[C]):
         url = self.secret_url(config.webhook_url, config.webhook_url_file, "webhook_url_file")
         await self.insist(
             fallback,
-            Request(url, self.card(fallback, CARD_BYTES)),
-            lambda: Simplified(Request(url, self.card(fallback, _BYTES_SURE)), "with a shorter text"),
+            Request(url, self.card(fallback, CARD_BYTES).body),
+            lambda: Simplified(Request(url, self.card(fallback, _BYTES_SURE).body), "with a shorter text"),
         )
 
     async def ask(self, request: Request) -> Answer:

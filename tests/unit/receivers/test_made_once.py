@@ -138,3 +138,17 @@ def test_a_fitted_text_is_the_same_with_rows_as_without(template, monkeypatch):
     monkeypatch.setattr(rows.RowsOfLoop, "__call__", lambda _self, _run, alerts: alerts)
     assert pods_omitted(with_rows[0])
     assert with_rows == fitted() == (with_rows[0], [])
+
+
+def test_no_body_is_built_twice_while_its_text_is_fitted():
+    built = []
+
+    def build(text):
+        built.append(text)
+        return json_body({"text": text})
+
+    fallback = FallbackTexts(texts_of(*(alert(pod=f"{number:03}") for number in range(300))))
+    text, body = fallback.text_and_body("{{ range .Alerts }}{{ .Labels.pod }}\n{{ end }}", 1000, build)
+    assert len(built) == len(set(built))
+    assert "alerts not shown" in text
+    assert json.loads(body) == {"text": text}
