@@ -11,6 +11,8 @@ from collections.abc import Mapping
 from functools import lru_cache
 from typing import Final, NamedTuple
 
+from msgspec import Struct
+
 from amfast.client.answers import BODY_BYTES_MAX, HEADER_BYTES_MAX, HEADERS_MAX
 
 _START: Final = b"HTTP/"
@@ -34,7 +36,7 @@ SHORT_BYTES: Final = 1024
 """A longer answer is not worth remembering, because it usually quotes the message."""
 
 
-class ParsedAnswer(NamedTuple):
+class ParsedAnswer(Struct, frozen=True):
     """What a server has answered. Several requests may get the same object, so its headers must not be changed."""
 
     status: int

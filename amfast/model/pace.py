@@ -3,6 +3,8 @@
 from collections.abc import Callable
 from typing import Final, NamedTuple
 
+from msgspec import Struct
+
 from amfast.model.notification import Notification
 from amfast.model.rate import Rate
 
@@ -40,7 +42,7 @@ class Pace(NamedTuple):
 UNPACED: Final = Pace()
 
 
-class Destination(NamedTuple):
+class Destination(Struct, frozen=True):
     """What a service counts requests for, such as a channel or a mail server. Integrations may share one."""
 
     kind: str

@@ -122,7 +122,7 @@ def _of_service(
 
 def _with_edits(make: Callable[[Sequence[str]], Destination], texts: Sequence[str]) -> Destination:
     """Make the destination of a channel of Slack, which limits each method by itself."""
-    return make(texts)._replace(is_edit=is_edit)
+    return replace(make(texts), is_edit=is_edit)
 
 
 def _without_query(make: Callable[[Sequence[str]], Destination], texts: Sequence[str]) -> Destination:
@@ -187,7 +187,7 @@ def _of_recipients(
         return destination
     pace = destination.pace if destination.shared else service_pace._replace(of_service=service_pace.rates)
     each = tuple(_destination(kind, service_pace, None, [*application, name]) for name in names)
-    return destination._replace(pace=pace, shared=each)
+    return replace(destination, pace=pace, shared=each)
 
 
 def _destination(

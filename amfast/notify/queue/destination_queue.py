@@ -43,6 +43,44 @@ class _WaitingTask(Struct):
 class DestinationQueue:
     """Grants the permits for attempts to one destination. Times are monotonic, and a time of 0 means never."""
 
+    # Python shares the layout of at most 30 attributes between objects, and a node may have thousands of queues.
+    __slots__ = (
+        "_active_us",
+        "_back_offs",
+        "_clock",
+        "_counted_drops",
+        "_counts_arrivals",
+        "_dead_attempt_us",
+        "_line",
+        "_next_throttled_retry_us",
+        "_pause_probe",
+        "_probe_timer",
+        "_refilled_us",
+        "_success_began_us",
+        "_success_ended_us",
+        "_success_reserves",
+        "_throttled_retries",
+        "_throttled_spacing_s",
+        "_timer",
+        "_tolerated_at_once",
+        "_traffic",
+        "_unanswered_since_us",
+        "announced",
+        "hanging_peers",
+        "in_line",
+        "is_emptied_by_reload",
+        "notices_due_us",
+        "outage",
+        "paused_until_us",
+        "peer_busy_us",
+        "peer_urgent_us",
+        "period",
+        "shared",
+        "tickets",
+        "under_way_us",
+        "worked_us",
+    )
+
     def __init__(self, traffic: Traffic) -> None:
         self._traffic = traffic
         self._clock = traffic.clock

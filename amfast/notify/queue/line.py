@@ -3,7 +3,7 @@
 from collections.abc import Container
 from heapq import heapify, heappop, heappush
 from itertools import count
-from typing import Final, NamedTuple
+from typing import Final
 
 from msgspec import Struct, field
 
@@ -24,7 +24,7 @@ resolution wait longer.
 """
 
 
-class LineClaim(NamedTuple):
+class LineClaim(Struct, frozen=True):
     """The facts about a waiting message that decide its place in line. Times are monotonic."""
 
     order_us: int = 0

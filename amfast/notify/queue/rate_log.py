@@ -7,7 +7,9 @@ attempt that counts against a rate. Alertmanager members pass such entries on wi
 """
 
 from collections.abc import Sequence
-from typing import Final, NamedTuple
+from typing import Final
+
+from msgspec import Struct
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.pace import Destination, Rate
@@ -40,7 +42,7 @@ but an entry that was merely delayed then counts for too long.
 """
 
 
-class RateUse(NamedTuple):
+class RateUse(Struct, frozen=True):
     """What one process tells its peers about its use of one destination. Times are monotonic, and 0 means never."""
 
     arrivals_us: Sequence[int]

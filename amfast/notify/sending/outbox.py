@@ -4,12 +4,11 @@ Both outlive flushes and reloads. All nodes of a cluster share each destination'
 peers how much of a rate this node has used, and passes their reports on to the queues (``queue/rate_log.py``).
 """
 
-import asyncio
 import random
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import suppress
-from functools import cached_property, partial
+from functools import partial
 from typing import Final, Protocol
 
 from msgspec import Struct
@@ -156,11 +155,6 @@ class Outbox:
             if entry.receiver == RATE:
                 self._take_rate_use(entry)
         nflog.peer_watchers.append(self._on_peer_entry)
-
-    @cached_property
-    def loop(self) -> asyncio.AbstractEventLoop:
-        """The running event loop. It is cached because asking asyncio for it costs a system call each time."""
-        return asyncio.get_running_loop()
 
     def on_reload(
         self, integrations: Mapping[IntegrationName, tuple[Destination, bool]], moved: Callable[[Key], Key]

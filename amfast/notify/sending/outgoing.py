@@ -75,7 +75,7 @@ class Outgoing(OutgoingState):
             if key in outbox.sending and await outbox.take_over(key, flush):
                 self._begin_wait()
             outbox.add(key, self)
-        self._task = asyncio.current_task(outbox.loop)
+        self._task = asyncio.current_task()
         try:
             while self.state is not MessageState.DELIVERED:
                 queue = None if self.state is MessageState.QUEUED else self._begin_at_once()
@@ -348,7 +348,7 @@ class Outgoing(OutgoingState):
         queue, ticket = self.queue, self.ticket
         try:
             if self.has_to_wait:
-                wait.woken = self._context.outbox.loop.create_future()
+                wait.woken = asyncio.get_running_loop().create_future()
                 await wait.woken
         except asyncio.CancelledError:
             queue.withdraw(ticket)

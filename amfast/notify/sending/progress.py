@@ -35,6 +35,7 @@ flush makes a new one, which finds the ``Waiting`` of the first, and with it the
 """
 
 import asyncio
+from copy import replace
 from enum import Enum, auto
 from typing import Final, Literal, NamedTuple
 
@@ -230,10 +231,10 @@ class Waiting(Struct, eq=False):
         return Ticket(pace, reserves, self.claim, self.spent_us)
 
     def count_failure(self) -> None:
-        self.claim = self.claim._replace(failures=self.claim.failures + 1)
+        self.claim = replace(self.claim, failures=self.claim.failures + 1)
 
     def count_throttled(self) -> None:
-        self.claim = self.claim._replace(throttled_attempts=self.claim.throttled_attempts + 1)
+        self.claim = replace(self.claim, throttled_attempts=self.claim.throttled_attempts + 1)
 
     def on_new_alert(self, now_us: int) -> None:
         """Note that a new firing alert has joined the message.
@@ -242,7 +243,7 @@ class Waiting(Struct, eq=False):
         inherited back-off and its count of 429s are dropped.
         """
         self.hold = self.retrying = None
-        self.claim = self.claim._replace(news_us=now_us, throttled_attempts=0)
+        self.claim = replace(self.claim, news_us=now_us, throttled_attempts=0)
 
 
 class Takeover(Struct, eq=False):

@@ -7,6 +7,7 @@ whether the test relies on the patience of a service.
 
 from collections import Counter
 from collections.abc import Callable, Sequence
+from copy import replace
 from math import ceil
 
 from amfast.config.types import IntegrationConfig, Receiver
@@ -28,7 +29,7 @@ def as_on_a_node(destination: Destination) -> Destination:
 
 def without_rates(destination: Destination) -> Destination:
     """Let a destination take any number of messages."""
-    return destination._replace(pace=UNPACED, shared=())
+    return replace(destination, pace=UNPACED, shared=())
 
 
 def after_a_refusal(destination: Destination) -> Destination:
@@ -36,7 +37,7 @@ def after_a_refusal(destination: Destination) -> Destination:
     pace = destination.pace
     if pace.after_refusal is None:
         return destination
-    return destination._replace(pace=pace._replace(rates=(*pace.rates, pace.after_refusal)))
+    return replace(destination, pace=pace._replace(rates=(*pace.rates, pace.after_refusal)))
 
 
 class Paces:

@@ -129,14 +129,14 @@ def test_the_first_attempt_that_works_lets_in_all_that_wait_some_at_a_time(
     async def main(clock: VirtualClock) -> None:
         receiver = Receiver(clock, node(clock))
         at_once: list[int] = []
-        grant_permits = receiver.queue._grant_permits
+        grant_permits = DestinationQueue._grant_permits
 
-        def counted() -> None:
-            in_line = receiver.queue.in_line
-            grant_permits()
-            at_once.append(in_line - receiver.queue.in_line)
+        def counted(queue: DestinationQueue) -> None:
+            in_line = queue.in_line
+            grant_permits(queue)
+            at_once.append(in_line - queue.in_line)
 
-        monkeypatch.setattr(receiver.queue, "_grant_permits", counted)
+        monkeypatch.setattr(DestinationQueue, "_grant_permits", counted)
         tasks = notifying(receiver, 2000)
         await clock.sleep(3)
         receiver.works = True
