@@ -3,11 +3,11 @@
 import struct
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import lru_cache
-from itertools import accumulate, groupby
+from itertools import accumulate, batched, groupby
 from typing import Final, NamedTuple
 
 from amfast.model.metric import Family, Histogram, Summary, Value
-from amfast.runtime.slices import batches
+from amfast.runtime.slices import STEP_ITEMS
 
 KEPT_BYTES_MAX: Final = 4 << 20
 """A format keeps this much of a scrape for the next one."""
@@ -51,7 +51,7 @@ class _ScrapeFormat:
         written = {}
         room_bytes = KEPT_BYTES_MAX
         for family in families:
-            for number, samples in enumerate(batches(family.samples)):
+            for number, samples in enumerate(batched(family.samples, STEP_ITEMS, strict=False)):
                 states = samples if family.kind in _VALUES else list(map(_state, samples))
                 piece = self._written.get((family.name, number), _UNWRITTEN)
                 if piece.states != states:

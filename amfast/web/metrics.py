@@ -3,6 +3,7 @@
 import asyncio
 import zlib
 from collections.abc import Awaitable, Callable, Iterable, Iterator
+from operator import attrgetter
 from typing import Final
 
 from amfast.matching.search_thread import wait_until
@@ -108,8 +109,8 @@ class MetricsPage:
         names = frozenset(params_of(request.target.query).many("name[]"))
         await self._counting.refresh()
         families = sorted(
-            (family for family in self.metrics() if not names or family.name in names),
-            key=lambda family: family.name,
+            [family for family in self.metrics() if not names or family.name in names],
+            key=attrgetter("name"),
         )
         is_protobuf = takes_protobuf(",".join(request.header_values(b"accept")))
         headers = [("Content-Type", PROTOBUF if is_protobuf else TEXT)]
@@ -118,14 +119,18 @@ class MetricsPage:
             packer = zlib.compressobj(1, wbits=GZIP)
             headers.append(("Content-Encoding", "gzip"))
         pieces = (self._protobuf if is_protobuf else self._text).pieces(families)
-        body = bytearray()
+        body: list[bytes] = []
+        unpacked = bytearray()
         pacer = Pacer(asyncio.get_running_loop(), self._clock.monotonic_us)
-        for piece in _joined(pieces):
-            body += piece if packer is None or not piece else packer.compress(piece)
+        for piece in pieces:
+            unpacked += piece
+            # Each call of zlib lets a busy thread hold up the scrape, so there are few.
+            if packer is not None and len(unpacked) >= STEP_BYTES:
+                body.append(packer.compress(unpacked))
+                unpacked.clear()
             await pacer.pause()
-        if packer is not None:
-            body += packer.flush()
-        return Response(200, bytes(body), headers)
+        rest = [unpacked] if packer is None else [packer.compress(unpacked), packer.flush()]
+        return Response(200, b"".join([*body, *rest]), headers)
 
     def metrics(self) -> Iterator[Family]:
         """The families of every part and those about scrapes and the process."""
@@ -167,19 +172,6 @@ class MetricsPage:
         yield from self._process.metrics()
         for part in self.parts:
             yield from part.metrics()
-
-
-def _joined(pieces: Iterable[bytes]) -> Iterator[bytes]:
-    """Give few large pieces, and empty ones between them. Each call of zlib lets a busy thread hold up the scrape."""
-    joined = b""
-    for piece in pieces:
-        joined += piece
-        if len(joined) < STEP_BYTES:
-            yield b""
-        else:
-            yield joined
-            joined = b""
-    yield joined
 
 
 def takes_protobuf(accept: str) -> bool:

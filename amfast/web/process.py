@@ -10,6 +10,9 @@ from typing import Final
 from amfast.model.metric import Family, single
 
 _PROC: Final = Path("/proc")
+_STAT: Final = _PROC / "self/stat"
+_FILES: Final = _PROC / "self/fd"
+_NETSTAT: Final = _PROC / "self/net/netstat"
 _UNLIMITED: Final = 2**64 - 1
 """Other Prometheus clients show this value where there is no limit."""
 # Fields of /proc/self/stat behind the name of the program, which may hold spaces (proc(5)).
@@ -55,21 +58,21 @@ class ProcessMetrics:
 
 def _open_files() -> int:
     """Since Linux 6.2 the folder's size is that number. Reading it lets a busy thread run before each entry."""
-    folder = _PROC / "self/fd"
-    return folder.stat().st_size or sum(1 for _ in folder.iterdir())
+    return _FILES.stat().st_size or sum(1 for _ in _FILES.iterdir())
 
 
-def _stat_fields() -> list[str]:
-    return (_PROC / "self/stat").read_text().rpartition(")")[2].split()
+def _stat_fields() -> list[bytes]:
+    return _STAT.read_bytes().rpartition(b")")[2].split()
 
 
 def _traffic() -> Iterator[Family]:
     """Yield the traffic of the whole network namespace, because the system does not count it by process."""
-    lines = [line.split() for line in (_PROC / "self/net/netstat").read_text().splitlines()]
-    names, values = (line for line in lines if line[0] == "IpExt:")
+    names, values = (
+        line.split() for line in _NETSTAT.read_bytes().split(b"\n") if line.startswith(b"IpExt:")
+    )
     counted = dict(zip(names, values, strict=True))
     for name, field, text in (
-        ("receive", "InOctets", "Bytes of IP packets received by this machine or container."),
-        ("transmit", "OutOctets", "Bytes of IP packets sent by this machine or container."),
+        ("receive", b"InOctets", "Bytes of IP packets received by this machine or container."),
+        ("transmit", b"OutOctets", "Bytes of IP packets sent by this machine or container."),
     ):
         yield single(f"process_network_{name}_bytes_total", "counter", text, int(counted[field]))
