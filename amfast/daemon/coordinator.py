@@ -384,10 +384,11 @@ class Coordinator:
 
         This runs in a thread, as there may be mebibytes of matchers.
         """
-        audiences, old = audiences_of(config), self._in_force
+        old = self._in_force
         if old is not None and old.config is config:
+            audiences = Audiences(old.audiences.listed.values(), old.audiences.routing)
             return audiences, old.root, old.route_cache, old.inhibitor
-        root = build_routes(config.route)
+        audiences, root = audiences_of(config), build_routes(config.route)
         if old is not None and old.config.inhibit_rules == config.inhibit_rules:
             # It remembers the inhibitions that have ended, which do not count towards an escalation.
             return audiences, root, RouteCache(root), old.inhibitor
