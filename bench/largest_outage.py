@@ -6,5 +6,5 @@ from processes import kinds
 
 if __name__ == "__main__":
     # Each trial first waits until the gossip of its silences is over, which takes most of a minute with 300.
-    print(play(kinds(), "--search", "--count-copies", "--alerts=120000", "--silences=30", "--trials=5"))
+    print(play(kinds(), "--search", "--count-duplicates", "--alerts=120000", "--silences=30", "--trials=5"))
     print(conditions())

@@ -1,6 +1,5 @@
 """Runs ``amfast-load outage`` for both kinds of node, and keeps its charts. Flags are passed on to it."""
 
-import re
 import shlex
 import subprocess
 import sys
@@ -24,7 +23,7 @@ COMMANDS = {
 
 
 def play(programs: Iterable[str], *flags: str, on_begin: Callable[[], None] = lambda: None) -> str:
-    """The report without its title. That a program does not pass is a result too."""
+    """The report without its title, and with one table. That a program does not pass is a result too."""
     command = [sys.executable, "-m", "amfast.programs.load", "outage", *flags, *sys.argv[1:]]
     for kind in programs:
         command += [f"--program={shlex.join(COMMANDS[kind])}", f"--name={NAMES[kind]}"]
@@ -39,8 +38,13 @@ def play(programs: Iterable[str], *flags: str, on_begin: Callable[[], None] = la
     if tool.returncode not in (0, 1) or not printed.startswith("# "):
         print(printed, end="")
         sys.exit(tool.returncode)
-    # The report names a few examples of each fault, which say nothing to a reader of the figures.
-    return re.sub(r"(?m)^  - .*\n", "", printed.partition("\n\n")[2])
+    if "--search" in flags:
+        return printed.split("\n\n", 2)[2]
+    # Its explanations are in the manual, and its examples of faults say nothing to a reader of the figures.
+    scenario = printed.partition("## What was measured\n\n")[2].partition("\n\n")[0]
+    table = [f"| {name} | {' | '.join(cells)} |" for name, cells in rows(printed).items()]
+    verdicts = [line for line in printed.splitlines() if line.startswith("- ")]
+    return "\n".join([scenario, "", *table, "", *verdicts, ""])
 
 
 def print_as_one(reports: list[str]) -> None:
@@ -50,8 +54,12 @@ def print_as_one(reports: list[str]) -> None:
     for name in rows(tables[0]):
         cells = [rows(table)[name][0] for table in tables]
         if len(cells) > 1:
-            is_cost = name.startswith(("CPU", "memory"))
-            cells.append(ratio(*cells) if is_cost else {"measure": "ratio", "---": "---:"}.get(name, ""))
+            if name.startswith(("CPU", "memory", "time to")):
+                cells.append(ratio(*cells))
+            elif name.endswith("a second"):
+                cells.append(ratio(*reversed(cells)))
+            else:
+                cells.append({"measure": "ratio", "---": "---:"}.get(name, ""))
         print(f"| {name} | {' | '.join(cells)} |")
     print(f"\n{''.join(verdicts)}\n{conditions()}")
 
@@ -60,7 +68,7 @@ def side_by_side(*flags: str, apart_s: float) -> None:
     """Play an outage in which the nodes mostly wait.
 
     The second kind is started ``apart_s`` after the alerts of the first begin, so that its bursts come at other times.
-    Alertmanager then takes about 14 s to be prepared.
+    Alertmanager then takes about 20 s to be prepared.
     """
     with ThreadPoolExecutor() as threads:
         plays = []

@@ -3,4 +3,4 @@
 from outage import side_by_side
 
 if __name__ == "__main__":
-    side_by_side("--alerts=1000", apart_s=8)
+    side_by_side("--alerts=1000", apart_s=5)

@@ -50,7 +50,7 @@ def figures(*, with_details: bool) -> dict[str, tuple[str, list[str]]]:
         "CPU time of a node in a 3-minute outage of 30,000 alerts, with short timers": of_row("outage", _CPU),
         "alerts never notified in the 3-minute outage": of_row("outage", "alerts missing"),
         "alerts notified late in the 3-minute outage": of_row("outage", "alerts late"),
-        "duplicate notifications in the 3-minute outage": of_row("outage", "notifications copied"),
+        "duplicate notifications in the 3-minute outage": of_row("outage", "duplicates"),
         "CPU time of a node in an outage of 1,000 alerts, with short timers": of_row("small_outage", _CPU),
         "CPU time of one notification to a webhook": of_column("notify_path", "CPU time each"),
         "CPU time of one notification to a webhook, when many are due at once": of_row("wide", "webhook"),

@@ -9,6 +9,7 @@ _WIDTH, _HEIGHT = 640, 360
 _LEFT, _RIGHT, _TOP, _BOTTOM = 64, 150, 36, 48
 _COLOURS = ("#1f77b4", "#d62728", "#2ca02c", "#9467bd", "#ff7f0e", "#555555")
 _TICKS = 5
+_CAPTION_LINE = 14
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,7 +21,15 @@ class Curve:
     dashed: bool = False
 
 
-def chart(title: str, x_label: str, y_label: str, lines: Sequence[Curve], *, log_x: bool = False) -> str:
+def chart(
+    title: str,
+    x_label: str,
+    y_label: str,
+    lines: Sequence[Curve],
+    caption: Sequence[str] = (),
+    *,
+    log_x: bool = False,
+) -> str:
     """The text of an SVG file; the vertical axis begins at zero."""
     xs = [x for line in lines for x, _ in line.points]
     ys = [y for line in lines for _, y in line.points]
@@ -38,9 +47,7 @@ def chart(title: str, x_label: str, y_label: str, lines: Sequence[Curve], *, log
         return _LEFT + across * (right - _LEFT), bottom - y / y_top * (bottom - _TOP)
 
     elements = [
-        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {_WIDTH} {_HEIGHT}" font-family="sans-serif">',
-        f'<rect width="{_WIDTH}" height="{_HEIGHT}" fill="#fff"/>',
-        _text(_WIDTH / 2, 20, title, "middle", 14),
+        *_frame(title, _HEIGHT, caption),
         _text((_LEFT + right) / 2, _HEIGHT - 10, x_label, "middle"),
         f'<g transform="rotate(-90 16 {_HEIGHT / 2})">{_text(16, _HEIGHT / 2, y_label, "middle")}</g>',
     ]
@@ -72,7 +79,7 @@ class Bar:
     mark: float | None = None
 
 
-def bars(title: str, x_label: str, rows: Sequence[Bar]) -> str:
+def bars(title: str, x_label: str, rows: Sequence[Bar], caption: Sequence[str] = ()) -> str:
     """The text of an SVG file: horizontal bars from 1 on a logarithmic axis."""
     ticks = _decades(
         min(1.0, *(row.low for row in rows)), max(10.0, *(max(row.high, row.mark or 0) for row in rows))
@@ -87,9 +94,7 @@ def bars(title: str, x_label: str, rows: Sequence[Bar]) -> str:
 
     height = bottom + 52
     elements = [
-        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {_WIDTH} {height}" font-family="sans-serif">',
-        f'<rect width="{_WIDTH}" height="{height}" fill="#fff"/>',
-        _text(_WIDTH / 2, 20, title, "middle", 14),
+        *_frame(title, height, caption),
         _text((left + right) / 2, height - 10, x_label, "middle"),
     ]
     for tick in ticks:
@@ -113,28 +118,44 @@ def bars(title: str, x_label: str, rows: Sequence[Bar]) -> str:
     return "\n".join([*elements, "</svg>\n"])
 
 
-def counts_chart(title: str, rows: Sequence[str], counts: Mapping[str, Sequence[int]]) -> str:
-    """The text of an SVG file: in each row, a horizontal bar from zero for each name of ``counts``."""
-    left = 150
-    room = _WIDTH - 350
-    row_height = 18 * len(counts) + 12
+def counts_chart(
+    title: str,
+    names: Sequence[str],
+    rows: Mapping[str, Sequence[tuple[float, str]]],
+    caption: Sequence[str],
+    *,
+    one_scale: bool,
+) -> str:
+    """The text of an SVG file: in each row, a horizontal bar from zero for each name, with its value as text."""
+    left = 200
+    room = _WIDTH - left - 240
+    row_height = 18 * len(names) + 12
     height = _TOP + row_height * len(rows)
-    largest = max(1, *map(max, counts.values()))
-    elements = [
-        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {_WIDTH} {height}" font-family="sans-serif">',
-        f'<rect width="{_WIDTH}" height="{height}" fill="#fff"/>',
-        _text(_WIDTH / 2, 20, title, "middle", 14),
-        _rule(left, _TOP, left, height - 12),
-    ]
-    for row_index, row in enumerate(rows):
+    elements = [*_frame(title, height, caption), _rule(left, _TOP, left, height - 12)]
+    for row_index, (row, values) in enumerate(rows.items()):
+        largest = max(value for scaled in (rows.values() if one_scale else [values]) for value, _ in scaled)
         elements.append(_text(left - 8, _TOP + row_height * row_index + 12, row, "end"))
-        for bar_index, (name, values) in enumerate(counts.items()):
+        for bar_index, (name, (value, shown)) in enumerate(zip(names, values, strict=True)):
             y = _TOP + row_height * row_index + 18 * bar_index
-            width = room * values[row_index] / largest
+            width = room * value / (largest or 1)
             colour = _COLOURS[bar_index % len(_COLOURS)]
             elements.append(f'<rect x="{left}" y="{y}" width="{width:.1f}" height="16" fill="{colour}"/>')
-            elements.append(_text(left + width + 6, y + 12, f"{name}: {values[row_index]:,}", "start", 11))
+            elements.append(_text(left + width + 6, y + 12, f"{name}: {shown}", "start", 11))
     return "\n".join([*elements, "</svg>\n"])
+
+
+def _frame(title: str, height: int, caption: Sequence[str]) -> list[str]:
+    """The beginning of a file. The lines of the caption come below ``height``."""
+    whole = height + (_CAPTION_LINE * len(caption) + 6 if caption else 0)
+    return [
+        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {_WIDTH} {whole}" font-family="sans-serif">',
+        f'<rect width="{_WIDTH}" height="{whole}" fill="#fff"/>',
+        _text(_WIDTH / 2, 20, title, "middle", 14),
+        *(
+            _text(_WIDTH / 2, height + _CAPTION_LINE * (index + 0.8), line, "middle", 10)
+            for index, line in enumerate(caption)
+        ),
+    ]
 
 
 def _text(x: float, y: float, text: str, anchor: str, size: int = 12) -> str:

@@ -15,9 +15,11 @@ from pathlib import Path
 
 import pytest
 
+from amfast.config.receivers import BLOCKS
 from amfast.programs.load.process import server_pid
 from amfast.programs.load.target import Target
 from tests.integration.loaded_servers import LOAD, OPENER, ROOT, counted, program, server
+from tests.support.partners import go_program
 from tests.support.ports import free_port
 
 SMALL = (
@@ -105,7 +107,7 @@ def test_amfast_and_alertmanager_pass_side_by_side(tmp_path):
     assert [bool(run["short_flushes"]) for run in runs(tmp_path)] == [True, False]
     assert done.stdout.count("of the flushes took the short way") == 1
     assert [run["notified"]["resolved"] >= 100 for run in runs(tmp_path)] == [True, True]
-    assert len(list(tmp_path.glob("*.svg"))) == 4
+    assert len(list(tmp_path.glob("*.svg"))) == 5
 
 
 def test_what_a_proxy_loses_delays_copies_and_alters_is_caught(tmp_path):
@@ -115,7 +117,16 @@ def test_what_a_proxy_loses_delays_copies_and_alters_is_caught(tmp_path):
             AMFAST, "--nodes=1", f"--receiver={address}", f"--receiver-url={url}", f"--report={tmp_path}"
         )
     assert done.returncode == 1, done.stderr
-    assert runs(tmp_path)[0]["failures"] == ["1 missing", "1 late", "1 copied", "1 wrong"]
+    assert runs(tmp_path)[0]["failures"] == ["1 missing", "1 late", "1 duplicate", "1 wrong"]
+
+
+def test_the_duplicates_of_alertmanager_are_counted_and_not_judged(tmp_path):
+    address = f"127.0.0.1:{free_port()}"
+    go = f"--program={shlex.join(program('go'))}"
+    with faulty_proxy(f"http://{address}/") as url:
+        outage(go, "--nodes=1", f"--receiver={address}", f"--receiver-url={url}", f"--report={tmp_path}")
+    [run] = runs(tmp_path)
+    assert (run["failures"], run["duplicates"], run["copied"]) == (["1 missing", "1 late", "1 wrong"], 1, 1)
 
 
 def test_a_rule_that_does_not_inhibit_is_caught(tmp_path):
@@ -196,3 +207,54 @@ def test_the_cost_of_a_forwarder_is_not_taken_for_that_of_the_node(kind, tmp_pat
     with server(kind, tmp_path) as port, socket.create_server(("127.0.0.1", 0)) as forwarder:
         assert server_pid(Target(*forwarder.getsockname())) is None
         assert server_pid(Target("127.0.0.1", port)) not in (None, os.getpid())
+
+
+def test_both_programs_deliver_to_every_kind_of_a_file_and_nothing_gets_past_the_tool(tmp_path):
+    with socket.create_server(("127.0.0.1", 0)) as outside:
+        address = f"127.0.0.1:{outside.getsockname()[1]}"
+        url = f"http://{address}/hunter2"
+        integration = dict.fromkeys(("url", "api_url", "webhook_url"), url) | {
+            "smarthost": address,
+            "token_file": "/missing",
+            "http_config": {"proxy_url": url, "oauth2": {"token_url": url}},
+        }
+        needed = {"jira": {"project": "P", "issue_type": "Bug"}, "webhook": {"max_alerts": 1}}
+        kinds = {f"{kind}_configs": [integration | needed.get(kind, {})] for kind in BLOCKS}
+        config = {
+            "global": {"smtp_smarthost": address, "slack_api_url": url},
+            "route": {
+                "receiver": "a.b",
+                "routes": [{"matchers": ["a=1"], "continue": True}, {"group_by": ["a"]}],
+            },
+            "inhibit_rules": [{"source_matchers": ["a=1"], "target_matchers": ["a=3"]}],
+            "receivers": [{"name": "a.b", **kinds}],
+            "tracing": {"endpoint": address, "insecure": True, "sampling_fraction": 1},
+        }
+        (tmp_path / "am.yml").write_text(json.dumps(config))
+        (tmp_path / "amfast.yml").write_text("not: read")
+        saved = [{"labels": {"alertname": "Saved", "a": a}, "annotations": {"é": '"'}} for a in "123"]
+        (tmp_path / "alerts.json").write_text(json.dumps(saved))
+        done = outage(
+            f"--compare={go_program()}",
+            f"--config.file={tmp_path}/am.yml",
+            f"--alerts-file={tmp_path}/alerts.json",
+            *("--nodes=1", "--group-wait=1500ms", "--phase=3500ms", f"--report={tmp_path}"),
+        )
+        outside.setblocking(False)
+        with pytest.raises(BlockingIOError):
+            outside.accept()
+    assert done.returncode == 0, done.stdout + done.stderr
+    for run in runs(tmp_path):
+        assert (run["messages"].keys(), run["failed_messages"]) == (BLOCKS.keys(), {})
+    assert "| measure | amfast 0." in done.stdout
+    assert "hunter2" not in done.stdout + done.stderr + (tmp_path / "report.json").read_text()
+
+
+def test_a_program_that_brings_a_file_of_its_own_gets_no_alert_of_the_users(tmp_path):
+    pager = f"http://127.0.0.1:{free_port()}/"
+    config = {"route": {"receiver": "r"}, "receivers": [{"name": "r", "slack_configs": [{"api_url": pager}]}]}
+    (tmp_path / "am.yml").write_text(json.dumps(config))
+    script = f'shift; exec {shlex.join(program("amfast"))} --config.file={tmp_path}/am.yml "$@"'
+    done = outage(f"--config.file={tmp_path}/am.yml", f"--program=sh -c {shlex.quote(script)} sh")
+    assert (done.returncode, done.stdout) == (2, "")
+    assert "may page people" in done.stderr

@@ -144,4 +144,6 @@ def test_two_servers_in_turns(tmp_path):
     ratio = data["measures"]["CPU time of the server, µs an alert"]["ratio"]
     assert 0.01 < ratio["min"] <= ratio["median"] <= ratio["max"] < 1000
     assert "| POST p99, ms |" in (out / "report.md").read_text()
-    assert (out / "ratios.svg").exists()
+    for name in ("report.md", "ratios.svg"):
+        text = (out / name).read_text()
+        assert all(words in text for words in ("alerts a second", "amfast 0.", "Alertmanager 0."))

@@ -76,7 +76,7 @@ ALLOWED = {
     "programs.shadow": (*DRY_NODE, "cluster", "programs.configtest", "programs.replay"),
     "programs.svg": (),
     "programs.virtual": (),
-    "programs.load": ("model", "runtime", "matching", "programs.svg", "config.client_token"),
+    "programs.load": ("model", "runtime", "matching", "programs.svg", "config"),
     "programs.tool": EVERYTHING,
     "__main__": NODE,
     "program": NODE,

@@ -22,6 +22,7 @@ _ALERTS_MAX: Final = 10_000_000
 _DURATION_DEFAULT_S: Final = 10.0
 _EPILOG: Final = """\
 examples:
+  amfast-load outage --compare                                   amfast and your Alertmanager, in five minutes
   amfast-load outage --help                                      is everybody notified, once and in time?
   amfast-load --alerts=10000 --duration=30s                      as fast as 127.0.0.1:9093 takes it
   amfast-load --target=am1:9093 --target=am2:9093 --senders=2 --alerts=50000 --interval=1m --churn=20 \\

@@ -52,13 +52,15 @@ def _proxy_of(url: str) -> str:
     return re.sub(r"^(\w+://)(?:[^/?#]*@)?([^/?#]*).*", r"\1\2", url)
 
 
-async def check_nobody_is_paged(targets: Sequence[Target], timeout_s: float, url: str | None = None) -> None:
+async def check_nobody_is_paged(
+    targets: Sequence[Target], timeout_s: float, url: str | None = None, mail: Target | None = None
+) -> None:
     """Raise AmfastError unless the targets and all their peers are known to notify only the tool.
 
-    ``url`` is that of the tool's receiver in this run, if it has one.
+    ``url`` is that of the tool's receiver in this run, if it has one. With ``mail``, it stands in for all kinds.
     """
     try:
-        clusters = {target: await _checked_cluster(target, timeout_s, url) for target in targets}
+        clusters = {target: await _checked_cluster(target, timeout_s, url, mail) for target in targets}
         names = {cluster["name"] for cluster in clusters.values() if cluster.get("name")}
         for target, cluster in clusters.items():
             if cluster["status"] != "disabled":
@@ -70,7 +72,9 @@ async def check_nobody_is_paged(targets: Sequence[Target], timeout_s: float, url
         raise AmfastError(f"cannot read the configuration in the status of {shown}. {_ADVICE}") from None
 
 
-async def _checked_cluster(target: Target, timeout_s: float, url: str | None) -> dict[str, Any]:
+async def _checked_cluster(
+    target: Target, timeout_s: float, url: str | None, mail: Target | None
+) -> dict[str, Any]:
     """Check the receivers of a node, and return its view of the cluster once it has found its peers."""
     until_s = time.monotonic() + _SETTLE_S
     while True:
@@ -78,8 +82,10 @@ async def _checked_cluster(target: Target, timeout_s: float, url: str | None) ->
         for name, receiver in _receivers(status["config"]):
             for key, integrations in receiver.items():
                 if key.endswith("_configs") and not all(
-                    key == "webhook_configs" and _leads_to_tool(name, webhook, url)
-                    for webhook in integrations or ()
+                    _has_stand_in(integration, url, mail)
+                    if mail and url
+                    else key == "webhook_configs" and _leads_to_tool(name, integration, url)
+                    for integration in integrations or ()
                 ):
                     raise AmfastError(f"{target} may page people: its receiver {name!r} has {key}")
         cluster: dict[str, Any] = status["cluster"]
@@ -103,6 +109,16 @@ def _leads_to_tool(name: str, webhook: dict[str, Any], url: str | None) -> bool:
     if not proxy or any(map(client.get, _PAST_THE_PROXY)):
         return False
     return name == receiver_name(proxy) and (url is None or _proxy_of(proxy) == _proxy_of(url))
+
+
+def _has_stand_in(integration: dict[str, Any], url: str, mail: Target) -> bool:
+    """The tool listens at these addresses itself, and forwards nothing."""
+    if "smarthost" in integration:
+        return bool(integration["smarthost"] == str(mail))
+    client = integration.get("http_config") or {}
+    return client.get("proxy_url") == _proxy_of(url) and not any(
+        map(client.get, (*_PAST_THE_PROXY, "oauth2"))
+    )
 
 
 async def _check_peers(

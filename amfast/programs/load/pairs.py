@@ -9,29 +9,35 @@ import statistics
 from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import asynccontextmanager
 from copy import replace
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, Final
+
+from msgspec import structs
 
 from amfast.model.errors import AmfastError
 from amfast.programs.load.flags import ServerComparison
+from amfast.programs.load.identity import Identity, caption, heading, identity_of, titles_of
 from amfast.programs.load.measure import MeasuredRun, measured
 from amfast.programs.load.plan import Plan
 from amfast.programs.load.process import ServerProcess, server_pid
-from amfast.programs.load.report import as_json, machine
+from amfast.programs.load.report import as_json, machine, plan_text
 from amfast.programs.load.run import LoadRun, check_targets
 from amfast.programs.load.target import Target, parse_target
 from amfast.programs.svg import Bar, bars
 
 Measure = Callable[[MeasuredRun], float | None]
+_RATE: Final = "alerts a second"
 MEASURES: Final[dict[str, Measure]] = {
+    _RATE: lambda run: run.alerts_per_s,
     "CPU time of the server, µs an alert": lambda run: run.cpu_us_per_alert,
     "POST p50, ms": lambda run: run.post_ms(50.0),
     "POST p99, ms": lambda run: run.post_ms(99.0),
     "GET p50, ms": lambda run: run.get_ms(50.0),
     "GET p99, ms": lambda run: run.get_ms(99.0),
     "memory growth, bytes an alert": lambda run: run.bytes_per_alert,
+    "memory of the server, MiB": lambda run: run.cost.rss_after / 2**20 if run.cost else None,
 }
-"""The figures that are compared. A lower one is better for all of them."""
+"""The figures that are compared. A lower one is better for all but the rate."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,11 +46,12 @@ class RunPair:
 
     first: MeasuredRun
     against: MeasuredRun
+    identities: tuple[Identity, ...] = field(default=(Identity(), Identity()))
 
 
 @dataclass(frozen=True, slots=True)
 class PairedFigure:
-    """One figure over all pairs. A ratio is ``against`` divided by ``first``: above 1, the first server is cheaper."""
+    """One figure over all pairs. A ratio says how many times better the first server is."""
 
     name: str
     first: float
@@ -64,6 +71,7 @@ class PairRunner:
         self._new_run = run
         self._running: LoadRun | None = None
         self._stopped = False
+        self._identities: dict[str, Identity] = {}
 
     def stop(self) -> None:
         """Finish what is under way and end."""
@@ -84,14 +92,15 @@ class PairRunner:
                 order.reverse()
             runs = []
             for command_or_address in order:
-                role = "first" if command_or_address is versus.server else "against"
-                label = f"pair {number + 1} of {versus.pairs}, {role}"
+                label = f"pair {number + 1} of {versus.pairs}"
                 runs.append(await self._run_turn(command_or_address, label))
                 if self._stopped:
                     return pairs
             if number % 2:
                 runs.reverse()
-            pairs.append(RunPair(*runs))
+            pairs.append(
+                RunPair(runs[0], runs[1], (self._identities[versus.server], self._identities[versus.against]))
+            )
         return pairs
 
     def _plan_for(self, *targets: Target) -> Plan:
@@ -104,8 +113,12 @@ class PairRunner:
             both = (self._versus.server, self._versus.against)
             running = [parse_target(text) for text in both if "{port}" not in text]
             await check_targets(self._plan_for(*dict.fromkeys([target, *running])))
+            plan = self._plan_for(target)
+            self._identities[command_or_address] = identity = await identity_of(
+                plan.targets[0], plan.timeout_s
+            )
             await asyncio.sleep(self._versus.pause_s)
-            self._running = run = self._new_run(self._plan_for(target), label)
+            self._running = run = self._new_run(plan, f"{label}, {identity}")
             if self._stopped:
                 run.stop()
             return await measured(run.go, pid, self._versus.pause_s)
@@ -147,7 +160,7 @@ def rows(pairs: Sequence[RunPair]) -> list[PairedFigure]:
             if first is not None and against is not None and first > 0 and against > 0
         ]
         if comparable:
-            ratios = [against / first for first, against in comparable]
+            ratios = [first / against if name == _RATE else against / first for first, against in comparable]
             first, against = (statistics.median(column) for column in zip(*comparable, strict=True))
             figures.append(
                 PairedFigure(name, first, against, statistics.median(ratios), min(ratios), max(ratios))
@@ -159,17 +172,13 @@ def markdown(pairs: Sequence[RunPair], versus: ServerComparison) -> str:
     """The comparison as Markdown."""
     problems = sum(run.outcome.tally.problems for pair in pairs for run in (pair.first, pair.against))
     noun = "pair" if len(pairs) == 1 else "pairs"
+    identities = pairs[0].identities
+    first, against = titles = titles_of(identities)
     lines = [
         "# Two servers in turns",
         "",
-        f"First: `{versus.server}`",
-        "",
-        f"Against: `{versus.against}`",
-        "",
-        f"{len(pairs)} {noun}, {problems} requests failed or were refused. Medians.",
-        "A ratio above 1 says by how much the first is cheaper.",
-        "",
-        "| measure | first | against | ratio | smallest | largest |",
+        *heading(dict(zip(titles, identities, strict=True)), _began_s(pairs)),
+        f"| measure | {first} | {against} | ratio | smallest | largest |",
         "| --- | ---: | ---: | ---: | ---: | ---: |",
     ]
     lines += [
@@ -177,7 +186,21 @@ def markdown(pairs: Sequence[RunPair], versus: ServerComparison) -> str:
         f"| {row.ratio_max:.2f} |"
         for row in rows(pairs)
     ]
+    lines += [
+        "",
+        f"{len(pairs)} {noun}, {problems} requests failed or were refused. The figures are medians.",
+        f"A ratio says how many times better {first} is, and is taken within each pair. Below 1, it is worse.",
+        "",
+        f"- {first}: `{versus.server}`",
+        f"- {against}: `{versus.against}`",
+        "",
+        plan_text(pairs[0].first.outcome.plan, "each server"),
+    ]
     return "\n".join([*lines, ""])
+
+
+def _began_s(pairs: Sequence[RunPair]) -> float:
+    return pairs[0].first.outcome.began_ns / 1e9
 
 
 def comparison(pairs: Sequence[RunPair], versus: ServerComparison) -> dict[str, Any]:
@@ -185,6 +208,7 @@ def comparison(pairs: Sequence[RunPair], versus: ServerComparison) -> dict[str, 
     return {
         "first": versus.server,
         "against": versus.against,
+        "programs": dict(zip(("first", "against"), map(structs.asdict, pairs[0].identities), strict=True)),
         "machine": machine(),
         "measures": {
             row.name: {
@@ -205,4 +229,8 @@ def plot(pairs: Sequence[RunPair]) -> dict[str, str]:
     ]
     if not ratio_bars:
         return {}
-    return {"ratios.svg": bars("Against to first: above 1 the first is cheaper", "ratio", ratio_bars)}
+    first, against = titles_of(pairs[0].identities)
+    below = caption(pairs[0].identities, _began_s(pairs))
+    return {
+        "ratios.svg": bars(f"{first} beside {against}", f"times better that {first} is", ratio_bars, below)
+    }

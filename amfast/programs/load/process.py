@@ -31,7 +31,8 @@ _SERVER_COMMAND: Final = re.compile(
     rb"^([^\0]*python[\d.]*\0(-\w\0)*)?[^:\0]*(alertmanager|amfast)[^/\0]*\0|\0--?config\.file"
 )
 """A server is known by the name of its program, or by its flag. Words end with a null byte; titles have a colon."""
-_TAIL_BYTES: Final = 300
+_TAIL_BYTES: Final = 1 << 16
+_LINE_CHARS: Final = 500
 _port_indexes: Final = itertools.count(os.getpid() * 101)
 """Programs that were started one after the other begin their search for ports far apart."""
 
@@ -188,7 +189,7 @@ class ServerProcess:
             ended = child.poll() is not None
             if ended or time.monotonic() > deadline_s:
                 log = (self._folder / "log").read_bytes()[-_TAIL_BYTES:].decode(errors="replace").strip()
-                last_line = log.splitlines()[-1] if log else "no output"
+                last_line = log.splitlines()[-1][:_LINE_CHARS] if log else "no output"
                 problem = "ended" if ended else f"is not ready on {self.target} after {_START_S:g} s"
                 raise AmfastError(f"{self._command.split()[0]} {problem}: {last_line}")
             await asyncio.sleep(0.05)

@@ -103,8 +103,9 @@ def _head(measured: MeasuredRun) -> list[str]:
     began = datetime.fromtimestamp(outcome.began_ns / 1e9, UTC)
     end = ", stopped before its end" if outcome.stopped else ""
     taken = f"{outcome.tally.alerts:,} alerts taken, {measured.alerts_per_s:,.0f} a second"
+    planned = plan_text(plan, ", ".join(map(str, plan.targets)))
     lines = [
-        f"{_plan_text(plan)} Began {began:%Y-%m-%d %H:%M:%S} UTC, took {outcome.seconds:.1f} s{end}.",
+        f"{planned} Began {began:%Y-%m-%d %H:%M:%S} UTC, took {outcome.seconds:.1f} s{end}.",
         "",
         f"{taken}; {outcome.tally.problems:,} requests failed or were refused.",
     ]
@@ -117,8 +118,7 @@ def _head(measured: MeasuredRun) -> list[str]:
     return lines
 
 
-def _plan_text(plan: Plan) -> str:
-    targets = ", ".join(str(target) for target in plan.targets)
+def plan_text(plan: Plan, targets: str) -> str:
     pace = f"every {plan.interval_s:g} s" if plan.interval_s else "as fast as possible"
     text = (
         f"{plan.alerts:,} alerts of {plan.labels} labels and {plan.annotations} annotations from {plan.senders} "
@@ -184,5 +184,5 @@ def save(files: dict[str, str], folder: Path) -> list[Path]:
     """Write texts by name into a folder, which is made if need be. Raises OSError."""
     folder.mkdir(parents=True, exist_ok=True)
     for name, text in files.items():
-        (folder / name).write_text(text)
+        (folder / name).write_text(text, encoding="utf-8")
     return [folder / name for name in files]

@@ -36,7 +36,7 @@ class Cluster:
 
 @asynccontextmanager
 async def cluster_of(
-    program: str | None, settings: OutageSettings, fill: Callable[[Target], Awaitable[None]]
+    program: str | None, settings: OutageSettings, config_text: str, fill: Callable[[Target], Awaitable[None]]
 ) -> AsyncIterator[Cluster]:
     """Fresh nodes of a program, which end with the block, or else the targets. Raises AmfastError.
 
@@ -49,7 +49,7 @@ async def cluster_of(
         config = Path(
             stack.enter_context(tempfile.TemporaryDirectory(prefix="amfast-load-")), "alertmanager.yml"
         )
-        config.write_text(settings.config)  # noqa: ASYNC240 - nothing is measured yet
+        config.write_text(config_text, encoding="utf-8")  # noqa: ASYNC240 - nothing is measured yet
         servers: list[ServerProcess] = []
         peers: list[str] = []
         for _ in range(settings.nodes):

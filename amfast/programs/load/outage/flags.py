@@ -13,7 +13,7 @@ from typing import Final
 from amfast.config.client_token import client_token
 from amfast.model.errors import AmfastError
 from amfast.programs.load.flag_values import BIG, Parser, Row, seconds, whole
-from amfast.programs.load.outage.scenario import REPEAT_INTERVAL_S, OutageScenario
+from amfast.programs.load.outage.scenario import REPEAT_INTERVAL_S, OutageScenario, duration
 from amfast.programs.load.paging import MAY_PAGE_HELP
 from amfast.programs.load.process import free_port
 from amfast.programs.load.target import Target, parse_target
@@ -21,9 +21,14 @@ from amfast.programs.load.target import Target, parse_target
 ALERTS_MIN: Final = 10
 _PROGRAMS_MAX: Final = 2
 _PHASE_MAX_S: Final = REPEAT_INTERVAL_S / 4
-"""A longer run would see repeats, and take them for copies."""
+"""A longer run would see repeats, and take them for duplicates."""
+_COMPARED: Final = OutageScenario(alerts=10_000, silences=30, phase_s=40.0)
+"""Two programs get through this in five minutes. Alertmanager takes a minute to gossip 300 silences."""
+_REPORT: Final = Path("amfast-load-report")
 _EPILOG: Final = """\
 examples:
+  amfast-load outage --compare                            amfast and your Alertmanager, in five minutes
+  amfast-load outage --compare --config.file=alertmanager.yml --alerts-file=alerts.json
   amfast-load outage --program=amfast --program=prometheus-alertmanager --report=out
   amfast-load outage --program=amfast --search
   amfast-load outage --print-config >alertmanager.yml     then start your nodes with it, and:
@@ -40,12 +45,18 @@ class OutageSettings:
     scenario: OutageScenario
     programs: dict[str, str | None]
     """The command for each name in the report. None stands for the running ``targets``."""
+    names_are_given: bool
+    compare: str | None
+    """Unless None, the programs are still to be found. This is the file of Alertmanager, or empty."""
+    config_file: Path | None
+    alerts_file: Path | None
+    size_is_given: bool
     targets: tuple[Target, ...]
     nodes: int
     receiver: Target
     receiver_url: str
     search: bool
-    count_copies: bool
+    count_duplicates: bool
     trials: int
     max_alerts: int
     print_config: bool
@@ -61,19 +72,13 @@ class OutageSettings:
 def parse_outage(args: Sequence[str]) -> OutageSettings:
     """Read the flags. Raises AmfastError with one line for an error, and SystemExit after ``--help``."""
     flags = _parser().parse_args(args)
-    if flags.program and (flags.target or flags.token_file):
-        raise AmfastError("--program starts its own nodes: leave out --target and --token-file")
-    for flag, needed in (
-        ("nodes", "program"),
-        ("trials", "search"),
-        ("max_alerts", "search"),
-        ("count_copies", "search"),
-    ):
-        if getattr(flags, flag) and not getattr(flags, needed):
-            raise AmfastError(f"--{flag.replace('_', '-')} needs --{needed}")
+    if (flags.config_file or flags.alerts_file) and not flags.program:
+        flags.compare = flags.compare or ""
+    starts_nodes = bool(flags.program) or flags.compare is not None
+    _check_together(flags, starts_nodes=starts_nodes)
     receiver_address = flags.receiver
     if not receiver_address:
-        port = free_port() if flags.program else 9099
+        port = free_port() if starts_nodes else 9099
         receiver_address = f"127.0.0.1:{port}"
     receiver = parse_target(receiver_address, "--receiver")
     if not receiver.host.strip("0.:") and not flags.receiver_url:
@@ -85,19 +90,44 @@ def parse_outage(args: Sequence[str]) -> OutageSettings:
     return OutageSettings(
         scenario=_scenario(flags),
         programs=_programs(flags.program or [], flags.name or []),
+        names_are_given=bool(flags.name),
+        compare=flags.compare,
+        config_file=flags.config_file,
+        alerts_file=flags.alerts_file,
+        size_is_given=flags.alerts is not None,
         targets=tuple(replace(parse_target(text), token=token) for text in addresses),
         nodes=flags.nodes or 3,
         receiver=receiver,
         receiver_url=flags.receiver_url or f"http://{receiver}/",
         search=flags.search,
-        count_copies=flags.count_copies,
+        count_duplicates=flags.count_duplicates,
         trials=flags.trials or 7,
         max_alerts=flags.max_alerts or 1_000_000,
         print_config=flags.print_config,
         may_page=flags.may_page,
-        report=flags.report,
+        report=flags.report or (None if flags.compare is None else _REPORT),
         quiet=flags.quiet,
     )
+
+
+def _check_together(flags: argparse.Namespace, *, starts_nodes: bool) -> None:
+    has_files = bool(flags.config_file or flags.alerts_file)
+    if flags.compare is not None and (flags.program or flags.name):
+        raise AmfastError("--compare finds the programs itself: leave out --program and --name")
+    if has_files and (flags.target or flags.receiver or flags.receiver_url or flags.may_page):
+        raise AmfastError(
+            "--config.file and --alerts-file are for nodes on this machine that notify only the tool: "
+            "leave out --target, --receiver, --receiver-url and --may-page"
+        )
+    if starts_nodes and (flags.target or flags.token_file):
+        raise AmfastError(
+            "--program and --compare start their own nodes: leave out --target and --token-file"
+        )
+    if flags.nodes and not starts_nodes:
+        raise AmfastError("--nodes needs --program or --compare")
+    for flag in ("trials", "max_alerts", "count_duplicates"):
+        if getattr(flags, flag) and not flags.search:
+            raise AmfastError(f"--{flag.replace('_', '-')} needs --search")
 
 
 def check_programs(settings: OutageSettings) -> None:
@@ -109,17 +139,18 @@ def check_programs(settings: OutageSettings) -> None:
 
 
 def _scenario(flags: argparse.Namespace) -> OutageScenario:
+    defaults = OutageScenario() if flags.compare is None else _COMPARED
     scenario = OutageScenario(
-        alerts=flags.alerts,
-        silences=flags.silences,
+        alerts=flags.alerts or defaults.alerts,
+        silences=defaults.silences if flags.silences is None else flags.silences,
         group_wait_s=flags.group_wait,
         group_interval_s=flags.group_interval,
-        phase_s=flags.phase,
+        phase_s=flags.phase or defaults.phase_s,
         tolerance_s=flags.tolerance,
         peer_timeout_s=flags.peer_timeout,
         timeout_s=flags.timeout,
         probe_interval_s=flags.probe_interval,
-        allow_copies=flags.allow_copies or flags.count_copies,
+        allow_copies=flags.allow_duplicates or flags.count_duplicates,
     )
     if not flags.search and not scenario.change_within_s <= scenario.phase_s <= _PHASE_MAX_S:
         raise AmfastError(
@@ -156,21 +187,42 @@ def _parser() -> Parser:
     )
     add = parser.add_argument
     add(
+        "--compare",
+        nargs="?",
+        const="",
+        metavar="ALERTMANAGER",
+        help=f"compare the installed amfast with this Alertmanager (default: that on the PATH), report to {_REPORT}",
+    )
+    add(
+        "--config.file",
+        dest="config_file",
+        type=Path,
+        metavar="FILE",
+        help="use the routes, inhibition rules and templates of this alertmanager.yml; nobody is notified",
+    )
+    add("--alerts-file", type=Path, metavar="FILE", help="use the alerts of this saved /api/v2/alerts")
+    add(
         "--program",
         action="append",
         metavar="COMMAND",
         help="start a cluster of it; give two to compare them",
     )
-    add("--name", action="append", help="of each program in the report (default: that of its file)")
+    add("--name", action="append", help="of each program in the report (default: its name and version)")
     add("--target", action="append", metavar="ADDRESS", help="each running node (default 127.0.0.1:9093)")
     add("--print-config", action="store_true", help="print the configuration that the targets need, and end")
     add("--may-page", action="store_true", help=MAY_PAGE_HELP)
     add("--search", action="store_true", help="find the largest outage that passes, beginning with --alerts")
-    add("--allow-copies", action="store_true", help="count copies, but pass in spite of them")
     add(
+        "--allow-duplicates",
+        "--allow-copies",
+        action="store_true",
+        help="let amfast pass in spite of duplicates, as Alertmanager always does",
+    )
+    add(
+        "--count-duplicates",
         "--count-copies",
         action="store_true",
-        help="allow copies in a search, but wait for them and list them",
+        help="allow duplicates in a search, but wait for them and list them",
     )
     add("--quiet", action="store_true", help="no progress")
     for name, read, default, metavar, text in _flags():
@@ -184,12 +236,25 @@ def _flags() -> list[Row]:
     defaults = OutageScenario()
     size = whole(ALERTS_MIN, 10_000_000)
     time = seconds(0.001)
+    both = "(default {}; {} with --compare)"
     return [
         ("report", Path, None, "DIR", "write report.md, report.json and charts there"),
         ("nodes", whole(1, 50), None, "N", "of each program (default 3)"),
-        ("alerts", size, defaults.alerts, "N", "that fire"),
-        ("silences", whole(0, BIG), defaults.silences, "N", "with regular expressions"),
-        ("phase", time, defaults.phase_s, "TIME", "of each of the three phases"),
+        ("alerts", size, None, "N", f"that fire {both.format(defaults.alerts, _COMPARED.alerts)}"),
+        (
+            "silences",
+            whole(0, BIG),
+            None,
+            "N",
+            f"with regular expressions {both.format(defaults.silences, _COMPARED.silences)}",
+        ),
+        (
+            "phase",
+            time,
+            None,
+            "TIME",
+            f"of each of the three phases {both.format(duration(defaults.phase_s), duration(_COMPARED.phase_s))}",
+        ),
         ("group-wait", time, defaults.group_wait_s, "TIME", "of the route"),
         ("group-interval", time, defaults.group_interval_s, "TIME", "of the route"),
         ("peer-timeout", time, defaults.peer_timeout_s, "TIME", "the --cluster.peer-timeout of the nodes"),

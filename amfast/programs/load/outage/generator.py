@@ -9,18 +9,18 @@ from itertools import compress
 from typing import Final
 
 from amfast.programs.load.client import LoadConnection
-from amfast.programs.load.outage.alerts import OutageAlerts
+from amfast.programs.load.outage.alerts import Alerts
 from amfast.programs.load.outage.ledger import ChangeTimes
 from amfast.programs.load.process import runnable_s
 from amfast.programs.load.target import POST_TAIL, Target
 
-_BATCH: Final = 64
+BATCH: Final = 64
 
 
 class Generator:
     """The requests of one run."""
 
-    def __init__(self, alerts: OutageAlerts, targets: Sequence[Target], timeout_s: float) -> None:
+    def __init__(self, alerts: Alerts, targets: Sequence[Target], timeout_s: float) -> None:
         self.problems: Counter[str] = Counter()
         self.longest_wait_s = 0.0
         self.sending_s = 0.0
@@ -38,8 +38,8 @@ class Generator:
         A node that fails gets no more of them, so that it does not hold up the others at each request.
         """
         connections = self._senders
-        for first in range(0, len(numbers), _BATCH):
-            batch = numbers[first : first + _BATCH]
+        for first in range(0, len(numbers), BATCH):
+            batch = numbers[first : first + BATCH]
             began_s = time.monotonic()
             busy_before_s = runnable_s()
             body = b"[%b]" % b",".join([self._alerts.json(number, starts_at, ends_at) for number in batch])

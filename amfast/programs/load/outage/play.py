@@ -7,7 +7,7 @@ from contextlib import asynccontextmanager
 from math import inf
 from typing import Final
 
-from amfast.programs.load.outage.alerts import OutageAlerts
+from amfast.programs.load.outage.alerts import Alerts
 from amfast.programs.load.outage.cluster import Cluster, Usage
 from amfast.programs.load.outage.generator import Generator
 from amfast.programs.load.outage.ledger import Ledger, OutageVerdict
@@ -32,7 +32,7 @@ class Play:
     def __init__(
         self,
         scenario: OutageScenario,
-        alerts: OutageAlerts,
+        alerts: Alerts,
         cluster: Cluster,
         members: int,
         inbox: Inbox,
@@ -57,7 +57,7 @@ class Play:
         self._longest_busy_s = 0.0
 
     async def whole(self) -> None:
-        """The alerts begin, last and resolve. Then the last node gets its turn to send copies."""
+        """The alerts begin, last and resolve. Then the last node gets its turn to send duplicates."""
         scenario = self._scenario
         async with self._watched():
             async with self._phase("begin"), self._slot(scenario.phase_s):
@@ -69,14 +69,14 @@ class Play:
             async with self._phase("resolve"), self._slot(scenario.phase_s):
                 await self._resolve()
                 due_s = time.monotonic() + scenario.change_within_s
-            self._progress.step("waiting for late notifications and copies")
+            self._progress.step("waiting for late notifications and duplicates")
             verdict = await self._verdict()
             if verdict.awaited or verdict.faults.counts["missing"]:
                 await _sleep_until(due_s + self._followers_s)
             else:
-                await _sleep_until(self._copies_until_s())
+                await _sleep_until(self._duplicates_until_s())
 
-    async def trial(self, *, awaits_copies: bool) -> None:
+    async def trial(self, *, awaits_duplicates: bool) -> None:
         """The alerts begin, and all are due with the first notifications. The first failure ends the trial."""
         within_s = self._scenario.first_within_s
         self._all_due_s = self._ledger.began_s + within_s
@@ -88,8 +88,8 @@ class Play:
                 self._problems.append(f"the alerts were not taken within {within_s:g} s")
                 return
             await self._until_failure(self._all_due_s)
-            if awaits_copies and not (await self._verdict()).faults.failures:
-                await self._until_failure(self._copies_until_s())
+            if awaits_duplicates and not (await self._verdict()).faults.failures:
+                await self._until_failure(self._duplicates_until_s())
 
     async def clear(self) -> None:
         """Resolve the alerts of a trial, and wait until nodes that go on running have notified that."""
@@ -112,6 +112,7 @@ class Play:
             longest_wait_s=self._generator.longest_wait_s,
             longest_pause_s=self._longest_pause_s,
             timeline=self._timeline.copy(),
+            messages=dict(sorted(self._inbox.messages.items())),
         )
 
     async def _begin(self, numbers: range) -> None:
@@ -134,7 +135,7 @@ class Play:
         for numbers, starts_at in self._firing:
             await self._generator.send(numbers, starts_at, past_end(starts_at), self._ledger.ends)
 
-    def _copies_until_s(self) -> float:
+    def _duplicates_until_s(self) -> float:
         """The last node has had its turn by then, also if it is slower than the first."""
         return self._ledger.last_news_s + self._followers_s + self._scenario.tolerance_s / 2
 
@@ -215,7 +216,7 @@ class Play:
             if initial_usage and (usage := self._cluster.usage()):
                 self._timeline.append((at_s, usage.cpu_s - initial_usage.cpu_s))
             self._progress.show(
-                f"{at_s:.0f} s  {ledger.notifications:,} notifications, {counts['copied']:,} copied, "
+                f"{at_s:.0f} s  {ledger.notifications:,} notifications, {counts['duplicate']:,} duplicates, "
                 f"{counts['wrong']:,} wrong; {self._generator.problems.total():,} requests failed"
             )
             await asyncio.sleep(1)

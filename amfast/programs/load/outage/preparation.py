@@ -4,6 +4,7 @@ import asyncio
 import http.client
 import re
 import time
+from collections import Counter
 from collections.abc import Sequence
 from email.utils import mktime_tz, parsedate_tz
 from functools import partial
@@ -15,7 +16,7 @@ from amfast.model.duration import DurationError, parse_go_duration
 from amfast.model.errors import AmfastError
 from amfast.programs.load.api import ask, request
 from amfast.programs.load.batch import stamp
-from amfast.programs.load.outage.alerts import OutageAlerts, silenced
+from amfast.programs.load.outage.alerts import Alerts, silenced
 from amfast.programs.load.outage.receiver import Inbox
 from amfast.programs.load.outage.scenario import GROUP_BY, PHASES, REPEAT_INTERVAL_S, OutageScenario, duration
 from amfast.programs.load.target import Target
@@ -28,6 +29,9 @@ _BEHIND_MAX_S: Final = _SKEW_S + 2
 """A node's ``Date`` may be this far behind: the header has whole seconds, and servers keep it for one more."""
 _SPARE_S: Final = 600.0
 _FLUSHES: Final = re.compile(rb'^amfast_flushes_total\{way="(\w+)"\} (\S+)$', re.MULTILINE)
+_FAILED: Final = re.compile(
+    rb'^alertmanager_notifications_failed_total\{integration="(\w+)".*\} (\S+)$', re.MULTILINE
+)
 _QUEUED: Final = re.compile(rb"^alertmanager_cluster_messages_queued [1-9]", re.MULTILINE)
 
 
@@ -48,20 +52,22 @@ def after_the_run(scenario: OutageScenario) -> str:
 class Preparation:
     """Each step raises AmfastError, with what the user can do."""
 
-    def __init__(self, scenario: OutageScenario, alerts: OutageAlerts) -> None:
+    def __init__(self, scenario: OutageScenario, alerts: Alerts) -> None:
         self.members = 1
         """The size of the cluster, which may have more nodes than get alerts."""
         self._scenario = scenario
         self._alerts = alerts
 
-    async def check_nodes(self, targets: Sequence[Target], config: str) -> None:
-        """Wait until the nodes are one cluster. This only reads."""
+    async def check_nodes(self, targets: Sequence[Target], config: str | None) -> None:
+        """Wait until the nodes are one cluster, with the tool's ``config`` unless that is None. This only reads."""
         began_s = time.monotonic()
         for target in targets:
             while True:
                 status = await self._ask(target, "status")
                 try:
-                    difference = _difference(yaml.safe_load(status["config"]["original"]), self._scenario)
+                    difference = config and _difference(
+                        yaml.safe_load(status["config"]["original"]), self._scenario
+                    )
                     members = len(status["cluster"].get("peers") or [target])
                     is_settling = status["cluster"]["status"] == "settling"
                 except LookupError, TypeError, AttributeError, yaml.YAMLError:
@@ -115,7 +121,7 @@ class Preparation:
                 await asyncio.sleep(_POLL_S)
 
     async def wait_for_gossip(self, targets: Sequence[Target]) -> bool:
-        """Whether the queues were seen empty. Silences in them hold up the notification log, which causes copies."""
+        """Whether the queues were seen empty. Silences in them hold up the notification log, and cause duplicates."""
         if self.members <= 1:
             return True
         until_s = time.monotonic() + _GOSSIP_S
@@ -130,18 +136,18 @@ class Preparation:
             return False
         return True
 
-    async def short_flushes(self, targets: Sequence[Target]) -> float | None:
-        """The part of the nodes' flushes since their start that took the short way; None if they do not say."""
-        short = total = 0.0
+    async def counters(self, targets: Sequence[Target]) -> tuple[float | None, dict[str, int]]:
+        """The part of the nodes' flushes that took the short way, if they say, and their failed notifications."""
+        flushes, failed = Counter[str](), Counter[str]()
         try:
             for target in targets:
                 metrics = await asyncio.to_thread(request, target, "/metrics", None, self._scenario.timeout_s)
-                for way, count in _FLUSHES.findall(metrics):
-                    short += float(count) if way == b"short" else 0
-                    total += float(count)
+                for counter, series in ((flushes, _FLUSHES), (failed, _FAILED)):
+                    for name, count in series.findall(metrics):
+                        counter[name.decode()] += int(float(count))
         except AmfastError, OSError, http.client.HTTPException:
-            return None
-        return short / total if total else None
+            return None, {}
+        return flushes["short"] / flushes.total() if flushes.total() else None, dict(+failed)
 
     async def _silences_at(self, target: Target) -> int:
         return sum(

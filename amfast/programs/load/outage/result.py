@@ -1,8 +1,10 @@
 """What a run has shown, and whether that is a pass."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
+from amfast.programs.load.identity import Identity
 from amfast.programs.load.outage.cluster import Usage
+from amfast.programs.load.outage.intake import Intake
 from amfast.programs.load.outage.ledger import OutageVerdict
 
 
@@ -27,6 +29,12 @@ class OutageResult:
     """Seconds since the beginning, and the processor time of a node until then."""
     short_flushes: float | None = None
     """The part of all flushes that took the short way. Only amfast counts them."""
+    identity: Identity = field(default_factory=Identity)
+    intake: Intake | None = None
+    messages: dict[str, int] = field(default_factory=dict)
+    """By kind, what the user's integrations have sent, besides the webhooks that are judged."""
+    failed_messages: dict[str, int] = field(default_factory=dict)
+    """By kind, the notifications that the nodes have given up, as for an error in a template."""
 
     @property
     def failures(self) -> list[str]:

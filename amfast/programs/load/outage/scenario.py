@@ -45,6 +45,20 @@ class OutageScenario:
         """The time allowed for the notification of any other change."""
         return max(self.group_wait_s, self.group_interval_s) + self.tolerance_s
 
+    @property
+    def timers(self) -> dict[str, str]:
+        """The keys of the root route."""
+        return {
+            "group_wait": duration(self.group_wait_s),
+            "group_interval": duration(self.group_interval_s),
+            "repeat_interval": duration(REPEAT_INTERVAL_S),
+        }
+
+    def wave_of(self, number: int) -> tuple[int, int]:
+        """This is equal for alerts that begin in the same step of the outage, and end in the same step."""
+        step = self.replaced or 1
+        return min(number // step, REPEATS), max((number - self.alerts) // step, -1)
+
     def followers_s(self, members: int) -> float:
         """How long the last node of a cluster waits before it notifies."""
         return (members - 1) * self.peer_timeout_s

@@ -1,17 +1,22 @@
 """What ``amfast-load outage`` expects of a target, what it leaves to it, and how it searches."""
 
 import json
+from copy import replace
 
 import pytest
 
 from amfast.programs.load.__main__ import main
+from amfast.programs.load.identity import Identity
 from amfast.programs.load.outage.alerts import OutageAlerts, group_of
 from amfast.programs.load.outage.flags import parse_outage
+from amfast.programs.load.outage.intake import Intake
 from amfast.programs.load.outage.ledger import ChangeTimes, Ledger
-from amfast.programs.load.outage.report import markdown
+from amfast.programs.load.outage.report import Report
 from amfast.programs.load.outage.result import OutageResult
 from amfast.programs.load.outage.scenario import GROUP_BY, OutageScenario
 from amfast.programs.load.outage.search import next_size
+from amfast.programs.load.outage.workload import Workload
+from amfast.programs.load.report import machine
 
 ALERTS = OutageAlerts("abc")
 PLAIN, SILENCED, SOURCE, TARGET = 1, 97, 0, 899
@@ -45,7 +50,7 @@ CASES = {
     "resolved late": ({PLAIN: 0}, {PLAIN: 120}, [10], [161], "late"),
     "may have missed the first flush": ({PLAIN: 9.5}, {}, [41], [], ""),
     "ended before it was due": ({PLAIN: 90}, {PLAIN: 120}, [], [], ""),
-    "a follower's copy": ({PLAIN: 0}, {}, [10, 40], [], "copied"),
+    "a follower's duplicate": ({PLAIN: 0}, {}, [10, 40], [], "duplicate"),
     "resolved while it fires": ({PLAIN: 0}, {}, [10], [40], "wrong"),
     "a follower's old view": ({PLAIN: 90}, {PLAIN: 101}, [130], [135], ""),
     "firing long after its end": ({PLAIN: 90}, {PLAIN: 101}, [150], [], "wrong"),
@@ -122,26 +127,79 @@ def test_a_trial_gives_no_more_time_to_an_alert_that_was_taken_late():
     assert outage({PLAIN: 15}, {}).verdict(20, all_due_s=20).faults.counts == {"missing": 1}
 
 
-def test_copies_that_are_allowed_are_counted_and_excuse_nothing_else():
+def test_duplicates_that_are_allowed_are_counted_and_excuse_nothing_else():
     ledger = outage({PLAIN: 0}, {PLAIN: 120}, allow_copies=True)
     for at_s in (10, 25):
         ledger.read(message("firing", PLAIN), at_s)
     faults = ledger.verdict(300).faults
-    assert (faults.counts["copied"], faults.failures) == (1, ["1 missing"])
+    assert (faults.counts["duplicate"], faults.failures) == (1, ["1 missing"])
 
 
-def test_a_search_that_counts_copies_passes_with_them_and_lists_them_where_they_are_known():
-    settings = parse_outage(["--search", "--count-copies"])
+def test_a_search_that_counts_duplicates_passes_with_them_and_lists_them_where_they_are_known():
+    settings = parse_outage(["--search", "--count-copies", "--name=it"])
     trials = []
     for begins in ({PLAIN: 0}, {PLAIN: 0, PLAIN + 1: 0}):
         ledger = outage(begins, {}, settings.scenario.allow_copies)
         for at_s in (10, 25):
             ledger.read(message("firing", PLAIN), at_s)
         trials.append(OutageResult(len(begins), 3, ledger.verdict(60), False, [], [], {}, 0, 0, []))
-    assert markdown(settings, {"it": trials}).splitlines()[-2:] == [
+    assert Report(settings, Workload(settings), {"it": trials}, 0).markdown().splitlines()[-2:] == [
         "| it | 1 | 2 | 1 | passed. |",
         "| it | 2 | 2 | unknown | not passed: 1 missing. |",
     ]
+
+
+def test_the_sources_of_an_alert_are_those_that_its_rule_names():
+    labels = list(map(ALERTS.labels, range(40_000)))
+    sources: dict[tuple[str, ...], list[int]] = {}
+    for number, own in enumerate(labels):
+        if (own["severity"], own["cluster"]) == ("critical", "eu-0"):
+            sources.setdefault(tuple(map(own.get, GROUP_BY)), []).append(number)
+    for number, own in enumerate(labels[:3000]):
+        expected = sources[tuple(map(own.get, GROUP_BY))] if own["severity"] == "info" else []
+        assert list(ALERTS.sources(number, len(labels))) == expected
+
+
+def report_of(*identities: Identity) -> Report:
+    """Each has sent a duplicate, and has notified an alert that began later after 34 s."""
+    settings = parse_outage(["--program=a", "--program=b", "--alerts=2000"])
+    results = {}
+    for name, identity in zip("ab", identities, strict=True):
+        ledger = outage({PLAIN: 0, PLAIN + 3: 60}, {}, allow_copies=identity.product == "Alertmanager")
+        for number, at_s in ((PLAIN, 10), (PLAIN, 25), (PLAIN + 3, 94)):
+            ledger.read(message("firing", number), at_s)
+        result = OutageResult(2, 3, ledger.verdict(120), False, [], [], {}, 0, 0, [(0, 0), (1, 1)])
+        results[name] = [replace(result, identity=identity, intake=Intake(1000, 2000, 0.1))]
+    return Report(settings, Workload(settings), results, 1_800_000_000)
+
+
+def test_a_report_and_each_of_its_charts_name_the_programs_the_machine_and_the_date():
+    files = report_of(Identity("amfast", "0.8.0"), Identity("Alertmanager", "0.25.0")).files()
+    assert json.loads(files.pop("report.json"))["programs"]["b"]["version"] == "0.25.0"
+    assert len(files) == 5
+    for text in files.values():
+        assert all(
+            word in text for word in ("amfast 0.8.0", "Alertmanager 0.25.0", machine()["cpu"], "2027-01-15")
+        )
+    assert "**Alertmanager 0.25.0 is an old version." in files["report.md"]
+
+
+def test_a_report_begins_with_what_a_buyer_asks_and_shows_each_delay_beside_its_limit():
+    text = report_of(Identity("amfast", "0.8.0"), Identity("Alertmanager", "0.34.0")).markdown()
+    assert [line.split(" | ")[0][2:] for line in text.splitlines() if line.startswith("|")][2:8] == [
+        "new alerts a second",
+        "repeated alerts a second",
+        "CPU of a node in all",
+        "memory of a node",
+        "time to list all alerts",
+        "duplicates",
+    ]
+    assert "| longest delay of first alerts (late after 20 s) | 10.0 s | 10.0 s |" in text
+    assert "| longest delay of later alerts (late after 40 s) | 34.0 s | 34.0 s |" in text
+    assert "- **amfast 0.8.0**: not passed: 1 duplicate\n" in text
+    assert "- **Alertmanager 0.34.0**: passed. Its duplicates are counted and not judged" in text
+    assert "old version" not in text
+    assert "copie" not in text
 
 
 def test_the_usual_outage_has_1798_groups():
@@ -163,7 +221,11 @@ def test_the_search_ends_within_a_quarter_of_the_capacity(capacity):
     [
         ("--phase=5s", "--phase must be from 40s"),
         ("--nodes=2", "--nodes needs --program"),
-        ("--count-copies", "--count-copies needs --search"),
+        ("--count-duplicates", "--count-duplicates needs --search"),
+        ("--compare --program=a", "leave out --program"),
+        ("--compare --target=127.0.0.1:1", "leave out --target"),
+        ("--config.file=a.yml --receiver-url=http://127.0.0.1:1/", "notify only the tool"),
+        ("--config.file=a.yml --may-page", "notify only the tool"),
         ("--max-alerts=20", "--max-alerts needs --search"),
         ("--program=a --target=127.0.0.1:1", "leave out --target"),
         ("--program=", "is empty"),

@@ -79,12 +79,13 @@ def test_a_ratio_is_taken_within_a_pair_and_above_one_when_the_first_is_cheaper(
         RunPair(run_of(cpu_us=2560), run_of(cpu_us=2560, ms=4.0)),
         RunPair(run_of(cpu_us=1280), run_of(cpu_us=5120, ms=2.0)),
     ]
-    cpu, p50, p99, *_ = pairs.rows(found)
+    rate, cpu, p50, p99, *_ = pairs.rows(found)
+    assert (rate.name, rate.ratio) == ("alerts a second", 1.0)
     assert (cpu.name, cpu.first, cpu.against) == ("CPU time of the server, µs an alert", 10.0, 20.0)
     assert (cpu.ratio, cpu.ratio_min, cpu.ratio_max) == (2.0, 1.0, 4.0)
     assert (p50.ratio, p99.ratio, p50.ratio_max) == (2.0, 2.0, 3.0)
     text = pairs.markdown(found, ServerComparison("us {port}", "them:1", 3, None, 1.0))
-    assert "First: `us {port}`" in text
+    assert "- unknown program (1): `us {port}`" in text
     assert "3 pairs, 6 requests failed" in text
     assert "\n1 pair, 2 requests failed" in pairs.markdown(
         found[:1], ServerComparison("us {port}", "them:1", 1, None, 1.0)
@@ -95,10 +96,10 @@ def test_a_ratio_is_taken_within_a_pair_and_above_one_when_the_first_is_cheaper(
     ET.fromstring(pairs.plot(found)["ratios.svg"])
 
 
-def test_a_server_that_cannot_be_seen_has_latencies_only():
+def test_a_server_that_cannot_be_seen_has_a_rate_and_latencies_only():
     run = run_of()
     unseen = MeasuredRun(run.outcome, None)
-    assert pairs.rows([RunPair(unseen, run)])[0].name == "POST p50, ms"
+    assert [row.name for row in pairs.rows([RunPair(unseen, run)])][:2] == ["alerts a second", "POST p50, ms"]
     assert report.as_json(unseen)["server"] is None
     assert "Server:" not in report.markdown(unseen)
 
