@@ -19,7 +19,7 @@ from amfast.config.receivers import BLOCKS
 from amfast.programs.load.process import server_pid
 from amfast.programs.load.target import Target
 from tests.integration.loaded_servers import LOAD, OPENER, ROOT, counted, program, server
-from tests.support.partners import go_program
+from tests.support.partners import go_program, versions_of
 from tests.support.ports import free_port
 
 SMALL = (
@@ -210,6 +210,8 @@ def test_the_cost_of_a_forwarder_is_not_taken_for_that_of_the_node(kind, tmp_pat
 
 
 def test_both_programs_deliver_to_every_kind_of_a_file_and_nothing_gets_past_the_tool(tmp_path):
+    if versions_of(go_program())[0] < (0, 30):
+        pytest.skip("needs an Alertmanager that has all kinds of integration")
     with socket.create_server(("127.0.0.1", 0)) as outside:
         address = f"127.0.0.1:{outside.getsockname()[1]}"
         url = f"http://{address}/hunter2"

@@ -5,5 +5,5 @@ Begin with ``command.py``. ``preparation.py`` checks the nodes, ``play.py`` send
 no code with a node.
 
 With the user's files, ``workload.py`` has others: ``safe_config.py`` makes a configuration that reaches nobody, and
-``own_alerts.py`` works out its groups. These use the node's reader of files and its matchers, but not its routing.
+``routed_alerts.py`` works out its groups. These use the node's reader of files and its matchers, but not its routing.
 """

@@ -47,7 +47,7 @@ def silenced(silences: int) -> range:
     return range(0, silences * _SILENCED_EVERY, _SILENCED_EVERY)
 
 
-class Alerts(ABC):
+class NumberedAlerts(ABC):
     """The numbered alerts of a run, and what a correct node does with them. ``alerts`` is how many there are."""
 
     groups_max = 1
@@ -108,7 +108,7 @@ class Alerts(ABC):
 
 
 @dataclass(frozen=True, slots=True)
-class OutageAlerts(Alerts):
+class OutageAlerts(NumberedAlerts):
     """The alerts of one run. Its ``mark`` is in their labels, so that no two runs share a group or a silence."""
 
     mark: str

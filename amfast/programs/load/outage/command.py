@@ -45,7 +45,7 @@ def run(settings: OutageSettings) -> int:
         make_folder(settings.report)
     progress = ProgressDisplay(sys.stderr, quiet=settings.quiet)
     runs = _OutageRuns(settings, workload, progress)
-    written = report.Report(settings, workload, runs.results, time.time())
+    written = report.OutageReport(settings, workload, runs.results, time.time())
     try:
         in_loop(runs.until_signal())
     except asyncio.CancelledError:

@@ -11,7 +11,7 @@ from amfast.matching.regex import literals_of
 from amfast.matching.samples import ANY_VALUE, samples
 from amfast.programs.load.outage.alerts import GENERATOR_URL, OutageAlerts, annotations_of
 from amfast.programs.load.outage.routes import Branch
-from amfast.programs.load.outage.saved_alerts import Pattern
+from amfast.programs.load.outage.saved_alerts import AlertPattern
 
 _CAUSES: Final = 300
 """The alerts of one cause differ only in their instance and pod, so most files make about as many groups."""
@@ -29,7 +29,7 @@ _PLAINER: Final[Sequence[tuple[str, str | Callable[[re.Match[str]], str]]]] = (
 """These steps turn a usual regular expression into texts that it may match."""
 
 
-def fitting_alerts(root: Branch, rules: Sequence[InhibitRule], count: int) -> list[Pattern]:
+def fitting_alerts(root: Branch, rules: Sequence[InhibitRule], count: int) -> list[AlertPattern]:
     """The routes get equal shares. Each rule with ``equal`` gets a source, and a target that it inhibits."""
     branches = list(root.all())
     matched = {matcher.name for branch in branches for matcher in branch.matchers}
@@ -61,7 +61,7 @@ def fitting_alerts(root: Branch, rules: Sequence[InhibitRule], count: int) -> li
     for number, (usual, seed) in enumerate(islice(cycle(causes), count)):
         own = _USUAL.labels(number)
         varied = {name: own[name] for name in ("instance", "pod") if name not in matched}
-        patterns.append(Pattern(usual | varied | seed, annotations_of(number), GENERATOR_URL))
+        patterns.append(AlertPattern(usual | varied | seed, annotations_of(number), GENERATOR_URL))
     return patterns
 
 

@@ -9,7 +9,7 @@ from itertools import compress
 from typing import Final
 
 from amfast.programs.load.client import LoadConnection
-from amfast.programs.load.outage.alerts import Alerts
+from amfast.programs.load.outage.alerts import NumberedAlerts
 from amfast.programs.load.outage.ledger import ChangeTimes
 from amfast.programs.load.process import runnable_s
 from amfast.programs.load.target import POST_TAIL, Target
@@ -20,7 +20,7 @@ BATCH: Final = 64
 class Generator:
     """The requests of one run."""
 
-    def __init__(self, alerts: Alerts, targets: Sequence[Target], timeout_s: float) -> None:
+    def __init__(self, alerts: NumberedAlerts, targets: Sequence[Target], timeout_s: float) -> None:
         self.problems: Counter[str] = Counter()
         self.longest_wait_s = 0.0
         self.sending_s = 0.0

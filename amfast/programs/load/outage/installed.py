@@ -26,7 +26,7 @@ def installed(alertmanager: str) -> dict[str, str | None]:
     names = [str(named.absolute() if named.is_file() else named)] if alertmanager else _NAMES
     # After a switch to amfast, a file of that name may be a link to it.
     versions = {
-        file: found[1] for file in filter(None, map(shutil.which, names)) if (found := _version(file))
+        file: printed[1] for file in filter(None, map(shutil.which, names)) if (printed := _version(file))
     }
     if not versions:
         problem = f"{alertmanager} is no Alertmanager" if alertmanager else "no Alertmanager is on the PATH"
@@ -37,8 +37,8 @@ def installed(alertmanager: str) -> dict[str, str | None]:
 
 def advice_for(command: str) -> str:
     """What to do about a program that does not start with the user's file."""
-    found = _version(shlex.split(command)[0])
-    if found and (identity := Identity(ALERTMANAGER, found[1])).age_warning:
+    printed = _version(shlex.split(command)[0])
+    if printed and (identity := Identity(ALERTMANAGER, printed[1])).age_warning:
         return f"{identity} is old, and may not know a key of your file: name a newer one with --compare=FILE"
     return "--print-config shows the file that it got"
 

@@ -10,7 +10,7 @@ from msgspec import Struct
 
 from amfast.model.errors import AmfastError
 from amfast.programs.load.client import LoadConnection
-from amfast.programs.load.outage.alerts import Alerts
+from amfast.programs.load.outage.alerts import NumberedAlerts
 from amfast.programs.load.outage.generator import BATCH
 from amfast.programs.load.outage.preparation import after_the_run, stamp_in
 from amfast.programs.load.outage.scenario import OutageScenario
@@ -29,7 +29,7 @@ class Intake(Struct, frozen=True):
     list_s: float
 
 
-async def intake_of(target: Target, alerts: Alerts, scenario: OutageScenario) -> Intake:
+async def intake_of(target: Target, alerts: NumberedAlerts, scenario: OutageScenario) -> Intake:
     """Ask as one Prometheus does, a request at a time. Only the time until each answer counts. Raises AmfastError."""
     first_end = after_the_run(scenario)
     starts_at = stamp_in(0)

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from math import inf
 from typing import Any, Final
 
-from amfast.programs.load.outage.alerts import Alerts, silenced
+from amfast.programs.load.outage.alerts import NumberedAlerts, silenced
 from amfast.programs.load.outage.scenario import OutageScenario
 
 FAULTS: Final = ("missing", "late", "duplicate", "wrong")
@@ -81,7 +81,9 @@ class OutageVerdict:
 class Ledger:
     """The record of one outage, which began at ``began_s`` in a cluster of ``members``."""
 
-    def __init__(self, scenario: OutageScenario, alerts: Alerts, members: int, began_s: float) -> None:
+    def __init__(
+        self, scenario: OutageScenario, alerts: NumberedAlerts, members: int, began_s: float
+    ) -> None:
         self.begins = ChangeTimes("firing", scenario.all_alerts, alerts.groups_max)
         self.ends = ChangeTimes("resolved", scenario.all_alerts, alerts.groups_max)
         self.notifications = 0

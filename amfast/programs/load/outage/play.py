@@ -7,7 +7,7 @@ from contextlib import asynccontextmanager
 from math import inf
 from typing import Final
 
-from amfast.programs.load.outage.alerts import Alerts
+from amfast.programs.load.outage.alerts import NumberedAlerts
 from amfast.programs.load.outage.cluster import Cluster, Usage
 from amfast.programs.load.outage.generator import Generator
 from amfast.programs.load.outage.ledger import Ledger, OutageVerdict
@@ -32,7 +32,7 @@ class Play:
     def __init__(
         self,
         scenario: OutageScenario,
-        alerts: Alerts,
+        alerts: NumberedAlerts,
         cluster: Cluster,
         members: int,
         inbox: Inbox,

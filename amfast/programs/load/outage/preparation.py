@@ -16,7 +16,7 @@ from amfast.model.duration import DurationError, parse_go_duration
 from amfast.model.errors import AmfastError
 from amfast.programs.load.api import ask, request
 from amfast.programs.load.batch import stamp
-from amfast.programs.load.outage.alerts import Alerts, silenced
+from amfast.programs.load.outage.alerts import NumberedAlerts, silenced
 from amfast.programs.load.outage.receiver import Inbox
 from amfast.programs.load.outage.scenario import GROUP_BY, PHASES, REPEAT_INTERVAL_S, OutageScenario, duration
 from amfast.programs.load.target import Target
@@ -52,7 +52,7 @@ def after_the_run(scenario: OutageScenario) -> str:
 class Preparation:
     """Each step raises AmfastError, with what the user can do."""
 
-    def __init__(self, scenario: OutageScenario, alerts: Alerts) -> None:
+    def __init__(self, scenario: OutageScenario, alerts: NumberedAlerts) -> None:
         self.members = 1
         """The size of the cluster, which may have more nodes than get alerts."""
         self._scenario = scenario

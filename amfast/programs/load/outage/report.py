@@ -63,7 +63,7 @@ def outcome(result: OutageResult) -> str:
 
 
 @dataclass(frozen=True, slots=True)
-class Report:
+class OutageReport:
     """Of the ``results`` as they are when it is asked."""
 
     settings: OutageSettings
@@ -138,6 +138,8 @@ class Report:
         for title, run in runs.items():
             yield from _verdict(title, run)
         yield from self._not_run()
+        if any(run.bottlenecks for run in runs.values()):
+            yield "\nWhere the tool was a bottleneck, delays and rates say little: repeat this on a quiet machine."
         if runs:
             yield from self._method(runs)
             kinds = sorted({kind for run in runs.values() for kind in run.messages})
@@ -163,7 +165,8 @@ class Report:
         yield (
             "Each node gets all alerts. CPU time and memory are the mean of the nodes, and memory is read before "
             "the alerts resolve. An alert counts once for each group that notifies it, and not while it is "
-            "silenced or inhibited. A duplicate is a notification that repeats an earlier one.\n"
+            "silenced or inhibited. A duplicate is a notification that repeats an earlier one. The number of the "
+            "others can differ too, since each has whatever has changed when its group is flushed.\n"
         )
         yield (
             f"The first alerts wait for `group_wait` ({scenario.group_wait_s:g} s). Later alerts, which miss the "
@@ -232,11 +235,19 @@ class Report:
         charts["faults.svg"] = bars(
             "faults.svg", lambda run: [_notifications(run), *_faults(run)], one_scale=True
         )
-        for status in ("firing", "resolved"):
+        scenario = self.settings.scenario
+        limits = {
+            "firing": f"The first alerts are late after {scenario.first_within_s:g} s, "
+            f"and later ones after {scenario.change_within_s:g} s.",
+            "resolved": f"A resolution is late after {scenario.change_within_s:g} s.",
+        }
+        for status, limit in limits.items():
             lines = [Curve(title, _shares(run.verdict.delays_s[status])) for title, run in runs.items()]
             if any(line.points for line in lines):
                 name = f"delay-{status}.svg"
-                charts[name] = chart(_CHARTS[name], "seconds", "% of the notified alerts", lines, below)
+                charts[name] = chart(
+                    _CHARTS[name], "seconds", "% of the notified alerts", lines, [limit, *below]
+                )
         return charts
 
 

@@ -31,9 +31,9 @@ class Branch(Struct, frozen=True, eq=False):
             return []
         takers: list[Branch] = []
         for child in self.children:
-            found = child.taking(labels)
-            takers += found
-            if found and not child.continues:
+            below = child.taking(labels)
+            takers += below
+            if below and not child.continues:
                 break
         return takers or [self]
 

@@ -12,7 +12,7 @@ from amfast.model.errors import AmfastError
 _ADVICE: Final = "save it with: curl -o alerts.json http://HOST:9093/api/v2/alerts"
 
 
-class Pattern(Struct, frozen=True):
+class AlertPattern(Struct, frozen=True):
     """An alert without its times, which the outage sets. So one that has ended fires again."""
 
     labels: dict[str, str]
@@ -20,10 +20,11 @@ class Pattern(Struct, frozen=True):
     generator_url: str | None = msgspec.field(default=None, name="generatorURL")
 
 
-def saved_alerts(path: Path) -> list[Pattern]:
+def saved_alerts(path: Path) -> list[AlertPattern]:
     """Each different alert of the file. Raises AmfastError."""
     try:
         saved = json.loads(path.read_bytes())
+        msgspec.json.encode(saved)  # Half of a surrogate pair can be read, and not be sent.
     except OSError as error:
         raise AmfastError(f"cannot read --alerts-file={path}: {error.strerror}") from None
     except json.JSONDecodeError as error:
@@ -31,14 +32,16 @@ def saved_alerts(path: Path) -> list[Pattern]:
     except UnicodeError:
         raise AmfastError(f"{path} is no text in UTF-8: {_ADVICE}") from None
     try:
-        patterns = msgspec.convert(_alerts_in(saved), list[Pattern])
+        patterns = msgspec.convert(_alerts_in(saved), list[AlertPattern])
     except msgspec.ValidationError as error:
         raise AmfastError(f"{path} is no list of alerts ({error}): {_ADVICE}") from None
-    different: dict[frozenset[tuple[str, str]], Pattern] = {}
+    different: dict[frozenset[tuple[str, str]], AlertPattern] = {}
     for pattern in patterns:
         # A node drops a label without a value.
         if labels := {name: value for name, value in pattern.labels.items() if value}:
-            different[frozenset(labels.items())] = Pattern(labels, pattern.annotations, pattern.generator_url)
+            different[frozenset(labels.items())] = AlertPattern(
+                labels, pattern.annotations, pattern.generator_url
+            )
     if not different:
         raise AmfastError(f"{path} has no alerts: save it while some fire, or leave out --alerts-file")
     return list(different.values())

@@ -5,9 +5,9 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from amfast.config.files import read_bytes
-from amfast.programs.load.outage.alerts import Alerts, OutageAlerts
+from amfast.programs.load.outage.alerts import NumberedAlerts, OutageAlerts
 from amfast.programs.load.outage.flags import OutageSettings
-from amfast.programs.load.outage.own_alerts import NUMBER_LABEL, OwnAlerts
+from amfast.programs.load.outage.routed_alerts import NUMBER_LABEL, RoutedAlerts
 from amfast.programs.load.outage.safe_config import SafeConfig, safe_config
 from amfast.programs.load.outage.saved_alerts import saved_alerts
 from amfast.programs.load.outage.scenario import OutageScenario, duration
@@ -25,7 +25,7 @@ class Workload:
         self.mail: Target | None = None
         """The tool's mail server, which only the user's file needs."""
         self._settings = settings
-        self._own_alerts: dict[int, OwnAlerts] = {}
+        self._routed: dict[int, RoutedAlerts] = {}
         if settings.config_file or self.saved:
             self.mail = Target("127.0.0.1", free_port())
             path = settings.config_file or Path("the tool's configuration")
@@ -35,19 +35,19 @@ class Workload:
     def config(self, scenario: OutageScenario) -> str:
         return self.safe.text(scenario) if self.safe else scenario.config(self._settings.receiver_url)
 
-    def alerts(self, scenario: OutageScenario) -> Alerts:
+    def alerts(self, scenario: OutageScenario) -> NumberedAlerts:
         """The alerts for a run. Raises AmfastError."""
         if self.safe is None:
             return OutageAlerts(secrets.token_hex(3))
-        if scenario.alerts not in self._own_alerts:
-            self._own_alerts = {scenario.alerts: OwnAlerts(self.safe, self.saved, scenario)}
-        return self._own_alerts[scenario.alerts]
+        if scenario.alerts not in self._routed:
+            self._routed = {scenario.alerts: RoutedAlerts(self.safe, self.saved, scenario)}
+        return self._routed[scenario.alerts]
 
     def notes(self, scenario: OutageScenario) -> Iterator[str]:
         """What the reader of a report must know of the user's files. It has names of keys, and none of their values."""
         settings = self._settings
         alerts = self.alerts(scenario)
-        if self.safe is None or not isinstance(alerts, OwnAlerts):
+        if self.safe is None or not isinstance(alerts, RoutedAlerts):
             return
         if settings.alerts_file:
             yield (
@@ -78,5 +78,7 @@ class Workload:
                 f"{safe.added_webhooks:,} receiver(s) got one more webhook, since the tool judges each receiver "
                 "by a webhook that is told of all alerts. Its cost is in the figures."
             )
+        if settings.config_file.with_name("amfast.yml").exists():
+            yield "`amfast.yml` is not used, so that both programs have the same work."
         if safe.left_out:
             yield f"These keys are left out: {', '.join(f'`{name}`' for name in safe.left_out)}."

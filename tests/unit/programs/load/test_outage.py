@@ -11,7 +11,7 @@ from amfast.programs.load.outage.alerts import OutageAlerts, group_of
 from amfast.programs.load.outage.flags import parse_outage
 from amfast.programs.load.outage.intake import Intake
 from amfast.programs.load.outage.ledger import ChangeTimes, Ledger
-from amfast.programs.load.outage.report import Report
+from amfast.programs.load.outage.report import OutageReport
 from amfast.programs.load.outage.result import OutageResult
 from amfast.programs.load.outage.scenario import GROUP_BY, OutageScenario
 from amfast.programs.load.outage.search import next_size
@@ -143,7 +143,7 @@ def test_a_search_that_counts_duplicates_passes_with_them_and_lists_them_where_t
         for at_s in (10, 25):
             ledger.read(message("firing", PLAIN), at_s)
         trials.append(OutageResult(len(begins), 3, ledger.verdict(60), False, [], [], {}, 0, 0, []))
-    assert Report(settings, Workload(settings), {"it": trials}, 0).markdown().splitlines()[-2:] == [
+    assert OutageReport(settings, Workload(settings), {"it": trials}, 0).markdown().splitlines()[-2:] == [
         "| it | 1 | 2 | 1 | passed. |",
         "| it | 2 | 2 | unknown | not passed: 1 missing. |",
     ]
@@ -160,7 +160,7 @@ def test_the_sources_of_an_alert_are_those_that_its_rule_names():
         assert list(ALERTS.sources(number, len(labels))) == expected
 
 
-def report_of(*identities: Identity) -> Report:
+def report_of(*identities: Identity) -> OutageReport:
     """Each has sent a duplicate, and has notified an alert that began later after 34 s."""
     settings = parse_outage(["--program=a", "--program=b", "--alerts=2000"])
     results = {}
@@ -170,7 +170,7 @@ def report_of(*identities: Identity) -> Report:
             ledger.read(message("firing", number), at_s)
         result = OutageResult(2, 3, ledger.verdict(120), False, [], [], {}, 0, 0, [(0, 0), (1, 1)])
         results[name] = [replace(result, identity=identity, intake=Intake(1000, 2000, 0.1))]
-    return Report(settings, Workload(settings), results, 1_800_000_000)
+    return OutageReport(settings, Workload(settings), results, 1_800_000_000)
 
 
 def test_a_report_and_each_of_its_charts_name_the_programs_the_machine_and_the_date():

@@ -15,7 +15,7 @@ from amfast.programs.load.__main__ import main
 from amfast.programs.load.outage.flags import parse_outage
 from amfast.programs.load.outage.installed import installed
 from amfast.programs.load.outage.ledger import Ledger
-from amfast.programs.load.outage.saved_alerts import Pattern, saved_alerts
+from amfast.programs.load.outage.saved_alerts import AlertPattern, saved_alerts
 from amfast.programs.load.outage.scenario import OutageScenario
 from amfast.programs.load.outage.stand_ins import AS_SLACK, STAND_INS
 from amfast.programs.load.outage.workload import Workload
@@ -202,7 +202,7 @@ ALERT = {"labels": {"a": "é", "empty": ""}, "annotations": {"b": "c"}, "endsAt"
 )
 def test_saved_alerts_are_read_however_they_were_saved(data, tmp_path):
     (tmp_path / "alerts.json").write_bytes(data)
-    assert saved_alerts(tmp_path / "alerts.json") == [Pattern({"a": "é"}, {"b": "c"})]
+    assert saved_alerts(tmp_path / "alerts.json") == [AlertPattern({"a": "é"}, {"b": "c"})]
 
 
 @pytest.mark.parametrize(
@@ -212,6 +212,7 @@ def test_saved_alerts_are_read_however_they_were_saved(data, tmp_path):
         (b"", ":1:1: this is no JSON"),
         (b"<html>", "this is no JSON"),
         (b'["\xe9"]', "is no text in UTF-8"),
+        (rb'["\ud83d"]', "is no text in UTF-8"),
         (b'[{"matchers": []}]', "is no list of alerts"),
     ],
 )

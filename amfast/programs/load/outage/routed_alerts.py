@@ -1,27 +1,28 @@
 """The alerts of an outage on the user's files, with the groups that each joins and the alerts that inhibit it."""
 
-import json
 from collections.abc import Hashable, Sequence
 from itertools import groupby
 from typing import Any, Final
 
+import msgspec
+
 from amfast.config.types import InhibitRule
 from amfast.model.errors import AmfastError
-from amfast.programs.load.outage.alerts import Alerts, silenced
+from amfast.programs.load.outage.alerts import NumberedAlerts, silenced
 from amfast.programs.load.outage.fitting_alerts import fitting_alerts
 from amfast.programs.load.outage.routes import Branch, branch_of, fulfils
 from amfast.programs.load.outage.safe_config import SafeConfig
-from amfast.programs.load.outage.saved_alerts import Pattern
+from amfast.programs.load.outage.saved_alerts import AlertPattern
 from amfast.programs.load.outage.scenario import OutageScenario
 
 NUMBER_LABEL: Final = "load_test"
 type Group = tuple[Branch, frozenset[tuple[str, str]]]
 
 
-class OwnAlerts(Alerts):
+class RoutedAlerts(NumberedAlerts):
     """The ``saved`` alerts, repeated until there are enough, or else made-up ones. Raises AmfastError."""
 
-    def __init__(self, config: SafeConfig, saved: Sequence[Pattern], scenario: OutageScenario) -> None:
+    def __init__(self, config: SafeConfig, saved: Sequence[AlertPattern], scenario: OutageScenario) -> None:
         root = branch_of(config.route)
         self._patterns = saved or fitting_alerts(root, config.inhibit_rules, scenario.all_alerts)
         self._groups: list[list[Group]] = []
@@ -74,11 +75,11 @@ class OwnAlerts(Alerts):
     def title(self) -> str:
         return "LoadTest"
 
-    def _pattern(self, number: int) -> Pattern:
+    def _pattern(self, number: int) -> AlertPattern:
         return self._patterns[number % len(self._patterns)]
 
     def labels(self, number: int) -> dict[str, str]:
-        return self._pattern(number).labels | {NUMBER_LABEL: f"{number:06d}-x"}
+        return dict(sorted((self._pattern(number).labels | {NUMBER_LABEL: f"{number:06d}-x"}).items()))
 
     def annotations(self, number: int) -> dict[str, str]:
         return self._pattern(number).annotations or {}
@@ -95,11 +96,9 @@ class OwnAlerts(Alerts):
             "endsAt": ends_at,
             "startsAt": starts_at,
             "generatorURL": self._pattern(number).generator_url,
-            "labels": dict(sorted(self.labels(number).items())),
+            "labels": self.labels(number),
         }
-        return json.dumps(
-            {key: value for key, value in alert.items() if value}, separators=(",", ":")
-        ).encode()
+        return msgspec.json.encode({key: value for key, value in alert.items() if value})
 
     def silence_matcher(self, number: int) -> tuple[str, str]:
         return NUMBER_LABEL, f"{number:06d}-.*"
