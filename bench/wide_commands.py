@@ -62,7 +62,7 @@ def _tests_file(site: Site) -> str:
     test = {
         "name": "the team is notified",
         "start": "2027-01-04T12:00:00Z",
-        "alerts": [{"labels": site.shape.alert(1, site.teams)["labels"]}],
+        "alerts": [{"labels": site.shape.alert(1, site.teams)["labels"] | {"severity": "info"}}],
         "notified": [{"receiver": "team-1", "by": "1m"}],
     }
     return _file(site, "routing.test.yml", {"config": "alertmanager.yml", "tests": [test]})

@@ -10,7 +10,9 @@ from alert_feed import RefusedError
 from wide_site import BATCH, PUT_OFF_S, Site
 
 _READING_S = 0.15
-_READS_MIN = 3
+_SLOW_READING_S = 1.0
+"""For so long, a request is repeated until there have been a few."""
+_FEW = 3
 _GZIP = {"Accept-Encoding": "gzip"}
 _ONE_ALERT = "filter=instance%3Dhost-1"
 
@@ -172,10 +174,8 @@ def costs_us(request: Request, sites: Sequence[Site]) -> dict[str, float]:
     before_ns, counts = {}, dict.fromkeys(asked, 0)
     for site in asked:
         before_ns[site] = site.cpu_at_rest_ns()
-        until_s = time.monotonic() + _READING_S
-        while not counts[site] or (
-            not request.changes and (counts[site] < _READS_MIN or time.monotonic() < until_s)
-        ):
+        began_s = time.monotonic()
+        while not counts[site] or not (request.changes or _has_read_enough(counts[site], began_s)):
             for parts in made[site]:
                 if request.after_new_alert:
                     site.post("/api/v2/alerts", site.alerts([site.unused()]))
@@ -185,6 +185,10 @@ def costs_us(request: Request, sites: Sequence[Site]) -> dict[str, float]:
     if request.changes:
         time.sleep(PUT_OFF_S)
     return {site.node.kind: (site.cpu_at_rest_ns() - before_ns[site]) / counts[site] / 1e3 for site in asked}
+
+
+def _has_read_enough(count: int, began_s: float) -> bool:
+    return time.monotonic() - began_s > (_READING_S if count >= _FEW else _SLOW_READING_S)
 
 
 def _answers_as_expected(request: Request, site: Site) -> bool:
