@@ -4,6 +4,7 @@ from array import array
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Final, Protocol
 
+from amfast._ext.codec.instant import format_times_ms
 from amfast.events import (
     GroupInfo,
     GroupMuted,
@@ -193,14 +194,15 @@ def _acknowledged(silence: Silence) -> dict[str, object]:
 
 
 def _silence(silence: Silence, now_ns: int) -> dict[str, object]:
+    starts_at, ends_at = format_times_ms(((silence.starts_at_ns, 0), (silence.ends_at_ns, 0)))
     fields: dict[str, object] = {
         "id": silence.id,
         "state": silence.state(now_ns),
         "matchers": [f"{{{','.join(map(_matcher, specs))}}}" for specs in silence.matcher_sets],
         "createdBy": silence.created_by,
         "comment": silence.comment,
-        "startsAt": format_ms(Time(silence.starts_at_ns)),
-        "endsAt": format_ms(Time(silence.ends_at_ns)),
+        "startsAt": starts_at,
+        "endsAt": ends_at,
         **_acknowledged(silence),
     }
     if silence.annotations:

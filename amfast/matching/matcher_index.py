@@ -236,6 +236,14 @@ class MatcherIndex[T: Hashable]:
                     for refiled_needs in self._needs[refiled]:
                         self._file(inner, refiled, refiled_needs)
 
+    def unload(self, item: T) -> None:
+        """Free the matchers of an item, which stays filed. ``load`` has to give them when they are needed again."""
+        if self._sets.get(item):  # Those that could not be loaded are not tried again.
+            for matchers in self._sets.pop(item):
+                for matcher in matchers:
+                    if matcher.pattern is not None:
+                        matcher.pattern.rest()
+
     def remove(self, item: T) -> None:
         """Take out an item with all its lists, if it is there."""
         self._sets.pop(item, None)

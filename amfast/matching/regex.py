@@ -118,6 +118,11 @@ class Pattern:
                 return is_match
         raise OverBudgetError
 
+    def rest(self) -> None:
+        """Free what earlier searches have left to speed up the next. Large programs have a bound of their own."""
+        if self._program is not None:
+            self._program.rest()
+
     def _search_to_end(self, program: Regex, value: str) -> bool:
         is_match = program.matches(value, STEPS_MAX, is_apart=True)
         if is_match is None:

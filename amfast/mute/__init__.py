@@ -12,7 +12,8 @@ alert without a *mark*, which is a bit on each label pair that some silence or r
 **Silences** (``silences.py``). The cache has the ids of the silences that match an alert, active or not, and how many
 silences had come by then (``match_cache.py``). If a few have come since, only those are tried. A change stores a new
 value of the silence, and the latest value wins on every node. An acknowledgement is a silence that mutes only the
-alerts which it names (``silence_kinds.py``).
+alerts which it names (``silence_kinds.py``). A silence is kept as its encoded record, from which the API writes its
+lists. What a question decodes or compiles beyond that is freed by the garbage collection.
 
 **Inhibition** (``inhibition.py``). An alert that inhibits is a *source*, and one that may be inhibited is a *target*.
 The store reports each alert that may be a source when it begins to fire or is resolved. Sources and targets are filed

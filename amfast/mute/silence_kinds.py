@@ -66,6 +66,10 @@ class SilenceKinds:
         self.windows.pop(silence_id, None)
         self.maybe_negative.pop(silence_id, None)
 
+    def __contains__(self, silence_id: str) -> bool:
+        """Whether a silence is an acknowledgement or a window, which the node keeps looking at."""
+        return silence_id in self.acknowledgements or silence_id in self.windows
+
     def covering(self, labels: Labels, silence_ids: list[str]) -> list[str]:
         """Of the silences whose matchers an alert fulfils, those that mute it."""
         if (reminded_id := reminded_of(labels)) is not None:  # No silence mutes the reminder of its own end.

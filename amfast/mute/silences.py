@@ -89,7 +89,7 @@ class Silences:
         self._limits = limits
         self._recording = recording or Recording()
         self._by_id: dict[str, SilenceRecord] = {}
-        """Most silences are never looked at again, so those from disk or a peer are decoded when they are asked for."""
+        """In the order in which they came. Most are never looked at again, so they are decoded when asked for."""
         self.kinds = SilenceKinds()
         self._verdicts = MatchCache(
             clock,
@@ -406,6 +406,8 @@ class Silences:
             self._keep(record, user, automatic_ns)
         if needs_indexing:
             self._index(record, is_checked=is_checked, is_lazy=is_lazy)
+        if record.id not in self.kinds:
+            record.silence = None
 
     def _index(self, record: SilenceRecord, *, is_checked: bool = False, is_lazy: bool = True) -> None:
         if is_large(record):
@@ -659,11 +661,21 @@ class Silences:
         for batch in batches(large_list(self._by_id.values())):
             expired += [record.id for record in batch if record.expires_at_ns <= now_ns]
             self._update_index([record.id for record in batch])
+            self._unload(batch, now_ns)
             yield
         gone = yield from self._expiry.look(expired)
         if gone:
             self._run_steps(self._forget(gone))
         return len(gone)
+
+    def _unload(self, records: Iterable[SilenceRecord], now_ns: int) -> None:
+        """Free what was made of records when somebody asked, which is several times their size."""
+        for record in records:
+            has_ended = record.state(now_ns) == "expired"
+            if has_ended or record.id not in self.kinds:
+                record.silence = None
+            if has_ended and record.id in self.index and not is_large(record):
+                self.index.unload(record.id)
 
     def clock_set(self) -> None:
         """Have the silences mute again that seemed expired only because the wall clock was ahead."""

@@ -101,7 +101,7 @@ cdef bint _fail(Source* source, const char* fault, const uint8_t* start, const u
 cdef bint _grow(Source* source, void** at, uint32_t* room, size_t count, size_t size) noexcept nogil:
     """Make room for so many things of a size."""
     cdef void* grown
-    cdef size_t more = count + count // 2 + 16
+    cdef size_t more = count + count // 2 + 2
     if count <= room[0]:
         return True
     grown = realloc(at[0], more * size)

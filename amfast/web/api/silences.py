@@ -99,8 +99,13 @@ class SilencesApi:
                 silence = self._within_scope(silence, grants)
             before = self._store.get(silence.id)
             silence_id = (self._recurring_edits or self._store).set(silence, user)
-            if self._decisions is not None and (stored := self._store.get(silence_id)) is not None:
-                self._decisions.on_posted(before, stored)
+            decisions = self._decisions
+            if (
+                decisions
+                and decisions.is_acknowledgement(silence_id)
+                and (stored := self._store.get(silence_id))
+            ):
+                decisions.on_posted(before, stored)
             return self._once_written(
                 Response(200, b'{"silenceID":%b}\n' % json_text(silence_id), JSON_HEADERS)
             )

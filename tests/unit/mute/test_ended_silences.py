@@ -1,5 +1,7 @@
 """A silence that has ended is kept for days. It must soon cost nothing, and mute again if it turns out to hold."""
 
+import gc
+import tracemalloc
 import weakref
 from copy import replace
 
@@ -12,7 +14,7 @@ from amfast.model.timestamp import NS
 from amfast.mute.silences import CHECKED_MAX, ENDED_SILENCE_NS
 from amfast.mute.stored_silences import record_of
 from tests.support.nodes import Nodes
-from tests.support.silences import HOUR_NS, build, wish
+from tests.support.silences import HOUR_NS, JOB_A, build, wish
 from tests.support.states import silencing
 from tests.support.virtual import VirtualClock, run_virtual
 
@@ -84,3 +86,50 @@ def test_a_silence_that_seemed_ended_while_the_clock_was_ahead_mutes_when_it_is_
         nodes.post({"job": "a"}, ends_in_s=3600)
         nodes.pass_s(60)
         assert not nodes.notified
+
+
+def _held_bytes(before: tracemalloc.Snapshot) -> int:
+    gc.collect()  # This also empties the lists of free objects.
+    return sum(line.size_diff for line in tracemalloc.take_snapshot().compare_to(before, "filename"))
+
+
+def test_a_silence_holds_little_beside_its_record_and_less_once_it_has_ended() -> None:
+    async def main(clock: VirtualClock) -> None:
+        count = 500
+        silences = build(clock, retention_ns=9 * HOUR_NS)
+        before = tracemalloc.take_snapshot()
+        for number in range(count):
+            silences.set(wish(clock, matcher_sets=((MatcherSpec(0, "instance", f"host-{number}"),),)))
+        assert _held_bytes(before) < 1000 * count
+        for number in range(count):
+            assert silencing(silences, {"instance": f"host-{number}"})
+        assert len(list(silences.list())) == count
+        await clock.sleep(120 + ENDED_SILENCE_NS / NS)
+        silences.collect_garbage()
+        silences.collect_garbage()
+        assert _held_bytes(before) < 650 * count
+
+    tracemalloc.start()
+    try:
+        run_virtual(main)
+    finally:
+        tracemalloc.stop()
+
+
+def test_an_expression_in_use_holds_little_and_nothing_of_that_after_its_silence_has_ended() -> None:
+    async def main(clock: VirtualClock) -> None:
+        silences = build(clock)
+        matchers = (*JOB_A, MatcherSpec(1, "cluster", "eu-.*|other-1234"))
+        ended = silences.set(wish(clock, matcher_sets=(matchers,)))
+        for number in range(20):
+            assert silences.matching({"job": "a", "cluster": "other-1234", "n": str(number)}) == (ended,)
+        program = Pattern("eu-.*|other-1234")._program
+        assert program is not None
+        silences.collect_garbage()
+        assert 0 < program.kept_bytes < 2000
+        await clock.sleep(120)
+        silences.collect_garbage()
+        assert program.kept_bytes == 0
+        assert silences.matching({"job": "a", "cluster": "eu-1"}) == (ended,)
+
+    run_virtual(main)

@@ -3,13 +3,21 @@
 import asyncio
 import json
 import random
+from copy import replace
 
+import pytest
+
+from amfast.matching.matcher import MatcherMode
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS
+from amfast.web.api.etags import tagging
+from amfast.web.api.silences import SilencesApi
 from amfast.web.message import Response, WebRequest, parse_target
 from tests.support.seed import SEED
+from tests.support.silences import build, wish
 from tests.support.states import silencing
+from tests.support.virtual import VirtualClock, run_virtual
 from tests.support.web import RealClock, StandIns, make_site
 
 
@@ -70,3 +78,37 @@ def test_a_silence_for_very_many_hosts_is_taken_in_slices() -> None:
     response, _ = asyncio.run(post(f"({hosts}):[0-9"))
     assert response.status == 400
     assert b"missing closing ]" in response.body
+
+
+@pytest.mark.parametrize("count", [3, 1000, 3000], ids=["whole", "begun whole", "streamed"])
+def test_a_list_has_another_tag_after_each_change_and_decodes_no_silence(count: int) -> None:
+    async def main(clock: VirtualClock) -> None:
+        silences = build(clock)
+        handler = SilencesApi(silences, clock, MatcherMode.FALLBACK).get
+        ids = [silences.set(wish(clock, ends_s=9000, comment="<" * 20)) for _ in range(count - 1)]
+        ids.append(silences.set(wish(clock, starts_s=10, ends_s=20)))
+        tag = '"none"'
+
+        async def poll() -> Response:
+            request = WebRequest("GET", parse_target(b"/"), [(b"if-none-match", tag.encode())])
+            answer = tagging(handler, tag)(request)
+            return answer if isinstance(answer, Response) else await answer
+
+        async def expect_news(listed: int) -> None:
+            nonlocal tag
+            response = await poll()
+            assert len(json.loads(b"".join(response.parts or [response.body]))) == listed
+            tag = dict(response.headers)["ETag"]
+            assert (await poll()).status == 304
+
+        await expect_news(count)
+        assert all(silences.shown_record(silence_id).silence is None for silence_id in ids)
+        for seconds, listed in ((10, count), (10, count), (3600, count - 1)):  # It begins, ends, and goes.
+            await clock.sleep(seconds)
+            await expect_news(listed)
+        silences.set(replace(silences.get(ids[0]), comment="edited"))
+        await expect_news(count - 1)
+        silences.expire(ids[1])
+        await expect_news(count - 1)
+
+    run_virtual(main)
