@@ -114,7 +114,7 @@ def _replaced(regexp: re2._Regexp, replacement: str, text: str) -> tuple[str, in
     """Return the new text, and the steps that it has cost."""
     subject, source = _encoded(text)
     size, instructions, room = len(subject), regexp.programsize, function_room()
-    found = regexp.finditer(subject)
+    occurrences = regexp.finditer(subject)
     parts: list[bytes | int] = []
     out = bytearray()
     position = last_end = count = work = 0
@@ -122,7 +122,7 @@ def _replaced(regexp: re2._Regexp, replacement: str, text: str) -> tuple[str, in
         work += (size - position) * instructions
         if work > WORK_MAX:
             raise LimitError(f"reReplaceAll: {count} matches in {size} bytes are too much work")
-        if (match := next(found, None)) is None:
+        if (match := next(occurrences, None)) is None:
             break
         start, end = match.span()
         if start == end and _is_inside_character(subject, start):
@@ -140,7 +140,7 @@ def _replaced(regexp: re2._Regexp, replacement: str, text: str) -> tuple[str, in
             position = end
         else:  # The library would go on with the next byte, which may be inside a character.
             position += _width(subject, position)
-            found = regexp.finditer(subject, position)
+            occurrences = regexp.finditer(subject, position)
     out += source[last_end:size]
     if len(out) > room:
         raise _too_long()

@@ -16,9 +16,9 @@ from amfast.template.data import data_of
 from tests.support.alerts import alert
 from tests.support.flush_alerts import flushed_alerts
 from tests.support.http import notification
+from tests.support.large_messages import URL, counted, integration, sent
 from tests.support.services.outage import pod, pods, pods_omitted, pods_shown
 from tests.support.templates import renderer
-from tests.unit.receivers.test_large_groups import URL, counted, integration, sent
 
 PAGERDUTY = {"url": URL, "routing_key": "k"}
 PODS = "{{ range .Alerts }}{{ .Labels.pod | title | toLower }}\n{{ end }}"
