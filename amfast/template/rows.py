@@ -47,7 +47,10 @@ class RowsOfLoop:
 
     def __call__(self, run: RenderRun, alerts: Iterable[TemplateAlert]) -> Iterable[TemplateAlert]:
         has_limit = self._meter.size_max < self._meter.output_max
-        if has_limit and isinstance(alerts, AlertList) and isinstance(alerts.source, FlushedAlerts):
+        if not has_limit or not isinstance(alerts, AlertList):
+            return alerts
+        is_alone = alerts.unabridged is None and len(alerts.positions) == 1  # Its row is not worth keeping.
+        if not is_alone and isinstance(alerts.source, FlushedAlerts):
             # A text may define a template anew, which the loop then calls.
             rows = alerts.source.rows.setdefault((self, id(run.definitions)), {})
             return self._without_row(alerts.source, alerts.positions, rows, run.output)
