@@ -8,7 +8,7 @@ from typing import Final
 from amfast.config.receivers.robots import MARKDOWN_MESSAGE
 from amfast.model.notification import NotifyError
 from amfast.receivers.built import once
-from amfast.receivers.limits import Limit, fit, stop_at, text_note
+from amfast.receivers.limits import Limit, enough_to_tell, fit, stop_at, text_note
 from amfast.receivers.requests import cut_to_chars
 from amfast.receivers.texts import Texts
 from amfast.template.errors import TemplateError
@@ -70,11 +70,16 @@ class FallbackTexts:
             return f"{cut_to_chars(text, _UNFINISHED_CHARS).rstrip()} {FAILED}".lstrip()
         return self._marked(text, instead) if self._mark else text
 
-    def of_all_or_fewer(self, template: str, chars_max: int, note: Note, *, html: bool = False) -> str:
-        """Render a template, with fewer alerts and a note if all are too many for its limits. Raises TemplateError."""
+    def of_all_or_fewer(
+        self, template: str, chars_max: int, note: Note, *, html: bool = False, enough: int = 0
+    ) -> str:
+        """Render a template, with fewer alerts and a note if all are too many for its limits. Raises TemplateError.
+
+        ``enough`` takes the place of ``chars_max`` for the text of all.
+        """
         texts = self.texts
         try:
-            return self._text(template, html=html, stop_at=chars_max)
+            return self._text(template, html=html, stop_at=enough or chars_max)
         except TemplateError as error:
             count = min(len(texts.data.alerts) // 2, _FEWER_ALERTS)
             if not (error.is_over_limit and count):
@@ -93,11 +98,19 @@ class FallbackTexts:
         """Render HTML with as many alerts as the limit allows. Raises NotifyError, as half of it cannot be sent."""
         chars_max = stop_at(limit.most)
         mark = self.marked if is_marked else str
-        try:
-            text = mark(self.of_all_or_fewer(template, chars_max, limit.note, html=True))
-        except TemplateError as error:
-            raise NotifyError(brief(error), retry=False, suspect="template") from None
-        return fit(self.texts, text, lambda fewer: mark(fewer.html(template, chars_max)), limit, template)
+        enough = enough_to_tell(self.texts, limit.most)
+
+        def of_all(chars: int = chars_max) -> str:
+            try:
+                return mark(self.of_all_or_fewer(template, chars_max, limit.note, html=True, enough=chars))
+            except TemplateError as error:
+                raise NotifyError(brief(error), retry=False, suspect="template") from None
+
+        text = of_all(enough)
+        whole = of_all if enough < min(len(text), chars_max) else None
+        return fit(
+            self.texts, text, lambda fewer: mark(fewer.html(template, chars_max)), limit, template, whole
+        )
 
     def line(self, template: str, most: int, instead: str = "") -> str:
         """Render a title or another short text of at most ``most`` characters, which has no room for a note."""
@@ -120,9 +133,11 @@ class FallbackTexts:
         ``required`` means that the service refuses a blank text, which is therefore replaced by ``instead``.
         """
         text = self._fixed.get(template)
+        enough = UNSTOPPED
         if text is None or required or self._mark:
-            text = self.to_fit(template, instead, required, stop_at(limit.most), limit.note)
-        if not text or limit.size(text) <= limit.most:
+            enough = enough_to_tell(self.texts, limit.most)
+            text = self.to_fit(template, instead, required, stop_at(limit.most), limit.note, enough)
+        if not text or (len(text) <= enough and limit.size(text) <= limit.most):
             return text
         return self._fit(text, template, limit, instead, required)
 
@@ -150,9 +165,9 @@ class FallbackTexts:
         note: Note = text_note,
     ) -> tuple[str, bytes]:
         """Do :meth:`body`, and return the text in it too."""
-        text = self.to_fit(template, instead, required, stop_at(most), note)
+        text = self.to_fit(template, instead, required, stop_at(most), note, enough_to_tell(self.texts, most))
         body = build(text)
-        if len(body) <= most:
+        if len(body) <= most and len(text) <= most:
             return text, body
 
         @lru_cache(2)  # The search ends with the text that fits and the next one.
@@ -201,18 +216,24 @@ class FallbackTexts:
             self.errors.append(error)
 
     def to_fit(
-        self, template: str, instead: str, required: bool, chars_max: int, note: Note = text_note
+        self,
+        template: str,
+        instead: str,
+        required: bool,
+        chars_max: int,
+        note: Note = text_note,
+        enough: int = 0,
     ) -> str:
         """Render a text that will be fitted, and so needs no cut if it fails."""
         try:
-            text = self.of_all_or_fewer(template, chars_max, note)
+            text = self.of_all_or_fewer(template, chars_max, note, enough=enough)
         except TemplateError as error:
             self.note(brief(error))
             text = error.written
             if not text.strip():
                 text = self._default(instead, chars_max) if required else self._attempt(instead, chars_max)
             return f"{text.rstrip()} {FAILED}".lstrip()
-        if required and (not text or text.isspace()) and len(text) <= chars_max:
+        if required and (not text or text.isspace()) and len(text) <= (enough or chars_max):
             return self.instead_of_blank(instead, chars_max)
         return self._marked(text, instead) if self._mark else text
 
@@ -230,12 +251,15 @@ class FallbackTexts:
         return self._mark + text
 
     def _fit(self, text: str, template: str, limit: Limit, instead: str, required: bool) -> str:
-        chars_max = stop_at(limit.most)
+        chars_max, enough = stop_at(limit.most), enough_to_tell(self.texts, limit.most)
+
+        def whole() -> str:
+            return self.to_fit(template, instead, required, chars_max, limit.note)
 
         def render(fewer: Texts) -> str:
             shorter = FallbackTexts(fewer)
             # A rendering of all alerts that was stopped has not met every error.
-            if len(text) > chars_max:
+            if len(text) > enough:
                 shorter.errors = self.errors
             return shorter.to_fit(template, instead, required, chars_max, limit.note)
 
@@ -243,7 +267,14 @@ class FallbackTexts:
             remark = f" {FAILED}" if longer.endswith(FAILED) else ""
             return limit.cut(longer, chars) + remark
 
-        return fit(self.texts, text, render, limit._replace(cut=cut), template)
+        return fit(
+            self.texts,
+            text,
+            render,
+            limit._replace(cut=cut),
+            template,
+            whole if enough < min(len(text), chars_max) else None,
+        )
 
     def _default(self, instead: str, chars_max: int) -> str:
         for template in (instead, SUBJECT):

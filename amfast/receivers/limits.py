@@ -26,6 +26,9 @@ _MARKUP_CHARS_MAX: Final = 1 << 19
 """However high a limit is, no more characters than this go uncounted."""
 _STOP_AT_MIN: Final = 1 << 16
 """A text is rendered at least this far, because white space may be taken out of it before it is cut."""
+_FEW_ALERTS: Final = 8
+"""Stopping the text of so few alerts early would save less than it costs."""
+_LINE_CHARS: Final = 200
 _PIECE: Final = re.compile(r"<(?P<end>/?)(?P<tag>[A-Za-z][\w-]*)[^<>]*>|&#?\w{1,8};|.", re.DOTALL)
 """This matches the pieces of HTML that must not be cut in two."""
 
@@ -108,22 +111,50 @@ class Limit(NamedTuple):
         return self.cut(text, max(chars, 0)) + suffix
 
 
-def fit(texts: Texts, text: str, render: Callable[[Texts], str], limit: Limit, template: str = "") -> str:
+def enough_to_tell(texts: Texts, most: int) -> int:
+    """Return how much of a text usually shows that it exceeds a limit, so that other alerts need not be rendered."""
+    return (
+        stop_at(most)
+        if len(texts.data.alerts) <= _FEW_ALERTS
+        else min(most + most // 8 + _LINE_CHARS, stop_at(most))
+    )
+
+
+def fit(
+    texts: Texts,
+    text: str,
+    render: Callable[[Texts], str],
+    limit: Limit,
+    template: str = "",
+    whole: Callable[[], str] | None = None,
+) -> str:
     """Return ``text``, which ``render`` has made from all alerts, or a shorter one that keeps to the limit.
 
     If even one alert is too large, its text is truncated. The renderings may have been ended by :func:`stop_at`.
     With the ``template`` that ``render`` renders, the result is kept for a retry.
+    If ``text`` was ended at :func:`enough_to_tell`, ``whole`` renders it further, for where that leaves a doubt.
     """
+    if whole is not None:
+        text = text.rpartition("\n")[0]  # Markup that is cut in two would count as text.
     size = limit.size(text)
+    if whole is not None and (size <= limit.most or text.isspace()):
+        return fit(texts, whole(), render, limit, template)
     if size <= limit.most:
         return text
     kept = texts.built.shortened if texts.built and template else None
     return once(
-        kept, (template, text, size, limit.most), lambda: _shortened(texts, text, size, render, limit)
+        kept, (template, text, size, limit.most), lambda: _shortened(texts, text, size, render, limit, whole)
     )
 
 
-def _shortened(texts: Texts, text: str, size: int, render: Callable[[Texts], str], limit: Limit) -> str:
+def _shortened(
+    texts: Texts,
+    text: str,
+    size: int,
+    render: Callable[[Texts], str],
+    limit: Limit,
+    whole: Callable[[], str] | None,
+) -> str:
     total = len(texts.data.alerts)
     if total == 1:
         return limit.truncate(text)
@@ -139,8 +170,12 @@ def _shortened(texts: Texts, text: str, size: int, render: Callable[[Texts], str
         is_stopped = len(part(count)) > stop_at(limit.most)
         return limit.size((part(count) if is_stopped else part(count).rstrip()) + note(count))
 
+    if whole is not None:  # The size of a beginning would mislead the first guess.
+        size = max(size, total * len(part(1)))
     count = most_alerts(total, size, limit.most, size_of)
     shorter = part(max(count, 1))
+    if whole is not None and (count == total - 1 or shorter.startswith(text)):
+        return fit(texts, whole(), render, limit)
     if shorter == text:  # The template does not list alerts, so none is left out.
         return limit.truncate(text)
     return limit.truncate(shorter.rstrip(), note(max(count, 1)))

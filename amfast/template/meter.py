@@ -79,7 +79,8 @@ class Meter(RenderBudget):
         self.in_reserve += added * STEPS_PER_CHAR
         if self.in_reserve + self.until_check < 0:
             raise LimitError(f"the template takes too long (more than {STEPS_MAX} steps)")
-        taken = min(self.in_reserve, min(_CHECK_INTERVAL, self.output_max) - self.until_check)
+        interval = min(_CHECK_INTERVAL, self.output_max, self.size_max)
+        taken = min(self.in_reserve, interval - self.until_check)
         self.in_reserve -= taken
         self.until_check += taken
         pause()

@@ -61,7 +61,7 @@ cdef class RenderBudget:
         outer = None
         if self.output is None:
             # The length is seen only at a check, so a rendering that may give little is checked sooner.
-            self.until_check = min(self.check_interval, output_max)
+            self.until_check = min(self.check_interval, output_max, stop_at // 3)
             self.in_reserve = (steps_max or self.steps_max) - self.until_check
             self.depth = 0
             budget_in_use = self

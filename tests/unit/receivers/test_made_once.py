@@ -105,8 +105,8 @@ def test_the_row_of_an_alert_is_rendered_once_while_its_text_is_fitted(monkeypat
     visits = counted(monkeypatch, alert_lists.FlushedAlerts, "__getitem__")
     built, outside = integration("slack", {"api_url": URL, "text": PODS})
     asyncio.run(built.notify(notification(alerts=flushed_alerts(*pods(450)))))
-    assert 300 < pods_shown(outside.asked[0]["body"].decode()) < 450
-    assert 450 <= len(visits) < 460  # The row during which a rendering pauses is not kept.
+    assert 300 < (shown := pods_shown(outside.asked[0]["body"].decode())) < 450
+    assert shown < len(visits) < 460  # The row during which a rendering pauses is not kept.
 
 
 @pytest.mark.parametrize(
@@ -152,3 +152,32 @@ def test_no_body_is_built_twice_while_its_text_is_fitted():
     assert len(built) == len(set(built))
     assert "alerts not shown" in text
     assert json.loads(body) == {"text": text}
+
+
+def fitted_to_500(template, **more):
+    texts = texts_of(*(alert(pod=f"{number:03}", annotations={"a": "b" * 60}) for number in range(300)))
+    return FallbackTexts(texts).fitted(template, Limit(500), **more), texts
+
+
+def test_a_short_text_makes_no_objects_of_the_many_alerts_that_it_leaves_out():
+    text, texts = fitted_to_500('{{ template "__text_alert_list" .Alerts }}')
+    assert "alerts not shown" in text
+    assert len(texts.data.alerts.source) < 30
+
+
+@pytest.mark.parametrize(
+    "template",
+    [
+        "{{ range .Alerts }}{{ .Labels.pod }} {{ .Annotations.a }}\n{{ end }}",
+        "{{ range .Alerts }}{{ .Labels.pod }} {{ end }}",
+        "{{ range .Alerts }}    \n{{ end }}",
+        "first{{ range .Alerts }}    \n{{ end }}",
+        "{{ range 300 }}no alert\n{{ end }}",
+        "{{ range .Alerts }}{{ range 9 }}{{ $.CommonAnnotations.a }}\n{{ end }}{{ end }}",
+        "{{ range .Alerts }}{{ .Annotations.a }}\n{{ .Unknown }}{{ end }}",
+    ],
+)
+def test_a_fitted_text_is_the_same_however_soon_its_first_rendering_stops(template, monkeypatch):
+    stopped = fitted_to_500(template, required=True)[0]
+    monkeypatch.setattr("amfast.receivers.limits._FEW_ALERTS", 1000)
+    assert stopped == fitted_to_500(template, required=True)[0]
