@@ -33,7 +33,7 @@ _SURE_BYTES: Final = 1000
 _UNSAFE_IN_LINK: Final = re.compile(r"(?P<spared>^\w+://[^/\s]*)|[^A-Za-z0-9/:?#&=%+,;._-]")
 
 
-class Post(Struct):
+class WrittenPost(Struct):
     """The body of a request, and the texts in it that readers see."""
 
     body: bytes

@@ -6,7 +6,7 @@ from urllib.parse import urlencode, urlsplit, urlunsplit
 
 from amfast.config.receivers.robots import EVERYBODY, MARKDOWN_MESSAGE, DingtalkConfig
 from amfast.receivers import robot
-from amfast.receivers.chat import NoticeText, Post
+from amfast.receivers.chat import NoticeText, WrittenPost
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import markdown_note
 from amfast.receivers.markups import WITHOUT_ESCAPES
@@ -58,7 +58,7 @@ class Dingtalk(Robot[DingtalkConfig]):
         secret = self.signing_secret(self.config)
         return Request(_signed(url, secret, fallback.texts) if secret else url, body)
 
-    def _written(self, fallback: FallbackTexts) -> Post:
+    def _written(self, fallback: FallbackTexts) -> WrittenPost:
         config = self.config
         title = self.title(fallback, config.keyword)
         users = mentioned(fallback, config.mentions)
@@ -79,7 +79,7 @@ class Dingtalk(Robot[DingtalkConfig]):
         text, body = fallback.text_and_body(
             self.message(fallback), _BODY_BYTES, build, MARKDOWN_MESSAGE, note=markdown_note
         )
-        return Post(body, (markdown(text),))
+        return WrittenPost(body, (markdown(text),))
 
 
 def _signed(url: str, secret: str, texts: Texts) -> str:

@@ -6,7 +6,7 @@ from typing import ClassVar, Final
 
 from amfast.config.receivers.robots import MARKDOWN_MESSAGE, FeishuConfig
 from amfast.receivers import robot
-from amfast.receivers.chat import NOTICE_TITLE, NoticeText, Post
+from amfast.receivers.chat import NOTICE_TITLE, NoticeText, WrittenPost
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import markdown_note
 from amfast.receivers.markups import HTML_MARKS, MARKDOWN_MARKS, Markup, escaping
@@ -70,7 +70,7 @@ class Feishu(Robot[FeishuConfig]):
         secret = self.signing_secret(self.config)
         return Request(url, self._written(fallback, _signed(secret, fallback.texts) if secret else {}).body)
 
-    def _written(self, fallback: FallbackTexts, signed: Mapping[str, str]) -> Post:
+    def _written(self, fallback: FallbackTexts, signed: Mapping[str, str]) -> WrittenPost:
         config = self.config
         title = self.title(fallback, config.keyword)
         color = "red" if fallback.texts.is_firing else "green"
@@ -83,7 +83,7 @@ class Feishu(Robot[FeishuConfig]):
         text, body = fallback.text_and_body(
             template, _BODY_BYTES, build, MARKDOWN_MESSAGE, required=True, note=markdown_note
         )
-        return Post(body, (title, _without_refused_parts(text, fallback), names))
+        return WrittenPost(body, (title, _without_refused_parts(text, fallback), names))
 
 
 def _card(signed: Mapping[str, str], title: str, color: str, *contents: str) -> bytes:

@@ -4,7 +4,7 @@ from typing import Final
 
 from amfast.config.receivers.common import default
 from amfast.config.receivers.msteams import MsteamsConfig
-from amfast.receivers.chat import NOTICE_COLOR, NOTICE_TITLE, Post
+from amfast.receivers.chat import NOTICE_COLOR, NOTICE_TITLE, WrittenPost
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import markdown_note
 from amfast.receivers.markups import HTML_MARKS, MARKDOWN_MARKS, Markup, escaping
@@ -31,7 +31,7 @@ class Msteams(Teams[MsteamsConfig]):
             _CARD | {"title": NOTICE_TITLE, "summary": summary, "text": text, "themeColor": NOTICE_COLOR}
         )
 
-    def card(self, fallback: FallbackTexts, most: int) -> Post:
+    def card(self, fallback: FallbackTexts, most: int) -> WrittenPost:
         """Build a message card, the format of connectors. They refuse one that has neither summary nor text."""
         config = self.config
         title = fallback.line(config.title, TITLE_CHARS, _TITLE)
@@ -50,4 +50,4 @@ class Msteams(Teams[MsteamsConfig]):
         text, body = fallback.text_and_body(
             config.text, most, build, _TEXT, required=required, note=markdown_note
         )
-        return Post(body, (title, text))
+        return WrittenPost(body, (title, text))

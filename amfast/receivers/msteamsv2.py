@@ -5,7 +5,7 @@ from typing import Final
 
 from amfast.config.receivers.common import default
 from amfast.config.receivers.msteamsv2 import Msteamsv2Config
-from amfast.receivers.chat import NOTICE_TITLE, Post
+from amfast.receivers.chat import NOTICE_TITLE, WrittenPost
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import markdown_note
 from amfast.receivers.markups import HTML_MARKS, MARKDOWN_MARKS, Markup, escaping
@@ -27,7 +27,7 @@ class Msteamsv2(Teams[Msteamsv2Config]):
     def notice_card(self, summary: str, text: str) -> bytes:  # noqa: ARG002 - an adaptive card has no summary
         return _body(NOTICE_TITLE, "Default", text)
 
-    def card(self, fallback: FallbackTexts, most: int) -> Post:
+    def card(self, fallback: FallbackTexts, most: int) -> WrittenPost:
         """Build an adaptive card."""
         words = fallback.line(self.config.title, TITLE_CHARS, _TITLE)
         color = "Attention" if fallback.texts.is_firing else "Good"
@@ -39,7 +39,7 @@ class Msteamsv2(Teams[Msteamsv2Config]):
             required=not words.strip(),
             note=markdown_note,
         )
-        return Post(body, (words, text))
+        return WrittenPost(body, (words, text))
 
 
 def _body(title: str, color: str, text: str) -> bytes:

@@ -10,7 +10,7 @@ from amfast.client.answers import Answer
 from amfast.config.receivers.msteams import MsteamsConfig
 from amfast.config.receivers.msteamsv2 import Msteamsv2Config
 from amfast.model.notification import NotifyError
-from amfast.receivers.chat import Chat, NoticeText, Post
+from amfast.receivers.chat import Chat, NoticeText, WrittenPost
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.foreign_text import without_markdown
 from amfast.receivers.markups import Markup
@@ -36,7 +36,7 @@ class Teams[C: (MsteamsConfig, Msteamsv2Config)](Chat[C]):
     """The escapes of a notice."""
 
     @abstractmethod
-    def card(self, fallback: FallbackTexts, most: int) -> Post:
+    def card(self, fallback: FallbackTexts, most: int) -> WrittenPost:
         """Build a request's body of at most ``most`` bytes."""
 
     @abstractmethod
