@@ -2,7 +2,7 @@
 
 import hashlib
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import Field, fields, is_dataclass
 from functools import cache
@@ -82,10 +82,12 @@ def _credentials_at(block: object, keys: Iterable[str]) -> Iterator[object]:
             yield from _credentials(value, key)
 
 
-@cache
-def _fields(kind: type) -> Mapping[str, Field[Any]]:
+def _fields_of(kind: type) -> Mapping[str, Field[Any]]:
     """The fields of a data class by their names; none for another class."""
     return {field.name: field for field in fields(kind)} if is_dataclass(kind) else {}
+
+
+_fields: Final[Callable[[type], Mapping[str, Field[Any]]]] = cache(_fields_of)
 
 
 def _as_written(value: object) -> object:
