@@ -48,7 +48,9 @@ class Measured(NodeProcess):
 
     def peak_bytes(self):
         self.metric(ATTEMPTS)  # The first scrape takes memory too.
-        return int(re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{self.pid}/status").read_text())[1]) << 10
+        kib = dict(re.findall(r"(\w+):\s*(\d+) kB", Path(f"/proc/{self.pid}/status").read_text()))
+        # The guard does not count the pages of files either, which a node reads as it first runs their code.
+        return (int(kib["VmHWM"]) - int(kib["RssFile"])) << 10
 
 
 @pytest.fixture
@@ -126,15 +128,19 @@ def test_an_alerts_part_of_a_flush_that_succeeds(tmp_path, unflushed_bytes):
 
 @pytest.mark.parametrize("hooks", [1, 4])
 def test_an_alerts_part_of_a_flush_that_retries_while_its_group_changes(tmp_path, unflushed_bytes, hooks):
-    with Measured(tmp_path, "alertname", wait="2s", interval="3s", hooks=hooks) as node:
+    with Measured(tmp_path, "alertname", wait="1h", interval="3s", hooks=hooks) as node:
         node.post(range(60_000))
-        numbers, failed = iter(range(60_000)), node.metric(FAILED_FLUSHES)
-
-        def have_two_flushes_failed():
-            node.post([next(numbers)], endsAt="2001-01-01T00:00:00Z")  # No retry finds the group as it was.
-            return node.metric(FAILED_FLUSHES) >= failed + 2 * hooks
-
-        wait_until(have_two_flushes_failed)
+        # The flushes begin only now, or the speed of the machine would decide how many changes they meet.
+        node.config_file.write_text(node.config_file.read_text().replace('"1h"', '"0s"'))
+        urlopen(f"{node.url}/-/reload", b"").close()
+        for first in range(0, 3 * hooks, hooks):
+            failed = node.metric(FAILED_FLUSHES)
+            # Integrations that find the same alerts share one copy, so there is a change for each.
+            for number in range(first, first + hooks):
+                attempts = node.metric(ATTEMPTS)
+                node.post([number], endsAt="2001-01-01T00:00:00Z")
+                wait_until(lambda before=attempts: node.metric(ATTEMPTS) > before)
+            wait_until(lambda before=failed: node.metric(FAILED_FLUSHES) > before)
         added = node.peak_bytes() - unflushed_bytes("alertname", 60_000)
     assert_covers(estimates.ALERT_BYTES * (1 + hooks) / 2, added / 60_000)
 
