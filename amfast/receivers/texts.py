@@ -15,8 +15,7 @@ from amfast.model.news import Ranking, news_counted
 from amfast.model.notification import Notification, NotifyError
 from amfast.receivers.built import Built
 from amfast.receivers.foreign_text import Defuse
-from amfast.runtime.pausing import pause_point
-from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS
+from amfast.runtime.slices import STEP_ITEMS
 from amfast.template import data as template_data
 from amfast.template import gotime
 from amfast.template.alert_lists import FlushedAlerts, TemplateAlerts
@@ -28,6 +27,8 @@ from amfast.template.rendering import Renderer, brief, discreet
 
 _KEPT_CHARS_MAX: Final = 1 << 20
 """A longer text is not kept for a retry, because it would be in memory beside the body that is made of it."""
+_FRAME_BYTES: Final = 200
+"""The JSON of an alert has about this much beside its labels, annotations and URL."""
 SHORT_OF_MEMORY: Final = "memory is short, so the message lists fewer alerts"
 
 
@@ -119,11 +120,8 @@ class Texts:
 
     def make_room_for_all(self) -> None:
         """Let the limits of templates grow with the text of the alerts, for a message that has no limit of its own."""
-        json_bytes = 0
-        writer = self.notification.alerts.json()
-        while not writer.advance(STEP_BYTES):
-            json_bytes += len(writer.take())
-            pause_point()
+        alerts = self.notification.alerts
+        json_bytes = alerts.text_bytes() + _FRAME_BYTES * len(alerts)
         affordable_chars = (
             self.turn.affordable_chars if self.turn and len(self.data.alerts) > 1 else UNSTOPPED
         )

@@ -46,15 +46,20 @@ class RowsOfLoop:
         self._meter = meter
 
     def __call__(self, run: RenderRun, alerts: Iterable[TemplateAlert]) -> Iterable[TemplateAlert]:
-        has_limit = self._meter.size_max < self._meter.output_max
-        if not has_limit or not isinstance(alerts, AlertList):
-            return alerts
-        is_alone = alerts.unabridged is None and len(alerts.positions) == 1  # Its row is not worth keeping.
-        if not is_alone and isinstance(alerts.source, FlushedAlerts):
+        if (
+            isinstance(alerts, AlertList)
+            and isinstance(alerts.source, FlushedAlerts)
+            and self._may_run_again(alerts)
+        ):
             # A text may define a template anew, which the loop then calls.
             rows = alerts.source.rows.setdefault((self, id(run.definitions)), {})
             return self._without_row(alerts.source, alerts.positions, rows, run.output)
         return alerts
+
+    def _may_run_again(self, alerts: AlertList) -> bool:
+        """Whether a search for the number of alerts that fit is under way, or may follow."""
+        has_limit = self._meter.size_max < self._meter.output_max
+        return alerts.unabridged is not None or (has_limit and len(alerts.positions) > 1)
 
     def _without_row(
         self, source: FlushedAlerts, positions: Iterable[int], rows: dict[int, str], output: list[str]
