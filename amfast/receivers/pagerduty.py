@@ -15,6 +15,7 @@ from amfast.receivers.pager import Pager
 from amfast.receivers.rendered import render_deeply
 from amfast.receivers.requests import Request, address, filled, in_order, json_body
 from amfast.receivers.simplified import Simplified, differences
+from amfast.receivers.texts import Texts
 
 _URL_1: Final = "https://events.pagerduty.com/generic/2010-04-15/create_event.json"
 _TOO_MANY_1: Final = 403
@@ -24,9 +25,9 @@ _TOO_LONG: Final = f"With its details, the event has more than {_BYTES_MAX:,} by
 _DETAIL_CHARS_MAX: Final = 2 * _BYTES_MAX
 """The rendering of a detail stops here. A shorter one may still fit once its white space is read as YAML."""
 _SHORT_BYTES: Final = 1000
-"""A list of alerts of this size is kept as it is when others list fewer."""
+"""A detail of this size, such as the number of alerts, is kept as it is when others list fewer alerts."""
 _KEPT_BYTES: Final = _BYTES_MAX // 4
-"""So are the other details, such as a line for each alert, as far as they have no more than this together."""
+"""So are those that are not the alerts' JSON, such as a line for each, up to this size together."""
 _SUMMARY_LIMIT: Final = Limit(1024)
 _SUMMARY: Final = default("pagerduty.default.description")
 _SOURCE: Final = "Alertmanager"
@@ -162,15 +163,23 @@ def _with_details(event: Event, details: Details) -> bytes:
 
 def _with_fewer_alerts(event: Event, size: int, config: PagerdutyConfig, fallback: FallbackTexts) -> bytes:
     """Encode the event with details that list fewer alerts. Return nothing if that does not help."""
-    texts = fallback.texts
     failed = FAILED.encode()
-    total = len(texts.data.alerts)
     details = event["details"] if event["payload"] is None else event["payload"]["custom_details"]
     encoded = {name: json_body(detail)[:-1] for name, detail in details.items()}
     sound = {name: len(detail) for name, detail in encoded.items() if failed not in detail}
     if size <= _BYTES_MAX and len(sound) == len(details):
         return b""
-    kept = {name: encoded[name] for name in _staying_whole(details, sound)}
+    # The second choice is for an alert so large that it has no room beside the first.
+    for names in dict.fromkeys(tuple(_staying_whole(details, sound, room)) for room in (_KEPT_BYTES, 0)):
+        if text := _with_most_alerts(
+            event, size, config, fallback.texts, {name: encoded[name] for name in names}
+        ):
+            return text
+    return b""
+
+
+def _with_most_alerts(event: Event, size: int, config: PagerdutyConfig, texts: Texts, kept: Details) -> bytes:
+    total = len(texts.data.alerts)
 
     @lru_cache(2)  # The search ends with the count that fits and the next one.
     def part(count: int) -> bytes:
@@ -186,12 +195,11 @@ def _with_fewer_alerts(event: Event, size: int, config: PagerdutyConfig, fallbac
     return part(count) if 0 < count < total else b""
 
 
-def _staying_whole(details: Details, sizes: Mapping[str, int]) -> Iterator[str]:
+def _staying_whole(details: Details, sizes: Mapping[str, int], room: int) -> Iterator[str]:
     """Yield the names of the details that need not list fewer alerts, among those with ``sizes``."""
-    room = _KEPT_BYTES
     for name in sorted(sizes, key=sizes.__getitem__):
         is_list_of_alerts = isinstance(details[name], bytes)
-        if sizes[name] <= (_SHORT_BYTES if is_list_of_alerts else room):
+        if sizes[name] <= _SHORT_BYTES or (sizes[name] <= room and not is_list_of_alerts):
             room -= sizes[name]
             yield name
 

@@ -101,6 +101,15 @@ def test_details_too_large_to_stay_whole_list_the_same_alerts_as_the_default_one
     assert 500 < pods_shown(details["pods"]) == len(details["firing"]) < 8000
 
 
+def test_own_details_give_way_to_a_single_alert_that_would_not_fit_beside_them():
+    annotations = {"log": "x" * 400_000, "trace": "y" * 40_000}
+    traces = "{{ range .Alerts }}{{ .Annotations.trace }} {{ end }}"
+    built, outside = integration("pagerduty", PAGERDUTY | {"details": {"traces": traces}})
+    asyncio.run(built.notify(notification(*(alert(i=name, annotations=annotations) for name in "abc"))))
+    details = json.loads(outside.asked[0]["body"])["payload"]["custom_details"]
+    assert (len(details["firing"]), details["traces"].count("y"), details["num_firing"]) == (1, 40_000, 3)
+
+
 def test_the_row_of_an_alert_is_rendered_once_while_its_text_is_fitted(monkeypatch):
     visits = counted(monkeypatch, alert_lists.FlushedAlerts, "__getitem__")
     built, outside = integration("slack", {"api_url": URL, "text": PODS})
