@@ -118,12 +118,14 @@ class NetworkClient:
     def check(self, config: HttpConfig) -> None:
         """Raise AmfastError if the configuration cannot work, and create the caller's metrics.
 
-        This is called when a configuration is loaded, which people expect to start afresh, with new connections.
+        This is called when a configuration is loaded, after which people expect new connections and tokens.
         """
         self._exchange.renew()
         self._dials.expect()
-        if config.oauth2 is not None and config.oauth2.signs:
-            check_can_sign()
+        if config.oauth2 is not None:
+            self._tokens.forget(config.oauth2)
+            if config.oauth2.signs:
+                check_can_sign()
         try:
             self._exchange.check(config.tls_config)
         except HttpError as error:

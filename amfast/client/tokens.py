@@ -101,6 +101,16 @@ class Tokens:
             source.uses += 1
             return source.header
 
+    def forget(self, config: OAuth2) -> None:
+        """Drop a token at a reload, with which people make a node use the rights that its client has gained."""
+        if (source := self._sources.get(id(config))) is not None:
+            source.header = ""
+
+    def forget_all(self) -> None:
+        """Do :meth:`forget` for every section."""
+        for source in list(self._sources.values()):
+            source.header = ""
+
     def refused(self, config: OAuth2, sent: Container[str]) -> bool:
         """Drop the token if it is among the credentials that a server has refused, because it may have been revoked.
 

@@ -140,7 +140,8 @@ class App:
         self._http: Http = environment.http or NetworkClient(
             clock, rng, os.environ, self._tracing, self._dials
         )
-        self._mail: MailClient = environment.mail or SmtpPool(tokens_through(self._http, clock, rng))
+        self._mail_tokens = tokens_through(self._http, clock, rng)
+        self._mail: MailClient = environment.mail or SmtpPool(self._mail_tokens)
         self._recorder_http = NetworkClient(clock, rng, os.environ, dials=self._dials)
         self._recorder = parts.event_recorder(options, clock, self._recording, self._recorder_http)
         self._config_file = ConfigFile(options, environment, clock)
@@ -259,9 +260,7 @@ class App:
             # Nothing says for how long these alerts were muted. Unless the present mutes count for the past
             # too, an alert that was muted all along would escalate as soon as it pages.
             self._muting.in_force.note(config, 0)
-        self._coordinator = Coordinator(
-            replace(self._coordinator_parts(url, restored), prepare_access=self._web.prepare)
-        )
+        self._coordinator = self._build_coordinator(self._coordinator_parts(url, restored))
         self.health_check = self._build_health_check(self._coordinator)
         self._site = self._build_site(self._coordinator, url)
         self._environment.protect_loop()
@@ -511,6 +510,11 @@ class App:
             group_costs=self._memory.groups,
             message_turns=self._memory.message_turns,
         )
+
+    def _build_coordinator(self, lasting: LastingParts) -> Coordinator:
+        coordinator = Coordinator(replace(lasting, prepare_access=self._web.prepare))
+        coordinator.applied.listen(self._mail_tokens.forget_all)
+        return coordinator
 
     def _build_health_check(self, coordinator: Coordinator) -> HealthCheck:
         return HealthCheck(

@@ -23,7 +23,7 @@ def test_of_an_unexpected_failure_only_the_type_is_recorded(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def main(node: NodeWithHistory) -> None:
-        monkeypatch.setattr("amfast.config.load.read_file", lambda _: int("hunter2"))
+        monkeypatch.setattr("amfast.config.load.read_bytes", lambda *_: int("hunter2"))
         node.app.reload_soon()
         await node.clock.sleep(10)
         (entry,) = await node.entries("event=reloaded")
