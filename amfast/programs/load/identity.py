@@ -72,7 +72,7 @@ def heading(identities: Mapping[str, Identity], began_s: float) -> Iterator[str]
         title if title.startswith(str(identity)) else f"{title} ({identity})"
         for title, identity in identities.items()
     ]
-    yield f"{' and '.join(names) or 'No program'}, measured on {_where_and_when(began_s)}.\n"
+    yield f"{' and '.join(names)}, measured on {_where_and_when(began_s)}.\n"
     for warning in filter(None, dict.fromkeys(identity.age_warning for identity in identities.values())):
         yield f"**{warning}**\n"
 

@@ -6,13 +6,16 @@ import platform
 from dataclasses import asdict
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import Any
+from typing import Any, Final
 
 from amfast import __version__
 from amfast.programs.load.measure import MeasuredRun
 from amfast.programs.load.plan import Plan
 from amfast.programs.load.tally import PERCENTILES, Second, Tally
 from amfast.programs.svg import Curve, chart
+
+_CHARTS: Final = ("cpu", "delay-firing", "delay-resolved", "faults", "latency", "rate", "ratios", "summary")
+"""The charts of all kinds of report."""
 
 
 def as_json(measured: MeasuredRun) -> dict[str, Any]:
@@ -181,8 +184,10 @@ def _links(names: dict[str, str]) -> str:
 
 
 def save(files: dict[str, str], folder: Path) -> list[Path]:
-    """Write texts by name into a folder, which is made if need be. Raises OSError."""
+    """Write texts by name into a folder, in place of an earlier report and its charts. Raises OSError."""
     folder.mkdir(parents=True, exist_ok=True)
+    for name in _CHARTS:
+        (folder / f"{name}.svg").unlink(missing_ok=True)
     for name, text in files.items():
         (folder / name).write_text(text, encoding="utf-8")
     return [folder / name for name in files]

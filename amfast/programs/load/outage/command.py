@@ -32,6 +32,7 @@ _INTERRUPTED: Final = 130
 def run(settings: OutageSettings) -> int:
     """Gives the exit status. Raises AmfastError and OSError, after the report of what was done until then."""
     workload = Workload(settings)
+    sys.stderr.writelines(f"{warning}\n" for warning in (workload.safe.warnings if workload.safe else ()))
     if len(workload.saved) > settings.scenario.alerts and not settings.size_is_given:
         settings = replace(settings, scenario=replace(settings.scenario, alerts=len(workload.saved)))
     if settings.print_config:
@@ -52,10 +53,9 @@ def run(settings: OutageSettings) -> int:
         return _INTERRUPTED
     finally:
         progress.end()
-        # The files are written without any result too, so that the pass of an earlier run does not stay there.
-        if settings.report is not None:
-            save(written.files(), settings.report)
         if any(runs.results.values()):
+            if settings.report is not None:  # First, since the terminal may be gone.
+                save(written.files(), settings.report)
             show(written.markdown())
             if settings.report is not None:
                 progress.begin("the report with its charts")

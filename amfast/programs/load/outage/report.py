@@ -33,6 +33,15 @@ _CHARTS: Final = {
     "delay-firing.svg": "From a firing alert to its notification",
     "delay-resolved.svg": "From a resolved alert to its notification",
 }
+_JUDGED: Final = (
+    "Duplicates and missing, late and wrong notifications are judged at one webhook of each receiver."
+)
+_NOT_JUDGED: Final = (
+    "Messages to your other integrations are counted and not judged, and amfast may send far fewer:",
+    "it keeps to a service's rate limit, and in a chat names the waiting alerts of a storm in a notice.",
+    "The real service would refuse messages above its limit. The tool's stand-in never refuses.",
+)
+"""The lines are short enough for a chart."""
 
 
 class _Figure(NamedTuple):
@@ -117,6 +126,11 @@ class OutageReport:
     def _firsts(self) -> dict[str, OutageResult]:
         return {title: runs[0] for title, runs in self._titled.items()}
 
+    @property
+    def _kinds(self) -> list[str]:
+        """The kinds of the user's integrations that have got a message."""
+        return sorted({kind for run in self._firsts.values() for kind in run.messages})
+
     def _heading(self) -> Iterator[str]:
         return heading({title: run.identity for title, run in self._firsts.items()}, self.began_s)
 
@@ -130,25 +144,22 @@ class OutageReport:
     def _outage(self) -> Iterator[str]:
         scenario = self.settings.scenario
         runs = self._firsts
+        kinds = self._kinds
         yield f"# An outage of {scenario.alerts:,} alerts\n"
         yield from self._heading()
-        yield from _table(runs, lambda run: [*_costs(run), *_faults(run)])
+        yield from _table(runs, lambda run: [*_costs(run), *_faults(run), *_messages(run, kinds)])
         if len(runs) > 1:
             yield f"A ratio says how many times better {next(iter(runs))} is. Below 1, it is worse.\n"
+        yield f"{self.workload.fates(scenario)} {_JUDGED}\n"
         for title, run in runs.items():
-            yield from _verdict(title, run)
+            yield from _verdict(title, run, kinds)
         yield from self._not_run()
+        if kinds:
+            yield f"\n{' '.join(_NOT_JUDGED)}"
         if any(run.bottlenecks for run in runs.values()):
             yield "\nWhere the tool was a bottleneck, delays and rates say little: repeat this on a quiet machine."
-        if runs:
-            yield from self._method(runs)
-            kinds = sorted({kind for run in runs.values() for kind in run.messages})
-            yield from _table(runs, lambda run: _details(run, scenario, kinds))
-            if kinds:
-                yield (
-                    "The messages are counted and not judged. Where a service has a rate limit, amfast keeps to "
-                    "it: it then sends fewer messages than Alertmanager, and so does less work.\n"
-                )
+        yield from self._method(runs)
+        yield from _table(runs, lambda run: _details(run, scenario))
         for title, run in runs.items():
             if run.short_flushes is not None:
                 yield f"- **{title}**: {run.short_flushes:.0%} of the flushes took the short way"
@@ -214,28 +225,31 @@ class OutageReport:
 
     def _charts(self) -> dict[str, str]:
         runs = self._firsts
-        if not runs:
-            return {}
-        below = caption([run.identity for run in runs.values()], self.began_s)
+        scenario = self.settings.scenario
+        kinds = self._kinds
+        nodes = " and ".join(dict.fromkeys(str(run.members) for run in runs.values()))
+        below = [
+            f"An outage of {scenario.alerts:,} alerts, {nodes} node(s)",
+            *caption([run.identity for run in runs.values()], self.began_s),
+        ]
 
-        def bars(name: str, figures: Callable[[OutageResult], list[_Figure]], *, one_scale: bool) -> str:
-            rows = {
+        def rows(figures: Callable[[OutageResult], list[_Figure]]) -> dict[str, list[tuple[float, str]]]:
+            return {
                 row[0].name: [(figure.value or 0, str(figure)) for figure in row]
                 for row in zip(*map(figures, runs.values()), strict=True)
             }
-            return counts_chart(_CHARTS[name], list(runs), rows, below, one_scale=one_scale)
 
-        charts = {"summary.svg": bars("summary.svg", _costs, one_scale=False)}
+        title = f"{_CHARTS['summary.svg']} (↑ more is better, ↓ less is better)"
+        charts = {"summary.svg": counts_chart(title, list(runs), rows(_summary), below, one_scale=False)}
         lines = [Curve(title, run.timeline) for title, run in runs.items()]
         if any(line.points for line in lines):
-            title = f"A node while {self.settings.scenario.alerts:,} alerts begin, last and resolve"
+            title = f"A node while {scenario.alerts:,} alerts begin, last and resolve"
             charts["cpu.svg"] = chart(
                 title, "seconds of the outage", "seconds of CPU time so far", lines, below
             )
-        charts["faults.svg"] = bars(
-            "faults.svg", lambda run: [_notifications(run), *_faults(run)], one_scale=True
-        )
-        scenario = self.settings.scenario
+        seen = rows(lambda run: [_notifications(run), *_faults(run), *_messages(run, kinds)])
+        remarks = [_JUDGED, *(_NOT_JUDGED if kinds else ()), *below]
+        charts["faults.svg"] = counts_chart(_CHARTS["faults.svg"], list(runs), seen, remarks, one_scale=True)
         limits = {
             "firing": f"The first alerts are late after {scenario.first_within_s:g} s, "
             f"and later ones after {scenario.change_within_s:g} s.",
@@ -258,8 +272,6 @@ def _row(*cells: str) -> str:
 def _table(
     runs: dict[str, OutageResult], figures_of: Callable[[OutageResult], list[_Figure]]
 ) -> Iterator[str]:
-    if not runs:
-        return
     compares = len(runs) > 1
     heads = [*runs, "ratio"] if compares else [*runs]
     yield _row("measure", *heads)
@@ -279,7 +291,7 @@ def _table(
     yield ""
 
 
-def _verdict(title: str, run: OutageResult) -> Iterator[str]:
+def _verdict(title: str, run: OutageResult, kinds: list[str]) -> Iterator[str]:
     faults = run.verdict.faults
     remark = ""
     if faults.counts["duplicate"] and faults.allowed:
@@ -287,6 +299,8 @@ def _verdict(title: str, run: OutageResult) -> Iterator[str]:
         if run.identity.product == ALERTMANAGER:
             remark += ": it does not promise to avoid them"
     yield f"- **{title}**: {outcome(run)}{remark}"
+    if kinds:
+        yield f"  - It sent {sum(run.messages.values()):,} message(s) to your other integrations."
     failed = [
         f"It gave up {count:,} notification(s) to {kind}, for example for an error in a template."
         for kind, count in sorted(run.failed_messages.items())
@@ -316,11 +330,23 @@ def _faults(run: OutageResult) -> list[_Figure]:
     return [_Figure(name, run.verdict.faults.counts[fault]) for fault, name in _FAULT_ROWS.items()]
 
 
+def _summary(run: OutageResult) -> list[_Figure]:
+    duplicates, *_ = _faults(run)
+    return [
+        figure._replace(name=f"{figure.name} {'↑' if figure.is_rate else '↓'}")
+        for figure in (*_costs(run), duplicates)
+    ]
+
+
+def _messages(run: OutageResult, kinds: list[str]) -> list[_Figure]:
+    return [_Figure(f"messages to {kind}", run.messages.get(kind, 0)) for kind in kinds]
+
+
 def _notifications(run: OutageResult) -> _Figure:
     return _Figure("notifications, with duplicates", run.verdict.notifications)
 
 
-def _details(run: OutageResult, scenario: OutageScenario, kinds: list[str]) -> list[_Figure]:
+def _details(run: OutageResult, scenario: OutageScenario) -> list[_Figure]:
     verdict = run.verdict
     figures = [_Figure("nodes", run.members), _notifications(run)]
     for name, delays_s, within_s in (
@@ -344,7 +370,6 @@ def _details(run: OutageResult, scenario: OutageScenario, kinds: list[str]) -> l
         ),
         _Figure("longest wait of a request", run.longest_wait_s * 1000, "{:,.0f} ms"),
         _Figure("longest pause of amfast-load itself", run.longest_pause_s * 1000, "{:,.0f} ms"),
-        *(_Figure(f"messages to {kind}", run.messages.get(kind, 0)) for kind in kinds),
     ]
 
 

@@ -1,5 +1,6 @@
 """The alerts of an outage on the user's files, with the groups that each joins and the alerts that inhibit it."""
 
+import re
 from collections.abc import Hashable, Sequence
 from itertools import groupby
 from typing import Any, Final
@@ -10,12 +11,13 @@ from amfast.config.types import InhibitRule
 from amfast.model.errors import AmfastError
 from amfast.programs.load.outage.alerts import NumberedAlerts, silenced
 from amfast.programs.load.outage.fitting_alerts import fitting_alerts
-from amfast.programs.load.outage.routes import Branch, branch_of, fulfils
+from amfast.programs.load.outage.routes import TWIN_LABEL, Branch, fulfils
 from amfast.programs.load.outage.safe_config import SafeConfig
 from amfast.programs.load.outage.saved_alerts import AlertPattern
 from amfast.programs.load.outage.scenario import OutageScenario
 
 NUMBER_LABEL: Final = "load_test"
+_MARK: Final = re.compile(rf'{TWIN_LABEL}!="(\d+)"')
 type Group = tuple[Branch, frozenset[tuple[str, str]]]
 
 
@@ -23,7 +25,7 @@ class RoutedAlerts(NumberedAlerts):
     """The ``saved`` alerts, repeated until there are enough, or else made-up ones. Raises AmfastError."""
 
     def __init__(self, config: SafeConfig, saved: Sequence[AlertPattern], scenario: OutageScenario) -> None:
-        root = branch_of(config.route)
+        root = config.root
         self._patterns = saved or fitting_alerts(root, config.inhibit_rules, scenario.all_alerts)
         self._groups: list[list[Group]] = []
         self._members: dict[Hashable, list[int]] = {}
@@ -110,10 +112,13 @@ class RoutedAlerts(NumberedAlerts):
         # A webhook gets the name of its receiver as a regular expression.
         receiver = message["receiver"].replace("\\", "")
         labels = frozenset(message["groupLabels"].items())
+        marks = tuple(_MARK.findall(message["groupKey"]))
         return [
             place
             for place, (branch, group_labels) in enumerate(self._groups[number])
-            if group_labels == labels and branch.receiver.replace("\\", "") == receiver
+            if group_labels == labels
+            and branch.marks == marks
+            and branch.receiver.replace("\\", "") == receiver
         ]
 
     def members(self, group: Hashable, alerts: int) -> Sequence[int]:  # noqa: ARG002

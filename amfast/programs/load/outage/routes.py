@@ -1,11 +1,16 @@
 """Works out where the user's routes take an alert. It does not use the node's routing, so that it can judge that."""
 
-from collections.abc import Iterator, Sequence
+from collections import Counter
+from collections.abc import Hashable, Iterator, Sequence
+from typing import Final
 
 from msgspec import Struct
 
 from amfast.config.types import RouteConfig
 from amfast.matching.matcher import Matcher
+
+TWIN_LABEL: Final = "load_test_twin"
+"""No alert has it, so a negative matcher on it changes only the ``groupKey`` of a route and of those below."""
 
 
 class Branch(Struct, frozen=True, eq=False):
@@ -19,6 +24,10 @@ class Branch(Struct, frozen=True, eq=False):
     """Its own matchers and those of its ancestors."""
     continues: bool
     children: list[Branch]
+    twin: int
+    """How many earlier routes have its ``groupKey`` and receiver. Nodes would mix up their notifications."""
+    marks: tuple[str, ...]
+    """The values of ``TWIN_LABEL`` in its ``groupKey``."""
 
     def all(self) -> Iterator[Branch]:
         yield self
@@ -49,17 +58,27 @@ def fulfils(labels: dict[str, str], matchers: Sequence[Matcher]) -> bool:
     return True
 
 
-def branch_of(route: RouteConfig, parent: Branch | None = None) -> Branch:
+def branch_of(route: RouteConfig) -> Branch:
+    return _branch(route, None, (), Counter())
+
+
+def _branch(route: RouteConfig, parent: Branch | None, above: Hashable, seen: Counter[Hashable]) -> Branch:
+    receiver = route.receiver or (parent.receiver if parent else "")
+    key = above, frozenset(map(str, route.matchers))
+    twin = seen[key, receiver]
+    seen[key, receiver] += 1
     group_by = route.group_by
     if group_by is None and not route.group_by_all:
         group_by = parent.group_by if parent else ()
     branch = Branch(
-        route.receiver or (parent.receiver if parent else ""),
+        receiver,
         group_by,
         route.matchers,
         (*(parent.needed if parent else ()), *route.matchers),
         route.continue_,
         [],
+        twin,
+        (*(parent.marks if parent else ()), *([str(twin)] if twin else ())),
     )
-    branch.children.extend(branch_of(child, branch) for child in route.routes)
+    branch.children.extend(_branch(child, branch, (key, twin), seen) for child in route.routes)
     return branch

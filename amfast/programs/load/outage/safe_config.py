@@ -19,9 +19,10 @@ from amfast.config.lines import document, lines_of
 from amfast.config.nodes import Mapping, Node, Scalar, Sequence
 from amfast.config.scalars import resolve
 from amfast.config.tree import read_file
-from amfast.config.types import InhibitRule, RouteConfig
+from amfast.config.types import InhibitRule
 from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import AmfastError, ConfigError
+from amfast.programs.load.outage.routes import TWIN_LABEL, Branch, branch_of
 from amfast.programs.load.outage.scenario import OutageScenario
 from amfast.programs.load.outage.stand_ins import AS_SLACK, STAND_INS
 from amfast.programs.load.target import Target
@@ -37,6 +38,8 @@ _TEMPLATE: Final = r'\{\{-?\s*%s\s+"([^"]+)"'
 _BUILT_IN: Final = re.compile(r"__|\w+\.default\.")
 _NAME_OF_A_KEY: Final = re.compile(r"[a-z][a-z_]{0,39}(v?\d_[a-z_]+|\d)?")
 """Any other key may be a secret that has slipped, and is not shown."""
+_NAMES_SOMETHING: Final = re.compile(r"\w(?![^[]*\])")
+"""A letter or a digit outside of brackets."""
 _NOWHERE: Final = Mapping([], 1, 1)
 type Keys = dict[str, object]
 
@@ -46,7 +49,7 @@ class SafeConfig(Struct, frozen=True):
 
     sections: Keys
     root_route: Keys
-    route: RouteConfig
+    root: Branch
     inhibit_rules: tuple[InhibitRule, ...]
     watched: frozenset[str]
     """The receivers that have an integration. One webhook of each tells the tool what it is notified of."""
@@ -54,6 +57,8 @@ class SafeConfig(Struct, frozen=True):
     kinds: Counter[str]
     left_out: list[str]
     template_files: int
+    warnings: list[str]
+    """One for each pattern of templates that finds no file."""
 
     def text(self, scenario: OutageScenario) -> str:
         """The file with the timers of a run."""
@@ -69,18 +74,20 @@ def safe_config(data: bytes, path: Path, receiver: Target, mail: Target) -> Safe
     file = read_file(YamlCursor(builder.walk, root))
     if builder.walk.problems or file.route is None:
         raise ConfigError("\n".join(lines_of(str(path), builder.walk.problems)))
-    _check_templates(root, builder.template_files, path)
+    _check_templates(root, builder.template_files, builder.warnings, path)
     sections = builder.keys(root)
+    root_branch = branch_of(file.route.route())
     return SafeConfig(
         {**sections},
-        {**builder.keys(sections["route"])},
-        file.route.route(),
+        builder.with_own_keys(sections["route"], root_branch),
+        root_branch,
         tuple(rule.rule() for rule in file.inhibit_rules),
         frozenset(receiver.name for receiver in file.receivers if receiver.integrations),
         builder.added_webhooks,
         builder.kinds,
         sorted(builder.left_out),
         len(builder.template_files),
+        builder.warnings,
     )
 
 
@@ -91,7 +98,8 @@ class _Builder:
         self.kinds = Counter[str]()
         self.left_out = set[str]()
         self.template_files: list[Path] = []
-        self._folder = path.absolute().parent
+        self.warnings: list[str] = []
+        self._path = path.absolute()
         self._receiver = receiver
         self._mail = mail
 
@@ -117,6 +125,18 @@ class _Builder:
         keys = {name: value for name, value in self.keys(node).items() if name not in _TIMERS}
         children = list(map(self._route, self._items(keys.pop("routes", None))))
         return _mapping(self._kept(keys, _ROUTE_KEYS) | ({"routes": children} if children else {}), node)
+
+    def with_own_keys(self, node: Node, branch: Branch) -> Keys:
+        """The route, in which each twin has one more matcher, and so a ``groupKey`` of its own."""
+        keys = self.keys(node)
+        built: Keys = {**keys}
+        if branch.twin:
+            built["matchers"] = [*self._items(keys.get("matchers")), f'{TWIN_LABEL}!="{branch.twin}"']
+        if branch.children:
+            built["routes"] = list(
+                map(self.with_own_keys, self._items(keys["routes"]), branch.children, strict=True)
+            )
+        return built
 
     def _receiver_of(self, node: Node) -> Node:
         keys = self.keys(node)
@@ -168,10 +188,16 @@ class _Builder:
 
     def _files(self, pattern: str) -> list[Path]:
         """The files of a pattern. Those of another machine may have been copied beside the configuration."""
-        for candidate in (Path(pattern), Path(*Path(pattern).parts[-2:]), Path(Path(pattern).name)):
-            names = glob.glob(str(candidate), root_dir=self._folder, include_hidden=True)  # noqa: PTH207
-            if files := [file for name in sorted(names) if (file := self._folder / name).is_file()]:
+        folder = self._path.parent
+        ends = (str(Path(*Path(pattern).parts[-count:])) for count in (2, 1))
+        # A bare end such as * would take secrets and rules for templates.
+        guesses = [end for end in ends if _NAMES_SOMETHING.search(end) and not self._path.match(end)]
+        for candidate in (pattern, *guesses):
+            names = glob.glob(candidate, root_dir=folder, include_hidden=True)  # noqa: PTH207
+            if files := [file for name in sorted(names) if (file := folder / name).is_file()]:
                 return files
+        advice = f" Copy them to `{guesses[0]}` beside `{self._path.name}`." if guesses else ""
+        self.warnings.append(f"No files of templates were found for `{pattern}`.{advice}")
         return []
 
     def _kept(self, keys: dict[str, Node], allowed: Iterable[str]) -> Keys:
@@ -248,14 +274,12 @@ def _texts(node: Node) -> Iterator[str]:
             yield from _texts(child)
 
 
-def _check_templates(root: Node, files: list[Path], path: Path) -> None:
+def _check_templates(root: Node, files: list[Path], warnings: list[str], path: Path) -> None:
     """A node starts without its templates, and its notifications then fail, which is cheap."""
     own = "\n".join(_texts(root))
     everything = "\n".join([own, *(file.read_text(errors="replace") for file in files)])
     defined = set(re.findall(_TEMPLATE % "(?:define|block)", everything))
     for name in re.findall(_TEMPLATE % "template", own):
         if name not in defined and not _BUILT_IN.match(name):
-            raise AmfastError(
-                f"{path} uses the template {name!r}, which no file on this machine defines: "
-                "copy the files that it lists under templates into its folder"
-            )
+            problem = f"{path} uses the template {name!r}, which no file on this machine defines."
+            raise AmfastError(" ".join([problem, *warnings]))

@@ -1,13 +1,15 @@
 """What an outage is played with: the tool's configuration and alerts, or the user's."""
 
 import secrets
+from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
 from amfast.config.files import read_bytes
-from amfast.programs.load.outage.alerts import NumberedAlerts, OutageAlerts
+from amfast.programs.load.outage.alerts import NumberedAlerts, OutageAlerts, silenced
 from amfast.programs.load.outage.flags import OutageSettings
 from amfast.programs.load.outage.routed_alerts import NUMBER_LABEL, RoutedAlerts
+from amfast.programs.load.outage.routes import TWIN_LABEL
 from amfast.programs.load.outage.safe_config import SafeConfig, safe_config
 from amfast.programs.load.outage.saved_alerts import saved_alerts
 from amfast.programs.load.outage.scenario import OutageScenario, duration
@@ -43,6 +45,26 @@ class Workload:
             self._routed = {scenario.alerts: RoutedAlerts(self.safe, self.saved, scenario)}
         return self._routed[scenario.alerts]
 
+    def fates(self, scenario: OutageScenario) -> str:
+        """How much of an outage had to be notified at all."""
+        alerts = self.alerts(scenario)
+        muted = silenced(scenario.silences)
+
+        def fate(number: int) -> str:
+            if not alerts.groups(number):
+                return "unheard"
+            if number in muted:
+                return "silenced"
+            sources = alerts.sources(number, scenario.alerts)
+            return "inhibited" if sources and sources[0] < scenario.alerts else "owed"
+
+        counts = Counter(map(fate, range(scenario.alerts)))
+        return (
+            f"Of the {scenario.alerts:,} alerts at the beginning, {counts['owed']:,} were owed a notification, "
+            f"{counts['silenced']:,} silenced, {counts['inhibited']:,} inhibited, and {counts['unheard']:,} went "
+            "only to receivers without integrations."
+        )
+
     def notes(self, scenario: OutageScenario) -> Iterator[str]:
         """What the reader of a report must know of the user's files. It has names of keys, and none of their values."""
         settings = self._settings
@@ -60,11 +82,18 @@ class Workload:
             yield "The configuration is the tool's: two routes, one inhibition rule and a webhook."
             return
         safe = self.safe
+        twins = sum(branch.twin > 0 for branch in safe.root.all())
         yield (
             f"`{settings.config_file.name}` has {alerts.routes:,} route(s), of which the alerts reach "
             f"{alerts.reached_routes:,}, {len(safe.inhibit_rules):,} inhibition rule(s) and "
-            f"{safe.template_files:,} file(s) of templates. These are unchanged."
+            f"{safe.template_files:,} file(s) of templates.{'' if safe.warnings or twins else ' These are unchanged.'}"
         )
+        yield from safe.warnings
+        if twins:
+            yield (
+                f"{twins:,} route(s) have the matchers and the receiver of another, as for day and night. Each got "
+                f"a matcher on `{TWIN_LABEL}` that all alerts fulfil, so that it notifies and is judged by itself."
+            )
         yield (
             f"All routes have `group_wait: {duration(scenario.group_wait_s)}` and `group_interval: "
             f"{duration(scenario.group_interval_s)}`, repeat nothing, and have no time intervals."

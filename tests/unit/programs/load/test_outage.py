@@ -16,7 +16,7 @@ from amfast.programs.load.outage.result import OutageResult
 from amfast.programs.load.outage.scenario import GROUP_BY, OutageScenario
 from amfast.programs.load.outage.search import next_size
 from amfast.programs.load.outage.workload import Workload
-from amfast.programs.load.report import machine
+from amfast.programs.load.report import machine, save
 
 ALERTS = OutageAlerts("abc")
 PLAIN, SILENCED, SOURCE, TARGET = 1, 97, 0, 899
@@ -241,3 +241,37 @@ def test_flags_that_cannot_work_are_refused(flags, text, capsys):
 def test_a_missing_program_is_named_before_another_is_run(capsys):
     assert main(["outage", "--program=false", "--program=./nothing"]) == 2
     assert "cannot start './nothing'" in capsys.readouterr().err
+
+
+def test_the_messages_to_the_users_integrations_stand_beside_the_verdict_and_in_its_chart():
+    report = report_of(Identity("amfast", "0.8.0"), Identity("Alertmanager", "0.34.0"))
+    for runs, count in zip(report.results.values(), (25, 605), strict=True):
+        runs[0] = replace(runs[0], messages={"msteamsv2": count})
+    files = report.files()
+    top = files["report.md"].partition("## What was measured")[0]
+    assert "| messages to msteamsv2 | 25 | 605 |" in top
+    assert "not passed: 1 duplicate\n  - It sent 25 message(s) to your other integrations" in top
+    assert "were owed a notification" in top
+    for text in (top, files["faults.svg"]):
+        assert all(words in text for words in ("msteamsv2", "605", "not judged", "notice", "never refuses"))
+    assert "less work" not in files["report.md"]
+
+
+def test_each_chart_names_the_size_and_the_summary_says_which_way_is_better():
+    files = report_of(Identity("amfast", "0.8.0"), Identity("Alertmanager", "0.34.0")).files()
+    assert all("2,000 alerts, 3 node(s)" in text for name, text in files.items() if name.endswith(".svg"))
+    for words in ("↑ more is better", "new alerts a second ↑", "memory of a node ↓", "duplicates ↓"):
+        assert words in files["summary.svg"]
+
+
+def test_a_run_without_a_result_leaves_an_earlier_report_alone(tmp_path):
+    (tmp_path / "report.md").write_text("earlier")
+    assert main(["outage", "--program=false", f"--report={tmp_path}"]) == 2
+    assert {file.name: file.read_text() for file in tmp_path.iterdir()} == {"report.md": "earlier"}
+
+
+def test_a_new_report_leaves_no_earlier_chart_of_the_tool_and_all_other_files(tmp_path):
+    save(report_of(Identity("amfast", "0.8.0"), Identity("Alertmanager", "0.34.0")).files(), tmp_path)
+    (tmp_path / "mine.svg").touch()
+    save({"report.md": ""}, tmp_path)
+    assert {file.name for file in tmp_path.iterdir()} == {"report.md", "report.json", "mine.svg"}

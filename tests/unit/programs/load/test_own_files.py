@@ -108,8 +108,8 @@ receivers: [{name: chat, slack_configs: [{api_url: <secret>, title: 'é {{ templ
     )
     config = loads(made.config(SCENARIO), "am.yml")
     assert (config.route.group_wait_ns, config.templates) == (10e9, (str(tmp_path / "own.tmpl"),))
-    for route in config.route.routes:
-        assert list(map(str, route.matchers)) == ['paged="yes"', 'version="1.10"']
+    for route, added in zip(config.route.routes, ([], ['load_test_twin!="1"']), strict=True):
+        assert list(map(str, route.matchers)) == [*added, 'paged="yes"', 'version="1.10"']
         assert (route.group_interval_ns, route.mute_time_intervals, route.continue_) == (None, (), True)
     assert config.receivers[0].integrations[1].title == 'é {{ template "own" . }}'
 
@@ -158,10 +158,10 @@ def own_ledger(folder: Path, routes: str, *labels: dict[str, str]):
     ledger.begins.sent(range(len(labels)), 0)
     ledger.begins.answered(range(len(labels)), 0)
 
-    def faults_after(receiver: str, *numbers: int) -> dict[str, int]:
+    def faults_after(receiver: str, *numbers: int, key: str = "") -> dict[str, int]:
         listed = [{"status": "firing", "labels": alerts.labels(n), "annotations": {}} for n in numbers]
         message = {"receiver": receiver, "status": "firing", "groupLabels": {}, "alerts": listed}
-        ledger.read(json.dumps(message).encode(), 10)
+        ledger.read(json.dumps(message | {"groupKey": key}).encode(), 10)
         return ledger.verdict(100).faults.counts
 
     return faults_after
@@ -235,3 +235,72 @@ def test_the_newest_alertmanager_is_found_and_a_link_to_amfast_is_not_taken_for_
     install("alertmanager", "alertmanager, version 0.9.1")
     install("prometheus-alertmanager", "alertmanager, version 0.25.0")
     assert installed("")["Alertmanager"] == str(tmp_path / "prometheus-alertmanager")
+
+
+TWINS = {
+    "day and night": "{match: {a: '1'}, active_time_intervals: [day], continue: true}, "
+    "{match: {a: '1'}, mute_time_intervals: [day]}",
+    "other timers": "{repeat_interval: 1h, continue: true}, {}",
+    "other spelling": "{match: {a: '1', b: '2'}, continue: true}, {matchers: ['b=2', 'a = \"1\"']}",
+    "other expression": "{match_re: {a: '1'}, continue: true}, {matchers: ['a=~\"^(?:1)$\"']}",
+    "grouped by an absent label": "{group_by: [absent], continue: true}, {receiver: chat}",
+    "cousins": "{receiver: nobody, continue: true, routes: [{receiver: chat}]}, {routes: [{}]}",
+}
+
+
+@pytest.mark.parametrize("routes", TWINS.values(), ids=TWINS)
+def test_routes_with_one_group_key_and_receiver_get_their_own_keys_and_each_is_judged(routes, tmp_path):
+    config = f"route: {{receiver: chat, routes: [{routes}]}}"
+    faults_after = own_ledger(tmp_path, config, {"a": "1", "b": "2"})
+    made = workload(tmp_path, config + RECEIVERS)
+
+    def keys(route, above=""):
+        key = f"{above}/{{{','.join(sorted(map(str, route.matchers)))}}}"
+        return [below for child in route.routes for below in keys(child, key)] or [key]
+
+    first, second = keys(loads(made.config(SCENARIO), "am.yml").route)
+    assert faults_after("chat", 0, key=first) == {"missing": 1}
+    assert faults_after("chat", 0, key=second) == {}
+    assert faults_after("chat", 0, key=second) == {"duplicate": 1}
+    assert "1 route(s) have the matchers and the receiver of another" in "".join(made.notes(SCENARIO))
+
+
+@pytest.mark.parametrize("name", ["*", "*.*", "*/*", "[a-z]*", "*.yml"])
+def test_a_pattern_of_another_machine_takes_no_other_files_for_templates_and_is_named(name, tmp_path, capsys):
+    (tmp_path / "keys").mkdir()
+    for file in ("secrets.env", "rules.yml", "keys/key"):
+        (tmp_path / file).touch()
+    pattern = f"/of/another/templates/{name}"
+    made = workload(tmp_path, f"templates: ['{pattern}']\nroute: {{receiver: chat}}{RECEIVERS}")
+    notes = "".join(made.notes(SCENARIO))
+    assert (pattern in notes, "unchanged" in notes) == (True, False)
+    assert main(["outage", f"--config.file={tmp_path}/am.yml", "--print-config", "--quiet"]) == 0
+    printed = capsys.readouterr()
+    assert (pattern in printed.err, "templates" in printed.out) == (True, False)
+
+
+def test_a_missing_template_is_refused_with_a_folder_in_which_it_is_then_found(tmp_path):
+    config = """
+templates: [/of/another/texts/*]
+route: {receiver: a}
+receivers: [{name: a, slack_configs: [{text: '{{ template "own" . }}'}]}]
+"""
+    with pytest.raises(AmfastError, match=r"`/of/another/texts/\*`.* `texts/\*` beside"):
+        workload(tmp_path, config)
+    (tmp_path / "texts").mkdir()
+    (tmp_path / "texts/own").write_text('{{ define "own" }}x{{ end }}')
+    assert "unchanged" in "".join(workload(tmp_path, config).notes(SCENARIO))
+
+
+def test_a_report_says_how_many_alerts_were_owed_a_notification(tmp_path):
+    routes = (
+        "route: {receiver: chat, routes: [{receiver: nobody, match: {a: '4'}}]}\n"
+        "inhibit_rules: [{source_matchers: [a=1], target_matchers: [a=2]}]"
+    )
+    saved = [{"labels": {"a": a, "b": str(number)}} for number, a in enumerate("1223334444")]
+    (tmp_path / "alerts.json").write_text(json.dumps(saved))
+    made = workload(tmp_path, routes + RECEIVERS, f"--alerts-file={tmp_path}/alerts.json")
+    assert made.fates(OutageScenario(alerts=10, silences=1)) == (
+        "Of the 10 alerts at the beginning, 3 were owed a notification, 1 silenced, 2 inhibited, "
+        "and 4 went only to receivers without integrations."
+    )
