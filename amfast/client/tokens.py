@@ -102,14 +102,13 @@ class Tokens:
             return source.header
 
     def forget(self, config: OAuth2) -> None:
-        """Drop a token at a reload, with which people make a node use the rights that its client has gained."""
-        if (source := self._sources.get(id(config))) is not None:
-            source.header = ""
+        """Begin anew at a reload, as the client may have gained rights, or have to log in another way."""
+        if id(config) in self._sources:
+            self._sources[id(config)] = _TokenSource()
 
     def forget_all(self) -> None:
         """Do :meth:`forget` for every section."""
-        for source in list(self._sources.values()):
-            source.header = ""
+        self._sources.update({key: _TokenSource() for key in list(self._sources)})
 
     def refused(self, config: OAuth2, sent: Container[str]) -> bool:
         """Drop the token if it is among the credentials that a server has refused, because it may have been revoked.

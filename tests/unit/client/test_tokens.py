@@ -47,6 +47,19 @@ def test_a_request_that_comes_while_a_token_is_fetched_waits_for_it() -> None:
     run_virtual(scenario)
 
 
+@pytest.mark.parametrize("forget", [lambda tokens: tokens.forget(CONFIG), lambda tokens: tokens.forget_all()])
+def test_after_a_reload_the_secret_may_stand_where_the_server_did_not_want_it_before(forget) -> None:
+    async def scenario(clock: VirtualClock) -> None:
+        server = Server(clock, [granted("one"), REFUSED, granted("two")])
+        tokens = server.tokens()
+        await tokens.authorization(CONFIG, None)
+        forget(tokens)
+        assert await tokens.authorization(CONFIG, None) == "Bearer two"
+        assert [is_in_head for _, is_in_head in server.asked] == [True, True, False]
+
+    run_virtual(scenario)
+
+
 def test_a_token_is_fetched_anew_ten_seconds_before_its_end() -> None:
     async def scenario(clock: VirtualClock) -> None:
         server = Server(clock, [granted("one", 60), granted("two", 0)])
