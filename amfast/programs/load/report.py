@@ -186,8 +186,11 @@ def _links(names: dict[str, str]) -> str:
 def save(files: dict[str, str], folder: Path) -> list[Path]:
     """Write texts by name into a folder, in place of an earlier report and its charts. Raises OSError."""
     folder.mkdir(parents=True, exist_ok=True)
+    earlier = folder / "report.md"
+    shown = earlier.read_text("utf-8", "replace") if earlier.exists() else ""
     for name in _CHARTS:
-        (folder / f"{name}.svg").unlink(missing_ok=True)
+        if f"]({name}.svg)" in shown:
+            (folder / f"{name}.svg").unlink(missing_ok=True)
     for name, text in files.items():
         (folder / name).write_text(text, encoding="utf-8")
     return [folder / name for name in files]

@@ -60,6 +60,8 @@ def run(settings: OutageSettings) -> int:
             if settings.report is not None:
                 progress.begin("the report with its charts")
                 progress.step(str(settings.report / "report.md"))
+        elif settings.report is not None and (settings.report / "report.md").exists():
+            sys.stderr.write(f"The report in {settings.report} is that of an earlier run.\n")
     return 0 if report.all_passed(runs.results) else 1
 
 

@@ -264,14 +264,15 @@ def test_each_chart_names_the_size_and_the_summary_says_which_way_is_better():
         assert words in files["summary.svg"]
 
 
-def test_a_run_without_a_result_leaves_an_earlier_report_alone(tmp_path):
+def test_a_run_without_a_result_leaves_an_earlier_report_alone(tmp_path, capsys):
     (tmp_path / "report.md").write_text("earlier")
     assert main(["outage", "--program=false", f"--report={tmp_path}"]) == 2
     assert {file.name: file.read_text() for file in tmp_path.iterdir()} == {"report.md": "earlier"}
+    assert "is that of an earlier run" in capsys.readouterr().err
 
 
 def test_a_new_report_leaves_no_earlier_chart_of_the_tool_and_all_other_files(tmp_path):
     save(report_of(Identity("amfast", "0.8.0"), Identity("Alertmanager", "0.34.0")).files(), tmp_path)
-    (tmp_path / "mine.svg").touch()
+    (tmp_path / "rate.svg").touch()  # Another mode has a chart of this name.
     save({"report.md": ""}, tmp_path)
-    assert {file.name for file in tmp_path.iterdir()} == {"report.md", "report.json", "mine.svg"}
+    assert {file.name for file in tmp_path.iterdir()} == {"report.md", "report.json", "rate.svg"}
