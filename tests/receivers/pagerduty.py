@@ -1,5 +1,7 @@
 """What the comparison sends to PagerDuty."""
 
+import json
+
 from tests.support.receivers import THROUGH_PROXY, Case
 
 _V2 = "url: http://127.0.0.1:{port}/v2/enqueue\nrouting_key: R\n"
@@ -85,3 +87,14 @@ INTENDED = {
     "v1, too large": ["body.details"],
 }
 """A text that is too long is fitted to the limit."""
+
+
+def accept(ours, theirs):
+    """Alertmanager sends the list of alerts as one text if YAML refuses a character of it. It has the same alerts."""
+    events = [event.get("body") or {} for event in (ours, theirs)]
+    details, their_details = ((event.get("payload") or {}).get("custom_details", {}) for event in events)
+    text = their_details.get("firing")
+    if isinstance(text, str) and text.startswith("[{") and json.loads(text) == details.get("firing"):
+        payload = ours["body"]["payload"] | {"custom_details": details | {"firing": text}}
+        return ours | {"body": ours["body"] | {"payload": payload}}
+    return ours
