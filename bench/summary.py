@@ -47,6 +47,7 @@ def figures(*, with_details: bool) -> dict[str, tuple[str, list[str]]]:
     leads = {kind: value(ratio(*cells[:2])) for kind, cells in of_kinds.items()}
     weakest = min(filter(leads.get, leads), key=leads.get, default="none")
     return headlines | {
+        "CPU time a minute of a busy node with 20,000 alerts": of_row("busy", "CPU time a minute"),
         "CPU time of a node in a 3-minute outage of 30,000 alerts, with short timers": of_row("outage", _CPU),
         "alerts never notified in the 3-minute outage": of_row("outage", "alerts missing"),
         "alerts notified late in the 3-minute outage": of_row("outage", "alerts late"),
