@@ -4,10 +4,9 @@
 
 import * as api from "../common/api.js";
 import { clusterOf, findingsOf } from "./cluster.js";
-import { completing } from "../common/completion.js";
 import { h, show } from "../common/dom.js";
 import { listed, shownName } from "../frame/frame.js";
-import { readMatchers } from "../common/matchers.js";
+import { routeFinder } from "./route_finder.js";
 import { showUnasked } from "../common/sentences.js";
 import { formatTime } from "../common/times.js";
 
@@ -21,15 +20,7 @@ export async function open(container) {
   const receivers = h("tbody");
   const gaps = h("div");
   const about = h("dl");
-  const labels = h("input", {
-    type: "text",
-    placeholder: "severity=critical, team=db",
-    "aria-label": "Labels of an alert",
-    autocomplete: "off",
-    autocapitalize: "none",
-    spellcheck: "false",
-  });
-  const tree = h("div", { class: "routes" });
+  const routing = routeFinder();
   const config = h("pre", { class: "config", tabindex: 0 });
   const configNote = h("p", { class: "facts", hidden: true });
   /** The name of the node whose configuration is shown. */
@@ -39,9 +30,7 @@ export async function open(container) {
     h("h1", {}, "Status"),
     findings,
     cluster,
-    h("h2", {}, "Who gets this alert?"),
-    h("form", { class: "search", onsubmit: find }, completing(labels), h("button", {}, "Find")),
-    tree,
+    routing.element,
     h("h2", {}, "Receivers"),
     h(
       "table",
@@ -73,27 +62,13 @@ export async function open(container) {
     },
   };
 
-  /** @param {Event} event */
-  async function find(event) {
-    event.preventDefault();
-    const { matchers, unread, advice } = readMatchers(labels.value);
-    try {
-      const root = await api.routes(matchers);
-      tree.replaceChildren(
-        unread ? h("p", { class: "problem" }, `This cannot be read: ${unread}\n${advice}`) : "",
-        h("ul", {}, branch(root)),
-      );
-    } catch (error) {
-      tree.replaceChildren(h("p", { class: "problem" }, error instanceof Error ? error.message : ""));
-    }
-  }
-
   async function refresh() {
     askedMs = performance.now();
     const [status, allReceivers, { time: _, ...health }] = await Promise.all([
       api.status(),
       api.receivers(),
       api.healthCheck(),
+      routing.refresh(),
     ]);
     show(findings, [health], () => "findings", findingsOf);
     show(cluster, [health], () => "cluster", clusterOf);
@@ -163,26 +138,6 @@ function softwareOf({ versionInfo, uptime }, { members, absent }) {
   return {
     Version: versions.map((version) => `${version} on ${listed(nodesWith(version).map(shownName))}`).join("; "),
   };
-}
-
-/**
- * A route and those below it. The routes that take the alert are highlighted.
- *
- * @param {import("../common/api.js").Route} route
- * @returns {Element}
- */
-function branch(route) {
-  const matchers = route.matchers.length > 0 ? route.matchers.join(", ") : "everything";
-  const routeLine = h(
-    "span",
-    { class: route.takes ? "taken" : "" },
-    h("code", {}, matchers),
-    " → ",
-    h("strong", {}, route.receiver),
-    route.takes && " gets it",
-    route.continue && " (the search goes on below)",
-  );
-  return h("li", {}, routeLine, route.routes.length > 0 && h("ul", {}, route.routes.map(branch)));
 }
 
 /** @param {any} integration */
