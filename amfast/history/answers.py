@@ -19,6 +19,7 @@ from amfast.history.query import CLUSTER_ID_MIN, IDS_A_TIME, HistoryQuery, Posit
 from amfast.history.selection import BYTES_PER_WEIGHT, WEIGHT_MAX, Selected
 from amfast.history.sent_annotations import SENT, as_sent
 from amfast.history.sightings import Sightings, Wanted, is_seen_by_many, reach_ns, wanted_for
+from amfast.model.coverage import sentence_of_gap
 from amfast.model.entry_kinds import CHANGES, NOTIFICATIONS, TRAITS
 from amfast.model.json_text import encode
 from amfast.model.members import NONSENSE, NOT_UNDERSTOOD, Unasked, coverage
@@ -76,7 +77,10 @@ def answering(
     period = Span(question.since_ns, question.until_ns)
     if question.matchers or question.words or question.receiver or question.group_id:
         extents = {node: extent.for_filter() for node, extent in extents.items()}
-    trailer["coverage"] = coverage_of(extents, unasked, period, now_ns).as_json()
+    covered = coverage_of(extents, unasked, period, now_ns)
+    trailer["coverage"] = covered.as_json()
+    if lacks := covered.lacks(period.since_ns):
+        trailer["lacks"] = lacks
     if nodes[0]:
         trailer["cluster"] = coverage(nodes[0], nodes, unasked)
     return b'{"entries":[%b],%b\n' % (b",".join(entries), encode(trailer)[1:].encode("utf-8", "replace"))
@@ -281,6 +285,8 @@ class _Page:
             fields.setdefault("node", node)
         if entry.kind == "inhibited":
             fields["by"] = fields["by"] | {"labels": self._labels.get(fields["by"]["fingerprint"], {})}
+        if entry.kind == "damaged":
+            fields["sentence"] = sentence_of_gap(fields)
         if "fromLog" in fields:
             fields["annotationsOf"] = "start"
         sent = fields.pop(SENT, None)

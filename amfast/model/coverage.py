@@ -1,5 +1,6 @@
 """Says which times an answer from the history has a record of. "Nobody" and "nothing" are true only of those times."""
 
+from collections.abc import Iterator, Mapping
 from copy import replace
 from typing import Any, Final
 
@@ -91,29 +92,67 @@ class Coverage(Struct, frozen=True):
 
     def attempts_missing_after(self, since_ns: int) -> str:
         """Say whose attempts are missing from a time on, as a member was replaced or has gone; empty if none are."""
+        return next((words for until_ns, words in self._missing_attempts() if since_ns < until_ns), "")
+
+    def _missing_attempts(self) -> Iterator[tuple[int, str]]:
+        """Yield each time before which a member's attempts are missing, with the words for that."""
         for node, began_ns in self.newcomers:
-            if since_ns < began_ns:
-                return f"{node} has a record only from {_shown(began_ns)}, and lacks the attempts of any predecessor"
+            began = _shown(began_ns)
+            yield (
+                began_ns,
+                f"{node} has a record only from {began}, and lacks the attempts of any predecessor",
+            )
         for node, gone_ns in self.departed:
-            if since_ns < gone_ns:
-                return f"{node} has been gone since {_shown(gone_ns)}, with the record of its attempts"
-        return ""
+            yield gone_ns, f"{node} has been gone since {_shown(gone_ns)}, with the record of its attempts"
+
+    def lacks(self, since_ns: int) -> list[dict[str, object]]:
+        """The field ``lacks`` of an answer that was asked for from a time on: what is missing when, in sentences."""
+        lacks = [
+            _lack("gap", gap.since_ns, gap.until_ns, f"The history has a gap {_period(gap)}.")
+            for gap in self.gaps
+        ]
+        lacks += [
+            _lack("failures", None, until_ns, f"Earlier failures may be missing: {words}.")
+            for until_ns, words in self._missing_attempts()
+        ]
+        if since_ns < self.since_ns:
+            sentence = f"The history begins at {_shown(self.since_ns)}."
+            lacks.append(_lack("beginning", None, self.since_ns, sentence))
+        return lacks
 
     def sentence(self) -> str:
         """Say for people what the history has, and what it lacks."""
         clauses = [f"The history begins at {_shown(self.since_ns)}"]
         if self.gaps:
-            gap = self.gaps[-1]
-            latest = f"from {_shown(gap.since_ns)} to {_shown(gap.until_ns)} ({gap.reason})"
+            latest = _period(self.gaps[-1])
             if len(self.gaps) == 1:
                 clauses.append(f"it has a gap {latest}")
             else:
                 clauses.append(f"it has {len(self.gaps)} gaps, the last {latest}")
         if self.unasked:
             clauses.append(f"{', '.join(self.unasked)} could not be asked")
-        if missing := self.attempts_missing_after(0):
-            clauses.append(missing)
+        clauses += [words for _, words in self._missing_attempts()]
         return f"{'; '.join(clauses)}."
+
+
+def sentence_of_gap(entry: Mapping[str, Any]) -> str:
+    """Say what one node lacks by its entry ``damaged``. A kill or a full disk leaves such an entry too."""
+    history = f"The history of {entry['node']}" if entry.get("node") else "The history"
+    if (missing := entry["missing"]) is None:
+        return f"{history} may lack the labels of some alerts ({entry['error']})."
+    until_ns = _ns(missing["to"])
+    if not missing["from"]:
+        return f"{history} has a gap up to {_shown(until_ns)} ({entry['error']})."
+    return f"{history} has a gap {_period(Gap(_ns(missing['from']), until_ns, entry['error']))}."
+
+
+def _period(gap: Gap) -> str:
+    return f"from {_shown(gap.since_ns)} to {_shown(gap.until_ns)} ({gap.reason})"
+
+
+def _lack(kind: str, since_ns: int | None, until_ns: int, sentence: str) -> dict[str, object]:
+    since = None if since_ns is None else format_ms(Time(since_ns))
+    return {"kind": kind, "from": since, "to": format_ms(Time(until_ns)), "sentence": sentence}
 
 
 def _ns(text: str) -> int:

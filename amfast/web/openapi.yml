@@ -1132,6 +1132,20 @@ components:
         isCut: {type: boolean, description: Memory is short. The page has fewer entries or alerts than were asked for.}
         cluster: &coverage {$ref: '#/components/schemas/Coverage'}
         coverage: &historyCoverage {$ref: '#/components/schemas/HistoryCoverage'}
+        lacks:
+          type: array
+          description: What the coverage lacks, for people. Without `from`, that reaches back to any time.
+          items:
+            type: object
+            required: [kind, from, to, sentence]
+            properties:
+              kind:
+                type: string
+                description: Of `failures`, only the failed attempts of one member are missing.
+                enum: [beginning, gap, failures]
+              from: *timeOrNull
+              to: *time
+              sentence: *string
     HistoryCoverage:
       type: object
       description: Only within this does a missing entry prove that nothing happened.
@@ -1276,8 +1290,9 @@ components:
         member: *string
         missing:
           type: [object, 'null']
-          description: Between these times a damaged history lacks entries.
+          description: Between these times the history of a node lacks entries, after a kill, a full disk or damage.
           properties: {from: *timeOrNull, to: *time}
+        sentence: {type: string, description: That gap and its reason in words.}
 
     Explanations:
       type: object

@@ -10,6 +10,7 @@ from sys import intern
 from typing import Any, Final
 
 from amfast.cli.declare import INTEGER, argument, option
+from amfast.model.coverage import sentence_of_gap
 from amfast.model.duration import format_duration
 from amfast.model.entry_kinds import BY_ALERT, CHANGES, KINDS, TEST_REASON
 from amfast.model.errors import AmfastError
@@ -21,6 +22,7 @@ from amfast.programs.tool.api import ApiError
 from amfast.programs.tool.call import Call
 from amfast.programs.tool.commands import command
 from amfast.programs.tool.coverage import CoverageWatch
+from amfast.programs.tool.explain import in_local_time
 from amfast.programs.tool.history_lines import joined
 
 _PAGE: Final = 1000
@@ -409,11 +411,7 @@ def _reloaded(entry: Mapping[str, Any]) -> str:
 
 
 def _damaged(entry: Mapping[str, Any]) -> str:
-    gap = entry["missing"]
-    if gap is None:
-        return f"DAMAGED    history ({entry['error']}): the labels of some alerts may be missing"
-    since = f"from {_clock(gap['from'], entry)} " if gap["from"] else ""
-    return f"DAMAGED    history ({entry['error']}): entries {since}up to {_clock(gap['to'], entry)} may be missing"
+    return f"DAMAGED    {in_local_time(sentence_of_gap(entry), entry['at'])}"
 
 
 def _muted(entry: Mapping[str, Any]) -> str:

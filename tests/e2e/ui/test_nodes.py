@@ -266,6 +266,6 @@ def test_the_history_names_the_time_in_which_the_node_was_down(programs: Program
     eventually(node.api.is_ready, "the node is back")
     page.goto(f"{node.api.base_url}/#/history")
     expect(page.locator("#view")).to_contain_text(
-        re.compile("Nothing is recorded from .*: the node was killed")
+        re.compile(r"The history has a gap .* \(the node was killed")
     )
     expect(page.locator(".time-line .unrecorded.gap")).to_have_count(1)

@@ -99,6 +99,7 @@ import { shownZone } from "./times.js";
 /** @typedef {{ node: string, reason: string, retired?: boolean }} Unasked */
 /** @typedef {{ node: string, asked: string[], unasked: Unasked[] }} Coverage */
 /** @typedef {{ from: string, to: string, reason: string }} Gap a time of which no node has a record */
+/** @typedef {{ kind: "beginning" | "gap" | "failures", from: string | null, to: string, sentence: string }} Lack */
 /** @typedef {{ fingerprint: string, labels: Texts, state: string, startsAt: string | null, lastFiring?: { startsAt: string | null } | null, sentences: string[], groups: ExplainedGroup[] }} Explained */
 /**
  * @typedef {object} ExplainedGroup
@@ -136,7 +137,7 @@ import { shownZone } from "./times.js";
  * @property {string} at
  * @property {string} event
  * @property {number} total
- * @property {{ labels: Texts, fingerprint: string }[]} alerts
+ * @property {{ labels: Texts, fingerprint: string, startsAt?: string }[]} alerts
  * @property {{ id: string, labels: Texts, receiver: { name: string } }} [group] whom a notification was about
  * @property {{ name: string, index: number }} [integration]
  * @property {{ name: string }} [receiver] whom a notice was for
@@ -157,6 +158,8 @@ import { shownZone } from "./times.js";
  * @property {boolean} [fromLog]
  * @property {string} [fallbackFor] in whose place the receiver was tried or notified, unless the reason says that
  * @property {string} [member] that was lost or has joined
+ * @property {{ from: string | null, to: string } | null} [missing] the gap in the history of a node
+ * @property {string} [sentence] on that gap
  * @property {boolean} [changed]
  * @property {string} [user] who changed a silence, or reloaded
  * @property {boolean} [automatic] whether the node changed the silence by itself
@@ -527,7 +530,7 @@ export async function explain(labels) {
  *
  * @param {{ group?: string, event?: string | string[], since?: string, limit: number, alerts: number }} extraParameters
  * @param {AlertSelection} [selection]
- * @returns {Promise<{ entries: Entry[], next: string | null, isCut?: boolean, cluster?: Coverage, coverage?: { since: string, gaps: Gap[] } }>}
+ * @returns {Promise<{ entries: Entry[], next: string | null, isCut?: boolean, cluster?: Coverage, coverage?: { since: string, gaps: Gap[] }, lacks?: Lack[] }>}
  */
 export function history(extraParameters, selection = {}) {
   return ask(`history?${query(selection, extraParameters)}`);

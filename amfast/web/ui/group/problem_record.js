@@ -51,6 +51,7 @@ export async function historyOf(id, group, { limit, alerts }) {
   return {
     entries,
     cluster: ownHistory.cluster,
+    lacks: ownHistory.lacks ?? [],
     hasMore: ownHistory.next !== null || (ids.size > 0 && alike.next !== null),
   };
 }

@@ -11,6 +11,7 @@ import { matchersFor, readSearch, writeMatchers } from "../common/matchers.js";
 import { noticeFailure } from "../common/notices.js";
 import { showUnasked, time } from "../common/sentences.js";
 import { whyOfEntry } from "../common/why.js";
+import { gapsWithin, isGap, showAmongGaps } from "./gaps.js";
 import { words } from "./notifications.js";
 import { attemptsOf, nodesOf, runs } from "./runs.js";
 import { recordedLabels } from "../silences/acknowledgements.js";
@@ -99,8 +100,14 @@ export async function open(container, address) {
     });
     const unasked = [counts, listing].flatMap(({ cluster }) => cluster?.unasked ?? []);
     showUnasked(gaps, [...new Map(unasked.map((member) => [member.node, member])).values()]);
-    const unrecorded = ofNodes.coverage?.gaps ?? [];
-    const marks = ofNodes.entries.map(markOf);
+    const gapsOf = (/** @type {typeof listing} */ { lacks = [] }, /** @type {string} */ since, untilMs = Infinity) =>
+      gapsWithin(lacks, ofNodes.entries, Date.parse(since), untilMs).filter(({ kind }) => kind !== "beginning");
+    const unrecorded = gapsOf(ofNodes, whole.since);
+    const oldest = (listing.next !== null && listing.entries.at(-1)?.at) || part.since;
+    const listedGaps = gapsOf(listing, oldest, query.step ? query.step + stepMs : Infinity).filter(
+      ({ kind }) => kind === "gap" || ["all", "failed", "nodes"].includes(query.show),
+    );
+    const marks = ofNodes.entries.filter((entry) => !isGap(entry)).map(markOf);
     const choose = (/** @type {number} */ step) =>
       location.assign(addressOf({ ...query, step: step === query.step ? 0 : step }));
     show(
@@ -112,7 +119,7 @@ export async function open(container, address) {
     partly.textContent = [
       counts.knownSince > counts.since &&
         `The shaded time before ${formatTime(new Date(counts.knownSince))} is not counted.`,
-      gapsInWords(unrecorded),
+      unrecorded.length > 0 && "The history has gaps, which are shaded and stand in the list.",
       listing.isCut && "The node is short of memory, so it lists fewer events and alerts.",
       ofNodes.next && `Only the latest ${marks.length} events of nodes are marked.`,
     ]
@@ -124,9 +131,11 @@ export async function open(container, address) {
       () => "noisy",
       (ranking) => noisiest(ranking, query),
     );
-    show(
+    showAmongGaps(
       entries,
-      runs(listing.entries),
+      listedGaps,
+      (run) => run.last.at,
+      runs(listing.entries.filter((entry) => !isGap(entry))),
       ({ first }) => first.id,
       (run) => line(run, (listing.cluster?.asked.length ?? 0) + unasked.length > 1),
     );
@@ -282,14 +291,4 @@ function line(run, namesNodes) {
       whyOfEntry(entry),
     ),
   );
-}
-
-/** @param {import("../common/api.js").Gap[]} gaps */
-function gapsInWords(gaps) {
-  const lengthMs = (/** @type {import("../common/api.js").Gap} */ gap) => Date.parse(gap.to) - Date.parse(gap.from);
-  const [longest] = [...gaps].sort((first, second) => lengthMs(second) - lengthMs(first));
-  if (!longest) return "";
-  const when = `from ${formatTime(new Date(longest.from))} to ${formatTime(new Date(longest.to))}`;
-  const gapCountNote = gaps.length > 1 ? ` That is the longest of ${gaps.length} gaps, which are shaded.` : "";
-  return `Nothing is recorded ${when}: ${longest.reason}.${gapCountNote}`;
 }

@@ -3,13 +3,14 @@
  */
 
 import { nowMs } from "../common/clock.js";
-import { h, show, withLinks } from "../common/dom.js";
+import { h, withLinks } from "../common/dom.js";
 import { alertCount, besides, labelList, nameOf, LOCATION_LABELS, shared } from "../common/labels.js";
 import { showUnasked, time } from "../common/sentences.js";
 import { whyOfEntry } from "../common/why.js";
 import { commentOf } from "../group/acknowledgement.js";
 import { ENTRIES_MAX, historyOf } from "../group/problem_record.js";
 import { paced } from "../group/pacing.js";
+import { gapsOfGroup, isGap, showAmongGaps } from "./gaps.js";
 import { attemptsOf, nodesOf, runs } from "./runs.js";
 
 /** @typedef {import("../common/api.js").OpenGroup} OpenGroup */
@@ -84,13 +85,15 @@ export function liveHistory(id, receivers) {
     const labels =
       group?.commonLabels ?? shared(record.entries.flatMap(({ alerts }) => alerts.map((alert) => alert.labels)));
     showUnasked(gaps, unasked);
-    show(
+    showAmongGaps(
       entries,
-      runs(bursts(record.entries)),
+      gapsOfGroup(record, !group),
+      (run) => run.last.at,
+      runs(bursts(record.entries.filter((entry) => !isGap(entry)))),
       ({ first }) => `${first.id} ${first.group?.id}`,
       (run) => line(run, labels, asked.length + unasked.length > 1),
     );
-    history.hidden = record.entries.length === 0 && unasked.length === 0;
+    history.hidden = record.entries.every(isGap) && unasked.length === 0;
     more.hidden = !record.hasMore || count === ENTRIES_MAX;
   }
 
@@ -275,7 +278,6 @@ function wordsAround({ event, silence, error, changed, member, user, automatic }
     ["reloaded", error ? `a reload${by} failed: ${error}` : `${configuration} was loaded${by}`],
     ["lost", `the member ${member} was lost`],
     ["joined", `the member ${member} joined`],
-    ["damaged", "the history was damaged, and entries may be missing"],
   ]);
   return [texts.get(event) ?? event];
 }

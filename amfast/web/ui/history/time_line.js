@@ -3,8 +3,9 @@
  */
 
 import { midnight, writer } from "../common/days.js";
-import { draw } from "../common/dom.js";
+import { draw, h } from "../common/dom.js";
 import { withCommas } from "../common/labels.js";
+import { wordsOfGap } from "./gaps.js";
 
 /** @typedef {{ at: number, text: string, isBad: boolean }} Mark */
 
@@ -15,6 +16,7 @@ const ROWS = /** @type {const} */ ([
   ["muted", "Alerts that were muted"],
 ]);
 const [ROW, LABEL, MARKS, AXIS] = [66, 30, 48, 20];
+const FAILED_ROW = ROWS.findIndex(([name]) => name === "failed");
 const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 
 /**
@@ -22,7 +24,7 @@ const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
  *
  * @param {import("../common/api.js").HistoryCounts} counts
  * @param {Mark[]} marks
- * @param {import("../common/api.js").Gap[]} gaps
+ * @param {import("../common/api.js").Lack[]} gaps
  * @param {number} chosen the start of the step that is highlighted
  * @param {(ms: number) => void} choose called with the start of a step that was clicked
  */
@@ -33,6 +35,13 @@ export function timeLine(counts, marks, gaps, chosen, choose) {
   const xOf = (/** @type {number} */ ms) => `${(100 * (ms - since)) / (until - since)}%`;
   const bottom = ROWS.length * ROW + MARKS;
   const time = writer({ weekday: "short", hour: "2-digit", minute: "2-digit" });
+  const shades = gaps.map((gap) => ({
+    from: Math.max(gap.from ? Date.parse(gap.from) : 0, since),
+    to: Math.min(Date.parse(gap.to), until),
+    text: h("span", {}, wordsOfGap(gap)).textContent,
+    // The other members have recorded all but a node's failures.
+    rows: gap.kind === "failures" ? { y: FAILED_ROW * ROW + 4, height: ROW - 4 } : { height: bottom },
+  }));
   const rows = ROWS.map(([name, text], row) => {
     const numbers = counts[name];
     const base = (row + 1) * ROW;
@@ -61,6 +70,7 @@ export function timeLine(counts, marks, gaps, chosen, choose) {
       `${time(from)} to ${time(from + stepMs)}`,
       ...(isUnknown ? ["Not known"] : ROWS.map(([name, text]) => `${text}: ${withCommas(counts[name][step])}`)),
       ...marks.filter((mark) => from <= mark.at && mark.at < from + stepMs).map(({ text }) => text),
+      ...shades.filter((shade) => shade.from < from + stepMs && from < shade.to).map(({ text }) => text),
     ];
     const kind = from === chosen ? "step chosen" : "step";
     return draw("rect", { ...box, class: kind, onclick: () => choose(from) }, draw("title", {}, lines.join("\n")));
@@ -69,10 +79,9 @@ export function timeLine(counts, marks, gaps, chosen, choose) {
     "svg",
     { class: "time-line", height: bottom + AXIS, role: "img", "aria-label": summaryOf(counts) },
     knownSince > since && draw("rect", { class: "unrecorded", width: xOf(knownSince), height: bottom }),
-    gaps.map((gap) => {
-      const [from, to] = [Math.max(Date.parse(gap.from), since), Math.min(Date.parse(gap.to), until)];
-      return draw("rect", { class: "unrecorded gap", x: xOf(from), width: xOf(since + to - from), height: bottom });
-    }),
+    shades.map(({ from, to, rows }) =>
+      draw("rect", { class: "unrecorded gap", x: xOf(from), width: xOf(since + to - from), ...rows }),
+    ),
     ticks(since, until).flatMap(({ ms, text }) => [
       draw("line", { class: "tick", x1: xOf(ms), x2: xOf(ms), y2: bottom + 4 }),
       draw("text", { class: "axis", x: xOf(ms), y: bottom + 16 }, text),
