@@ -41,13 +41,23 @@ _RELATIVE: Final = (
     r"(?:(?P<ahead>in |(?:now ?)?\+ ?)|(?P<back>(?:now ?)?- ?))?(?P<length>\d.*?)(?P<ago> ago)?"
 )
 _ZONE_NAME: Final = r"[a-z][\w+/-]*"
+_DAY: Final = rf"\d{{4}}-\d\d-\d\d|{'|'.join([*_NEAR_DAYS, *_WEEKDAYS, *(day[:3] for day in _WEEKDAYS)])}"
 _TIME: Final = (
     r"(?:until )?"
-    rf"(?:(?P<day>\d{{4}}-\d\d-\d\d|{'|'.join([*_NEAR_DAYS, *_WEEKDAYS, *(day[:3] for day in _WEEKDAYS)])})"
+    rf"(?:(?P<day>{_DAY})"
     r"(?:T| at |,? |$))?"
     r"(?:(?P<hour>\d\d?)(?=:| ?[ap]m\b)(?::(?P<minute>[0-5]\d)(?::(?P<second>[0-5]\d)(?:[.,](?P<fraction>\d+))?)?)?"
     r"(?: ?(?P<half>[ap])m\b)?)?"
     rf" ?(?P<zone>(?:UTC|GMT)?(?P<sign>[+-])(?P<hours>[01]?\d|2[0-4])(?::?(?P<minutes>[0-5]\d))?|{_ZONE_NAME})?"
+)
+_EDGE: Final = rf"(?:(?:{_DAY})(?:T| at |,? ))?\d\d?(?::?\d\d){{0,2}}(?: ?[ap]m)?"
+_PERIOD: Final = (
+    rf"(?:from |until )?(?P<start>{_EDGE})(?: ?(?:[-~\u2010-\u2015\u2212]|\.\.) ?| (?:to|until) )"
+    rf"(?P<end>{_EDGE})(?P<zone> {_ZONE_NAME})?"
+)
+_WESTERN_OFFSET: Final = r"-(?:0?\d|1[0-2])(?::?\d\d)?"
+_AS_PROGRAMS_WRITE: Final = (
+    rf"\d{{4}}-\d\d-\d\d(?:(?:T[\d:]+| \d\d:\d\d:\d\d| \d\d:\d\d ){_WESTERN_OFFSET}| [\d:]+-\d{{4}})"
 )
 _MONTHS: Final = ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec")
 _MONTH: Final = f"(?P<month>{'|'.join(_MONTHS)})"
@@ -84,6 +94,7 @@ def parse_length(text: str) -> int:
     """The nanoseconds of a duration such as ``1d12h``, ``1.5h`` or ``2 days``. Raises AmfastError."""
     length_ns = _length(_normal(text))
     if length_ns is None:
+        _refuse_period(_normal(text), Tense.LENGTH)
         raise _refusal(text, _NO_DURATION)
     return length_ns
 
@@ -96,8 +107,12 @@ def parse_time(
     ``tense`` counts from ``from_ns``, which is now by default. A time without a zone is in ``zone``, which is that of
     this machine by default. The name of a zone is looked up only if the text needs it.
     """
+    _refuse_period(_normal(text), tense)
+    return _time(text, tense, now_ns, now_ns if from_ns is None else from_ns, zone)
+
+
+def _time(text: str, tense: Tense, now_ns: int, from_ns: int, zone: tzinfo | str | None) -> Time:
     normal = _normal(text)
-    from_ns = now_ns if from_ns is None else from_ns
     try:
         moment = _relative(normal, tense, now_ns, from_ns) or _on_the_clock(
             _as_typed(normal), tense, now_ns, from_ns, zone
@@ -119,7 +134,7 @@ def parse_written_time(text: str) -> Time:
     parts = re.fullmatch(_TIME, _as_typed(_normal(text)), _FLAGS)
     if not (parts and (parts["day"] or "")[:1].isdigit() and parts["hour"] and parts["zone"]):
         raise _refusal(text, "is no time with its day and zone: write it like 2027-01-04T10:00:00+01:00")
-    return parse_time(text, Tense.FUTURE, 0)
+    return _time(text, Tense.FUTURE, 0, 0, None)
 
 
 def days_between_occurrences(text: str) -> int:
@@ -136,6 +151,47 @@ def days_between_occurrences(text: str) -> int:
 
 def _refusal(text: str, why: str) -> AmfastError:
     return AmfastError(f"{quote(text[:_LENGTH_MAX])} {why}")
+
+
+def _refuse_period(text: str, tense: Tense) -> None:
+    """Raises AmfastError for a text such as ``22:00-02:00``, whose end would pass for the offset of a zone.
+
+    Nor can it be taken as its length, which would count from another start than the one that it names.
+    """
+    period = re.fullmatch(_PERIOD, text, _FLAGS)
+    if not period or re.fullmatch(_AS_PROGRAMS_WRITE, text, _FLAGS):
+        return
+    if tense is not Tense.LENGTH and re.fullmatch(rf".*\S {_WESTERN_OFFSET}", text, _FLAGS):
+        return
+    start, end = (
+        re.sub(r"(?<![\d:-])(\d\d?)(\d\d)?$", lambda hour: f"{hour[1]}:{hour[2] or '00'}", edge)
+        + (period["zone"] or "")
+        for edge in period.group("start", "end")
+    )
+    if tense is not Tense.LENGTH:
+        raise _refusal(
+            text,
+            f"is a period, and not one time: give {start} as the start and {end} as the end, "
+            "or write a zone like UTC-02:00",
+        )
+    length = _period_length(start, end)
+    raise _refusal(
+        text,
+        f"is a period, and not a duration: write {length and f'{length} or '}'until {end}', "
+        f"and give {start} as the start if it begins later",
+    )
+
+
+def _period_length(start: str, end: str) -> str:
+    """The duration between two times of day, such as ``4h``. It is empty if they do not tell."""
+    first, last = (re.fullmatch(_TIME, edge, _FLAGS) for edge in (start, end))
+    if not (first and last) or last["day"] or bool(first["half"]) != bool(last["half"]):
+        return ""
+    try:
+        hours, minutes = divmod((_clock_ns(last) - _clock_ns(first)) % (DAY_S * NS) // (60 * NS), 60)
+    except ValueError:
+        return ""
+    return "".join(f"{count}{unit}" for count, unit in ((hours, "h"), (minutes, "m")) if count)
 
 
 def _normal(text: str) -> str:

@@ -100,3 +100,55 @@ def test_a_time_that_a_program_has_written_is_taken_from_a_file_and_from_a_flag(
 def test_a_time_in_a_file_whose_meaning_depends_on_its_reader_is_refused(text: str) -> None:
     with pytest.raises(AmfastError):
         for_api(text)
+
+
+PERIODS = [
+    *(
+        f"22:00{dash}02:00"
+        for dash in ("-", " - ", "- ", "\N{EN DASH}", "\N{EM DASH}", " to ", "..", "\uff5e")
+    ),
+    *("22:00-2", "22:00-0200", "22-02", "10pm-2am", "10pm-2", "10pm-2:00", "22:00:00-02:00", "14:00-15:00"),
+    *("14:00 -15:00", "22:00-02:00 UTC", "22:00-02:00 Europe/Berlin", "from 22:00 until 02:00"),
+    *("until 22:00-02:00", "tomorrow 22:00-02:00", "sat 22:00-02:00", "fri 18:00-mon 06:00"),
+    *("2027-01-09 22:00-02:00", "2027-01-09 22:00-02", "2027-01-09T14:00-15:00"),
+]
+
+
+@pytest.mark.parametrize("text", PERIODS)
+def test_a_period_is_never_read_as_a_time_with_its_zone(text: str) -> None:
+    for tense in Tense:
+        with pytest.raises(AmfastError, match="is a period"):
+            parse_time(text, tense, 0)
+    with pytest.raises(AmfastError, match="is a period"):
+        parse_length(text)
+
+
+@pytest.mark.parametrize(
+    ("text", "advice"),
+    [
+        ("22:00-02:00", "write 4h or 'until 02:00', and give 22:00 as the start"),
+        ("22:00 -02:00", "write 4h or 'until 02:00'"),
+        ("10pm-2:30am", "write 4h30m or 'until 2:30am', and give 10pm as the start"),
+        ("22-02", "write 4h or 'until 02:00', and give 22:00 as the start"),
+        ("fri 18:00-mon 06:00", "write 'until mon 06:00', and give fri 18:00 as the start"),
+    ],
+)
+def test_the_refusal_of_a_period_says_what_to_type_for_a_length(text: str, advice: str) -> None:
+    with pytest.raises(AmfastError, match=advice):
+        parse_time(text, Tense.LENGTH, 0)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        *("2027-01-04T08:00:00-02:00", "2027-01-04T08:00-02:00", "2027-01-04 08:00:00-02:00"),
+        *("2027-01-04 08:00-0200", "2027-01-04 08:00 -02:00", "08:00 -02:00", "08:00 UTC-2", "12:00+02:00"),
+    ],
+)
+def test_a_zone_west_of_greenwich_is_no_period(text: str) -> None:
+    now, expected = (parse_rfc3339(f"2027-01-04T{time}:00Z") for time in ("00:00", "10:00"))
+    assert parse_time(text, Tense.FUTURE, now.ns).ns == expected.ns
+
+
+def test_a_file_has_no_periods() -> None:
+    assert parse_rfc3339(for_api("2027-01-04 08:00-02:00")).ns == parse_rfc3339("2027-01-04T10:00:00Z").ns
