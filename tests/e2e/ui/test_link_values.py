@@ -21,6 +21,8 @@ PLAIN = (
     "Größe 磁盘",
     'say "hi" twice',
     "C:\\temp\\",
+    'x{job="a"}',
+    'up{job="a",q="b=c"} == 0',
 )
 """A link alone shows what these values are, with or without escapes."""
 AMBIGUOUS = (
@@ -32,6 +34,8 @@ AMBIGUOUS = (
     r"C:\new",
     r"\\host\share",
     "tab\there",
+    r"CORP\nancy",
+    'rate(x{a="b", c=~"d.+"}[5m]) > 1',
 )
 """It takes a firing alert to tell these values from others with the same link."""
 
@@ -50,8 +54,9 @@ def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[OurAlertmanager]:
 def filters(value: str) -> list[str]:
     """The filter for a value in the much-copied button, with ``urlquery``, and in Alertmanager's own links."""
     inner = json.dumps(value, ensure_ascii=False)[1:-1]
-    spellings = [quote_plus(inner), quote(inner, safe=""), *([value] if value.isprintable() else [])]
-    return [f'%7Btarget%3D"{spelling}"%2C%20alertname%3D"Down"%7D' for spelling in spellings]
+    spellings = [quote_plus(inner), quote(inner, safe=""), quote_plus(value)]
+    spellings += [value] if value.isprintable() else []
+    return [f'%7Btarget%3D"{spelling}"%2C%20alertname%3D"Down"%7D' for spelling in dict.fromkeys(spellings)]
 
 
 def read(page: Page, link: str) -> dict:

@@ -51,8 +51,12 @@ const OPENING = OPERATOR_END + QUOTE;
 const SEPARATORS = "(?:[ +,]|%20|%2C)*";
 const NEXT_MATCHER = String.raw`${QUOTE}?(?:[\w.@-]|%40|%[89A-F]\w)+${QUOTE}?(?:[=!]|%3D|%21)`;
 const CLOSING = `${QUOTE}(?=${SEPARATORS}(?:${NEXT_MATCHER}|(?:\\}|%7D)?(?:$|&|/#/)))`;
+/** The end of a value such as `YQ==`, which looks like the beginning of another one. */
+const LAST_SIGN = `${OPERATOR_END}(?=${CLOSING})(?!${QUOTE}(?!${QUOTE})${NEXT_MATCHER})`;
+/** The value of a matcher within a value, as in `up{job="a"}`. */
+const NESTED = `${OPENING}(?:(?!${QUOTE}).)*${QUOTE}`;
 /** A value in a link, with its quotes. It may have quotes itself, so it ends only before the next matcher or parameter. */
-const VALUE = new RegExp(`(${OPENING})((?:(?!${OPENING}).|${OPERATOR_END}(?=${CLOSING}))*?)(${CLOSING})`, "gi");
+const VALUE = new RegExp(`(${OPENING})((?:(?!${OPENING}).|${LAST_SIGN}|${NESTED})*?)(${CLOSING})`, "gi");
 /** A sign that every function for escaping would have replaced. */
 const RAW_SIGN = /[^\w.~+%!'()*-]|%(?![0-9a-f]{2})/i;
 /** The escapes that a browser puts into a link by itself: of blanks, quotes, angle brackets, and all beyond ASCII. */
@@ -213,8 +217,8 @@ function readFilter(text, takesTerms) {
   const likeliest = (/** @type {string} */ value) =>
     unescaped(keepsPlus(value) ? value : value.replace(hasExpression ? BLANK : /\+/g, " "));
   /** @param {(value: string) => string} reading makes what stands between the quotes of a matcher */
-  const read = (reading) => {
-    const escaped = text.replace(
+  const read = (reading, spelling = text) => {
+    const escaped = spelling.replace(
       VALUE,
       (_, opening, value, closing) => opening + encodeURIComponent(reading(value)) + closing,
     );
@@ -228,9 +232,13 @@ function readFilter(text, takesTerms) {
   // A value with a quote, or with a backslash at its end, can only be read if it is taken as it stands.
   const literal = usual.unread ? read((value) => inQuotes(likeliest(value))) : usual;
   const filter = literal.unread ? usual : literal;
+  const withBlanks = text.replaceAll("+", "%20");
   const others = [
     read(unescaped),
-    read((value) => unescaped(value.replaceAll("+", " "))),
+    read(unescaped, withBlanks),
+    // `urlquery` alone leaves backslashes and quotes as they are in the label.
+    read((value) => inQuotes(unescaped(value))),
+    read((value) => inQuotes(unescaped(value)), withBlanks),
     read((value) => withoutJsonEscapes(likeliest(value))),
     readRaw((value) => value.replace(BROWSER_ESCAPES, unescaped)),
     readRaw((value) => value),
