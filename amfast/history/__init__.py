@@ -30,6 +30,8 @@ event appear once:
    earliest is shown (``sightings.py``).
 3. A start or an end that a node has only inferred, because it was away, is left out (``own_views.py``).
 
+For people, retries and repeats can be joined into *runs* as well (``runs.py``).
+
 An example with the nodes am-0 and am-1, and a ``group_wait`` of 30 s:
 
 ========  ===========================================================================================================

@@ -16,6 +16,7 @@ from amfast.history.descriptions import Describe
 from amfast.history.extent import Extent, coverage_of
 from amfast.history.own_views import Trace, own_views
 from amfast.history.query import CLUSTER_ID_MIN, IDS_A_TIME, HistoryQuery, Position
+from amfast.history.runs import Runs, with_whole_acknowledgements
 from amfast.history.selection import BYTES_PER_WEIGHT, WEIGHT_MAX, Selected
 from amfast.history.sent_annotations import SENT, as_sent
 from amfast.history.sightings import Sightings, Wanted, is_seen_by_many, reach_ns, wanted_for
@@ -116,6 +117,10 @@ class _Page:
         lines, following = yield from self._lines(before)
         shown = self._fitting(lines)
         del lines[len(shown) + 1 :]
+        if self._question.is_joined:
+            whole = with_whole_acknowledgements([line.entry for line in shown])
+            shown = [_NodeEntry(line.node, entry) for line, entry in zip(shown, whole, strict=True) if entry]
+            lines[: len(whole)] = shown
         while not (yield from self._describe(shown)) and len(shown) > 1:
             shown = shown[: len(shown) // 2]
         written: list[bytes] = []
@@ -180,14 +185,28 @@ class _Page:
             selects = {node: lookups.Select(question, node, len(self._nodes) > 1) for node in self._nodes}
             selections = yield from self._ask(selects, lookups.selection_in)
             # Before the last entry of a node that has more, the entries of that node are not known yet.
-            before = max(
+            last = max(
                 (entries[-1].position for entries, has_more in selections.values() if has_more), default=None
             )
-            lines += yield from self._seen_first(_merged(selections, before))
+            merged = yield from self._joined(_merged(selections, last), selects, before)
+            before = last
+            lines += yield from self._seen_first(merged)
             weight = sum([line.entry.weight for line in lines])
             if before is None or len(lines) > question.limit or weight >= WEIGHT_MAX:
                 break
         return lines, before
+
+    def _joined(
+        self, lines: list[_NodeEntry], selects: Mapping[str, lookups.Select], before: Position | None
+    ) -> Asking[list[_NodeEntry]]:
+        """Leave out what a later entry stands for, and give that one its run."""
+        entries = [line.entry for line in lines if line.entry.topic]
+        if not entries:
+            return lines
+        topics, since_ns = sorted({entry.topic for entry in entries}), entries[-1].position.at_ns
+        follows = {node: lookups.Follow(select, topics, since_ns) for node, select in selects.items()}
+        runs = Runs((yield from self._ask(follows, lookups.stretches_in)), entries, before)
+        return [_NodeEntry(node, joined) for node, entry in lines if (joined := runs.joined(entry))]
 
     def _seen_first(self, lines: list[_NodeEntry]) -> Asking[list[_NodeEntry]]:
         """Leave out what another node has recorded before."""

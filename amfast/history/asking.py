@@ -56,20 +56,21 @@ class ClusterHistory:
             node: question._replace(catching_up=times_of_catching_up(node, extents)) for node in extents
         }
         replies = await self._ask({node: request_for(lookup) for node, lookup in by_node.items()})
-        counts = _read(replies, partial(counts_in, question), unasked)
+        counts = await self._history.in_thread(partial(_read, replies, partial(counts_in, question), unasked))
         counted = {}
         for node, node_counts in counts.items():
             since_ns = node_counts.since_ns
             uncounted_until_ns = since_ns if since_ns > question.since_ns else 0
             counted[node] = extents[node].without_before(uncounted_until_ns)
-        if question.matchers:
+        if question.matchers or question.words or question.receiver:
             counted = {node: extent.for_filter() for node, extent in counted.items()}
         period = Span(question.since_ns, question.until_ns)
         covered = coverage_of(counted, unasked, period, now_ns)
         trailer = {"coverage": covered.as_json()}
         if self._name:
             trailer["cluster"] = coverage(self._name, counts, unasked)
-        return merged(question, list(counts.values()), covered.since_ns) | trailer
+        merge = partial(merged, question, list(counts.values()), covered.since_ns)
+        return await self._history.in_thread(merge) | trailer
 
     async def _ask(self, requests: dict[str, bytes]) -> Replies:
         own_request = requests.pop(self._name, None)

@@ -13,7 +13,7 @@ from amfast._ext.containers.hash_table import HashTable
 from amfast.history.packing import numbers, unpack
 from amfast.history.query import LAST_NS, HistoryQuery, TooMuch
 from amfast.history.reading import EntriesRow, Reader
-from amfast.history.rows import fields_of
+from amfast.history.rows import fields_of, group_id_in, receiver_in
 from amfast.matching.matcher import Matcher, MatcherError, MatcherMode, MatchType, parse_matchers
 from amfast.matching.matcher_index import MatcherIndex, fulfils_any
 from amfast.matching.regex import Pattern
@@ -52,6 +52,8 @@ class ChosenAlerts:
         self._period = question.since_ns, question.until_ns
         self._misses = 0
         """How often an alert was tried against a silence that does not match it."""
+        self._verdicts: dict[str, bool] = {}
+        """Whether the query selects the receiver, by the JSON of its name."""
         self.is_of_groups = bool(question.group_id or question.receiver)
         self.matching = None
         """These alerts fulfil the matchers and have the words. Without either this is None."""
@@ -81,10 +83,12 @@ class ChosenAlerts:
 
     def takes_group_json(self, group: str) -> bool:
         """Return whether the query selects the group of an entry."""
-        if self._group_id not in group:
+        if self._group_id not in ("", group_id_in(group)):
             return False
-        fields = json.loads(group)
-        return self.takes_group(fields["id"], fields["receiver"]["name"])
+        receiver = receiver_in(group)
+        if receiver not in self._verdicts:
+            self._verdicts[receiver] = self.takes_group(self._group_id, json.loads(receiver)["name"])
+        return self._verdicts[receiver]
 
     def _matching(self, matchers: Sequence[Matcher], words: Sequence[str]) -> Iterator[int]:
         needed = [

@@ -20,7 +20,7 @@ from amfast.history.extent import GAPS_MAX, Extent
 from amfast.history.extent_table import read_extent
 from amfast.history.query import LAST_NS, Counting, HistoryQuery
 from amfast.history.reading import AlertsRow, Reader
-from amfast.history.rows import HistoryEntry, fields_of
+from amfast.history.rows import HistoryEntry, fields_of, group_id_in
 from amfast.model.entry_kinds import FLUSH_NS, NOTIFICATIONS, OF_FLUSHES, OVER, TRAITS
 from amfast.model.span import Span
 from amfast.model.timestamp import NS, Time, format_ms
@@ -31,6 +31,8 @@ WORK_MAX: Final = 200_000
 NOISIEST: Final = 20
 TURNS_MAX: Final = 200
 _ALERTS_PER_WORK_UNIT: Final = 10
+_WORK_A_FAILING_GROUP: Final = 4
+"""Each takes room in the reply."""
 _MISSED_AFTER_NS: Final = 5 * NS
 """A member is not found to be lost any sooner."""
 _ARRIVAL_NS: Final = 60 * NS
@@ -66,11 +68,13 @@ class HistoryCounts(Struct, frozen=True):
     noisiest: Annotated[list[Noise], Meta(max_length=NOISIEST)]
     groups: list[list[int]]
     """Each group of the question has here how many of its alerts began to fire in each step."""
+    failing: dict[str, bytes]
+    """Each group with a failed attempt has here a bit for each step in which it had one, the lowest first."""
 
 
 def count(reader: Reader, question: Counting, keep_from_ns: int) -> HistoryCounts:
     """Count in this node's database. Raises TooMuch, and what the reader raises."""
-    chosen = ChosenAlerts(reader, HistoryQuery(question.matchers)).all
+    chosen = ChosenAlerts(reader, HistoryQuery(question.matchers, question.receiver, words=question.words))
     began_ns = read_extent(reader).since_ns
     since_ns = max(question.since_ns, keep_from_ns, min(_first_ns(reader), began_ns))
     tally = _Tally(question, _Alertnames(reader), _InGroups(reader, question.groups))
@@ -78,7 +82,7 @@ def count(reader: Reader, question: Counting, keep_from_ns: int) -> HistoryCount
     reunions = _Reunions()
     with_old_starts = []
     for row in reader.between(since_ns, question.until_ns):
-        if work > WORK_MAX:
+        if work + len(tally.failing) * _WORK_A_FAILING_GROUP > WORK_MAX:
             since_ns = row.until_ns + 1
             break
         for entry in reversed(row.entries()):
@@ -96,7 +100,9 @@ def count(reader: Reader, question: Counting, keep_from_ns: int) -> HistoryCount
         inherited_ns = began_ns - _ARRIVAL_NS if is_node_new else 0
         if news := _begun_since(entry, max(reunions.parted_ns(entry.at_ns), inherited_ns)):
             tally.add(news, chosen)
-    return HistoryCounts(since_ns, tally.series, tally.names.noisiest(), tally.groups)
+    size = (question.steps + 7) // 8
+    failing = {group_id: steps.to_bytes(size, "little") for group_id, steps in tally.failing.items()}
+    return HistoryCounts(since_ns, tally.series, tally.names.noisiest(), tally.groups, failing)
 
 
 def _news(entry: HistoryEntry, catching_up: Sequence[Span]) -> HistoryEntry | None:
@@ -259,9 +265,13 @@ class _Tally:
         self._in_groups = in_groups
         self.groups = [[0] * question.steps for _ in question.groups]
         self.series = {name: [0] * length for name, length in _lengths(question).items()}
+        self.failing: dict[str, int] = {}
 
-    def add(self, entry: HistoryEntry, chosen: HashTable | None) -> None:
+    def add(self, entry: HistoryEntry, chosen_alerts: ChosenAlerts) -> None:
         question = self._question
+        if entry.group and chosen_alerts.is_of_groups and not chosen_alerts.takes_group_json(entry.group):
+            return
+        chosen = chosen_alerts.matching if entry.group else chosen_alerts.all
         is_notification = entry.kind in NOTIFICATIONS
         alerts = among(chosen, entry.alerts)
         if chosen is not None and not alerts and not (is_notification and chosen.has_any(entry.others)):
@@ -279,6 +289,9 @@ class _Tally:
         elif entry.kind == "notified":
             self.series[_SENT][step] += _FROM_LOG not in entry.details
             self.names.add_notification(alerts)
+        elif entry.kind == "failed":
+            group_id = group_id_in(entry.group)
+            self.failing[group_id] = self.failing.get(group_id, 0) | 1 << step
 
 
 def _worst(noises: Iterable[Noise]) -> list[Noise]:
@@ -320,12 +333,26 @@ def merged(question: Counting, counts: Sequence[HistoryCounts], covered_ns: int 
         "until": format_ms(Time(question.until_ns)),
         "knownSince": format_ms(Time(min(question.until_ns, known_ns))),
         **{name: _series(name, question, counts) for name in SERIES},
+        "failedGroups": _failed_groups(question, counts),
         "noisiest": [asdict(noise) for noise in _worst(noises.values())],
         "groups": {
             group_id: list(map(max, zip(*(node_counts.groups[index] for node_counts in counts), strict=True)))
             for index, group_id in enumerate(question.groups)
         },
     }
+
+
+def _failed_groups(question: Counting, counts: Sequence[HistoryCounts]) -> dict[str, object]:
+    """Count a group once, however often and at however many nodes its notifications were tried."""
+    by_group: dict[str, int] = {}
+    for node_counts in counts:
+        for group_id, steps in node_counts.failing.items():
+            by_group[group_id] = by_group.get(group_id, 0) | int.from_bytes(steps, "little")
+    alike = Counter(by_group.values())
+    in_steps = [
+        sum(groups for steps, groups in alike.items() if steps >> step & 1) for step in range(question.steps)
+    ]
+    return {"total": len(by_group), "steps": in_steps}
 
 
 def _series(name: str, question: Counting, counts: Sequence[HistoryCounts]) -> list[int]:

@@ -19,7 +19,8 @@ from amfast.history.own_views import Courses, RecordedChange, Trace, courses_of,
 from amfast.history.query import GROUPS_MAX, STEPS_MAX, Counting, Cursor, HistoryQuery, Position
 from amfast.history.reading import Reader
 from amfast.history.rows import fields_of
-from amfast.history.selection import HistorySelection, Selected, position_of
+from amfast.history.runs import Stretch, follow
+from amfast.history.selection import AskedEntries, HistorySelection, Selected, position_of
 from amfast.history.sent_annotations import SENT
 from amfast.history.sightings import Sighting, Wanted, find, is_seen_by_many, sighting_of
 from amfast.matching.regex import Pattern
@@ -38,6 +39,14 @@ class Select(NamedTuple):
     is_compared: bool
 
 
+class Follow(NamedTuple):
+    """Asks for the stretches of the topics of a page, whose earliest entry is of the time ``since_ns``."""
+
+    select: Select
+    topics: list[str]
+    since_ns: int
+
+
 class Locate(Struct, frozen=True, tag="locate"):
     """Asks for the position of the entry with a number."""
 
@@ -51,7 +60,7 @@ class Measure(Struct, frozen=True, tag="measure", omit_defaults=True):
     progress: Progress | None = None
 
 
-Lookup = Select | Locate | Wanted | Trace | Describe | Counting | Measure
+Lookup = Select | Follow | Locate | Wanted | Trace | Describe | Counting | Measure
 
 
 class _SelectSpec(Struct, frozen=True, tag="select"):
@@ -69,6 +78,13 @@ class _SelectSpec(Struct, frozen=True, tag="select"):
     before: Cursor | None
     limit: Int64
     alerts: Int64
+    is_joined: bool
+
+
+class _FollowSpec(Struct, frozen=True, tag="follow"):
+    select: _SelectSpec
+    topics: list[str]
+    since_ns: Int64
 
 
 class _Period(Struct, frozen=True):
@@ -86,10 +102,12 @@ class _CountingSpec(Struct, frozen=True, tag="count"):
     groups: Annotated[Sequence[str], Meta(max_length=GROUPS_MAX)]
     catching_up: Annotated[list[_Period], Meta(max_length=GAPS_MAX + 1)]
     turns_ns: Annotated[Sequence[Int64], Meta(max_length=TURNS_MAX)]
+    words: Sequence[str]
+    receiver: str
 
 
 class _Request(Struct, frozen=True):
-    lookup: _SelectSpec | Locate | Wanted | Trace | Describe | _CountingSpec | Measure
+    lookup: _SelectSpec | _FollowSpec | Locate | Wanted | Trace | Describe | _CountingSpec | Measure
 
 
 class _Selection(Struct, frozen=True):
@@ -108,15 +126,20 @@ class _Found[T](Struct, frozen=True):
 def request_for(lookup: Lookup) -> bytes:
     """Write the request of a look-up."""
     if isinstance(lookup, Counting):
-        matchers, since_ns, until_ns, steps, groups, spans, turns_ns = lookup
+        matchers, since_ns, until_ns, steps, groups, spans, turns_ns, words, receiver = lookup
         periods = [_Period(*span) for span in spans]
-        return pack(
-            _Request(_CountingSpec(specs_of(matchers), since_ns, until_ns, steps, groups, periods, turns_ns))
+        spec = _CountingSpec(
+            specs_of(matchers), since_ns, until_ns, steps, groups, periods, turns_ns, words, receiver
         )
-    if not isinstance(lookup, Select):
-        return pack(_Request(lookup))
+        return pack(_Request(spec))
+    if isinstance(lookup, Follow):
+        return pack(_Request(_FollowSpec(_spec_of(lookup.select), lookup.topics, lookup.since_ns)))
+    return pack(_Request(_spec_of(lookup) if isinstance(lookup, Select) else lookup))
+
+
+def _spec_of(lookup: Select) -> _SelectSpec:
     question = lookup.question
-    spec = _SelectSpec(
+    return _SelectSpec(
         node=lookup.node,
         is_compared=lookup.is_compared,
         matchers=specs_of(question.matchers),
@@ -129,8 +152,8 @@ def request_for(lookup: Lookup) -> bytes:
         before=None if question.before is None else str(question.before),
         limit=question.limit,
         alerts=question.alerts,
+        is_joined=question.is_joined,
     )
-    return pack(_Request(spec))
 
 
 def lookup_in(request: bytes) -> Lookup:
@@ -139,9 +162,17 @@ def lookup_in(request: bytes) -> Lookup:
     if isinstance(spec, _CountingSpec):
         spans = [Span(period.since_ns, period.until_ns) for period in spec.catching_up]
         matchers, turns_ns = matchers_from(spec.matchers), sorted(spec.turns_ns)
-        return Counting(matchers, spec.since_ns, spec.until_ns, spec.steps, spec.groups, spans, turns_ns)
-    if not isinstance(spec, _SelectSpec):
-        return spec
+        Pattern(spec.receiver)
+        period = spec.since_ns, spec.until_ns
+        return Counting(
+            matchers, *period, spec.steps, spec.groups, spans, turns_ns, spec.words, spec.receiver
+        )
+    if isinstance(spec, _FollowSpec):
+        return Follow(_select_of(spec.select), spec.topics, spec.since_ns)
+    return _select_of(spec) if isinstance(spec, _SelectSpec) else spec
+
+
+def _select_of(spec: _SelectSpec) -> Select:
     Pattern(spec.receiver)
     question = HistoryQuery(
         matchers=matchers_from(spec.matchers),
@@ -154,6 +185,7 @@ def lookup_in(request: bytes) -> Lookup:
         before=None if spec.before is None else Position.of(spec.before),
         limit=min(spec.limit, _COUNT_MAX),
         alerts=min(spec.alerts, _COUNT_MAX),
+        is_joined=spec.is_joined,
     )
     return Select(question, spec.node, spec.is_compared)
 
@@ -162,9 +194,11 @@ def serve(reader: Reader, lookup: Lookup, keep_from_ns: int) -> bytes:
     """Answer a look-up with nothing from before ``keep_from_ns``. Raises TooMuch, and what the reader raises."""
     reply: Struct
     if isinstance(lookup, Select):
-        question = replace(lookup.question, since_ns=max(lookup.question.since_ns, keep_from_ns))
-        selection = HistorySelection(reader, question, lookup.node, is_compared=lookup.is_compared)
-        reply = _Selection(*selection.latest())
+        asked = _asked(reader, lookup.question, keep_from_ns)
+        reply = _Selection(*HistorySelection(asked, lookup.node, is_compared=lookup.is_compared).latest())
+    elif isinstance(lookup, Follow):
+        asked = _asked(reader, lookup.select.question, keep_from_ns)
+        reply = _Found(follow(asked, lookup.topics, lookup.since_ns, keep_from_ns, lookup.select.node))
     elif isinstance(lookup, Counting):
         reply = count(reader, lookup, keep_from_ns)
     elif isinstance(lookup, Measure):
@@ -184,6 +218,10 @@ def serve(reader: Reader, lookup: Lookup, keep_from_ns: int) -> bytes:
     return pack(reply)
 
 
+def _asked(reader: Reader, question: HistoryQuery, keep_from_ns: int) -> AskedEntries:
+    return AskedEntries(reader, replace(question, since_ns=max(question.since_ns, keep_from_ns)))
+
+
 # Reading replies. They raise now what would otherwise fail after the nodes are mixed.
 
 
@@ -197,6 +235,11 @@ def selection_in(reply: bytes) -> tuple[list[Selected], bool]:
         if is_seen_by_many(entry.kind, entry.fields):
             sighting_of(entry)
     return selection.entries, selection.is_full and bool(selection.entries)
+
+
+def stretches_in(reply: bytes) -> list[Stretch]:
+    """Read the reply to :class:`Follow`."""
+    return unpack(reply, _Found[Stretch]).records
 
 
 def position_in(reply: bytes) -> Position | None:

@@ -67,6 +67,8 @@ class HistoryQuery(Struct, frozen=True):
     """The alert that fulfils the matchers also has to have each of these texts, as in a search of firing alerts."""
     page_alerts: int = PAGE_ALERTS_MAX
     """The page may be smaller than ``PAGE_ALERTS_MAX``. Only the node that puts it together needs to know."""
+    is_joined: bool = False
+    """Whether entries that people read as one event become one (``runs.py``)."""
 
 
 class Counting(NamedTuple):
@@ -82,6 +84,9 @@ class Counting(NamedTuple):
     """In these times the asked node learns of firings and mutes that another one has counted."""
     turns_ns: Sequence[int] = ()
     """At these times, in order, some node's record begins or ends. They cut the steps into parts."""
+    words: Sequence[str] = ()
+    receiver: str = ""
+    """These two select as in :class:`HistoryQuery`."""
 
     def step_at(self, at_ns: int) -> int:
         return (at_ns - self.since_ns) * self.steps // (self.until_ns - self.since_ns)

@@ -113,14 +113,18 @@ class Reader:
 
     def between(self, since_ns: int, until_ns: int) -> Iterator[EntriesRow]:
         """Yield the rows that may have entries from one time up to another, by their latest entry, the newest first."""
+        for _, number in self.overlapping(since_ns, until_ns):
+            yield self.entries_row(number)
+
+    def overlapping(self, since_ns: int, until_ns: int) -> list[tuple[int, int]]:
+        """Return the time of the latest entry and the number of each row that :meth:`between` yields."""
         overlapping = []
         for number, first_ns, last_ns in self._execute("SELECT number, since, until FROM entries").fetchall():
             if not (isinstance(first_ns, int) and isinstance(last_ns, int) and 0 < first_ns <= last_ns):
                 self.entries_row(number)  # Damage to the times must not hide the row.
             if last_ns >= since_ns and first_ns <= until_ns:
                 overlapping.append((last_ns, number))
-        for _, number in sorted(overlapping, reverse=True):
-            yield self.entries_row(number)
+        return sorted(overlapping, reverse=True)
 
     def entries_rows(self) -> Iterator[EntriesRow]:
         """Yield all rows of entries, in the order in which they were written."""

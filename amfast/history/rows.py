@@ -26,6 +26,7 @@ _SKEW_NS: Final = NS // 10
 _DOUBT_NS: Final = NS
 """An end so soon after the last report may also be a resolution from a sender whose clock is ahead."""
 _NEVER_NS: Final = (1 << 63) - 1
+_ID_AT: Final = len('{"id":"')
 
 
 class HistoryEntry(NamedTuple):
@@ -182,6 +183,16 @@ def group_json(group: GroupInfo | None) -> str:
 @lru_cache(_REMEMBERED_MAX)
 def _group_json(name: GroupName, key: str, receiver: str, *labels: tuple[str, str]) -> str:
     return encode({"id": id_of(name), "key": key, "labels": dict(labels), "receiver": {"name": receiver}})
+
+
+def group_id_in(group: str) -> str:
+    """Return the id in the JSON of a group, which begins with it, without parsing that. Empty without a group."""
+    return group[_ID_AT : group.find('"', _ID_AT)]
+
+
+def receiver_in(group: str) -> str:
+    """Return the JSON of the receiver in that of a group, which ends with it. Empty without a group."""
+    return group.rpartition(',"receiver":')[2][:-1]
 
 
 def _group_bytes(group: GroupInfo) -> bytes:

@@ -1,11 +1,12 @@
 """Selects the entries of this node's database that a query asks for, in bounded memory."""
 
 import json
+from bisect import bisect_left
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
 from hashlib import blake2b
 from heapq import nsmallest
-from itertools import chain
+from itertools import chain, pairwise
 from operator import attrgetter
 from typing import Any, Final
 from zlib import crc32
@@ -14,10 +15,12 @@ from msgspec import Struct
 
 from amfast._ext.containers.hash_table import HashTable
 from amfast.history.chosen_alerts import ChosenAlerts, among
+from amfast.history.extent_table import read_extent
 from amfast.history.query import LAST_NS, Cursor, HistoryQuery, Position
 from amfast.history.reading import EntriesRow, Reader
 from amfast.history.rows import HistoryEntry, fields_of
 from amfast.history.sent_annotations import SENT, only_of
+from amfast.history.stretches import JOINED, PAUSE_NS, Stretches
 from amfast.model.entry_kinds import (
     AROUND_ALERTS,
     BY_ALERT,
@@ -36,6 +39,9 @@ WEIGHT_MAX: Final = 20_000
 BYTES_PER_WEIGHT: Final = 128
 _SHARED_TIES: Final = 1 << 100
 """Ties from this number on stand for an event, and lower ones for an entry of one node."""
+_WAITING_MAX: Final = 10_000
+"""So many entries that were written late may wait for their turn. Further ones come out of order."""
+_TIME: Final = attrgetter("at_ns")
 _TEST: Final = f'"reason":"{TEST_REASON}"'
 _AROUND: Final = (*(f"\t{kind}\t".encode() for kind in AROUND_ALERTS), _TEST.encode())
 """A row with one of these may have an entry for a filter although it has none of the chosen alerts."""
@@ -54,6 +60,8 @@ class Selected(Struct, frozen=True, dict=True):
     states: list[Int64]
     """Each alert of a change has its start or end here. Each alert of a notification has 1 if it fires."""
     weight: Natural
+    topic: str = ""
+    """A later entry with the same topic may stand for this one, if it has a topic (``runs.py``)."""
 
     def __post_init__(self) -> None:
         if len(self.alerts) != len(self.states):
@@ -64,42 +72,116 @@ class Selected(Struct, frozen=True, dict=True):
         return Position.of(self.cursor)
 
 
+class AskedEntries:
+    """Reads the entries that a query may need, and says which it asks for. Raises TooMuch, or as the reader."""
+
+    def __init__(self, reader: Reader, question: HistoryQuery) -> None:
+        self._reader = reader
+        self.question = question
+        self.before = question.before if isinstance(question.before, Position) else Position(LAST_NS + 1, 0)
+        self.is_joined = question.is_joined and not set(question.kinds or JOINED).isdisjoint(JOINED)
+        # What divides a stretch is of other kinds than the stretch.
+        kinds = [*question.kinds, "fired", "notified", "failed"] if self.is_joined else question.kinds
+        self._kinds = [f"\t{kind}\t".encode() for kind in kinds] if question.kinds else []
+        self.chosen = ChosenAlerts(reader, question)
+
+    def stretches(self) -> Stretches:
+        return Stretches(read_extent(self._reader), self.chosen.matching)
+
+    def newest_first(self, since_ns: int) -> Iterator[tuple[list[HistoryEntry], int]]:
+        """Yield some entries at a time, asked for or not, with the time of the latest that is yet to come.
+
+        Entries go by their time and not by their number, because those that come from peers are written late.
+        """
+        until_ns = min(self.question.until_ns - 1, self.before.at_ns + (PAUSE_NS if self.is_joined else 0))
+        waiting: list[HistoryEntry] = []
+        for (_, number), (unread_ns, _) in pairwise([*self._reader.overlapping(since_ns, until_ns), (-1, 0)]):
+            entries = self._entries_in(self._reader.entries_row(number))
+            waiting += [entry for entry in entries if since_ns <= entry.at_ns <= until_ns]
+            waiting.sort(key=_TIME)
+            kept = min(bisect_left(waiting, unread_ns, key=_TIME), _WAITING_MAX)
+            yield waiting[kept:][::-1], unread_ns
+            del waiting[kept:]
+
+    def _entries_in(self, row: EntriesRow) -> list[HistoryEntry]:
+        text = row.text()
+        matching = self.chosen.matching
+        if self._kinds and not any(kind in text for kind in self._kinds):
+            return []
+        if matching is not None and not row.mentions(matching) and not any(kind in text for kind in _AROUND):
+            return []
+        entries = row.entries(text)
+        self.chosen.read(len(entries))
+        return entries
+
+    def has(self, entry: HistoryEntry, since_ns: int) -> bool:
+        """Return whether the query would ask for an entry if it began at ``since_ns``."""
+        kinds = self.question.kinds
+        is_of_kind = entry.kind in kinds if kinds else entry.kind not in ON_REQUEST
+        if entry.at_ns < since_ns or not is_of_kind:
+            return False
+        if self.chosen.all is None or entry.kind == "damaged":
+            return True
+        return self._passes_filter(entry)
+
+    def _passes_filter(self, entry: HistoryEntry) -> bool:
+        question, chosen = self.question, self.chosen
+        if entry.kind in OF_RECEIVERS:
+            return chosen.matching is None and chosen.takes_group("", fields_of(entry)["receiver"]["name"])
+        if entry.kind in AROUND_ALERTS:
+            # Most silences are made before their alerts fire. Later it is checked that they match one.
+            return entry.kind == "silence" or chosen.were_current(entry.at_ns)
+        if entry.group and chosen.is_of_groups and not chosen.takes_group_json(entry.group):
+            return False
+        if _is_test(entry):
+            labels = make_labels(json.loads(entry.group)["labels"])
+            return not question.words and all(matcher.matches_filter(labels) for matcher in question.matchers)
+        return self._has_chosen_alert(entry)
+
+    def _has_chosen_alert(self, entry: HistoryEntry) -> bool:
+        relevant = self.relevant_alerts(entry)
+        chosen = self.chosen
+        if relevant is not None and entry.kind in MUTED_GROUPS and not entry.alerts:
+            return chosen.were_current(entry.at_ns) and chosen.were_in_group(json.loads(entry.group)["id"])
+        if relevant is None or relevant.has_any(entry.alerts):
+            return True
+        return entry.kind not in CHANGES and relevant.has_any(entry.others)
+
+    def relevant_alerts(self, entry: HistoryEntry) -> HashTable | None:
+        """Return the alerts that count in an entry, or None if all do. A group's entry has only that group's alerts."""
+        if _is_test(entry):
+            return None
+        return self.chosen.matching if entry.group else self.chosen.all
+
+
 class HistorySelection:
     """One pass over the database of the node ``node``. Raises TooMuch, and what the reader raises.
 
     With ``is_compared``, entries keep all their alerts where these will be compared with those of other nodes.
     """
 
-    def __init__(self, reader: Reader, question: HistoryQuery, node: str, *, is_compared: bool) -> None:
-        self._reader = reader
-        self._question = question
+    def __init__(self, asked: AskedEntries, node: str, *, is_compared: bool) -> None:
+        self._asked = asked
+        self._question = asked.question
         self._node = node
         self._is_compared = is_compared
-        if isinstance(question.before, Position):
-            self._before = question.before
-        else:
-            self._before = Position(LAST_NS + 1, 0)
-        self._since_ns = question.since_ns
+        self._since_ns = asked.question.since_ns
         """No earlier entry is wanted. This time grows once the selection is full."""
-        self._kinds = [f"\t{kind}\t".encode() for kind in question.kinds]
-        self._chosen = ChosenAlerts(reader, question)
+        self._stretches = asked.stretches() if asked.is_joined else None
 
     def latest(self) -> tuple[list[Selected], bool]:
-        """Return the latest entries, the newest first, and whether there may be earlier ones.
-
-        Entries go by their time and not by their number, because those that come from peers are written late.
-        """
+        """Return the latest entries, the newest first, and whether there may be earlier ones."""
         selection: list[Selected] = []
         is_full = False
-        for row in self._reader.between(self._since_ns, min(self._question.until_ns, self._before.at_ns)):
-            if row.until_ns < self._since_ns:
-                break
-            selection += self._selected(row)
+        for entries, unread_ns in self._asked.newest_first(self._since_ns):
+            selection += filter(None, map(self._selected, entries))
             selection.sort(key=attrgetter("position"), reverse=True)
             if count := self._filling(selection):
                 del selection[count:]
                 is_full = True
                 self._since_ns = selection[-1].position.at_ns
+            if unread_ns < self._since_ns:
+                break
         return selection, is_full
 
     def _filling(self, selection: list[Selected]) -> int:
@@ -113,69 +195,26 @@ class HistorySelection:
                     return count
         return 0
 
-    def _selected(self, row: EntriesRow) -> Iterator[Selected]:
-        text = row.text()
-        matching = self._chosen.matching
-        if self._kinds and not any(kind in text for kind in self._kinds):
-            return
-        if matching is not None and not row.mentions(matching) and not any(kind in text for kind in _AROUND):
-            return
-        entries = row.entries(text)
-        self._chosen.read(len(entries))
-        for entry in entries:
-            if self._is_asked(entry):
-                fields = fields_of(entry)
-                position = position_of(entry, fields, self._node)
-                if position < self._before and (selected := self._with_alerts(entry, fields, position)):
-                    yield selected
-
-    def _is_asked(self, entry: HistoryEntry) -> bool:
-        question, chosen = self._question, self._chosen
-        is_in_time = self._since_ns <= entry.at_ns < question.until_ns and entry.at_ns <= self._before.at_ns
-        is_of_kind = entry.kind in question.kinds if question.kinds else entry.kind not in ON_REQUEST
-        if not (is_in_time and is_of_kind):
-            return False
-        if chosen.all is None or entry.kind == "damaged":
-            return True
-        return self._passes_filter(entry)
-
-    def _passes_filter(self, entry: HistoryEntry) -> bool:
-        question, chosen = self._question, self._chosen
-        if entry.kind in OF_RECEIVERS:
-            return not question.matchers and chosen.takes_group("", fields_of(entry)["receiver"]["name"])
-        if entry.kind in AROUND_ALERTS:
-            # Most silences are made before their alerts fire. Later it is checked that they match one.
-            return entry.kind == "silence" or chosen.were_current(entry.at_ns)
-        if entry.group and chosen.is_of_groups and not chosen.takes_group_json(entry.group):
-            return False
-        if _is_test(entry):
-            labels = make_labels(json.loads(entry.group)["labels"])
-            return not question.words and all(matcher.matches_filter(labels) for matcher in question.matchers)
-        return self._has_chosen_alert(entry)
-
-    def _has_chosen_alert(self, entry: HistoryEntry) -> bool:
-        relevant = self._relevant_alerts(entry)
-        chosen = self._chosen
-        if relevant is not None and entry.kind in MUTED_GROUPS and not entry.alerts:
-            return chosen.were_current(entry.at_ns) and chosen.were_in_group(json.loads(entry.group)["id"])
-        if relevant is None or relevant.has_any(entry.alerts):
-            return True
-        return entry.kind not in CHANGES and relevant.has_any(entry.others)
-
-    def _relevant_alerts(self, entry: HistoryEntry) -> HashTable | None:
-        """Return the alerts that count in an entry, or None if all do. A group's entry has only that group's alerts."""
-        if _is_test(entry):
+    def _selected(self, entry: HistoryEntry) -> Selected | None:
+        before = self._asked.before
+        is_asked = self._asked.has(entry, self._since_ns)
+        topic, is_continued = "", False
+        if self._stretches is not None:
+            _, topic, is_continued = self._stretches.take(entry, is_asked=is_asked)
+        if not is_asked or is_continued or entry.at_ns > before.at_ns:
             return None
-        return self._chosen.matching if entry.group else self._chosen.all
+        fields = fields_of(entry)
+        position = position_of(entry, fields, self._node)
+        return self._with_alerts(entry, fields, position, topic) if position < before else None
 
     def _with_alerts(
-        self, entry: HistoryEntry, fields: dict[str, Any], position: Position
+        self, entry: HistoryEntry, fields: dict[str, Any], position: Position, topic: str
     ) -> Selected | None:
-        relevant = self._relevant_alerts(entry)
+        relevant = self._asked.relevant_alerts(entry)
         # The notification of a flood has a hundred thousand alerts, so no object is made for each.
         others: Sequence[int] = ()
         if entry.kind == "silence" and relevant is not None:
-            if not (alerts := self._chosen.matched_by(fields["silence"]["matchers"])):
+            if not (alerts := self._asked.chosen.matched_by(fields["silence"]["matchers"])):
                 return None
         else:
             alerts = among(relevant, entry.alerts)
@@ -195,7 +234,8 @@ class HistorySelection:
             fields[SENT] = only_of(fields[SENT], shown)
             size = len(json.dumps(fields))
         weight = len(shown) + size // BYTES_PER_WEIGHT
-        return Selected(str(position), entry.number, entry.kind, fields, shown, _states(entry, shown), weight)
+        states = _states(entry, shown)
+        return Selected(str(position), entry.number, entry.kind, fields, shown, states, weight, topic)
 
 
 def _states(entry: HistoryEntry, shown: list[int]) -> list[int]:

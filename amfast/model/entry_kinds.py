@@ -90,5 +90,8 @@ AROUND_ALERTS: Final = _kinds_of(Subject.SILENCE, Subject.NODE)
 TEST_REASON: Final = "test"
 """The reason of a notification of a made-up alert, which has never fired. Its labels are those of the entry's group."""
 
+REPEAT_REASON: Final = "repeat interval elapsed"
+"""The reason of a notification that says the same as the one before it."""
+
 OVER: Final = ',"over":true'
 """The details of a mute end with this if its alerts were over when the flush came, so that it held back no page."""

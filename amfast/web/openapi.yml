@@ -383,6 +383,12 @@ paths:
         in: query
         description: The most alerts in an entry.
         schema: {type: integer, minimum: 1, maximum: 10000, default: 10}
+      - name: join
+        in: query
+        description: >-
+          List the retries of a failure, the repeats of a notification and a reload of several nodes as their latest
+          entry, with `run`. An acknowledgement gets the `by` and the alerts of the page's `silenced` entries about it.
+        schema: {type: boolean, default: false}
       responses:
         '200':
           description: One page.
@@ -398,6 +404,8 @@ paths:
       tags: [amfast]
       parameters:
       - *filter
+      - *receiver
+      - *search
       - {name: since, in: query, description: *when, schema: {type: string}}
       - {name: until, in: query, description: *when, schema: {type: string}}
       - name: steps
@@ -1168,7 +1176,7 @@ components:
     HistoryCounts:
       type: object
       description: In a cluster these are estimates. An event between two steps may count twice.
-      required: [since, until, knownSince, fired, notified, failed, muted, noisiest, groups]
+      required: [since, until, knownSince, fired, notified, failed, failedGroups, muted, noisiest, groups]
       properties:
         since: *time
         until: *time
@@ -1176,6 +1184,11 @@ components:
         fired: &steps {type: array, items: *integer}
         notified: *steps
         failed: *steps
+        failedGroups:
+          type: object
+          description: How many groups had a failed attempt, in the whole time and in each step. `failed` counts each entry of each node.
+          required: [total, steps]
+          properties: {total: *integer, steps: *steps}
         muted: *steps
         noisiest:
           type: array
@@ -1239,6 +1252,15 @@ components:
         firing: *integer
         resolved: *integer
         attempts: *integer
+        run:
+          type: object
+          description: With `join`, the entries that this one stands for. They never span a gap of the history.
+          required: [since, mayBeOlder, count, nodes]
+          properties:
+            since: {type: string, format: date-time, description: "The time of the first. That of a failure may be before the period."}
+            mayBeOlder: {type: boolean, description: The record that was read does not show that it began then.}
+            count: {type: integer, description: "The number of attempts, of reloads, or of notifications with the first one."}
+            nodes: {type: array, items: *string, description: The nodes that acted.}
         checksum:
           type: string
           description: In a cluster, this is equal for notifications with the same firing and resolved alerts, whatever the filter.

@@ -23,7 +23,6 @@ from amfast.programs.tool.call import Call
 from amfast.programs.tool.commands import command
 from amfast.programs.tool.coverage import CoverageWatch
 from amfast.programs.tool.explain import in_local_time
-from amfast.programs.tool.history_lines import joined
 
 _PAGE: Final = 1000
 ALERTS_MAX: Final = 10_000
@@ -49,6 +48,7 @@ _ABOUT: Final = """\
 List what fired, was notified, failed and was muted. The list is of the whole cluster, and has the latest first.
 
 Matchers choose it by the labels of alerts; a first word without an operator is the alertname.
+A terminal gets retries and repeats as one line, and a pipe gets each.
 
   amfast-tool history HostDown instance=web1
   amfast-tool history --receiver=team-web --event=failed --since=7d
@@ -105,20 +105,14 @@ def run(options: HistoryOptions, call: Call) -> None:
 
 
 def _print_entries(options: HistoryOptions, coverage: CoverageWatch, call: Call) -> int:
-    """Return the number of entries, of which a terminal may get several in one line."""
+    """Return the number of entries. For a terminal, the node joins those that people read as one event."""
     day = ""
     count = 0
-
-    def counted() -> Iterator[Any]:
-        nonlocal count
-        for entry in entries(options, call, _ALERTS_READ, coverage):
-            count += 1
-            yield entry
-
     groups: dict[str, str] = {}
     filtered_by = {matcher.name for matcher in call.words.matchers(options.matchers)}
     with formats.expected():
-        for entry in joined(counted()) if call.is_for_people else counted():
+        for entry in entries(options, call, _ALERTS_READ, coverage, is_joined=call.is_for_people):
+            count += 1
             local_time = time.localtime(times.order(entry["at"]) / 1e9)
             if (entry_day := time.strftime("%A, %d %B %Y (%Z)", local_time)) != day:
                 call.write(f"{entry_day}\n")
@@ -243,7 +237,12 @@ def entries_if_kept(options: HistoryOptions, call: Call, coverage: CoverageWatch
 
 
 def entries(
-    options: HistoryOptions, call: Call, alerts: int, coverage: CoverageWatch | None = None
+    options: HistoryOptions,
+    call: Call,
+    alerts: int,
+    coverage: CoverageWatch | None = None,
+    *,
+    is_joined: bool = False,
 ) -> Iterator[Any]:
     """The entries of the cluster's history, each with at most ``alerts`` alerts. Raises AmfastError."""
     coverage = coverage or CoverageWatch(call)
@@ -252,6 +251,7 @@ def entries(
         "receiver": options.receiver,
         "group": options.group,
         "alerts": str(alerts),
+        "join": "true" if is_joined else "",
     }
     query = [(name, value) for name, value in parameters.items() if value]
     query += [("event", kind) for kind in _kinds_for(options.events)] + call.filters(options.matchers)
@@ -344,6 +344,8 @@ def _older_start(entry: Mapping[str, Any]) -> str:
 
 def _node(entry: Mapping[str, Any], coverage: CoverageWatch) -> str:
     """Name the node that acted, unless there is only one. Every node sees alerts begin, end and be muted."""
+    if nodes := entry.get("run", {}).get("nodes"):
+        return f"  [{', '.join(nodes)}]" if coverage.has_others else ""
     if entry.get("fromLog"):
         return f"  [{entry['node'] or 'another node'}, from the notification log]"
     is_seen_by_all = entry["event"] in BY_ALERT
@@ -366,6 +368,8 @@ def _route(entry: Mapping[str, Any], groups: dict[str, str]) -> str:
 def _notified(entry: Mapping[str, Any], qualifier: str) -> str:
     counts = ", ".join(f"{entry[state]} {state}" for state in ("firing", "resolved") if entry[state])
     notes = [] if entry.get("fromLog") else [entry["reason"]]
+    if "run" in entry:
+        notes.append(f"sent {entry['run']['count']} times since {_clock(entry['run']['since'], entry)}")
     if "attempts" in entry:
         notes.append(f"at attempt {entry['attempts']}")
     if "waitedSeconds" in entry:
@@ -386,7 +390,18 @@ def _failed(entry: Mapping[str, Any]) -> str:
         return f"FAILED     {_whom(entry)}: {entry['error']}{doubt}: {_alerts(entry)}"
     outlook = "tries again" if entry["triesAgain"] else "gave up until the group is next due"
     attempts = "1 attempt" if entry["attempts"] == 1 else f"{entry['attempts']} attempts"
+    attempts = _attempts_of_run(entry) or attempts
     return f"FAILED     {_whom(entry)}: {entry['error']}{doubt}; {outlook} after {attempts}: {_alerts(entry)}"
+
+
+def _attempts_of_run(entry: Mapping[str, Any]) -> str:
+    """How often and since when the entries that the node has joined have failed; empty if it has joined none."""
+    if (run := entry.get("run")) is None:
+        return ""
+    # A node may have retried since its latest entry, even if another one has given up.
+    least = "at least " if entry.get("triesAgain") or len(run["nodes"]) > 1 or run["mayBeOlder"] else ""
+    earlier = " or earlier" if run["mayBeOlder"] else ""
+    return f"{least}{run['count']} attempts since {_clock(run['since'], entry)}{earlier}"
 
 
 def _notice(entry: Mapping[str, Any]) -> str:
@@ -399,7 +414,8 @@ def _notice(entry: Mapping[str, Any]) -> str:
     if "error" not in entry:
         return f"notice     to {whom}: {text}"
     doubt = " (it may have arrived)" if entry.get("mayHaveArrived") else ""
-    return f"notice     FAILED to {whom}: {entry['error']}{doubt}: {text}"
+    attempts = f" ({_attempts_of_run(entry)})" if "run" in entry else ""
+    return f"notice     FAILED to {whom}: {entry['error']}{doubt}{attempts}: {text}"
 
 
 def _reloaded(entry: Mapping[str, Any]) -> str:

@@ -74,6 +74,7 @@ class HistoryApi:
             until_ns = _time(params, "until", now_ns, now_ns)
             since_ns = _time(params, "since", now_ns, max(until_ns - _DAY_NS, 0))
             steps = read_limit(params, STEPS, STEPS_MAX, name="steps")
+            words, receiver = read_words(params), _receiver(params)
         except BadParameter as error:
             return json_response(400, str(error))
         if since_ns >= until_ns:
@@ -81,7 +82,8 @@ class HistoryApi:
         groups = list(dict.fromkeys(params.many("group")))
         if len(groups) > GROUPS_MAX:
             return json_response(400, f"group may be given up to {GROUPS_MAX} times")
-        return self._answer(self._history, Counting(matchers, since_ns, until_ns, steps, groups))
+        question = Counting(matchers, since_ns, until_ns, steps, groups, words=words, receiver=receiver)
+        return self._answer(self._history, question)
 
     async def _answer(self, history: HistoryReader, question: HistoryQuery | Counting) -> Response:
         try:
@@ -97,13 +99,13 @@ class HistoryApi:
 
 def read_question(params: Params, mode: MatcherMode, now_ns: int) -> HistoryQuery:
     """Parse the query. Raises BadParameter for the first invalid parameter."""
-    receiver = receiver_pattern(params)
+    receiver = _receiver(params)
     kinds = list(dict.fromkeys(params.many("event")))
     if unknown_kinds := [kind for kind in kinds if kind not in KINDS]:
         raise BadParameter(f"there is no event {unknown_kinds[0][:64]!r}, but {', '.join(KINDS)}")
     return HistoryQuery(
         matchers=parse_filter(params.many("filter"), mode, OF_FILTER),
-        receiver="" if receiver is None else receiver.text,
+        receiver=receiver,
         group_id=params.last("group"),
         kinds=kinds,
         since_ns=_time(params, "since", now_ns, 0),
@@ -112,7 +114,13 @@ def read_question(params: Params, mode: MatcherMode, now_ns: int) -> HistoryQuer
         limit=read_limit(params, ENTRIES, ENTRIES_MAX),
         alerts=read_limit(params, SHOWN, ALERTS_MAX, name="alerts"),
         words=read_words(params),
+        is_joined=bool(params.last("join")) and params.flag("join"),
     )
+
+
+def _receiver(params: Params) -> str:
+    pattern = receiver_pattern(params)
+    return "" if pattern is None else pattern.text
 
 
 def _after(text: str) -> Position | int | None:

@@ -62,8 +62,9 @@ def test_a_terminal_gets_each_line_once_and_a_pipe_gets_all_entries(
         main([f"--alertmanager.url={troubled.url}", "history"])
         return [line for line in capsys.readouterr().out.splitlines() if word in line]
 
-    for word in ("tries again", "reloaded"):
-        assert lines(word, is_terminal=True)[-1].endswith("[am-0, am-1, am-2]")
+    for word in ("status code 503", "reloaded"):
+        (joined,) = lines(word, is_terminal=True)
+        assert joined.endswith("[am-0, am-1, am-2]")
         assert lines(word, is_terminal=False)[-1].endswith(("[am-0]", "[am-1]", "[am-2]"))
     assert len(lines("by ada", is_terminal=True)) == 1
     assert len(lines("by ada", is_terminal=False)) == 2
@@ -74,36 +75,3 @@ def test_the_failure_of_a_fallback_is_marked_as_that(troubled: Installation, pag
     page.route("**/history?*", lambda route: route.fulfill(json={"entries": [failed], "next": None}))
     page.goto(f"{troubled.url}/#/history")
     assert "could not be notified as the fallback of pager: " in page.locator(".entries li").inner_text()
-
-
-def failure(node: str, minute: int, **fields: object) -> dict[str, object]:
-    return entry("failed", minute, node=node, error="503", attempts=2) | fields
-
-
-def entry(event: str, minute: int, receiver: str = "pager", **fields: object) -> dict[str, object]:
-    group = {"id": "1", "receiver": {"name": receiver}}
-    at = f"2027-01-15T08:{minute:02}:00Z"
-    return {"event": event, "at": at, "group": group, "alerts": [{"fingerprint": "a"}], "total": 1} | fields
-
-
-@pytest.mark.parametrize(
-    ("between", "attempts"),
-    [
-        (entry("notified", 5, "chat"), [8, 1]),
-        (entry("notified", 5), [4, 1, 4]),
-        (entry("fired", 5), [4, 1, 4]),
-        (entry("fired", 5, alerts=[{"fingerprint": "b"}]), [8, 1]),
-        (failure("a", 5, error="400"), [8, 2]),
-        (failure("a", 5, group={"id": "1", "receiver": {"name": "sms"}}), [8, 2]),
-    ],
-    ids=["another receiver", "a success", "a new firing", "another alert", "another error", "a fallback"],
-)
-def test_only_a_success_or_a_new_firing_divides_the_attempts_that_failed_alike(
-    installation: Installation, page: Page, between: dict[str, object], attempts: list[int]
-) -> None:
-    page.goto(installation.url)
-    counted = page.evaluate(
-        "async (entries) => (await import('./page/history/runs.js')).runs(entries).map((run) => run.attempts)",
-        [failure("a", 9), failure("b", 8), between, failure("a", 2), failure("b", 1)],
-    )
-    assert counted == attempts

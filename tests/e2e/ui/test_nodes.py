@@ -1,6 +1,5 @@
 """The page where nodes come and go, and where others stand between them and the browser."""
 
-import json
 import re
 import time
 from datetime import UTC, datetime, timedelta
@@ -130,16 +129,6 @@ def test_a_group_shows_how_many_attempts_failed_and_a_silence_that_was_undone(
     expect(history).to_contain_text(re.compile(r"status code 400 [^:]*\(3 attempts\)"))
     node.api.expire_silence(node.api.add_silence(silence_of(matcher("case", "one"))))
     expect(history).to_contain_text("the silence of night watch was ended")
-
-    # Three entries in a row stand for all attempts of a notification that was given up, and for the first of the next.
-    last = json.loads(call("GET", f"{node.api.base_url}/api/v2/history?event=failed")[1])["entries"][0]
-    run = [
-        last | {"id": str(n), "attempts": count, "triesAgain": count == 1}
-        for n, count in enumerate((1, 18, 1))
-    ]
-    page.route("**/history?*", lambda route: route.fulfill(json={"entries": run, "next": None}))
-    page.reload()
-    expect(history).to_contain_text("(at least 19 attempts since ")
     assert visitor.errors == []
 
 

@@ -85,7 +85,7 @@ def test_a_node_that_stops_counting_says_how_far_back_it_has_come(
 def test_a_malformed_reply_is_nonsense(wrong: dict[str, object]) -> None:
     question = Counting((), 0, 1, 1, ["a"])
     series = {name: [0] for name in counting._lengths(question)}
-    fields = {"since_ns": 0, "series": series, "noisiest": [], "groups": [[0]]}
+    fields = {"since_ns": 0, "series": series, "noisiest": [], "groups": [[0]], "failing": {}}
     assert counting.counts_in(question, pack(fields)).groups == [[0]]
     with pytest.raises(NONSENSE):
         counting.counts_in(question, pack(fields | wrong))

@@ -154,6 +154,7 @@ import { shownZone } from "./times.js";
  * @property {number} [waitedSeconds]
  * @property {"sender" | "expiry"} [endedBy]
  * @property {number} [attempts]
+ * @property {{ since: string, mayBeOlder: boolean, count: number, nodes: string[] }} [run] the entries that it stands for
  * @property {string | null} [node] that acted
  * @property {boolean} [fromLog]
  * @property {string} [fallbackFor] in whose place the receiver was tried or notified, unless the reason says that
@@ -528,7 +529,7 @@ export async function explain(labels) {
 /**
  * What has happened to a group or to some alerts, the newest first.
  *
- * @param {{ group?: string, event?: string | string[], since?: string, limit: number, alerts: number }} extraParameters
+ * @param {{ group?: string, event?: string | string[], since?: string, limit: number, alerts: number, join?: "true" }} extraParameters
  * @param {AlertSelection} [selection]
  * @returns {Promise<{ entries: Entry[], next: string | null, isCut?: boolean, cluster?: Coverage, coverage?: { since: string, gaps: Gap[] }, lacks?: Lack[] }>}
  */
@@ -562,7 +563,7 @@ export function fate(selection, named) {
 /**
  * @typedef {Record<"fired" | "notified" | "failed" | "muted", number[]>
  *   & { since: string, until: string, knownSince: string, noisiest: Noise[], groups: Record<string, number[]>,
- * cluster?: Coverage,   coverage?: { gaps: Gap[] } }} HistoryCounts
+ *   failedGroups: { total: number, steps: number[] }, cluster?: Coverage, coverage?: { gaps: Gap[] } }} HistoryCounts
  */
 
 /**

@@ -28,11 +28,17 @@ export function matchersOf(labels) {
  * @param {{ limit: number, alerts: number }} page
  */
 export async function historyOf(id, group, { limit, alerts }) {
-  const ownHistory = await api.history({ group: id, event: OF_GROUP, limit, alerts });
+  const ownHistory = await api.history({ group: id, event: OF_GROUP, limit, alerts, join: "true" });
   const labels = (group ?? ownHistory.entries.find((entry) => entry.group)?.group)?.labels ?? {};
   const since = ownHistory.next === null ? undefined : ownHistory.entries.at(-1)?.at;
   const alike = await api.history(
-    { event: OF_RECEIVERS, limit: Math.min(limit * OTHERS, ENTRIES_MAX), alerts, ...(since && { since }) },
+    {
+      event: OF_RECEIVERS,
+      limit: Math.min(limit * OTHERS, ENTRIES_MAX),
+      alerts,
+      join: "true",
+      ...(since && { since }),
+    },
     { matchers: matchersOf(labels) },
   );
   // Another team's group may have the same labels, so only a shared alert makes a group part of the problem.

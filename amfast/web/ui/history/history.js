@@ -12,8 +12,7 @@ import { noticeFailure } from "../common/notices.js";
 import { showUnasked, time } from "../common/sentences.js";
 import { whyOfEntry } from "../common/why.js";
 import { gapsWithin, isGap, showAmongGaps } from "./gaps.js";
-import { words } from "./notifications.js";
-import { attemptsOf, nodesOf, runs } from "./runs.js";
+import { howOften, nodesOf, words } from "./notifications.js";
 import { recordedLabels } from "../silences/acknowledgements.js";
 import { timeLine } from "./time_line.js";
 import { formatTime } from "../common/times.js";
@@ -94,7 +93,7 @@ export async function open(container, address) {
     const [counts, ofNodes, listing] = await Promise.all([
       api.historyCounts({ ...whole, steps }, query),
       api.history({ ...whole, event: OF_NODES, limit: MARKS, alerts: 1 }),
-      api.history({ ...part, event: KINDS[query.show][1], limit, alerts: NAMED }, query),
+      api.history({ ...part, event: KINDS[query.show][1], limit, alerts: NAMED, join: "true" }, query),
     ]).finally(() => {
       nextMs = nowMs() + Math.min(PATIENCE * (nowMs() - beganMs), MINUTE);
     });
@@ -134,10 +133,10 @@ export async function open(container, address) {
     showAmongGaps(
       entries,
       listedGaps,
-      (run) => run.last.at,
-      runs(listing.entries.filter((entry) => !isGap(entry))),
-      ({ first }) => first.id,
-      (run) => line(run, (listing.cluster?.asked.length ?? 0) + unasked.length > 1),
+      ({ at }) => at,
+      listing.entries.filter((entry) => !isGap(entry)),
+      ({ id }) => id,
+      (entry) => line(entry, (listing.cluster?.asked.length ?? 0) + unasked.length > 1),
     );
     emptyNote.hidden = listing.entries.length > 0 || listing.next !== null;
     const isAtMost = limit === MOST || Boolean(listing.isCut);
@@ -260,11 +259,10 @@ function noisiest(ranking, query) {
 }
 
 /**
- * @param {import("./runs.js").Run} run
+ * @param {import("../common/api.js").Entry} entry
  * @param {boolean} namesNodes
  */
-function line(run, namesNodes) {
-  const entry = run.last;
+function line(entry, namesNodes) {
   const { group, alerts, total, event } = entry;
   const common = group?.labels ?? (alerts.length === total ? shared(alerts.map(({ labels }) => labels)) : {});
   const names = [...new Set(alerts.flatMap(({ labels }) => labels.alertname ?? []))].join(", ");
@@ -274,7 +272,7 @@ function line(run, namesNodes) {
   } else if (!entry.silence && names) {
     about = alerts.length < total ? `${names}, …` : names;
   }
-  const nodes = namesNodes && nodesOf(run);
+  const nodes = namesNodes && nodesOf(entry);
   return h(
     "li",
     { class: entry.error ? `${event} failed` : event },
@@ -284,7 +282,7 @@ function line(run, namesNodes) {
       {},
       about ? [h("strong", {}, about), " "] : [],
       words(entry),
-      attemptsOf(run),
+      howOften(entry),
       nodes && h("span", { class: "facts" }, ` · ${nodes}`),
       " ",
       entry.silence ? h("span", { class: "labels" }, recordedLabels(entry.silence)) : labelList(common),

@@ -4,25 +4,25 @@
 
 import { nowMs } from "../common/clock.js";
 import { h, withLinks } from "../common/dom.js";
-import { alertCount, besides, labelList, nameOf, LOCATION_LABELS, shared } from "../common/labels.js";
+import { alertCount, besides, labelList, nameOf, LOCATION_LABELS, shared, withCommas } from "../common/labels.js";
 import { showUnasked, time } from "../common/sentences.js";
 import { whyOfEntry } from "../common/why.js";
 import { commentOf } from "../group/acknowledgement.js";
 import { ENTRIES_MAX, historyOf } from "../group/problem_record.js";
 import { paced } from "../group/pacing.js";
 import { gapsOfGroup, isGap, showAmongGaps } from "./gaps.js";
-import { attemptsOf, nodesOf, runs } from "./runs.js";
 
 /** @typedef {import("../common/api.js").OpenGroup} OpenGroup */
 /** @typedef {import("../common/api.js").Texts} Texts */
 /** @typedef {import("../common/api.js").Entry} Entry */
 /** @typedef {import("../common/dom.js").Child} Child */
-/** @typedef {import("./runs.js").Run} Run */
 
 const PAGE = 40;
 /** If there are more alerts than this, they are only counted. */
 const NAMED = 3;
 const BURST_MS = 60_000;
+/** Every node records these events, so it says nothing which of them did so first. */
+const SEEN_BY_ALL = ["fired", "ended", "silenced", "inhibited", "muted"];
 const [SOONEST_MS, LATEST_MS, FLUSH_MS] = [5_000, 60_000, 2_000];
 /** Explaining so many alerts takes a node a while, and one more alert seldom changes the answer. */
 const [LARGE, SOONEST_OF_LARGE_MS] = [1_000, 30_000];
@@ -82,16 +82,19 @@ export function liveHistory(id, receivers) {
   async function showHistory() {
     const record = await historyOf(id, group, { limit: count, alerts: NAMED });
     const { asked = [], unasked = [] } = record.cluster ?? {};
-    const labels =
-      group?.commonLabels ?? shared(record.entries.flatMap(({ alerts }) => alerts.map((alert) => alert.labels)));
+    // What the group's alerts have in common now may be what tells them from those that have ended.
+    const labelSets = record.entries.flatMap(({ alerts }) => alerts.map((alert) => alert.labels));
+    const labels = shared(group ? [group.commonLabels, ...labelSets] : labelSets);
+    const events = bursts(record.entries.filter((entry) => !isGap(entry)));
+    const namesNodes = asked.length + unasked.length > 1;
     showUnasked(gaps, unasked);
     showAmongGaps(
       entries,
       gapsOfGroup(record, !group),
-      (run) => run.last.at,
-      runs(bursts(record.entries.filter((entry) => !isGap(entry)))),
-      ({ first }) => `${first.id} ${first.group?.id}`,
-      (run) => line(run, labels, asked.length + unasked.length > 1),
+      ({ entry }) => entry.at,
+      events.map((entry) => ({ entry, ownLabelSets: ownLabelSetsOf(entry, labels) })),
+      ({ entry }) => `${entry.id} ${entry.group?.id}`,
+      ({ entry, ownLabelSets }) => line(entry, ownLabelSets, namesNodes),
     );
     history.hidden = record.entries.every(isGap) && unasked.length === 0;
     more.hidden = !record.hasMore || count === ENTRIES_MAX;
@@ -119,7 +122,8 @@ function bursts(entries) {
   const joinedEntries = [];
   for (const entry of entries) {
     const later = joinedEntries.at(-1);
-    const isAlike = later?.event === entry.event && ["fired", "ended"].includes(entry.event);
+    const isAlike =
+      later?.event === entry.event && later.endedBy === entry.endedBy && ["fired", "ended"].includes(entry.event);
     if (
       isAlike &&
       Math.max(later.total, entry.total) > NAMED &&
@@ -134,17 +138,23 @@ function bursts(entries) {
 }
 
 /**
- * @param {Run} run
- * @param {Texts} labels that all alerts of the group have
+ * What tells each alert of an entry from the others of its group; nothing if the entry does not list them all.
+ *
+ * @param {Entry} entry
+ * @param {Texts} labels that all alerts of the group have, and had
+ */
+function ownLabelSetsOf({ alerts, total }, labels) {
+  return alerts.length === total && total <= NAMED ? alerts.map((alert) => besides(alert.labels, labels)) : [];
+}
+
+/**
+ * @param {Entry} entry
+ * @param {Texts[]} ownLabelSets
  * @param {boolean} namesNodes
  */
-function line(run, labels, namesNodes) {
-  const entry = run.last;
-  const nodes = namesNodes && nodesOf(run);
-  const namedAlerts = entry.alerts.length === entry.total && entry.total <= NAMED ? entry.alerts : [];
-  const ownLabelSets = namedAlerts
-    .map((alert) => besides(alert.labels, labels))
-    .filter((ownLabels) => Object.keys(ownLabels).length > 0);
+function line(entry, ownLabelSets, namesNodes) {
+  const nodes = namesNodes && nodesOf(entry);
+  const labelled = ownLabelSets.filter((ownLabels) => Object.keys(ownLabels).length > 0);
   return h(
     "li",
     { class: entry.event },
@@ -154,12 +164,41 @@ function line(run, labels, namesNodes) {
       "div",
       {},
       words(entry),
-      attemptsOf(run),
+      howOften(entry),
       nodes && ` · ${nodes}`,
-      ownLabelSets.flatMap((ownLabels) => [" ", labelList(ownLabels, [])]),
+      labelled.flatMap((ownLabels, index) => [index > 0 ? " and " : " ", labelList(ownLabels, [])]),
+      labelled.length > 0 && labelled.length < ownLabelSets.length && " and one without such labels",
       whyOfEntry(entry),
     ),
   );
+}
+
+/**
+ * How often and since when an entry has failed or was repeated, if that was more than once.
+ *
+ * @param {Entry} entry
+ */
+export function howOften({ event, attempts = 1, triesAgain, run }) {
+  if (!run) {
+    return event === "failed" && attempts > 1 && ` (${triesAgain ? "at least " : ""}${attempts} attempts)`;
+  }
+  const count = withCommas(run.count);
+  if (event === "notified") {
+    return [`, ${count} times since `, time(run.since)];
+  }
+  // A node may have retried since its latest entry, even if another one has given up.
+  const least = triesAgain || run.nodes.length > 1 || run.mayBeOlder ? "at least " : "";
+  const since = [" since ", time(run.since), run.mayBeOlder ? " or earlier" : ""];
+  return event !== "reloaded" && [` (${least}${count} attempts`, ...since, ")"];
+}
+
+/**
+ * The nodes that acted; empty if that says nothing.
+ *
+ * @param {Entry} entry
+ */
+export function nodesOf({ event, node, run }) {
+  return SEEN_BY_ALL.includes(event) ? "" : run?.nodes.join(", ") || (node ?? "");
 }
 
 /**
@@ -216,7 +255,7 @@ export function words(entry) {
 }
 
 /**
- * @param {Entry} entry that has a silence too if `runs` has joined both records of an acknowledgement
+ * @param {Entry} entry that has a silence too if the node has joined both records of an acknowledgement
  * @param {string} alerts
  * @returns {Child[]}
  */

@@ -8,15 +8,9 @@ import { withCommas } from "../common/labels.js";
 import { wordsOfGap } from "./gaps.js";
 
 /** @typedef {{ at: number, text: string, isBad: boolean }} Mark */
+/** @typedef {{ name: string, text: string, steps: number[], total: number }} Row */
 
-const ROWS = /** @type {const} */ ([
-  ["fired", "Alerts that fired"],
-  ["notified", "Notifications"],
-  ["failed", "Failed notifications"],
-  ["muted", "Alerts that were muted"],
-]);
 const [ROW, LABEL, MARKS, AXIS] = [66, 30, 48, 20];
-const FAILED_ROW = ROWS.findIndex(([name]) => name === "failed");
 const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 
 /**
@@ -33,17 +27,18 @@ export function timeLine(counts, marks, gaps, chosen, choose) {
   const steps = counts.fired.length;
   const stepMs = (until - since) / steps;
   const xOf = (/** @type {number} */ ms) => `${(100 * (ms - since)) / (until - since)}%`;
-  const bottom = ROWS.length * ROW + MARKS;
+  const series = rowsOf(counts);
+  const bottom = series.length * ROW + MARKS;
   const time = writer({ weekday: "short", hour: "2-digit", minute: "2-digit" });
+  const failedRow = series.findIndex(({ name }) => name === "failed");
   const shades = gaps.map((gap) => ({
     from: Math.max(gap.from ? Date.parse(gap.from) : 0, since),
     to: Math.min(Date.parse(gap.to), until),
     text: h("span", {}, wordsOfGap(gap)).textContent,
     // The other members have recorded all but a node's failures.
-    rows: gap.kind === "failures" ? { y: FAILED_ROW * ROW + 4, height: ROW - 4 } : { height: bottom },
+    rows: gap.kind === "failures" ? { y: failedRow * ROW + 4, height: ROW - 4 } : { height: bottom },
   }));
-  const rows = ROWS.map(([name, text], row) => {
-    const numbers = counts[name];
+  const rows = series.map(({ name, text, steps: numbers, total }, row) => {
     const base = (row + 1) * ROW;
     const highestCount = Math.max(...numbers);
     const bars = numbers.map((count, step) => {
@@ -53,7 +48,7 @@ export function timeLine(counts, marks, gaps, chosen, choose) {
         draw("rect", { x: xOf(since + (step + 0.1) * stepMs), width: `${80 / steps}%`, y: base - height, height })
       );
     });
-    const sum = draw("tspan", { class: "sum", dx: 6 }, withCommas(numbers.reduce((total, count) => total + count)));
+    const sum = draw("tspan", { class: "sum", dx: 6 }, withCommas(total));
     return draw(
       "g",
       { class: name },
@@ -68,16 +63,17 @@ export function timeLine(counts, marks, gaps, chosen, choose) {
     const isUnknown = from + stepMs <= knownSince;
     const lines = [
       `${time(from)} to ${time(from + stepMs)}`,
-      ...(isUnknown ? ["Not known"] : ROWS.map(([name, text]) => `${text}: ${withCommas(counts[name][step])}`)),
+      ...(isUnknown ? ["Not known"] : series.map((row) => `${row.text}: ${withCommas(row.steps[step])}`)),
       ...marks.filter((mark) => from <= mark.at && mark.at < from + stepMs).map(({ text }) => text),
       ...shades.filter((shade) => shade.from < from + stepMs && from < shade.to).map(({ text }) => text),
     ];
     const kind = from === chosen ? "step chosen" : "step";
     return draw("rect", { ...box, class: kind, onclick: () => choose(from) }, draw("title", {}, lines.join("\n")));
   });
+  const summary = series.map(({ text, total }) => `${text}: ${total}`).join(". ");
   return draw(
     "svg",
-    { class: "time-line", height: bottom + AXIS, role: "img", "aria-label": summaryOf(counts) },
+    { class: "time-line", height: bottom + AXIS, role: "img", "aria-label": summary },
     knownSince > since && draw("rect", { class: "unrecorded", width: xOf(knownSince), height: bottom }),
     shades.map(({ from, to, rows }) =>
       draw("rect", { class: "unrecorded gap", x: xOf(from), width: xOf(since + to - from), ...rows }),
@@ -96,9 +92,20 @@ export function timeLine(counts, marks, gaps, chosen, choose) {
   );
 }
 
-/** @param {import("../common/api.js").HistoryCounts} counts */
-function summaryOf(counts) {
-  return ROWS.map(([name, text]) => `${text}: ${counts[name].reduce((total, count) => total + count)}`).join(". ");
+/**
+ * A group that fails all night is in each step, and once in the total.
+ *
+ * @param {import("../common/api.js").HistoryCounts} counts
+ * @returns {Row[]}
+ */
+function rowsOf({ fired, notified, failedGroups, muted }) {
+  const summed = (/** @type {number[]} */ steps) => ({ steps, total: steps.reduce((sum, count) => sum + count) });
+  return [
+    { name: "fired", text: "Alerts that fired", ...summed(fired) },
+    { name: "notified", text: "Notifications", ...summed(notified) },
+    { name: "failed", text: "Groups with failed attempts", ...failedGroups },
+    { name: "muted", text: "Alerts that were muted", ...summed(muted) },
+  ];
 }
 
 /**
