@@ -40,6 +40,7 @@ class Topic(Enum):
     """The state of the node, and digests of its settings."""
     EPISODES = auto()
     CLOCK = auto()
+    SILENCES = auto()
 
 
 class Refusal(StrEnum):

@@ -45,6 +45,7 @@ from amfast.daemon.maintenance import Maintenance
 from amfast.daemon.muting import Muting
 from amfast.daemon.on_call import OnCall
 from amfast.daemon.own_alerts import Watchers
+from amfast.daemon.peer_silences import PeerSilences
 from amfast.daemon.restoring import Restoring
 from amfast.daemon.retest import Retests
 from amfast.daemon.web_access import WebAccess
@@ -559,6 +560,7 @@ class App:
             status=status,
             reload=coordinator.reload,
             is_ready=lambda: self._peer is None or self._peer.first_round.is_set(),
+            catch_up=PeerSilences(self._peer, self._silences).catch_up if self._peer else None,
             health_check=self.health_check.of_cluster,
             explain=self.explain,
             decisions=self.on_call,

@@ -27,9 +27,10 @@ class MemberRights:
     def refusal(self, topic: Topic, member: LiveMember) -> str:
         """Return why a member gets no answer about a topic now, or an empty text if it gets one."""
         match topic:
-            case Topic.EPISODES | Topic.CLOCK:
+            case Topic.EPISODES | Topic.CLOCK | Topic.SILENCES:
                 # Escalations depend on episodes, and the notification log gives every member fingerprints and times.
                 # A member may also end an episode, which is less than it can do by gossiping a silence.
+                # Gossip gives every member all silences.
                 return ""
             case Topic.HEALTH_CHECK:
                 return self._exposure()

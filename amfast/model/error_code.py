@@ -19,3 +19,6 @@ class ErrorCode(StrEnum):
     BAD_REPETITION = "badRepetition"
     BAD_TIME_ZONE = "badTimeZone"
     BAD_LAST_DAY = "badLastDay"
+    CHANGED = "changed"
+    EXISTS = "exists"
+    BEHIND = "behind"

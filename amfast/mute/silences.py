@@ -34,14 +34,21 @@ from amfast.matching.regex import Pattern, may_be_large
 from amfast.model.alert import NEVER_NS
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, Histogram, Kind, single
-from amfast.model.silence import REPEAT, MatcherSpec, Silence, SilenceNotFound, SilenceRefused
+from amfast.model.silence import MatcherSpec, Silence, SilenceNotFound, SilenceRefused
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
 from amfast.mute.large_silences import SMALL_BYTES_MAX, LargeSilences, is_large, read
 from amfast.mute.match_cache import MatchCache
 from amfast.mute.silence_kinds import SilenceKinds, may_have_kinds
 from amfast.mute.silence_size import check_size, size_when_new
-from amfast.mute.stored_silences import StoredSilences, decoded, record_of, sized_batches
+from amfast.mute.stored_silences import (
+    StoredSilences,
+    decoded,
+    is_note_on_window,
+    record_of,
+    sized_batches,
+    twins_among,
+)
 from amfast.runtime.clock import Clock
 from amfast.runtime.expiry import Expiry
 from amfast.runtime.persistence import NoPersistence, Persistence
@@ -161,6 +168,14 @@ class Silences:
         """What :meth:`get` would decode."""
         stored = self._by_id.get(silence_id)
         return None if stored is None or self._is_past(stored) else stored
+
+    def records(self) -> Collection[SilenceRecord]:
+        """All that is stored, for a search without pauses."""
+        return self._by_id.values()
+
+    def twins(self, silence: Silence) -> Iterable[Silence]:
+        """The silences that have not ended, and have its matchers during some of its time."""
+        return twins_among(self.records(), silence, self._clock.now_ns())
 
     def stored(self, silence_ids: Sequence[str]) -> Iterable[Silence]:
         """The silences as they are now, which have to be here. Each is decoded when it is reached."""
@@ -401,7 +416,7 @@ class Silences:
             self._forget_matchers([old.id])
         self._put(record)
         is_by_person = user is not None and not automatic_ns
-        is_note = old is not None and not is_by_person and _is_note_on_window(old, record)
+        is_note = old is not None and not is_by_person and is_note_on_window(old, record)
         if old is None or not (is_note or self._is_mere_release(old, record)):
             self._keep(record, user, automatic_ns)
         if needs_indexing:
@@ -763,20 +778,10 @@ class Silences:
         yield "gc_errors_total", "counter", "Always 0: removing a silence cannot fail.", 0
 
 
-def _is_note_on_window(old: SilenceRecord, new: SilenceRecord) -> bool:
-    """Whether a node has only changed the annotations of a window, as when its recurring silence has ended.
-
-    That change has the time of the last edit by a person, beside which the history would show it.
-    """
-    if new.updated_at_ns != old.updated_at_ns + 1:
-        return False
-    before, after = decoded(old), decoded(new)
-    annotated = replace(before, annotations=after.annotations, updated_at_ns=after.updated_at_ns)
-    return REPEAT in before.annotations and annotated == after
-
-
 def _after(old: Silence, now_ns: int) -> int:
     """The time of a change. It is later than that of the old state, or peers would never take the change over."""
+    if old.updated_at_ns - now_ns >= NS // 1000:
+        return old.updated_at_ns + NS // 1000  # A clock was ahead, and clients tell versions by milliseconds.
     return max(now_ns, old.updated_at_ns + 1)
 
 

@@ -1,11 +1,12 @@
 """Converts between silences and the records that encode them."""
 
 from collections.abc import Iterable, Iterator, Sequence
+from copy import replace
 from typing import cast
 
 from amfast._ext.codec.pb import decode_silences, encode_silence
-from amfast._ext.codec.silence_records import SilenceRecord
-from amfast.model.silence import MatcherSpec, Silence
+from amfast._ext.codec.silence_records import SilenceRecord, same_matchers
+from amfast.model.silence import REPEAT, MatcherSpec, Silence
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS
 
 
@@ -46,3 +47,29 @@ def sized_batches(records: Iterable[SilenceRecord]) -> Iterator[list[SilenceReco
             size = 0
     if batch:
         yield batch
+
+
+def is_note_on_window(old: SilenceRecord, new: SilenceRecord) -> bool:
+    """Whether a node has only changed the annotations of a window, as when its recurring silence has ended.
+
+    That change has the time of the last edit by a person, beside which the history would show it.
+    """
+    if new.updated_at_ns != old.updated_at_ns + 1:
+        return False
+    before, after = decoded(old), decoded(new)
+    annotated = replace(before, annotations=after.annotations, updated_at_ns=after.updated_at_ns)
+    return REPEAT in before.annotations and annotated == after
+
+
+def twins_among(records: Iterable[SilenceRecord], silence: Silence, now_ns: int) -> list[Silence]:
+    """Those that have not ended, and have the matchers of a silence during some of its time."""
+    own = record_of(silence, silence.ends_at_ns)
+    since_ns = max(now_ns, silence.starts_at_ns)
+    return [
+        decoded(record)
+        for record in records
+        if record.ends_at_ns > since_ns
+        and same_matchers(record, own)
+        and record.starts_at_ns < silence.ends_at_ns
+        and record.state(now_ns) != "expired"
+    ]

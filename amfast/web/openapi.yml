@@ -161,6 +161,7 @@ paths:
       operationId: postSilences
       summary: Create or change a silence, or begin a recurring silence.
       tags: [alertmanager]
+      parameters: [&seen {$ref: '#/components/parameters/seen'}]
       requestBody:
         required: true
         content:
@@ -179,6 +180,10 @@ paths:
             application/json:
               schema: {type: object, required: [silenceID], properties: {silenceID: {type: string}}}
         '404': {description: No silence has this `id`., content: *reason}
+        '412': &overtaken
+          description: A silence is not as `Amfast-Seen` says, or a new one would double another.
+          headers: &coded {Amfast-Error: {$ref: '#/components/headers/ErrorCode'}}
+          content: *reason
         <<: *writing
 
   /api/v2/silence/{silenceID}:
@@ -200,6 +205,7 @@ paths:
       operationId: deleteSilence
       summary: Expire a silence. Any ID of a recurring silence ends it.
       tags: [alertmanager]
+      parameters: [*seen]
       responses:
         '200':
           description: The silence has expired. Only the answer for a recurring silence has a body.
@@ -213,6 +219,7 @@ paths:
                   message: {type: string}
                   runningID: {type: string, description: The window that runs on because a later one was named.}
         '404': *noSilence
+        '412': *overtaken
         <<: *writing
 
   /api/v2/acknowledgements:
@@ -253,7 +260,7 @@ paths:
             application/json: {schema: {type: array, items: {$ref: '#/components/schemas/Acknowledgement'}}}
         '404':
           description: No such alert is active.
-          headers: &coded {Amfast-Error: {$ref: '#/components/headers/ErrorCode'}}
+          headers: *coded
           content: *reason
         '409': {description: All the alerts are heartbeats and `confirm` is not set., content: *reason}
         <<: *writing
@@ -266,12 +273,14 @@ paths:
       tags: [amfast]
       parameters:
       - *without
+      - *seen
       - {name: by, in: query, description: Who takes it back. A user who is signed in goes first., schema: {type: string}}
       responses:
         '200':
           description: The silences that were expired.
           content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/BriefSilence'}}}}
         '404': {description: No such alert fires and is acknowledged., headers: *coded, content: *reason}
+        '412': *overtaken
         <<: *writing
 
   /api/v2/series:
@@ -299,6 +308,7 @@ paths:
       operationId: finishWindow
       summary: End the running window of a recurring silence within two seconds. The later ones stay.
       tags: [amfast]
+      parameters: [*seen]
       requestBody: &ofSeries
         required: true
         content:
@@ -315,6 +325,7 @@ paths:
           description: No recurring silence has this ID.
           headers: *coded
           content: {application/json: {schema: {type: string}}}
+        '412': *overtaken
         '422': *malformed
         <<: *writing
 
@@ -323,6 +334,7 @@ paths:
       operationId: skipWindow
       summary: Leave out the next window of a recurring silence that has not begun. The later ones stay.
       tags: [amfast]
+      parameters: [*seen]
       requestBody: *ofSeries
       responses: *windowChanged
 
@@ -676,6 +688,13 @@ components:
     token: {type: http, scheme: bearer, description: One of `access.tokens` in `amfast.yml`.}
 
   parameters:
+    seen:
+      name: Amfast-Seen
+      in: header
+      description: >-
+        Change nothing unless these silences are as the client saw them: `none`, or up to 64 of `ID@NANOSECONDS/STATE`
+        with commas between. Only amfast has this.
+      schema: {type: string}
     filter:
       name: filter
       in: query
@@ -718,7 +737,7 @@ components:
       description: >-
         Tells apart some errors that have the same status. With 404 it is `unknownPath`, `unknownSeries`, `noAlert` or
         `onlyMuted`. With 400 it is `alertmanagerMember`, `badMatchers`, `badRepetition`, `badTimeZone` or `badLastDay`.
-        Later versions may add codes. Only amfast has this.
+        With 412 it is `changed`, `exists` or `behind`. Later versions may add codes. Only amfast has this.
       schema: {type: string}
 
   responses:

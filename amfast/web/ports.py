@@ -206,6 +206,10 @@ class SilenceStore(Protocol):
 
     def get(self, silence_id: str) -> Silence | None: ...
 
+    def twins(self, silence: Silence) -> Iterable[Silence]:
+        """Return the silences that have not ended, and have its matchers during some of its time."""
+        ...
+
     def set(self, silence: Silence, user: str = "") -> str:
         """Create or update; returns the id it now has. Raises SilenceNotFound, SilenceRefused."""
         ...
@@ -448,6 +452,8 @@ class Ports(Struct, frozen=True):
     fate: GroupFates | None = None
     is_ready: Callable[[], bool] = lambda: True
     """It is false while the node first asks its peers, whose silences it may lack until then."""
+    catch_up: Callable[[Collection[str]], Awaitable[None]] | None = None
+    """It fetches from the peers what they have of the silences with these ids. None if clustering is off."""
 
 
 class BuildInfo(Struct, frozen=True):

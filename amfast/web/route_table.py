@@ -25,6 +25,7 @@ from amfast.web.api.large_queries import LargeQueries
 from amfast.web.api.on_call import OnCallApi
 from amfast.web.api.own_changes import OwnChanges
 from amfast.web.api.recurring_silences import RecurringSilencesApi
+from amfast.web.api.seen_versions import SeenVersions
 from amfast.web.api.silences import SilencesApi
 from amfast.web.api.status import StatusApi, retest_receiver, version_1_gone
 from amfast.web.api.typed_time import get_time
@@ -55,8 +56,13 @@ class RouteTable(Struct, frozen=True):
 
     def routes(self) -> Iterator[WebRoute]:
         own_changes = OwnChanges(self.ports.silences, self.ports.status, self.clock)
+        seen = SeenVersions(self.ports.silences, self.ports.catch_up, self.clock)
+        conditional = (
+            replace(route, handler=seen.wrap(route.handler)) if route.permission is SILENCE else route
+            for route in self._of_silences()
+        )
         # Until a node is ready, it would deny that the silences of its peers exist.
-        of_silences = map(self._when_ready, self._of_silences())
+        of_silences = map(self._when_ready, conditional)
         for route in (*self._of_alerts(), *of_silences, *self._of_cluster()):
             if route.permission is SEND:
                 yield route

@@ -244,12 +244,16 @@ class Nodes:
         response, content = self.exchange(method, path, value, node)
         return response.status, content
 
-    def exchange(self, method: str, path: str, value: object = None, node: int = 0) -> tuple[Response, Any]:
-        """The whole response of a node's API, and its JSON."""
+    def exchange(
+        self, method: str, path: str, value: object = None, node: int = 0, seen: str = ""
+    ) -> tuple[Response, Any]:
+        """The whole response of a node's API, and its JSON. ``seen`` is for ``Amfast-Seen``."""
 
         async def ask() -> tuple[Response, Any]:
             body = b"" if value is None else json.dumps(value).encode()
             headers = [(b"content-type", b"application/json")]
+            if seen:
+                headers.append((b"amfast-seen", seen.encode()))
             request = WebRequest(method, parse_target(f"/api/v2{path}".encode()), headers, body)
             request.client = WebClient("127.0.0.1")
             answer = self.nodes[node].app._answer(request)

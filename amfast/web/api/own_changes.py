@@ -11,7 +11,8 @@ from amfast.web.ports import SilenceStore, StatusReader
 READ_WAIT_S: Final = 0.3
 """A request that reads waits this long for gossip. After that, another node is likely to be quicker."""
 CHANGE_WAIT_S: Final = 2.0
-_POLL_S: Final = 0.01
+POLL_S: Final = 0.01
+BEHIND: Final = ("Amfast-Behind", "true")
 VERSIONS_MAX: Final = 16
 _SEARCHED_BYTES: Final = 256 * 1024
 _ID: Final = r"[0-9a-f]{8}-[0-9a-f-]{27}"
@@ -54,12 +55,12 @@ class OwnChanges:
         while versions and self._clock.monotonic_us() < until_us:
             if self._has(versions) and self._silences.are_indexed:
                 break
-            await self._clock.sleep(_POLL_S)
+            await self._clock.sleep(POLL_S)
         is_behind = not self._has(versions) or self._reads_too_early(request)
         result = handler(request)
         response = result if isinstance(result, Response) else await result
-        if is_behind:
-            response.headers = (*response.headers, ("Amfast-Behind", "true"))
+        if is_behind and BEHIND not in response.headers:
+            response.headers = (*response.headers, BEHIND)
         if not is_read and response.status == 200:  # noqa: PLR2004
             response.headers = (*response.headers, ("Amfast-Changed", self._changed(request, response)))
         return response

@@ -13,14 +13,24 @@ from amfast._ext.messages.message import json_text
 from amfast.matching.matcher import MatcherMode, valid_label_name
 from amfast.matching.regex import Pattern, may_be_large
 from amfast.matching.search_thread import SearchThread
+from amfast.model.error_code import ErrorCode
 from amfast.model.labels import make_labels
 from amfast.model.permission import ALL_GRANTS, Grants
-from amfast.model.silence import CHANGED_BY, UNDO_NS, MatcherSpec, Silence, SilenceNotFound, SilenceRefused
+from amfast.model.silence import (
+    CHANGED_BY,
+    REPEAT,
+    UNDO_NS,
+    MatcherSpec,
+    Silence,
+    SilenceNotFound,
+    SilenceRefused,
+)
 from amfast.oncall.recurring_edits import RecurringEdits
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_BYTES, in_steps
 from amfast.web.api.filters import BadParameter, parse_filter
 from amfast.web.api.parse_silence import parse_silence, patterns_in
+from amfast.web.api.seen_versions import SeenSilence, seen_in
 from amfast.web.api.uri import is_uuid
 from amfast.web.compression import CACHED_BYTES_MAX
 from amfast.web.errors import wrong_format
@@ -69,11 +79,14 @@ class SilencesApi:
         """Create or update a silence. Raises RequestRefused."""
         request.body = body = bytes(request.body)  # The connection then keeps the same copy.
         user = request.user or ""
+        seen = seen_in(request)
         if len(body) > LARGE_BYTES or may_be_large(body.decode("latin-1")):
-            return self._post_large(body, user, request.grants)
-        return self._set(partial(self._read, body, user), user, request.grants)
+            return self._post_large(body, user, request.grants, seen)
+        return self._set(partial(self._read, body, user), user, request.grants, seen)
 
-    async def _post_large(self, body: bytes, user: str, grants: Grants) -> Response:
+    async def _post_large(
+        self, body: bytes, user: str, grants: Grants, seen: list[SeenSilence] | None
+    ) -> Response:
         def read() -> tuple[Sequence[Pattern], Silence] | Response:
             try:
                 return patterns_in(body), self._read(body, user)
@@ -85,19 +98,24 @@ class SilencesApi:
             return outcome
         # Patterns are not compiled again as long as something refers to them.
         patterns, silence = outcome
-        answer = self._set(lambda: silence, user, grants)
+        answer = self._set(lambda: silence, user, grants, seen)
         del patterns, outcome
         return answer if isinstance(answer, Response) else await answer
 
     def _read(self, body: bytes, user: str) -> Silence:
         return parse_silence(body, self._clock.now_ns(), self._is_name, user)
 
-    def _set(self, read: Callable[[], Silence], user: str, grants: Grants) -> Response | Awaitable[Response]:
+    def _set(
+        self, read: Callable[[], Silence], user: str, grants: Grants, seen: list[SeenSilence] | None
+    ) -> Response | Awaitable[Response]:
         try:
             silence = self._attributed(read(), grants)
             if grants.is_scoped:
                 silence = self._within_scope(silence, grants)
             before = self._store.get(silence.id)
+            if seen is not None and (twin_id := self._unseen_twin(silence, before, seen)):
+                text = f"the silence {twin_id} mutes the same already, so nothing was changed"
+                return error_response(412, text, ErrorCode.EXISTS)
             silence_id = (self._recurring_edits or self._store).set(silence, user)
             decisions = self._decisions
             if (
@@ -113,6 +131,20 @@ class SilencesApi:
             return error_response(400, str(error), error.code)
         except SilenceNotFound:
             return json_response(404, "silence not found")
+
+    def _unseen_twin(self, posted: Silence, before: Silence | None, seen: list[SeenSilence]) -> str | None:
+        """The id of what a new or revived silence would double: a colleague was quicker, or an answer was lost."""
+        now_ns = self._clock.now_ns()
+        if not _is_ordinary(posted) or (before and before.state(now_ns) != "expired"):
+            return None
+        # One that was there before another ended has not taken its place.
+        since_ns = before.updated_at_ns if before else 0
+        twins = [
+            twin
+            for twin in self._store.twins(posted)
+            if twin.updated_at_ns >= since_ns and _is_ordinary(twin)
+        ]
+        return min({twin.id for twin in twins} - {version.id for version in seen}, default=None)
 
     def _attributed(self, posted: Silence, grants: Grants) -> Silence:
         """Give a silence the author that the rules allow.
@@ -208,6 +240,11 @@ class SilencesApi:
     async def _after_write(self, response: Response) -> Response:
         await self._store.wait_written()
         return response
+
+
+def _is_ordinary(silence: Silence) -> bool:
+    """Acknowledgements with the same matchers may name other alerts, and recurring silences know their twins."""
+    return silence.named_alerts is None and REPEAT not in silence.annotations
 
 
 def _match_alike(old: Silence, new: Silence) -> bool:
