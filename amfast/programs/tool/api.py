@@ -133,6 +133,13 @@ class _Answer:
     is_cut: bool
 
 
+class _PostedBody(NamedTuple):
+    """What is posted, and the version of the silence on which it is based."""
+
+    content: bytes
+    seen: str
+
+
 class _Stream(NamedTuple):
     """Takes the body of a successful answer in parts, of which no more are read after ``bytes_max``."""
 
@@ -215,10 +222,10 @@ class Api:
         """The text of ``/metrics``. A proxy may refuse it, and the text then has no metric."""
         return self._follow("GET", "/metrics", None).content.decode(errors="replace")
 
-    def post(self, path: str, value: object) -> Any:  # noqa: ANN401 - JSON
-        """Post a value, and give the decoded answer; None if it is empty."""
+    def post(self, path: str, value: object, seen: str = "") -> Any:  # noqa: ANN401 - JSON
+        """Post a value, and give the decoded answer; None if it is empty. ``seen`` is for ``Amfast-Seen``."""
         self._check_status_once()
-        return self._ask("POST", path, json.dumps(value).encode())
+        return self._ask("POST", path, _PostedBody(json.dumps(value).encode(), seen))
 
     def delete(self, path: str) -> Any:  # noqa: ANN401 - JSON
         """Delete what is at a path, and give the decoded answer; None if it is empty."""
@@ -231,10 +238,12 @@ class Api:
             with suppress(ApiError):  # the status may be forbidden while the rest is allowed
                 check_status(self.status)
 
-    def _ask(self, method: str, path: str, body: bytes | None) -> Any:  # noqa: ANN401 - JSON
+    def _ask(self, method: str, path: str, body: _PostedBody | None) -> Any:  # noqa: ANN401 - JSON
         return self._decoded(self._succeed(method, path, body))
 
-    def _succeed(self, method: str, path: str, body: bytes | None, stream: _Stream | None = None) -> _Answer:
+    def _succeed(
+        self, method: str, path: str, body: _PostedBody | None, stream: _Stream | None = None
+    ) -> _Answer:
         """Make a request, and raise the error that its answer stands for, if any."""
         answer = self._follow(method, _PREFIX + path, body, stream)
         if answer.status >= _ERROR_STATUS:
@@ -269,7 +278,9 @@ class Api:
             return wrong_server.of_stranger(is_prometheus=False)
         return ""
 
-    def _follow(self, method: str, path: str, body: bytes | None, stream: _Stream | None = None) -> _Answer:
+    def _follow(
+        self, method: str, path: str, body: _PostedBody | None, stream: _Stream | None = None
+    ) -> _Answer:
         base = self._url._replace(path=self._url.path.rstrip("/"))
         url = urlsplit(base.geturl() + path)
         for _ in range(REQUESTS_MAX):
@@ -284,14 +295,16 @@ class Api:
                 method, body = "GET", None
         raise AmfastError(f"{_where(base)} redirected {REQUESTS_MAX} times")
 
-    def _exchange(self, method: str, url: SplitResult, body: bytes | None, stream: _Stream | None) -> _Answer:
+    def _exchange(
+        self, method: str, url: SplitResult, body: _PostedBody | None, stream: _Stream | None
+    ) -> _Answer:
         connection, path_prefix = self._transport.connect(url, self._left_s())
         try:
             query = f"?{url.query}" if url.query else ""
             connection.putrequest(method, path_prefix + (url.path or "/") + query)
             for name, value in self._headers(url, body):
                 connection.putheader(name, value)
-            connection.endheaders(body)
+            connection.endheaders(body.content if body else None)
             return self._read(connection, stream)
         except TimeoutError:
             raise self._late() from None
@@ -301,12 +314,14 @@ class Api:
         finally:
             connection.close()
 
-    def _headers(self, url: SplitResult, body: bytes | None) -> Iterator[tuple[str, str]]:
+    def _headers(self, url: SplitResult, body: _PostedBody | None) -> Iterator[tuple[str, str]]:
         yield "Accept", "application/json"
         yield "User-Agent", f"amfast-tool/{__version__}"
         if body is not None:
             yield "Content-Type", "application/json"
-            yield "Content-Length", str(len(body))
+            yield "Content-Length", str(len(body.content))
+            if body.seen:
+                yield "Amfast-Seen", body.seen
         yield from self._transport.headers(url, is_foreign=url.hostname != self._url.hostname)
 
     def _read(self, connection: HTTPConnection, stream: _Stream | None) -> _Answer:

@@ -5,7 +5,9 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
 from typing import Any, Final
 
+from amfast.model.error_code import ErrorCode
 from amfast.model.errors import AmfastError
+from amfast.model.timestamp import parse_rfc3339
 from amfast.programs.tool import formats
 from amfast.programs.tool.api import Api, ApiError
 from amfast.programs.tool.call import Call
@@ -16,11 +18,25 @@ _POSTED: Final = ("id", "annotations", "comment", "createdBy", "endsAt", "matche
 """The fields of a silence that are posted. The node computes the others."""
 
 
-def post(api: Api, silence: Mapping[str, Any]) -> str:
+def post(api: Api, silence: Mapping[str, Any], seen: str = "") -> str:
     """Add or change a silence. Gives the ID that it has then. Raises AmfastError."""
     fields = {name: value for name, value in silence.items() if name in _POSTED}
     with formats.expected():
-        return str(api.post("/silences", fields)["silenceID"])
+        return str(api.post("/silences", fields, seen)["silenceID"])
+
+
+def post_edit(api: Api, edited: Mapping[str, Any]) -> str:
+    """Post a silence that was read from the node, unless somebody has changed it since. Raises AmfastError."""
+    with formats.expected():
+        state = edited["status"]["state"]
+        seen = f"{edited['id']}@{parse_rfc3339(edited['updatedAt']).ns}/{state}"
+    try:
+        # Whoever names one that has ended asks for a copy, which overwrites nothing.
+        return post(api, edited, "" if state == "expired" else seen)
+    except ApiError as error:
+        if error.code == ErrorCode.CHANGED:
+            raise AmfastError(f"{error}: look at it with silence query, and repeat the command") from None
+        raise
 
 
 def author(call: Call, named: str) -> str:

@@ -12,7 +12,7 @@ from amfast.model.timestamp import NS, Time
 from amfast.programs.tool import formats, times
 from amfast.programs.tool.api import ApiError
 from amfast.programs.tool.call import Call
-from amfast.programs.tool.post_silence import post
+from amfast.programs.tool.post_silence import post_edit
 
 if TYPE_CHECKING:
     from amfast.model.schedule import Schedule
@@ -156,7 +156,7 @@ def update(window: dict[str, Any], call: Call) -> Any:  # noqa: ANN401 - JSON
     now_ns = times.now().ns
     if window["status"]["state"] == "active" and times.order(window["endsAt"]) <= now_ns + _ARRIVAL_NS:
         window = {**window, "endsAt": times.written(Time(now_ns + _ARRIVAL_NS))}
-    stored = {**window, "id": post(call.api, window)}
+    stored = {**window, "id": post_edit(call.api, window)}
     with formats.optional():
         stored = call.api.get(f"/silence/{quote(stored['id'], safe='')}")
     if not is_window(stored):

@@ -13,7 +13,7 @@ from amfast.programs.tool import formats, recurring, times
 from amfast.programs.tool.api import ApiError
 from amfast.programs.tool.call import Call
 from amfast.programs.tool.moved_times import TypedTimes, is_stretched, moved
-from amfast.programs.tool.post_silence import naming_missing, post
+from amfast.programs.tool.post_silence import naming_missing, post_edit
 
 _NOT_FOUND: Final = 404
 _OVERRUN_NS: Final = 3 * 3600 * NS
@@ -55,7 +55,7 @@ def update_named(name: str, options: UpdateOptions, call: Call) -> list[Any]:
         return [_update_ended(silence, options, call)]
     parts = _rests_of(silence, call) or [silence]
     changed = [part | _changes(part, options) for part in parts]
-    return [{**part, "id": post(call.api, part)} for part in changed]
+    return [{**part, "id": post_edit(call.api, part)} for part in changed]
 
 
 def _update_ended(window: dict[str, Any], options: UpdateOptions, call: Call) -> Any:  # noqa: ANN401 - JSON
