@@ -13,7 +13,7 @@ import { notice, noticeFailure, showDialog } from "./notices.js";
 import { formatTime } from "./times.js";
 import * as user from "./user.js";
 
-/** @typedef {{ id: string, commonLabels?: api.Texts }} Group */
+/** @typedef {{ id: string, commonLabels?: api.Texts, acknowledgement?: { silenceIDs?: string[] } }} Group */
 /** @typedef {import("./api.js").AlertSelection} AlertSelection */
 
 /** The form for a silence remembers its author under the same name. */
@@ -110,12 +110,13 @@ async function acknowledgeAndTell(group, selection, givenAuthor) {
   }
   const count = acknowledgements.reduce((sum, acknowledgement) => sum + acknowledgement.alerts, 0);
   const ids = acknowledgements.map(({ silenceID }) => silenceID);
+  const made = ids.map(api.ownVersion);
   const name = group.commonLabels?.alertname;
   const alerts = name ? `${alertCount(count)} of ${name}` : alertCount(count);
   notice(
     `Acknowledged ${alerts} until ${formatTime(new Date(acknowledgements[0].endsAt))}.${remarks(acknowledgements[0])}`,
     { label: "Comment or deadline…", act: () => amendByIds(ids) },
-    { label: "Undo", act: () => Promise.all(ids.map(api.expire)) },
+    { label: "Undo", act: () => Promise.all(made.map((one) => api.expire(one.id ?? "", [one]))).catch(explain) },
   );
   return true;
 }
@@ -169,8 +170,9 @@ export async function amendByIds(ids) {
  * @param {AlertSelection} selection
  */
 export async function takeBack(group, selection) {
+  const shown = group.acknowledgement?.silenceIDs?.map((id) => ({ id, status: { state: "active" } }));
   // Nobody is asked for a name here, as nothing may stand in the way of being notified again.
-  const ended = await api.unacknowledge(group.id, selection, user.author() || recall(AUTHOR));
+  const ended = await api.unacknowledge(group.id, selection, user.author() || recall(AUTHOR), shown).catch(explain);
   const [{ restores = [], notAllowed = 0 }] = ended;
   const authors = [...new Set(ended.map(({ createdBy }) => createdBy))].sort();
   const [noun, verb] = authors.length > 1 ? ["acknowledgements", "are"] : ["acknowledgement", "is"];
@@ -178,6 +180,15 @@ export async function takeBack(group, selection) {
   const rest = notAllowed > 0 ? ` Still acknowledged, as not yours: ${alertCount(notAllowed)}.` : "";
   notice(`The ${noun} of ${authors.join(", ")} ${verb} taken back. ${outcome}${rest}`);
   return true;
+}
+
+/**
+ * @param {unknown} error
+ * @returns {never}
+ */
+function explain(error) {
+  const isChanged = error instanceof api.Failed && error.code === "changed";
+  throw isChanged ? new Error("The acknowledgement has ended or changed meanwhile. Look at it again.") : error;
 }
 
 /**

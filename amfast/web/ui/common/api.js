@@ -2,7 +2,7 @@
  * The requests that several views make, and the types of their answers.
  */
 
-import { ask, Failed, Unreached } from "./request.js";
+import { ask, Failed, ownUpdate, Unreached } from "./request.js";
 import { nowMs } from "./clock.js";
 import { matchersFor, writeMatcher } from "./matchers.js";
 import { shownZone } from "./times.js";
@@ -190,6 +190,7 @@ export { Failed, Unreached };
 /** The statuses for the id of no silence, and for what cannot be one. */
 const UNKNOWN = new Set([404, 422]);
 const LONG = 500;
+const SEEN_MAX = 64;
 
 /**
  * @param {AlertSelection} selection
@@ -317,20 +318,51 @@ export async function silence(id) {
   }
 }
 
+/** @typedef {Pick<Silence, "id" | "updatedAt" | "status">} Version */
+
+/**
+ * The header with which the node makes a change only if these silences are still as the person saw them.
+ *
+ * @param {Version[]} [seen]
+ * @returns {Texts}
+ */
+function ifAsSeen(seen) {
+  const versions = seen
+    ?.slice(0, SEEN_MAX)
+    .map(({ id, updatedAt, status }) =>
+      [id, updatedAt && `@${Date.parse(updatedAt)}000000`, status && `/${status.state}`].join(""),
+    );
+  return versions ? { "Amfast-Seen": versions.join() || "none" } : {};
+}
+
+/**
+ * The version that this tab has just given a silence, which its Undo has to find.
+ *
+ * @param {string | undefined} id
+ * @returns {Version}
+ */
+export function ownVersion(id) {
+  return { id, updatedAt: ownUpdate(id) };
+}
+
 /**
  * Make a silence, or change the one with its id. Gives the id that it has then.
  *
  * @param {Partial<Silence>} silence a recurring silence needs no times
+ * @param {Version[]} [seen] with this, the node also refuses a new silence that doubles any other than these
  * @returns {Promise<string>}
  */
-export async function setSilence(silence) {
-  const headers = { "Content-Type": "application/json" };
+export async function setSilence(silence, seen) {
+  const headers = { "Content-Type": "application/json", ...ifAsSeen(seen) };
   return (await ask("silences", { method: "POST", headers, body: JSON.stringify(silence) })).silenceID;
 }
 
-/** @param {string} id */
-export function expire(id) {
-  return ask(`silence/${encodeURIComponent(id)}`, { method: "DELETE" });
+/**
+ * @param {string} id
+ * @param {Version[]} [seen]
+ */
+export function expire(id, seen) {
+  return ask(`silence/${encodeURIComponent(id)}`, { method: "DELETE", headers: ifAsSeen(seen) });
 }
 
 /**
@@ -370,10 +402,11 @@ export async function recurringWith(id) {
  *
  * @param {"finish" | "skip"} action
  * @param {string} id any id of the recurring silence
+ * @param {Version[]} [seen]
  * @returns {Promise<{ window: { silenceID: string, startsAt: string, endsAt: string }, next?: { startsAt: string } }>}
  */
-export function changeWindow(action, id) {
-  const headers = { "Content-Type": "application/json" };
+export function changeWindow(action, id, seen) {
+  const headers = { "Content-Type": "application/json", ...ifAsSeen(seen) };
   return ask(`series/${action}`, { method: "POST", headers, body: JSON.stringify({ id }) });
 }
 
@@ -413,10 +446,11 @@ export function acknowledge(id, selection, createdBy, isConfirmed) {
  * @param {string} id of a group; empty for a fold
  * @param {AlertSelection} selection of its alerts
  * @param {string} by the name of who does it, which may be empty
+ * @param {Version[]} [seen]
  * @returns {Promise<{ createdBy: string, restores?: string[], notAllowed?: number }[]>} the ended silences
  */
-export function unacknowledge(id, selection, by) {
-  return ask(`acknowledgements?${queryOfRow(id, selection, { by })}`, { method: "DELETE" });
+export function unacknowledge(id, selection, by, seen) {
+  return ask(`acknowledgements?${queryOfRow(id, selection, { by })}`, { method: "DELETE", headers: ifAsSeen(seen) });
 }
 
 /**

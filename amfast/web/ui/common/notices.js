@@ -6,19 +6,25 @@ import { h } from "./dom.js";
 
 const SHOWN_MS = 12_000;
 
+/** @typedef {{ label: string, act: () => unknown }} Action */
+
 /**
  * @param {string} text
- * @param {...{ label: string, act: () => unknown }} actions
+ * @param {...Action} actions
  */
 export function notice(text, ...actions) {
-  const buttons = actions.map(({ label, act }) => h("button", { onclick: () => choose(act) }, label));
-  const element = h("p", { class: actions.length > 1 && "choice" }, text, buttons);
+  const element = h("p", { class: actions.length > 1 && "choice" }, text, actions.map(buttonFor));
   document.getElementById("notices")?.replaceChildren(element);
   setTimeout(() => element.remove(), SHOWN_MS);
+}
 
-  /** @param {() => unknown} act */
-  async function choose(act) {
-    element.remove();
+/** @param {Action} action */
+function buttonFor({ label, act }) {
+  const button = h("button", { onclick: choose }, label);
+  return button;
+
+  async function choose() {
+    button.parentElement?.remove();
     try {
       await act();
     } catch (error) {
@@ -31,11 +37,12 @@ export function notice(text, ...actions) {
  * Say that something has not worked. That stays until it is closed, because the user may have looked away.
  *
  * @param {unknown} error
+ * @param {...Action} actions for the part that has worked
  */
-export function noticeFailure(error) {
-  const close = h("button", { onclick: () => element.remove() }, "Close");
+export function noticeFailure(error, ...actions) {
+  const buttons = [...actions, { label: "Close", act() {} }].map(buttonFor);
   const text = `That did not work. ${error instanceof Error ? error.message : ""}`;
-  const element = h("p", { class: "failure", role: "alert" }, text, close);
+  const element = h("p", { class: "failure", role: "alert" }, text, buttons);
   document.getElementById("notices")?.replaceChildren(element);
 }
 

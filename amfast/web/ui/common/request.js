@@ -36,7 +36,7 @@ const TRIES = 4;
 /** Other requests come in between, so even a balancer that takes turns may choose a dead node several times. */
 const NODES_TRIED = 6;
 const BUSY = 503;
-const [UNAUTHORIZED, FORBIDDEN, NOT_FOUND] = [401, 403, 404];
+const [UNAUTHORIZED, FORBIDDEN, NOT_FOUND, PRECONDITION_FAILED] = [401, 403, 404, 412];
 const NO_NODE = [502, 504];
 const PAUSE_MS = 1_000;
 const TIMEOUT_MS = 30_000;
@@ -54,6 +54,19 @@ const REFUSED = "Access is refused. You may have to sign in again.";
 /** The latest versions of silences that this tab has made. A node waits for them before it answers. */
 let ownChanges = { versions: /** @type {string[]} */ ([]), atMs: 0 };
 const ownVersions = () => (Date.now() - ownChanges.atMs < SPREAD_MS ? ownChanges.versions : []);
+
+/**
+ * The `updatedAt` that this tab has just given a silence. An Alertmanager behind the same balancer does not tell it.
+ *
+ * @param {string | undefined} id
+ */
+export function ownUpdate(id) {
+  const nanoseconds = ownChanges.versions
+    .filter((version) => version.startsWith(`${id}@`))
+    .at(-1)
+    ?.split("@")[1];
+  return nanoseconds && new Date(Number(nanoseconds.slice(0, -6))).toISOString();
+}
 
 /**
  * The node's answer. If there is none to a request that reads, the web UI counts as out of date, whatever the caller
@@ -80,6 +93,8 @@ export async function ask(path, options = {}) {
       }
     } else if (error instanceof Unreached) {
       noteFailure(error);
+    } else if (error instanceof Failed && error.status === PRECONDITION_FAILED) {
+      noteChange();
     }
     throw error;
   }
@@ -99,7 +114,7 @@ async function bestAnswer(path, options) {
     const isBusy = answer.status === BUSY && !isJson(answer);
     let isOutdated;
     if (options.method) {
-      isOutdated = isBehind && answer.status === NOT_FOUND;
+      isOutdated = (isBehind && answer.status === NOT_FOUND) || answer.headers.get("Amfast-Error") === "behind";
     } else {
       isOutdated = ownChanges !== changesBefore || (isBehind && cluster.hasSeveralNodes);
     }

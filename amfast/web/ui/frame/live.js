@@ -59,6 +59,12 @@ const last = {
 const changed = new Set();
 let wasAnswerBehind = false;
 let shownMs = 0;
+/**
+ * A time in which changes may have been missed, as by a phone that slept. It lasts until all was asked for again.
+ *
+ * @type {{ fromMs: number, noticedMs: number } | undefined}
+ */
+let gap;
 let freshMs = Date.now();
 /** @type {EventSource | undefined} */
 let source;
@@ -69,7 +75,15 @@ let report = () => {};
 
 /** Note that the node has answered. */
 export function noteAnswer() {
+  noteSilence();
   last.answer = Date.now();
+}
+
+/** That the node answers again does not make true what was shown before. */
+function noteSilence() {
+  if (Date.now() - last.answer >= STALE_MS) {
+    gap ??= { fromMs: last.answer, noticedMs: Date.now() };
+  }
 }
 
 /**
@@ -137,6 +151,10 @@ async function refresh(topic) {
   running.delete(run);
   if (topic === "all" && failure === failureBefore) {
     failure = undefined;
+    // The phone may have slept again between the question and the answer.
+    if (gap && run.beganMs >= gap.noticedMs) {
+      gap = last.answer - run.beganMs < STALE_MS ? undefined : { fromMs: run.beganMs, noticedMs: Date.now() };
+    }
   }
   askForChanges();
   reportFreshness();
@@ -157,7 +175,7 @@ function askForChanges() {
 function reportFreshness() {
   const now = Date.now();
   const [oldest] = running;
-  const knownMs = Math.min(last.answer, oldest?.beganMs ?? now);
+  const knownMs = Math.min(last.answer, oldest?.beganMs ?? now, gap?.fromMs ?? now);
   if (!failure) {
     freshMs = knownMs;
   }
@@ -169,6 +187,8 @@ function reportFreshness() {
     state = "stale";
   } else if (now - knownMs >= STALE_MS) {
     state = isExcused ? "updating" : "stale";
+  } else if (gap) {
+    state = "updating";
   }
   report({ state, sinceMs: nowMs() - (now - freshMs), failure });
 }
@@ -178,7 +198,8 @@ function connect() {
   last.connect = Date.now();
   source = new EventSource(`${ROOT}api/v2/events`);
   const noteEvent = () => {
-    last.event = last.answer = Date.now();
+    noteAnswer();
+    last.event = last.answer;
   };
   source.onmessage = ({ data }) => {
     noteEvent();
@@ -195,12 +216,15 @@ function connect() {
 }
 
 function check() {
+  noteSilence();
   const ago = (/** @type {keyof typeof last} */ name) => Date.now() - last[name];
   const isClosed = source?.readyState === EventSource.CLOSED;
   const mayMissChanges = isClosed || ago("event") >= SILENT_MS || cluster.isSplit;
   let pauseMs = ALWAYS_MS;
   if (document.hidden) {
     pauseMs = MINUTE_MS;
+  } else if (gap && !failure) {
+    pauseMs = 0;
   } else if (mayMissChanges) {
     pauseMs = ASK_MS;
   } else if (failure) {
@@ -244,6 +268,7 @@ export function listen(onState) {
       source?.close(); // A browser has only six connections to a host for all its tabs.
     } else {
       shownMs = Date.now();
+      gap = { fromMs: gap?.fromMs ?? last.answer, noticedMs: shownMs };
       connect();
       check();
     }

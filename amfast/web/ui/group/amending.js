@@ -11,6 +11,9 @@ import { notice, showDialog } from "../common/notices.js";
 import { formatTime } from "../common/times.js";
 import * as user from "../common/user.js";
 import { byTap } from "../silences/acknowledgements.js";
+import { setParts } from "../silences/changing.js";
+import { isOvertaken, nameOf } from "../silences/meanwhile.js";
+import { overtaken } from "../silence_form/overtaken.js";
 import { commentOf, isAcknowledgement, namedBy, withComment } from "./acknowledgement.js";
 
 /** @typedef {import("../common/api.js").Silence} Silence */
@@ -59,9 +62,13 @@ function holds({ status }) {
  * @param {(answer?: string) => void} close
  */
 function form(silences, author, close) {
-  const firstEnd = new Date(Math.min(...silences.map(({ endsAt }) => Date.parse(endsAt))));
+  const firstEnd = () => new Date(Math.min(...silences.map(({ endsAt }) => Date.parse(endsAt))));
+  const meanwhile = overtaken(
+    () => silences,
+    () => goOn().catch((error) => refuse(error.message)),
+  );
   const comment = h("input", { value: silences.map(commentOf).find(Boolean), autocomplete: "off" });
-  const firstComment = comment.value;
+  let firstComment = comment.value;
   const deadline = h("input", { placeholder: "2h, or tomorrow 9am", autocomplete: "off", oninput: showEnd });
   const outcome = h("p", { class: "facts", role: "status" });
   const problem = h("p", { class: "problem", role: "alert", hidden: true });
@@ -78,7 +85,22 @@ function form(silences, author, close) {
     outcome,
     problem,
     h("p", { class: "actions" }, save, h("button", { type: "button", onclick: () => close() }, "Cancel")),
+    meanwhile.element,
   );
+
+  async function goOn() {
+    const ids = silences.map(({ id }) => id);
+    const stored = (await api.silences()).filter(({ id }) => ids.includes(id)).filter(holds);
+    if (stored.length === 0) {
+      throw new Error(ENDED);
+    }
+    silences = stored;
+    const theirs = silences.map(commentOf).find(Boolean) ?? "";
+    comment.value = comment.value === firstComment ? theirs : comment.value;
+    firstComment = theirs;
+    meanwhile.clear();
+    showEnd();
+  }
 
   /** The new deadline, or why it cannot be one; nothing if the old one stays. */
   async function typedEnd() {
@@ -92,7 +114,7 @@ function form(silences, author, close) {
     problem.hidden = true;
     outcome.style.visibility = "hidden"; // It is about another text until the node has answered.
     const words = await typedEnd().then(
-      (end = firstEnd) =>
+      (end = firstEnd()) =>
         end instanceof Date
           ? `Ends at ${formatTime(end)}. What still fires is notified within one group_interval after that.`
           : "Write a duration or a time.",
@@ -134,9 +156,11 @@ function form(silences, author, close) {
       }
       await store(silences, author, comment.value === firstComment ? undefined : comment.value.trim(), end);
       close("saved");
-      notice(`Saved. Acknowledged until ${formatTime(end ?? firstEnd)}.`);
+      notice(`Saved. Acknowledged until ${formatTime(end ?? firstEnd())}: ${nameOf(silences)}`);
     } catch (error) {
-      refuse(/** @type {Error} */ (error).message);
+      if (!(isOvertaken(error) && (await meanwhile.refuse()))) {
+        refuse(/** @type {Error} */ (error).message);
+      }
     }
     save.disabled = false;
   }
@@ -167,20 +191,15 @@ function signed(comment, author, { createdBy }) {
 }
 
 /**
- * The silences are read again, because posting one that has ended meanwhile would acknowledge its alerts anew.
- *
- * @param {Silence[]} silences
+ * @param {Silence[]} silences as the person saw them
  * @param {string} author
  * @param {string | undefined} comment
  * @param {Date | undefined} end
  */
-async function store(silences, author, comment, end) {
-  const storedSilences = await Promise.all(silences.map(({ id = "" }) => api.silence(id)));
-  if (!storedSilences.every(holds)) {
-    throw new Error(`${ENDED} Nothing is saved.`);
-  }
-  for (const silence of storedSilences) {
-    const commented = comment === undefined ? silence : withComment(silence, signed(comment, author, silence));
-    await api.setSilence({ ...commented, endsAt: end?.toISOString() ?? silence.endsAt });
-  }
+function store(silences, author, comment, end) {
+  const changed = silences.map((silence) => ({
+    ...(comment === undefined ? silence : withComment(silence, signed(comment, author, silence))),
+    endsAt: end?.toISOString() ?? silence.endsAt,
+  }));
+  return setParts(changed, silences);
 }

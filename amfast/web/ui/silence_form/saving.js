@@ -7,6 +7,8 @@ import * as api from "../common/api.js";
 import { notice } from "../common/notices.js";
 import { formatTime } from "../common/times.js";
 import { isAcknowledgement } from "../silences/acknowledgements.js";
+import { follow, setParts } from "../silences/changing.js";
+import { explained, nameOf } from "../silences/meanwhile.js";
 
 /** @typedef {import("../common/api.js").Silence} Silence */
 /** @typedef {import("../common/api.js").Texts} Texts */
@@ -21,8 +23,9 @@ const TWO_DAYS_MS = 2 * 86_400_000;
  * @param {Pick<Silence, "matchers" | "createdBy" | "comment">} fields
  * @param {{ times?: { startsAt: string, endsAt: string }, repeats?: Texts }} when
  * @param {Silence} [original] the silence that is changed. One that has ended is only the pattern of another
+ * @param {Silence[]} [seen] the silences on which the person has based this
  */
-export async function save(fields, { times, repeats }, original) {
+export async function save(fields, { times, repeats }, original, seen) {
   const old = original?.status?.state === "expired" ? undefined : original;
   // A copy must not bring a recurring silence back, nor pass for an acknowledgement.
   const annotations = without(original?.annotations, old ? undefined : /^amfast_/);
@@ -31,9 +34,6 @@ export async function save(fields, { times, repeats }, original) {
   // The node answers with the recurring silence that it has already, which may be a colleague's.
   const startsRecurring = repeats && (!old || isOtherKind);
   const existingRecurring = startsRecurring ? await api.recurringSilences(1) : [];
-  if (old?.annotations?.amfast_repeat || old?.annotations?.amfast_acknowledged) {
-    await refuseIfStale(old, Boolean(repeats));
-  }
   let id;
   if (old && repeats && !isOtherKind) {
     // A day in the past is a slip, such as the wrong year, and must not end the recurring silence.
@@ -42,31 +42,35 @@ export async function save(fields, { times, repeats }, original) {
     }
     // Without times, the node takes the next window of the repetition.
     const unchangedFields = repeats.amfast_repeat === annotations.amfast_repeat ? old : { id: old.id };
-    id = await api.setSilence({ ...unchangedFields, ...fields, annotations: { ...annotations, ...repeats } });
+    id = await api.setSilence({ ...unchangedFields, ...fields, annotations: { ...annotations, ...repeats } }, seen);
   } else if (old && !isOtherKind) {
-    id = await api.setSilence({ ...old, ...fields, ...times });
+    // The fields for the times may be from before a colleague replaced the silence.
+    const start = old.status?.state === "active" && { startsAt: old.startsAt };
+    id = await api.setSilence({ ...old, ...fields, ...times, ...start }, seen);
   } else {
-    id = await api.setSilence({
-      ...fields,
-      ...times,
-      annotations: { ...without(annotations, OF_RECURRING), ...repeats },
-    });
+    const kept = without(annotations, OF_RECURRING);
+    id = await api.setSilence({ ...fields, ...times, annotations: { ...kept, ...repeats } }, seen);
     if (old) {
-      await api.expire(old.id ?? "").catch((error) => {
+      await api.expire(old.id ?? "", [old]).catch((error) => {
         throw new Error(`The new silence is made, but the old one may still hold. ${error.message}`);
       });
     }
   }
+  const made = api.ownVersion(id);
   const savedRecurring = repeats && (await api.recurringWith(id));
   const planned = savedRecurring && !savedRecurring.hasEnded && savedRecurring;
   if (planned && existingRecurring.some((recurring) => recurring.id === planned.id)) {
-    notice(`This recurring silence exists already. It now repeats until ${planned.until}.`);
+    notice(`This recurring silence exists already: ${nameOf([fields])}. It now repeats until ${planned.until}.`);
   } else {
     const hasEndedRecurring = old && repeats && !planned;
     const words = hasEndedRecurring
       ? "The recurring silence has ended: no window is left until that day"
       : wordsFor(times, old);
-    notice(words, { label: "Undo", act: () => undo(id, old, isOtherKind) });
+    const saved = /** @type {Silence} */ ({ ...old, ...fields, ...times, ...made });
+    notice(`${words}: ${nameOf([saved])}`, {
+      label: "Undo",
+      act: () => explained([saved], () => undo(made, old, isOtherKind)),
+    });
   }
   return id;
 }
@@ -79,27 +83,16 @@ export async function save(fields, { times, repeats }, original) {
  * @param {Silence[]} parts
  */
 export async function saveParts({ createdBy, comment }, { times }, parts) {
-  await Promise.all(parts.map((part) => refuseIfStale(part, false)));
   const { endsAt } = times ?? parts[0];
-  const [id] = await Promise.all(parts.map((part) => api.setSilence({ ...part, createdBy, comment, endsAt })));
-  notice(wordsFor(times, parts[0]), { label: "Undo", act: () => Promise.all(parts.map(api.setSilence)) });
-  return id;
-}
-
-/**
- * A form posts the whole silence as it was when the form was opened. That would take back what a colleague has done
- * since, such as a skip, the end of a recurring silence, or taking an alert out of an acknowledgement.
- *
- * @param {Silence} shown
- * @param {boolean} isForRecurring
- */
-async function refuseIfStale(shown, isForRecurring) {
-  const stored = await api.silence(shown.id ?? "");
-  // A window that has begun has a successor already, which would not get a change of the recurring silence.
-  const hasBegun = isForRecurring && shown.status?.state === "pending" && stored.status?.state !== "pending";
-  if (hasBegun || stored.updatedAt !== shown.updatedAt) {
-    throw new Error("This has begun, ended or changed meanwhile, so nothing is saved. Open it again from the list.");
-  }
+  const made = await setParts(
+    parts.map((part) => ({ ...part, createdBy, comment, endsAt })),
+    parts,
+  );
+  notice(`${wordsFor(times, parts[0])}: ${nameOf(parts)}`, {
+    label: "Undo",
+    act: () => explained(made, () => setParts(parts, made)),
+  });
+  return made[0].id;
 }
 
 /**
@@ -117,19 +110,21 @@ function wordsFor(times, old) {
 }
 
 /**
- * @param {string} id that the silence has now: with other matchers or another repetition it became another one
+ * @param {api.Version} made what the silence is now: with other matchers or another repetition it became another one
  * @param {Silence | undefined} old
  * @param {boolean} isOtherKind
  */
-async function undo(id, old, isOtherKind) {
+async function undo(made, old, isOtherKind) {
+  const { id = "" } = made;
   // An edit of its matchers would take the names of its alerts from an acknowledgement.
   const isMadeAgain = isOtherKind || (id !== old?.id && old?.annotations?.amfast_alerts !== undefined);
-  const restored = old && (await api.setSilence({ ...old, id: isMadeAgain ? undefined : id }));
+  const restored = old && (await api.setSilence({ ...old, id: isMadeAgain ? undefined : id }, [made]));
   if (!old || isMadeAgain) {
-    await api.expire(id);
+    // To make a recurring silence again may change the one that it replaces.
+    await api.expire(id, old ? undefined : [made]);
   }
-  if (restored && location.hash === `#/silences/${id}`) {
-    location.hash = `#/silences/${restored}`;
+  if (restored) {
+    follow(id, restored);
   }
 }
 

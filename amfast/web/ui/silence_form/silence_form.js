@@ -7,14 +7,17 @@ import * as api from "../common/api.js";
 import { completing } from "../common/completion.js";
 import { isAcknowledgement, namesAlerts, partsOf, titleOf } from "../silences/acknowledgements.js";
 import { folded, isLong, matcherLabel } from "../silences/folding.js";
+import { hasEnded, isOvertaken, twinsOf } from "../silences/meanwhile.js";
 import { coverage } from "../silences/coverage.js";
 import { h } from "../common/dom.js";
 import { fromSilence, readMatchers, toSilence, writeMatcher, writeMatchers } from "../common/matchers.js";
 import { recall, remember } from "../common/memory.js";
 import { consentFor } from "./consent.js";
 import { messageFor } from "./messages.js";
+import { overtaken } from "./overtaken.js";
 import { save, saveParts } from "./saving.js";
 import { silenceTimes } from "./silence_times.js";
+import { formatTime } from "../common/times.js";
 import * as user from "../common/user.js";
 import { questionAboutScope, scopeChoice, withOwnScope } from "./scope_choice.js";
 
@@ -34,18 +37,23 @@ const OF_WINDOW = {
  * @param {Address} address
  */
 export async function open(container, address) {
-  const [original] = await Promise.all([
-    address.view === "edit" ? api.silence(address.id) : undefined,
-    user.firstAnswer,
-  ]);
+  let [original] = await Promise.all([address.view === "edit" ? api.silence(address.id) : undefined, user.firstAnswer]);
   /** The silence that is changed. One that has ended is only the pattern of another. */
-  const old = original?.status?.state === "expired" ? undefined : original;
+  let old = original && hasEnded(original) ? undefined : original;
   let matchers = original ? original.matchers.map(fromSilence) : address.matchers;
   if (!old) {
     matchers = await withOwnScope(matchers);
   }
 
-  const parts = old ? (await partsOf(old)).parts : [];
+  let parts = old ? (await partsOf(old)).parts : [];
+  /**
+   * What the person knows: the node refuses to overwrite or to double anything else. A new silence may double any,
+   * unless the form has been sent before.
+   *
+   * @type {api.Silence[] | undefined}
+   */
+  let seen = original && (old ? parts : [original]);
+  let isSending = false;
   /** Each part of an acknowledgement has other matchers, so the form changes only what they have in common. */
   const hasParts = parts.length > 1;
 
@@ -62,9 +70,15 @@ export async function open(container, address) {
     spellcheck: "false",
   });
   const message = messageFor(field);
-  const covers = coverage(matchers, address.from, parts);
+  let covers = coverage(matchers, address.from, parts);
   const isPlanned = address.id === "plan";
-  const timeFields = silenceTimes(old, isPlanned);
+  let timeFields = silenceTimes(old, isPlanned);
+  let areTimesOwn = false;
+  const meanwhile = overtaken(
+    () => parts,
+    (current) => goOn(current).catch(showProblem),
+  );
+  const heading = h("h1");
   const author = h("input", {
     type: "text",
     required: true,
@@ -83,7 +97,7 @@ export async function open(container, address) {
   );
   const defaultComment = address.comment || (isPlanned ? "Maintenance" : "I am on it");
   const comment = h("textarea", { rows: 2 }, original?.comment ?? defaultComment);
-  const send = h("button", { type: "submit", class: "main" }, old ? "Save" : "Silence");
+  const send = h("button", { type: "submit", class: "main" });
   const problem = h("p", { class: "problem", role: "alert", hidden: true });
 
   const form = h(
@@ -109,14 +123,17 @@ export async function open(container, address) {
     h("p", {}, h("label", {}, "Why ", comment)),
     problem,
     h("p", {}, send),
+    meanwhile.element, // last, so that it moves nothing under a finger
   );
-  let heading = "Silence";
-  if (old) {
-    heading = isAcknowledgement(old) ? "Edit acknowledgement" : "Edit silence";
-  }
-  container.append(h("h1", {}, heading), limits, form);
+  container.append(heading, limits, form);
   showRules();
 
+  for (const type of ["input", "click"]) {
+    form.addEventListener(type, ({ target }) => {
+      const isChoice = type === "input" || target instanceof HTMLButtonElement;
+      areTimesOwn ||= isChoice && target instanceof Node && timeFields.element.contains(target);
+    });
+  }
   field.addEventListener("keydown", (event) => {
     if (event.key === "Enter" && field.value) {
       event.preventDefault();
@@ -131,11 +148,14 @@ export async function open(container, address) {
     const { advice } = readMatchers(field.value);
     message.show(`This part of the link cannot be read: ${address.unread}\n${advice} Correct or delete it below.`);
   }
-  return { title: "Silence", refresh, showTimes: timeFields.showTimes, showRules };
+  return { title: "Silence", refresh, showTimes: () => timeFields.showTimes(), showRules };
 
   /** What was typed stays, also while the form is hidden. */
   function showRules() {
     const isAllowed = old ? user.mayChange(old) : user.may("silence");
+    const noun = old && isAcknowledgement(old) ? "acknowledgement" : "silence";
+    heading.textContent = old ? `Edit ${noun}` : "Silence";
+    send.textContent = old ? "Save" : "Silence";
     form.hidden = !isAllowed;
     limits.hidden = isAllowed;
     limits.textContent = isAllowed ? "" : user.limits("change only silences");
@@ -153,6 +173,62 @@ export async function open(container, address) {
     if (topic === "minute" || topic === "all") {
       timeFields.follow();
     }
+    if ((topic === "silences" || topic === "all") && !isSending) {
+      return meanwhile.check().catch(() => {}); // The node decides when the form is sent.
+    }
+    return undefined;
+  }
+
+  /**
+   * Take over what a colleague has changed, in all fields that the person has left alone.
+   *
+   * @param {api.Silence} current
+   */
+  async function goOn(current) {
+    const before = (original?.matchers ?? []).map(fromSilence);
+    old = hasEnded(current) ? undefined : current;
+    parts = old ? (await partsOf(old)).parts : [];
+    seen = old ? parts : [current];
+    matchers = merged(before, matchers, current.matchers.map(fromSilence));
+    if (comment.value === comment.defaultValue) {
+      comment.value = current.comment;
+    }
+    comment.defaultValue = current.comment;
+    if (!areTimesOwn && (old || original?.status?.state === "active")) {
+      const { element } = timeFields;
+      timeFields = silenceTimes(old, isPlanned);
+      element.replaceWith(timeFields.element);
+    }
+    const { element } = covers;
+    covers = coverage(current.matchers.map(fromSilence), address.from, parts);
+    element.replaceWith(covers.element);
+    original = current;
+    meanwhile.clear();
+    showRules();
+    showMatchers();
+    send.focus();
+  }
+
+  /** @param {unknown} error */
+  function showProblem(error) {
+    problem.hidden = false;
+    problem.textContent = error instanceof Error ? error.message : "That did not work.";
+  }
+
+  /**
+   * Sending the form again makes a second silence, as the person now knows of the first.
+   *
+   * @param {Matcher[]} formMatchers
+   */
+  async function showTwins(formMatchers) {
+    const twins = await twinsOf({ matchers: formMatchers.map(toSilence) });
+    seen = [...(original ? [original] : []), ...twins];
+    const links = twins.map(({ id, createdBy, endsAt }) => [
+      h("a", { href: `#/silences/${id}` }, `By ${createdBy} until ${formatTime(new Date(endsAt))}`),
+      ". ",
+    ]);
+    problem.hidden = false;
+    problem.replaceChildren("This is silenced already. ", ...links.flat(), "To add yours, send the form again.");
   }
 
   /** The matchers that were added and those in the field. If its text cannot be read, the field says why. */
@@ -226,6 +302,15 @@ export async function open(container, address) {
   /** @param {Event} event */
   async function submit(event) {
     event.preventDefault();
+    if (!isSending) {
+      isSending = true;
+      await checkAndSave().finally(() => {
+        isSending = false;
+      });
+    }
+  }
+
+  async function checkAndSave() {
     problem.hidden = true;
     const formMatchers = allMatchers();
     if (formMatchers && !user.maySilence(formMatchers)) {
@@ -258,7 +343,9 @@ export async function open(container, address) {
       }
       const createdBy = author.disabled ? old?.createdBy || user.author() : author.value;
       const fields = { matchers: formMatchers.map(toSilence), createdBy, comment: comment.value };
-      const id = await (hasParts ? saveParts(fields, times, parts) : save(fields, times, original));
+      const id = await (hasParts ? saveParts(fields, times, parts) : save(fields, times, original, seen));
+      parts = []; // The form is left, and must not take this for a colleague's change.
+      meanwhile.clear();
       // The name of a colleague whose silence is edited must not go on this person's next acknowledgement.
       if (!author.disabled && author.value !== original?.createdBy) {
         remember(AUTHOR, author.value);
@@ -276,13 +363,33 @@ export async function open(container, address) {
         message.refuse(text); // only the node can judge a regular expression
       } else if (times.repeats && ["badRepetition", "badTimeZone", "badLastDay"].includes(code)) {
         timeFields.refuse(text, code);
-      } else {
-        problem.hidden = false;
-        problem.textContent = text;
+      } else if (code === "exists") {
+        await showTwins(formMatchers).catch(() => showProblem(error));
+      } else if (!(isOvertaken(error) && (await meanwhile.refuse()))) {
+        showProblem(error);
+      }
+      if (error instanceof api.Unreached) {
+        seen ??= []; // The silence may have been made all the same.
       }
       send.disabled = false;
     }
   }
+}
+
+/**
+ * A colleague's matchers, with what the person has added and removed.
+ *
+ * @param {Matcher[]} before
+ * @param {Matcher[]} own
+ * @param {Matcher[]} theirs
+ */
+function merged(before, own, theirs) {
+  const isIn = (/** @type {Matcher[]} */ list, /** @type {Matcher} */ matcher) =>
+    list.map(writeMatcher).includes(writeMatcher(matcher));
+  return [
+    ...theirs.filter((matcher) => isIn(own, matcher) || !isIn(before, matcher)),
+    ...own.filter((matcher) => !isIn(before, matcher) && !isIn(theirs, matcher)),
+  ];
 }
 
 /**

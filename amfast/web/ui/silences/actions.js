@@ -7,15 +7,23 @@ import { h } from "../common/dom.js";
 import { notice, noticeFailure } from "../common/notices.js";
 import { formatTime } from "../common/times.js";
 import * as user from "../common/user.js";
-import { isAcknowledgement, titleOf } from "./acknowledgements.js";
+import { isAcknowledgement } from "./acknowledgements.js";
+import { endParts, follow, setParts } from "./changing.js";
+import { explained, nameOf } from "./meanwhile.js";
 import { listedOnce } from "./recurring.js";
 
 /** @typedef {import("../common/api.js").Silence} Silence */
 
 const HOUR = 3_600_000;
-/** The next silence moves up when one expires. The second half of a double tap must not expire that one, too. */
 const SECOND_TAP_MS = 800;
-let expiredMs = 0;
+const NAMES_SHOWN = 3;
+/** A browser has six connections to a host, and the lists need some. */
+const AT_ONCE = 4;
+/** The buttons whose action is under way, or has just ended. @type {Set<string>} */
+const tapped = new Set();
+/** What "+1 h" and its Undo have last made of silences, by their ids. @type {Map<string | undefined, Silence>} */
+const extended = new Map();
+let extending = Promise.resolve();
 /** A row is made anew every minute, and must not fold up under the user's thumb. @type {Set<string>} */
 const unfoldedIds = new Set();
 
@@ -23,7 +31,7 @@ const unfoldedIds = new Set();
  * Buttons for a silence, if the user may change it. Each action can be undone.
  *
  * @param {Silence[]} parts the silence, or all those of an acknowledgement
- * @param {string} [next] the id of the window that follows it in its recurring silence
+ * @param {Silence} [next] the window that follows it in its recurring silence
  */
 export function actions(parts, next) {
   const [silence] = parts;
@@ -37,19 +45,14 @@ export function actions(parts, next) {
     // The form could copy only one part.
     return parts.length === 1 && h("p", { class: "actions" }, edit(id, "Silence again"));
   }
-  const longer = button("+1 h", () => extend(parts));
+  const longer = h("button", { onclick: () => extendInTurn(parts) }, "+1 h");
   if (!silence.annotations?.amfast_repeat) {
-    let end;
-    if (isAcknowledgement(silence)) {
-      end = button("Take back", () => takeBack(parts));
-    } else {
-      end = button("Expire", () => expire(silence));
-    }
+    const end = button(isAcknowledgement(silence) ? "Take back" : "Expire", parts, () => endAll([parts]));
     return h("p", { class: "actions" }, longer, edit(id, "Edit"), end);
   }
-  const endRecurrence = button("End recurrence", () => expire(silence, next));
+  const endRecurrence = button("End recurrence", next ? [silence, next] : parts, () => endRecurring(silence, next));
   if (silence.status?.state !== "active") {
-    return h("p", { class: "actions" }, skipButton(id), edit(id, "Edit recurrence"), endRecurrence);
+    return h("p", { class: "actions" }, skipButton(silence), edit(id, "Edit recurrence"), endRecurrence);
   }
   return h(
     "p",
@@ -59,7 +62,7 @@ export function actions(parts, next) {
     moreButton(id),
     skipButton(next),
     edit(id, "Edit window"),
-    next && edit(next, "Edit recurrence"),
+    next && edit(next.id ?? "", "Edit recurrence"),
     endRecurrence,
   );
 }
@@ -83,82 +86,165 @@ function moreButton(id) {
 
 /** @param {Silence} running */
 export function finishButton(running) {
-  return button("End this window", () => finish(running));
+  return button("End this window", [running], () => finish(running));
 }
 
-/** @param {string} [pendingId] of the first window that has not begun */
-export function skipButton(pendingId) {
-  return pendingId && button("Skip the next", () => skip(pendingId));
+/** @param {Silence} [pending] the first window that has not begun */
+export function skipButton(pending) {
+  return pending && button("Skip the next", [pending], () => skip(pending));
 }
 
 /**
+ * A button that takes no second half of a double tap, even if its row is made anew between the two.
+ *
  * @param {string} text
- * @param {() => Promise<void>} act
+ * @param {Silence[]} parts
+ * @param {() => Promise<unknown>} act
  */
-function button(text, act) {
-  return h("button", { onclick: () => act().catch(noticeFailure) }, text);
+function button(text, parts, act) {
+  const key = `${text} ${parts[0].id}`;
+  return h("button", { onclick }, text);
+
+  async function onclick() {
+    if (!tapped.has(key)) {
+      tapped.add(key);
+      await explained(parts, act).catch(noticeFailure);
+      setTimeout(() => tapped.delete(key), SECOND_TAP_MS);
+    }
+  }
+}
+
+/**
+ * Each tap counts, and goes on from the one before, which the row may not show yet.
+ *
+ * @param {Silence[]} shown
+ */
+function extendInTurn(shown) {
+  extending = extending.then(() => {
+    const parts = shown.map(withOwnExtension);
+    return explained(parts, () => extend(parts)).catch(noticeFailure);
+  });
+}
+
+/** @param {Silence} shown */
+function withOwnExtension(shown) {
+  const own = extended.get(shown.id);
+  return own && (own.updatedAt ?? "") > (shown.updatedAt ?? "") ? own : shown;
 }
 
 /** @param {Silence[]} parts */
 async function extend(parts) {
   const [first] = parts;
   const endsAt = new Date(Date.parse(first.endsAt) + HOUR);
-  await Promise.all(parts.map((part) => api.setSilence({ ...part, endsAt: endsAt.toISOString() })));
+  const longer = parts.map((part) => ({ ...part, endsAt: endsAt.toISOString() }));
+  const made = await setOwn(longer, parts);
   let verb = "Planned";
   if (first.status?.state === "active") {
     verb = isAcknowledgement(first) ? "Acknowledged" : "Silenced";
   }
-  notice(`${verb} until ${formatTime(endsAt)}`, { label: "Undo", act: () => Promise.all(parts.map(api.setSilence)) });
-}
-
-/** @param {Silence[]} parts */
-async function takeBack(parts) {
-  if (isSecondTap()) {
-    return;
-  }
-  await Promise.all(parts.map(({ id = "" }) => api.expire(id)));
-  expiredMs = Date.now();
-  notice(`Taken back: ${titleOf(parts)}`, {
+  notice(`${verb} until ${formatTime(endsAt)}: ${nameOf(parts)}`, {
     label: "Undo",
-    async act() {
-      const [id] = await Promise.all(parts.map(api.setSilence));
-      if (location.hash === `#/silences/${parts[0].id}`) {
-        location.hash = `#/silences/${id}`;
-      }
-    },
+    act: () => explained(made, () => setOwn(parts, made)),
   });
 }
 
-/** Whether this is the second half of a double tap. The clock of the nodes may be corrected between the two. */
-function isSecondTap() {
-  if (Date.now() - expiredMs < SECOND_TAP_MS) {
-    return true;
+/**
+ * @param {Silence[]} changed
+ * @param {Silence[]} seen
+ */
+async function setOwn(changed, seen) {
+  const made = await setParts(changed, seen);
+  for (const silence of made) {
+    extended.set(silence.id, silence);
   }
-  expiredMs = Date.now();
-  return false;
+  return made;
+}
+
+/**
+ * End silences and acknowledgements that do not recur, with one notice and one Undo. Those that somebody has changed
+ * since they were shown stay, and the notice names them.
+ *
+ * @param {Silence[][]} taps each a silence, or all those of an acknowledgement
+ */
+export async function endAll(taps) {
+  const { results, failure } = await eachOf(taps, async (parts) => ({
+    parts,
+    ended: await explained(parts, () => endParts(parts)),
+  }));
+  if (results.length === 0) {
+    noticeFailure(new Error(failure));
+    return;
+  }
+  const names = results.slice(0, NAMES_SHOWN).map(({ parts }) => nameOf(parts));
+  const more = results.length > NAMES_SHOWN ? ` and ${results.length - NAMES_SHOWN} more` : "";
+  const verb = results.every(({ parts }) => isAcknowledgement(parts[0])) ? "Taken back" : "Expired";
+  const text = `${verb}: ${names.join("; ")}${more}`;
+  const undo = {
+    label: "Undo",
+    async act() {
+      const undone = await eachOf(results, ({ parts, ended }) => explained(ended, () => restore(parts, ended)));
+      if (undone.failure) {
+        throw new Error(undone.failure);
+      }
+    },
+  };
+  if (failure) {
+    noticeFailure(new Error(`${failure} ${text}`), undo);
+  } else {
+    notice(text, undo);
+  }
+}
+
+/**
+ * Act on each item, a few at a time, whatever becomes of the others.
+ *
+ * @template T, R
+ * @param {T[]} items
+ * @param {(item: T) => Promise<R>} act
+ */
+async function eachOf(items, act) {
+  /** @type {PromiseSettledResult<R>[]} */
+  const outcomes = [];
+  for (let start = 0; start < items.length; start += AT_ONCE) {
+    outcomes.push(...(await Promise.allSettled(items.slice(start, start + AT_ONCE).map(act))));
+  }
+  const reasons = outcomes.flatMap((outcome) => (outcome.status === "rejected" ? [outcome.reason.message] : []));
+  const others = reasons.length > 1 ? ` Nor did it for ${reasons.length - 1} more.` : "";
+  return {
+    results: outcomes.flatMap((outcome) => (outcome.status === "fulfilled" ? [outcome.value] : [])),
+    failure: reasons.length > 0 ? reasons[0] + others : "",
+  };
+}
+
+/**
+ * The node moves a start in the past to the present, and knows the author by the id.
+ *
+ * @param {Silence[]} parts
+ * @param {Silence[]} ended
+ */
+async function restore(parts, ended) {
+  const [{ id }] = await setParts(parts, ended);
+  follow(parts[0].id, id);
 }
 
 /** @param {Silence} running */
 async function finish(running) {
-  if (!isSecondTap()) {
-    const { next } = await api.changeWindow("finish", running.id ?? "");
-    notice(`The window ends in two seconds. ${wordsForNext(next)}`, {
-      label: "Undo",
-      act: () => api.setSilence(running),
-    });
-  }
+  const { next } = await api.changeWindow("finish", running.id ?? "", [running]);
+  const made = api.ownVersion(running.id);
+  notice(`The window ends in two seconds: ${nameOf([running])}. ${wordsForNext(next)}`, {
+    label: "Undo",
+    act: () => explained([{ ...running, ...made }], () => api.setSilence(running, [made])),
+  });
 }
 
-/** @param {string} id of the pending window */
-async function skip(id) {
-  if (!isSecondTap()) {
-    const pending = await api.silence(id);
-    const { window, next } = await api.changeWindow("skip", id);
-    notice(`Skipped ${formatTime(new Date(window.startsAt))}. ${wordsForNext(next)}`, {
-      label: "Undo",
-      act: () => api.setSilence(pending),
-    });
-  }
+/** @param {Silence} pending */
+async function skip(pending) {
+  const { window, next } = await api.changeWindow("skip", pending.id ?? "", [pending]);
+  const made = api.ownVersion(pending.id);
+  notice(`Skipped ${formatTime(new Date(window.startsAt))}: ${nameOf([pending])}. ${wordsForNext(next)}`, {
+    label: "Undo",
+    act: () => explained([{ ...pending, ...made }], () => api.setSilence(pending, [made])),
+  });
 }
 
 /** @param {{ startsAt: string }} [next] */
@@ -167,33 +253,23 @@ function wordsForNext(next) {
 }
 
 /**
- * @param {Silence} silence
- * @param {string} [next] the id of the window that follows it, which may have been edited or skipped
+ * @param {Silence} shown the running or the next window
+ * @param {Silence} [pending] the window that follows it, which may have been edited or skipped
  */
-async function expire(silence, next) {
-  if (isSecondTap()) {
-    return;
-  }
-  const pending = next ? await api.silence(next) : undefined;
-  const answer = await api.expire(silence.id ?? "");
-  const ended = answer?.runningID
-    ? "The recurring silence has ended. Its running window goes on."
-    : "The recurring silence has ended";
-  expiredMs = Date.now();
-  // The node moves a start in the past to the present.
-  // By the id it knows the author; a recurring silence has its own for that.
-  const restored = { ...silence, id: silence.annotations?.amfast_repeat ? undefined : silence.id };
-  notice(silence.annotations?.amfast_repeat ? ended : "Expired", {
+async function endRecurring(shown, pending) {
+  const answer = await api.expire(shown.id ?? "", pending ? [shown, pending] : [shown]);
+  const made = api.ownVersion(shown.id);
+  const rest = answer?.runningID ? " Its running window goes on." : "";
+  notice(`The recurring silence has ended: ${nameOf([shown])}.${rest}`, {
     label: "Undo",
     async act() {
-      const id = await api.setSilence(restored);
+      // A recurring silence has an id of its own, by which the node knows the author.
+      const id = await api.setSilence({ ...shown, id: undefined }, [made]);
       const successor = pending && (await listedOnce()).following.get(id);
       if (successor) {
-        await api.setSilence({ ...pending, id: successor });
+        await api.setSilence({ ...pending, id: successor.id }, [successor]);
       }
-      if (location.hash === `#/silences/${silence.id}`) {
-        location.hash = `#/silences/${id}`;
-      }
+      follow(shown.id, id);
     },
   });
 }

@@ -15,7 +15,7 @@ import * as user from "../common/user.js";
 
 /** @typedef {{ id: string, from: number, to: number, comment: string, matchers: string[], repeats: boolean }} Window */
 /** @typedef {{ from: number, to: number, windows: Window[], more: number, now: number, running: Running[] }} Day */
-/** @typedef {{ silence: api.Silence, next?: string }} Running a window that the user may end, and the id of the next */
+/** @typedef {{ silence: api.Silence, next?: api.Silence }} Running a window that the user may end, and the next */
 
 const DAYS = 7;
 /** The node names 62 windows of a recurring silence at most. */
@@ -149,7 +149,7 @@ function windowsOf(silences, recurringSilences) {
 function runningWindows(silences) {
   const inState = (/** @type {string} */ state) =>
     silences.filter(({ annotations, status }) => annotations?.amfast_repeat && status?.state === state);
-  const pending = new Map(inState("pending").map((silence) => [recurringId(silence), silence.id]));
+  const pending = new Map(inState("pending").map((silence) => [recurringId(silence), silence]));
   return inState("active")
     .filter(user.mayChange)
     .map((silence) => ({ silence, next: pending.get(recurringId(silence)) }));

@@ -14,7 +14,7 @@ export async function listedOnce() {
   const current = new Map(recurringSilences.map(({ id, silenceID }) => [id, silenceID]));
   const listed = new Set(current.values());
   const latest = new Map(allSilences.map((silence) => [recurringId(silence), silence]));
-  /** @type {Map<string, string>} */
+  /** @type {Map<string, api.Silence>} */
   const following = new Map();
   const silences = allSilences.filter((silence) => {
     const shownId = current.get(recurringId(silence));
@@ -22,7 +22,7 @@ export async function listedOnce() {
       return true;
     }
     if (silence.status?.state === "pending" && shownId) {
-      following.set(shownId, silence.id ?? "");
+      following.set(shownId, silence);
       return false;
     }
     return silence.status?.state !== "expired" || (!shownId && latest.get(recurringId(silence)) === silence);

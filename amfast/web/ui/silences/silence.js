@@ -106,7 +106,7 @@ export async function open(container, address) {
 
 /**
  * @param {api.Silence[]} parts
- * @param {string} [next] the id of the window that follows in its recurring silence
+ * @param {api.Silence} [next] the window that follows in its recurring silence
  */
 function actionsOrLimits(parts, next) {
   if (user.mayChange(parts[0])) {
@@ -195,7 +195,7 @@ async function silenceFor(id, shownId) {
 }
 
 /**
- * The coming windows of a recurring silence, and the id of the next one while `silence` runs.
+ * The coming windows of a recurring silence, and the next one while `silence` runs.
  *
  * @param {import("../common/api.js").Silence} silence
  */

@@ -35,7 +35,7 @@ export async function open(container, address) {
   let covered = {};
   /** How many alerts each silence covers of those that the search field describes. @type {Record<string, number>} */
   let described = {};
-  /** By the id of each running window, the id of the one that follows it. @type {Map<string, string>} */
+  /** By the id of each running window, the one that follows it. @type {Map<string, Silence>} */
   let following = new Map();
   let state = "active";
   let limit = FIRST;
@@ -233,7 +233,7 @@ export function leftOf({ startsAt, endsAt, status }) {
   return `${short(end - now)} left, until ${formatTime(new Date(end))}`;
 }
 
-/** @param {{ parts: Silence[], timeLeft: string, count: number, next?: string, rest: Silence[] }} row */
+/** @param {{ parts: Silence[], timeLeft: string, count: number, next?: Silence, rest: Silence[] }} row */
 function item({ parts, timeLeft, count, next, rest }) {
   const [silence] = parts;
   const state = silence.status?.state;
