@@ -420,8 +420,14 @@ class App:
         return None if self._installation is None else self._installation.sharing
 
     async def explain(
-        self, matchers: Sequence[Matcher], limit: int, *, at_ns: int | None = None, with_history: bool = True
-    ) -> tuple[int, Sequence[object]]:
+        self,
+        matchers: Sequence[Matcher],
+        limit: int,
+        *,
+        at_ns: int | None = None,
+        firing_ns: int | None = None,
+        with_history: bool = True,
+    ) -> tuple[int, Sequence[dict[str, object]]]:
         """See :class:`amfast.web.ports.Explain`."""
         history = self._answers.history if with_history else None
         started_ns = self._clock.now_ns() - (self._clock.monotonic_us() - self._started_us) * 1000
@@ -442,7 +448,7 @@ class App:
             floods=None if self._site is None else self.health_check.floods,
             delay=Span(started_ns, started_ns + int(self._options.dispatch_start_delay_s * NS)),
         )
-        return await explainer.answer(explainer_parts, matchers, limit, at_ns)
+        return await explainer.answer(explainer_parts, matchers, limit, at_ns, firing_ns)
 
     def groups(self) -> Iterator[Group]:
         """The aggregation groups under the present configuration."""

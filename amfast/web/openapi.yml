@@ -476,6 +476,10 @@ paths:
         in: query
         description: Suppose that the alert begins at this time in RFC 3339, up to 366 days ahead.
         schema: {type: string}
+      - name: firing
+        in: query
+        description: Explain the firing that had begun last at this time in RFC 3339, such as that of its entry `ended`.
+        schema: {type: string}
       responses:
         '200':
           description: The explanations, those of firing alerts first.
@@ -1358,6 +1362,7 @@ components:
         endsAt: *timeOrNull
         incidentBeganAt: {<<: *timeOrNull, description: When the last episode of the alert began.}
         endedBy: {type: [string, 'null'], enum: [sender, expiry, null]}
+        firedAgainAt: {<<: *time, description: 'With `firing`, when the next firing began. The answer ends there.'}
         lastFiring:
           type: [object, 'null']
           description: The last firing that the history has.

@@ -393,9 +393,18 @@ class Explain(Protocol):
     """Explains alerts with what this node knows."""
 
     async def __call__(
-        self, matchers: Sequence[Matcher], limit: int, *, at_ns: int | None = None, with_history: bool = True
-    ) -> tuple[int, Sequence[object]]:
-        """Return how many alerts match, and the JSON explanations of up to ``limit``, also as of a later time."""
+        self,
+        matchers: Sequence[Matcher],
+        limit: int,
+        *,
+        at_ns: int | None = None,
+        firing_ns: int | None = None,
+        with_history: bool = True,
+    ) -> tuple[int, Sequence[Mapping[str, object]]]:
+        """Return how many alerts match, and the JSON explanations of up to ``limit``.
+
+        They are as of the later time ``at_ns``, or about the firing that had begun last at ``firing_ns``.
+        """
         ...
 
 

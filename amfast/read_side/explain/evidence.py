@@ -7,11 +7,12 @@ of the alert's episode until its last notification can have been answered. :meth
 import json
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Generator, Iterable, Sequence
+from copy import replace
 from typing import Any, Final
 
 from msgspec import Struct, field
 
-from amfast.history.query import LAST_NS, HistoryQuery, NoHistory, TooMuch
+from amfast.history.query import LAST_NS, HistoryQuery, NoHistory, Position, TooMuch
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.coverage import Coverage, Gap
 from amfast.model.entry_kinds import CHANGES, OF_FLUSHES, TEST_REASON
@@ -57,6 +58,10 @@ class Evidence(Struct):
     """When a node has ended or begun, with words for that."""
     retests: list[tuple[int, str]] = field(default_factory=list)
     """When a made-up alert with the labels was sent as firing, and to which receiver. The latest is first."""
+    starts_ns: dict[str, list[int]] = field(default_factory=dict)
+    """When the starts of each alert were recorded."""
+    following: Position | None = None
+    """Where the next page begins; None if there is none."""
 
     def is_too_short(self, since_ns: int) -> bool:
         """Whether the page may lack entries of an episode that is known back to a time."""
@@ -118,7 +123,7 @@ class Inquiry:
     async def of_all(self) -> Evidence:
         """The page of the alerts that fulfil the matchers."""
         if self._shared is None:
-            self._shared = await self._read(self._matchers, _SHARED_SIZE)
+            self._shared = await self._read(_query(self._matchers, _SHARED_SIZE))
         return self._shared
 
     async def of_alert(self, labels: Labels, fingerprint: str, since_ns: int | None) -> Evidence:
@@ -131,22 +136,39 @@ class Inquiry:
         if not shared.is_too_short(needed_ns) or self._own_pages >= _OWN_PAGES_MAX:
             return shared
         self._own_pages += 1
-        own_page = await self._read([Matcher(MatchType.EQUAL, *label) for label in labels.items()], _OWN_SIZE)
+        own_page = await self._read(_query(_equal_to(labels), _OWN_SIZE))
         return shared if own_page.has_failed else own_page
 
     async def of_any(self) -> Evidence:
         """The alerts that have last begun or ended, whatever their labels."""
-        return await self._read((), _SHARED_SIZE, CHANGES)
+        return await self._read(_query((), _SHARED_SIZE, CHANGES))
 
-    async def _read(self, matchers: Sequence[Matcher], size: int, kinds: Iterable[str] = _KINDS) -> Evidence:
+    async def next_start_ns(self, labels: Labels, fingerprint: str, since_ns: int) -> int | None:
+        """The first start of an alert that is recorded from a time on; None if none is found.
+
+        Pages come the latest first, so this goes back through them. An alert that flaps may fill all that are read.
+        """
+        query = replace(_query(_equal_to(labels), _OWN_SIZE, ("fired",)), since_ns=since_ns)
+        start_ns = None
+        for _ in range(_OWN_PAGES_MAX):
+            page = await self._read(query)
+            start_ns = min(page.starts_ns.get(fingerprint, ()), default=start_ns)
+            if page.following is None:
+                break
+            query = replace(query, before=page.following)
+        return start_ns
+
+    async def of_earlier_firing(self, labels: Labels, at_ns: int, next_start_ns: int) -> Evidence:
+        """A page in which the last firing of each alert is the one that had begun last at a time."""
+        query = replace(_query(_equal_to(labels), _OWN_SIZE), until_ns=next_start_ns)
+        return await self._read(query, at_ns)
+
+    async def _read(self, query: HistoryQuery, begun_by_ns: int = LAST_NS) -> Evidence:
         if self._ask is None:
             return Evidence(lack=self._lack)
         try:
-            query = HistoryQuery(
-                matchers, kinds=tuple(kinds), limit=size, alerts=size, page_alerts=_PAGE_ALERTS
-            )
             page = json.loads(await self._ask(query))
-            return await in_steps(_evidence_in(page, self._find_silence), self._pause)
+            return await in_steps(_evidence_in(page, self._find_silence, begun_by_ns), self._pause)
         except NoHistory as error:
             why = str(error)
         except TooMuch:
@@ -156,9 +178,18 @@ class Inquiry:
         return Evidence(lack=f"the history cannot be asked: {why}", has_failed=True)
 
 
+def _query(matchers: Sequence[Matcher], size: int, kinds: Iterable[str] = _KINDS) -> HistoryQuery:
+    return HistoryQuery(matchers, kinds=tuple(kinds), limit=size, alerts=size, page_alerts=_PAGE_ALERTS)
+
+
+def _equal_to(labels: Labels) -> list[Matcher]:
+    return [Matcher(MatchType.EQUAL, *label) for label in labels.items()]
+
+
 def _evidence_in(
     page: Any,  # noqa: ANN401 - JSON
     find_silence: FindSilence,
+    begun_by_ns: int,
 ) -> Generator[None, None, Evidence]:
     evidence = Evidence(coverage=Coverage.from_json(page["coverage"]))
     mentions: dict[str, list[Mention]] = defaultdict(list)
@@ -180,8 +211,12 @@ def _evidence_in(
         yield
     if page["next"]:
         evidence.unread_ns = max(evidence.unread_ns, at_ns or LAST_NS)
+        evidence.following = Position.of(page["next"])
     for fingerprint, of_alert in mentions.items():
-        past = past_of(of_alert)
+        starts_ns = [mention.at_ns for mention in of_alert if mention.kind == "fired"]
+        evidence.starts_ns[fingerprint] = starts_ns
+        next_start_ns = min((start_ns for start_ns in starts_ns if start_ns > begun_by_ns), default=LAST_NS)
+        past = past_of([mention for mention in of_alert if mention.at_ns < next_start_ns])
         if past.lacks_start and past.since_ns is not None and evidence.unread_ns:
             # The episode reaches into the entries that were not read.
             past.since_ns = min(past.since_ns, evidence.unread_ns)

@@ -51,6 +51,7 @@ from amfast.read_side.explain.alert_facts import (
     was_only_attempted,
     would_be_recorded,
 )
+from amfast.read_side.explain.earlier_firing import of_firing
 from amfast.read_side.explain.evidence import AskHistory, Evidence, Inquiry
 from amfast.read_side.explain.expired_silences import ExpiredSilences
 from amfast.read_side.explain.explanation_json import as_json
@@ -59,7 +60,7 @@ from amfast.read_side.explain.near import near_labels
 from amfast.read_side.explain.past import add_unrecorded_silences, may_have_fired_ns
 from amfast.read_side.explain.roles import as_fallback
 from amfast.read_side.explain.why_not import with_doubt_about_late_page, with_doubt_about_start
-from amfast.read_side.explain.wording import ARRIVAL_NS, UNANSWERED
+from amfast.read_side.explain.wording import ARRIVAL_NS, MOVED, UNANSWERED
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS
 
@@ -117,19 +118,29 @@ class ExplainerParts(Struct, frozen=True):
 
 
 async def explain(
-    parts: ExplainerParts, matchers: Sequence[Matcher], limit: int, at_ns: int | None = None
+    parts: ExplainerParts,
+    matchers: Sequence[Matcher],
+    limit: int,
+    at_ns: int | None = None,
+    firing_ns: int | None = None,
 ) -> tuple[int, list[ex.Explanation]]:
     """Explain the alerts that the matchers select, at most ``limit``. Also gives how many the node has of them.
 
     If an alert has exactly the labels that the matchers name, it is the only one. If the node has none, those of the
     history are explained, or else what would happen to one. With ``at_ns`` the alerts begin to fire at that time.
+    With ``firing_ns`` the answer is about the firing that had begun last at that time.
     """
     with ExitStack() as claims:
-        return await _explain(parts, claims, matchers, limit, at_ns)
+        return await _explain(parts, claims, matchers, limit, at_ns, firing_ns)
 
 
 async def _explain(
-    parts: ExplainerParts, claims: ExitStack, matchers: Sequence[Matcher], limit: int, at_ns: int | None
+    parts: ExplainerParts,
+    claims: ExitStack,
+    matchers: Sequence[Matcher],
+    limit: int,
+    at_ns: int | None,
+    firing_ns: int | None,
 ) -> tuple[int, list[ex.Explanation]]:
     labels = _labels(matchers)
     while True:
@@ -165,6 +176,10 @@ async def _explain(
             flood = next((each for each in floods if each.may_include(labels)), None)
             unknown = ex.Unknown(near, parts.store.limited_ns, retests, parts.store.limit, flood)
             explanations = [replace(await explainer.explanation(labels, None), unknown=unknown)]
+        if firing_ns is not None:
+            explanations = [
+                await of_firing(about, inquiry, firing_ns, explainer.is_routed) for about in explanations
+            ]
         if parts.routing.reloads == reloads:  # Otherwise a reload has replaced the groups.
             return count, [
                 with_doubt_about_late_page(with_doubt_about_start(about)) for about in explanations
@@ -172,10 +187,14 @@ async def _explain(
 
 
 async def answer(
-    parts: ExplainerParts, matchers: Sequence[Matcher], limit: int, at_ns: int | None = None
+    parts: ExplainerParts,
+    matchers: Sequence[Matcher],
+    limit: int,
+    at_ns: int | None = None,
+    firing_ns: int | None = None,
 ) -> tuple[int, list[dict[str, object]]]:
     """The answer of the API for these matchers."""
-    total, explanations = await explain(parts, matchers, limit, at_ns)
+    total, explanations = await explain(parts, matchers, limit, at_ns, firing_ns)
     return total, [as_json(explanation) for explanation in explanations]
 
 
@@ -621,8 +640,8 @@ class _Explainer:
                 doubt = about.doubt or doubt
             if about.is_over and name in past.unanswered:
                 doubt = doubt or UNANSWERED
-            if about.is_over and may_have_moved(name, past, integration.changed_ns, self._is_routed):
-                doubt = doubt or "this integration was added, moved or renamed since"
+            if about.is_over and may_have_moved(name, past, integration.changed_ns, self.is_routed):
+                doubt = doubt or MOVED
         return ex.ExplainedIntegration(
             has_missed=about.is_over and is_unrecorded and not (doubt or named_ns),
             named_ns=named_ns,
@@ -644,7 +663,8 @@ class _Explainer:
             paused_until_ns=progress.paused_until_ns,
         )
 
-    def _is_routed(self, receiver: str) -> bool:
+    def is_routed(self, receiver: str) -> bool:
+        """Whether any route leads to a receiver."""
         return self._dispatcher is not None and receiver in self._dispatcher.pipelines()
 
     def _notification(self, receipt: Receipt) -> ex.LastNotification | None:

@@ -418,6 +418,8 @@ class Explanation(Struct, frozen=True):
     """The time of ``--dispatch.start-delay``."""
     is_other_time: bool = False
     """Whether this is about an alert that would begin to fire at ``now_ns``, which lies ahead."""
+    fired_again_ns: int | None = None
+    """If this is about an earlier firing than the last, when the next one began. ``past`` ends there."""
 
     def is_muted(self, group: ExplainedGroup) -> bool:
         """Whether anything mutes the alert now on the route of a group."""

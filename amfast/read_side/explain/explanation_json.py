@@ -10,11 +10,13 @@ from amfast.read_side.explain.sentences import sentence, sentences
 
 def as_json(about: ex.Explanation) -> dict[str, object]:
     """The JSON of one alert's explanation."""
+    fired_again = {} if about.fired_again_ns is None else {"firedAgainAt": _time(about.fired_again_ns)}
     return {
         "coverage": about.coverage.as_json() if about.coverage else None,
         "endedBy": about.ended_by,
         "endsAt": _time(about.ends_at_ns),
         "fingerprint": about.fingerprint,
+        **fired_again,
         "groups": [_group(about, group) for group in about.groups],
         "incidentBeganAt": _time(about.episode_began_ns),
         "inhibitedBy": _inhibited(about.inhibited) if about.inhibited else None,

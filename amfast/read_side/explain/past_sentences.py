@@ -338,7 +338,7 @@ def _earlier_page(
     """The notification of an integration that has got only earlier firings of the episode."""
     whom = as_object(name)
     page = past.notified_earlier[name]
-    but = _of_last_firing(lack, is_open=is_open)
+    but = _of_last_firing(about, lack, is_open=is_open)
     yield f"{as_subject(name)} was notified{notified_at(page, ' that it fired')}{but}."
     yield from _first_page(about, past, name, page)
     later = _mutes_found(past, name[0], page.at_ns or 0, NEVER_NS)
@@ -349,7 +349,8 @@ def _earlier_page(
     if (error := past.errors_earlier.get(name)) and error != _error_of_delay(past, name):
         yield f"{as_subject(name)} had failed earlier in its episode ({error})."
     elif is_open and (error := past.errors.get(name)):
-        yield f"{as_subject(name)} failed while it last fired ({error})."
+        when = "while it last fired" if about.fired_again_ns is None else "in this firing"
+        yield f"{as_subject(name)} failed {when} ({error})."
     if is_open:
         yield from _missing_resolution(about, past, name)
 
@@ -455,6 +456,9 @@ def _unrecorded(about: Explanation, reason: str, doubt: str) -> _Unrecorded:
     """The notification log may prove that nothing was sent, while only the history could say why."""
     if about.doubt and not (reason or doubt):
         reason = f"the reason is not known, as {about.doubt}"
+    if about.fired_again_ns is not None and not (reason or doubt):
+        # A group records its cause only when an alert leaves it.
+        reason = "it came back before its group had sent it"
     return _Unrecorded(reason, doubt)
 
 
@@ -486,15 +490,16 @@ def _not_notified(name: str | None, lack: _Unrecorded) -> str:
     return f"{denial_of(name)}: {lack.reason or _NO_REASON}."
 
 
-def _of_last_firing(lack: _Unrecorded | None, *, is_open: bool) -> str:
+def _of_last_firing(about: Explanation, lack: _Unrecorded | None, *, is_open: bool) -> str:
     """What follows the notification of an earlier firing of the episode."""
     if lack is None:
         return ""
+    firing = "its last firing" if about.fired_again_ns is None else "this firing"
     if lack.doubt:
         explanation = ""
         if lack.reason:
             explanation = f". No notification of that is recorded: {lack.reason}"
-        return f"; whether also of its last firing is not known: {lack.doubt}{explanation}"
+        return f"; whether also of {firing} is not known: {lack.doubt}{explanation}"
     if is_open:
         return ", and got no resolution before it fired again"
-    return f", but not of its last firing: {lack.reason or _NO_REASON}"
+    return f", but not of {firing}: {lack.reason or _NO_REASON}"

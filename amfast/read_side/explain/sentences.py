@@ -31,6 +31,7 @@ from amfast.read_side.explain.explanation import (
     Unknown,
 )
 from amfast.read_side.explain.past_sentences import late_pages, may_others_know, past_sentences
+from amfast.read_side.explain.roles import as_subject
 from amfast.read_side.explain.twins import with_twins_joined
 from amfast.read_side.explain.wording import (
     ARRIVAL_NS,
@@ -60,6 +61,10 @@ def sentences(about: Explanation) -> list[str]:
 def _all(about: Explanation) -> Iterator[str]:
     if about.is_other_time:
         yield from _other_time(about)
+        return
+    if about.fired_again_ns is not None:
+        yield from past_sentences(about, _earlier_firing(about, about.fired_again_ns))
+        yield from copies(about)
         return
     if about.unknown is not None:
         yield from _no_such_alert(about, about.unknown)
@@ -218,7 +223,7 @@ def _failure(receiver: str, integration: ExplainedIntegration) -> Iterator[str]:
 def sentence(about: Explanation, group: ExplainedGroup, integration: ExplainedIntegration) -> str:
     """One integration's last and next notification of the alert."""
     name = f"{group.receiver}/{integration.name}"
-    if about.is_other_time:
+    if about.is_other_time or about.fired_again_ns is not None:
         return ""
     if about.state == "firing":
         return _firing(about, group, integration, name)
@@ -247,15 +252,27 @@ def sentence(about: Explanation, group: ExplainedGroup, integration: ExplainedIn
 
 
 def _last_firing(about: Explanation) -> Iterator[str]:
-    if (past := about.past) is None or about.unknown is not None:
-        return
+    if about.past is not None and about.unknown is None:
+        yield f"This node does not have this alert now. It last fired{_time_of_firing(about, about.past)}."
+
+
+def _earlier_firing(about: Explanation, again_ns: int) -> Iterator[str]:
+    past = about.past or LastFiring()
+    if past.starts_at_ns or past.ends_at_ns:
+        yield f"This is about the firing{_time_of_firing(about, past)}."
+    for name, resolution in past.resolved.items():
+        yield f"{as_subject(name)} was notified{notified_at(resolution, ' of the resolution')}."
+    yield f"It fired again at {moment(again_ns)}."
+
+
+def _time_of_firing(about: Explanation, past: LastFiring) -> str:
     since = "" if past.starts_at_ns is None else f" from {moment(past.starts_at_ns)}"
     until = "to" if since else "until"
     to = "; the history has no end"
     if past.ends_at_ns is not None:
         to = f" {until} {moment(past.ends_at_ns)}"
     by = ", when its sender resolved it" if about.ended_by == "sender" else ""
-    yield f"This node does not have this alert now. It last fired{since}{to}{by}."
+    return f"{since}{to}{by}"
 
 
 def _no_such_alert(about: Explanation, unknown: Unknown) -> Iterator[str]:

@@ -20,6 +20,7 @@ from amfast.read_side.explain.explanation import (
     LastFiring,
     PastMute,
 )
+from amfast.read_side.explain.roles import as_object
 from amfast.read_side.explain.wording import (
     ARRIVAL_NS,
     LISTED_MAX,
@@ -59,7 +60,7 @@ def why_not(
     name = group.receiver, integration.name
     reason = _of_last_firing(about, past, group, integration)
     if name in past.errors_earlier and name not in past.errors and name not in past.notified_earlier:
-        earlier = f"{failure_of(integration.name, past.errors_earlier[name])} earlier in its episode"
+        earlier = f"{failure_of(as_object(name), past.errors_earlier[name])} earlier in its episode"
         return f"{earlier}, and the last time {reason}" if reason else earlier
     return reason or _of_former_integrations(about, past, group, integration)
 
@@ -135,7 +136,9 @@ def _of_former_integrations(
             doubt = ""
             if (receiver, name) in past.unanswered:
                 doubt = f"; there, {UNANSWERED}"
-            facts.append(f"{failure_of(name, error)}, which {receiver} no longer has{doubt}")
+            facts.append(
+                f"{failure_of(as_object((receiver, name)), error)}, which {receiver} no longer has{doubt}"
+            )
     is_later = about.firing_ns is not None and about.firing_ns[1] < integration.changed_ns
     if not facts and is_later:
         return "this integration was added, changed or moved after the alert's end"
@@ -164,7 +167,7 @@ def _of_last_firing(
         # The history names an integration by its index, which another one may have taken since.
         is_changed = about.firing_ns is not None and about.firing_ns[1] < integration.changed_ns
         when = " before it was changed or replaced" if is_changed else ""
-        return _joined(failure_of(integration.name, error) + when, _mutes(past))
+        return _joined(failure_of(as_object(name), error) + when, _mutes(past))
     if integration.has_waited:
         how = "in line" if integration.is_waiting else "for its turn, or for the service to take messages"
         return f"it ended while its notification waited {how}"
@@ -181,7 +184,10 @@ def _of_last_firing(
 
 def why_not_former_receiver(about: Explanation, past: LastFiring, receiver: str) -> str:
     """What has kept an alert from a receiver that a route gave it to then, and none would now."""
-    if errors := [failure_of(name[1], error) for name, error in past.errors.items() if name[0] == receiver]:
+    errors = [
+        failure_of(as_object(name), error) for name, error in past.errors.items() if name[0] == receiver
+    ]
+    if errors:
         return _joined(listed(errors), _mutes(past))
     is_still_routed = any(group.receiver == receiver for group in about.groups)
     gone = "integrations" if is_still_routed else "a route"

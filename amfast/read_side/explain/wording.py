@@ -15,6 +15,7 @@ LISTED_MAX: Final = 5
 NO_NEWS: Final = "without send_resolved, the node still took the alert for notified"
 ON_AND_OFF: Final = " on and off"
 UNANSWERED: Final = "an attempt without an answer may have arrived"
+MOVED: Final = "this integration was added, moved or renamed since"
 EARLIER_MISSING: Final = "Earlier notifications may be missing here"
 LATER_MISSING: Final = "A later firing may be missing"
 _DOUBTS: Final = (EARLIER_MISSING, LATER_MISSING)

@@ -3,6 +3,7 @@
 from collections.abc import Awaitable
 from typing import Final
 
+from amfast.history.query import LAST_NS
 from amfast.matching.matcher import Matcher, MatcherMode
 from amfast.model.timestamp import DAY_S, NS, Time, format_ms, parse_rfc3339
 from amfast.runtime.clock import Clock
@@ -32,17 +33,30 @@ class ExplainApi:
         self._mode = mode
 
     def get(self, request: WebRequest) -> Response | Awaitable[Response]:
-        """Explain the alerts that fit ``filter``, at most ``limit``, now or as of ``at``."""
+        """Explain up to ``limit`` alerts that fit ``filter``: now, as of ``at``, or in the ``firing`` of a time."""
         params = params_of(request.target.query)
         try:
             matchers = parse_filter(params.many("filter"), self._mode, OF_FILTER)
             limit = read_limit(params, ALERTS, ALERTS_MAX)
             at_ns = _at(params.last("at"), self._clock.now_ns())
+            firing_ns = _firing(params.last("firing"))
         except BadParameter as error:
             return json_response(400, str(error))
         if not matchers:
             return json_response(400, 'which alert? Its labels are to be given as filter=name="value"')
-        return self._answer(matchers, limit, at_ns)
+        if firing_ns is None:
+            return self._answer(matchers, limit, at_ns)
+        if at_ns is not None:
+            return json_response(400, "give either at or firing")
+        return self._answer_of_firing(matchers, limit, firing_ns)
+
+    async def _answer_of_firing(self, matchers: list[Matcher], limit: int, firing_ns: int) -> Response:
+        total, alerts = await self._explain(matchers, limit, firing_ns=firing_ns)
+        # Beyond their histories, the other members know only of the last firing.
+        if self._members is not None and not any("firedAgainAt" in alert for alert in alerts):
+            return await self._answer(matchers, limit, None)
+        now = format_ms(Time(self._clock.now_ns()))
+        return json_response(200, {"alerts": alerts, "time": now, "total": total})
 
     async def _answer(self, matchers: list[Matcher], limit: int, at_ns: int | None) -> Response:
         now = format_ms(Time(self._clock.now_ns()))
@@ -51,6 +65,16 @@ class ExplainApi:
         total, alerts = await self._explain(matchers, limit, at_ns=at_ns)
         at_field = {} if at_ns is None else {"at": format_ms(Time(at_ns))}
         return json_response(200, {"alerts": alerts, **at_field, "time": now, "total": total})
+
+
+def _firing(text: str) -> int | None:
+    """Parse the parameter ``firing``. Raises BadParameter."""
+    if not text:
+        return None
+    try:
+        return min(max(parse_rfc3339(text).ns, 0), LAST_NS - NS)
+    except ValueError:
+        raise BadParameter("firing must be a time such as 2026-12-20T03:00:00Z") from None
 
 
 def _at(text: str, now_ns: int) -> int | None:

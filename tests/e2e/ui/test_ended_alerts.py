@@ -71,7 +71,7 @@ def test_an_ended_group_and_an_end_in_a_history_have_why(installation: Installat
     installation.post_alerts([alert("cron", host="web1"), alert("cron", host="web2")])
     page.goto(f"{installation.url}/#/history?filter=case%3Dcron")
     why(page.locator(".entries"))
-    expect(page.locator(".entries")).to_contain_text("This alert fires again, and the answer is about now.")
+    expect(page.locator(".entries")).to_contain_text(re.compile("Nobody was notified.*It fired again at"))
 
 
 def test_a_search_admits_that_there_is_no_history(programs: Programs, visitor: Visitor) -> None:

@@ -100,7 +100,7 @@ import { shownZone } from "./times.js";
 /** @typedef {{ node: string, asked: string[], unasked: Unasked[] }} Coverage */
 /** @typedef {{ from: string, to: string, reason: string }} Gap a time of which no node has a record */
 /** @typedef {{ kind: "beginning" | "gap" | "failures", from: string | null, to: string, sentence: string }} Lack */
-/** @typedef {{ fingerprint: string, labels: Texts, state: string, startsAt: string | null, lastFiring?: { startsAt: string | null } | null, sentences: string[], groups: ExplainedGroup[] }} Explained */
+/** @typedef {{ fingerprint: string, labels: Texts, state: string, sentences: string[], groups: ExplainedGroup[] }} Explained */
 /**
  * @typedef {object} ExplainedGroup
  * @property {string | null} id
@@ -552,11 +552,12 @@ export function routes(labels) {
  * When an alert was and will be notified, and why not. Long labels are left out to keep the address short.
  *
  * @param {Texts} labels
+ * @param {string} [firing] a time of the firing that is meant, unless that is the last one
  * @returns {Promise<Explained & { unasked: Unasked[] } | undefined>}
  */
-export async function explain(labels) {
+export async function explain(labels, firing) {
   const matchers = matchersFor(Object.fromEntries(Object.entries(labels).filter(([, value]) => value.length < LONG)));
-  const { alerts, cluster } = await ask(`explain?${query({ matchers }, { limit: 1 })}`);
+  const { alerts, cluster } = await ask(`explain?${query({ matchers }, { limit: 1, ...(firing && { firing }) })}`);
   return alerts[0] && { ...alerts[0], unasked: cluster?.unasked ?? [] };
 }
 

@@ -4,6 +4,7 @@
 
 import * as api from "./api.js";
 import { h } from "./dom.js";
+import { watch } from "../frame/live.js";
 import { besides, labelList, shared, withCommas } from "./labels.js";
 import { showUnasked, withTimes } from "./sentences.js";
 
@@ -11,6 +12,19 @@ import { showUnasked, withTimes } from "./sentences.js";
 /** @typedef {import("./dom.js").Child} Child */
 
 const TRIES = 4;
+/** The answers that were opened, each with the function that asks again. @type {Map<HTMLDetailsElement, () => void>} */
+const opened = new Map();
+
+// A page or a resolution may still be on its way. Asking at each change of a storm would keep the nodes busy.
+watch((topic) => {
+  for (const [element, ask] of opened) {
+    if (!element.isConnected || !element.open) {
+      opened.delete(element);
+    } else if (topic === "cluster" || topic === "all") {
+      ask();
+    }
+  }
+});
 
 /**
  * "Why" for an entry of the history, if it is the end of alerts.
@@ -22,7 +36,7 @@ export function whyOfEntry({ event, alerts, total, at }) {
 }
 
 /**
- * "Why", which asks the node when it is opened. Several alerts have an answer each, of which the first is open.
+ * "Why", which asks the node while it is open. Several alerts have an answer each, of which the first is open.
  *
  * @param {Ended[]} alerts
  * @param {{ total?: number, at?: string }} [end] how many alerts have ended with these, and when
@@ -59,46 +73,52 @@ export function why(alerts, { total = alerts.length, at } = {}) {
 function answer(alert, title, at, attributes) {
   const body = h("div", { "aria-live": "polite" });
   const element = h("details", { ...attributes, ontoggle }, h("summary", {}, title), body);
+  let turn = 0;
   return element;
 
-  async function ontoggle() {
+  function ontoggle() {
     if (element.open) {
       body.replaceChildren(h("p", { class: "facts" }, "Asking…"));
-      const failure = (/** @type {Error} */ error) =>
-        h("p", { class: "problem" }, `It is not known who was notified. ${error.message}`);
-      body.replaceChildren(await explanation(alert, at).catch(failure));
+      opened.set(element, ask);
+      ask();
+    }
+  }
+
+  async function ask() {
+    const current = ++turn;
+    const content = await explanation(alert, at).catch((/** @type {Error} */ error) =>
+      h("p", { class: "problem" }, `It is not known who was notified. ${error.message}`),
+    );
+    // The same answer stays, with what the person has selected in it.
+    if (current === turn && content.textContent !== body.textContent) {
+      body.replaceChildren(content);
     }
   }
 }
 
 /**
  * @param {Ended} alert
- * @param {string} [at] the end that is asked about
+ * @param {string} [at] the end of the firing that is asked about
  */
 async function explanation(alert, at) {
-  const { state, startsAt, lastFiring, sentences, unasked } = await explainExactly(alert);
-  const start = startsAt ?? lastFiring?.startsAt;
-  let caveat = "";
-  if (state === "firing") {
-    caveat = "This alert fires again, and the answer is about now.";
-  } else if (at && start && Date.parse(start) > Date.parse(at)) {
-    caveat = "This alert has fired again since, and the answer is about the last time.";
-  }
+  const { state, sentences, unasked } = await explainExactly(alert, at);
+  const caveat = state === "firing" && "This alert fires again, and the answer is about now.";
   const gaps = h("div");
   showUnasked(gaps, unasked);
   const lines = sentences.map((sentence) => h("li", {}, withTimes(sentence)));
-  return h("div", {}, caveat !== "" && h("p", { class: "facts" }, caveat), h("ul", {}, lines), gaps);
+  return h("div", {}, caveat && h("p", { class: "facts" }, caveat), h("ul", {}, lines), gaps);
 }
 
 /**
  * A node that has forgotten an alert answers for one with the same labels and more. So those have to be ruled out.
  *
  * @param {Ended} alert
+ * @param {string} [at]
  */
-async function explainExactly({ fingerprint, labels }) {
+async function explainExactly({ fingerprint, labels }, at) {
   let asked = labels;
   for (let tries = 0; tries < TRIES; tries++) {
-    const explained = await api.explain(asked);
+    const explained = await api.explain(asked, at);
     if (explained?.fingerprint === fingerprint) {
       return explained;
     }

@@ -94,7 +94,7 @@ def test_a_change_of_an_integration_is_known_after_a_restart(nodes: Nodes, is_re
 @pytest.mark.parametrize(
     ("mode", "reason"),
     [
-        ("fails", "webhook[0] failed (unexpected status code 503), which pager no longer has"),
+        ("fails", "pager/webhook[0] failed (unexpected status code 503), which pager no longer has"),
         ("well", "this integration was added, changed or moved after the alert's end"),
     ],
 )

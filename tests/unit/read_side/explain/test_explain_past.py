@@ -149,7 +149,7 @@ def test_an_alert_that_fires_between_two_flushes_says_so(nodes: Nodes) -> None:
         ("silence", "it was silenced by ops@example.org (node drain)"),
         ("rack", "it was inhibited by RackDown"),
         ("day", "the time interval morning muted its route"),
-        ("fails", "webhook[0] failed (unexpected status code 503)"),
+        ("fails", "pager/webhook[0] failed (unexpected status code 503)"),
     ],
 )
 def test_what_kept_an_alert_back_is_known_when_it_is_over(nodes: Nodes, cause: str, why: str) -> None:

@@ -265,7 +265,7 @@ def test_the_error_of_a_receiver_that_the_route_has_left_since_is_still_named(no
     nodes.pass_s(4000)
     reload_with(nodes, "[severity=page], receiver: pager", "[severity=page], receiver: chat")
     assert of_notifications(nodes) == [
-        "pager was not notified that it fired: webhook[0] failed (unexpected status code 503).",
+        "pager was not notified that it fired: pager/webhook[0] failed (unexpected status code 503).",
         "chat/webhook[0] was not notified that it fired: when it began to fire, it went only to pager.",
     ]
 

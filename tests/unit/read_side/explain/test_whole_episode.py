@@ -339,7 +339,7 @@ def test_a_failure_is_the_reason_of_a_relapse_rather_than_that_it_was_no_news(no
     fire(nodes, alert, 900)
     nodes.pass_s(60)
     assert of_notifications(nodes, "filter=instance=a") == [
-        f"{NOBODY}webhook[0] failed (unexpected status code 503)."
+        f"{NOBODY}chat/webhook[0] failed (unexpected status code 503)."
     ]
 
 
@@ -639,8 +639,9 @@ def test_a_failure_is_still_named_after_the_receiver_has_lost_its_integrations(n
     nodes.config = re.sub(r"name: pager,.*", "name: pager}", CONFIG)
     nodes.reload()
     nodes.pass_s(2500)
-    assert "pager was not notified that it fired: webhook[0] failed (unexpected status code 503)." in said(
-        nodes
+    assert (
+        "pager was not notified that it fired: pager/webhook[0] failed (unexpected status code 503)."
+        in said(nodes)
     )
 
 

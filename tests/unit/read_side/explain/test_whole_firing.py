@@ -28,7 +28,7 @@ def test_the_page_of_an_episode_whose_resolution_has_failed_is_not_that_of_the_n
     )
     nodes.post(PAGE, began_s=900, ends_in_s=0)
     nodes.pass_s(600)
-    assert "Nobody was notified that it fired: webhook[0] failed" in text(nodes)
+    assert "Nobody was notified that it fired: pager/webhook[0] failed" in text(nodes)
 
 
 def test_a_silence_that_has_just_ended_is_named_beside_the_wait_for_the_flush(nodes: Nodes) -> None:
