@@ -358,6 +358,10 @@ class StatusReader(Protocol):
         """When this process began to serve."""
         ...
 
+    def config_hash(self) -> int:
+        """This changes when a reload changes one of the two files of the configuration."""
+        ...
+
     def config_text(self) -> str:
         """The configuration in force, marshalled again with its secrets hidden."""
         ...

@@ -100,6 +100,9 @@ class StandIns:
         self.reload_waits_s = 0.0
         self.uptime = Time(clock.now_ns())
 
+    def config_hash(self) -> int:
+        return 0
+
     def config_text(self) -> str:
         return "route:\n  receiver: d\n"
 

@@ -45,6 +45,9 @@ class StatusQueries:
     def uptime(self) -> Time:
         return self._uptime
 
+    def config_hash(self) -> int:
+        return self._in_force.config.hash_of_both
+
     def config_text(self) -> str:
         return self._in_force.config.original
 

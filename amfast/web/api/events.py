@@ -79,11 +79,13 @@ class EventsApi:
 
     def _note_changes(self) -> None:
         cluster = self._status.cluster()
-        states = {_ALERTS: self._reader.alerts_state(), _SILENCES: self._silences_state(), _CLUSTER: cluster}
-        # A node that comes or goes may have given clients other alerts and silences than this one has.
-        has_other_peers = self._last_states.get(_CLUSTER) != cluster
+        setup = cluster, self._status.config_hash()
+        states = {_ALERTS: self._reader.alerts_state(), _SILENCES: self._silences_state(), _CLUSTER: setup}
+        # A node that comes or goes may have given clients other alerts and silences than this one has, and a reload
+        # may change any answer.
+        has_other_setup = self._last_states.get(_CLUSTER) != setup
         for name, state in states.items():
-            if has_other_peers or self._last_states[name] != state:
+            if has_other_setup or self._last_states[name] != state:
                 self._changed_in[name] = self._polls
                 self._due.add(name)
             elif len(cluster.peers) > 1 and self._polls - self._changed_in[name] in REPEAT_POLLS:

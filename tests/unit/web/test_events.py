@@ -16,6 +16,10 @@ from tests.support.virtual import VirtualClock, run_virtual
 
 class _Status:
     peers: tuple[tuple[str, str], ...] = ()
+    reloads = 0
+
+    def config_hash(self) -> int:
+        return self.reloads
 
     def cluster(self) -> ClusterStatus:
         return ClusterStatus("a", "ready", self.peers)
@@ -80,6 +84,20 @@ def test_a_storm_is_announced_every_second_unless_very_many_listen(others: int, 
             listener.change()
             await listener.wait_s(every_s + 0.1)
         assert clock.elapsed_s - began_s >= 20 * every_s - SAVED_POLLS_MAX
+
+    run_virtual(main)
+
+
+def test_a_reload_that_changes_the_configuration_announces_everything() -> None:
+    async def main(clock: VirtualClock) -> None:
+        side = AlertSide(clock)
+        await side.dispatcher.run()
+        listener = Listener(side, clock)
+        await listener.heard(2)
+        listener.status.reloads += 1
+        announced, quiet = await listener.heard(2)
+        assert announced == b"data: alerts\n\ndata: silences\n\ndata: cluster\n\n"
+        assert quiet.startswith(b"event: alive")
 
     run_virtual(main)
 

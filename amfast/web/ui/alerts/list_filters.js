@@ -231,19 +231,22 @@ export function menus(address) {
     receiver.offer(receivers.sort().map((name) => [literal(name), name]));
     by.offer(labels.sort().map((name) => [name, `By ${name}`]));
   };
-  let isComplete = false;
+  let isAsking = false;
+  // This asks each time, as a reload may have changed the receivers.
   const complete = async () => {
-    if (!isComplete) {
-      isComplete = true;
+    if (!isAsking) {
+      isAsking = true;
       try {
         const [root, { names }] = await Promise.all([api.routes([]), api.labels({ limit: 100 })]);
+        receiver.keepOnly(receiversOf(root).map(literal));
         offer(
           receiversOf(root),
           names.map(({ name }) => name),
         );
       } catch {
-        isComplete = false; // The names of the listed groups stay.
+        // The names of the listed groups stay.
       }
+      isAsking = false;
     }
   };
   const element = h(
@@ -286,7 +289,15 @@ export function menus(address) {
         }
       }
     };
-    return { select, offer };
+    /** @param {string[]} values that stay beside the chosen one */
+    const keepOnly = (values) => {
+      const kept = new Set(["", value, ...values]);
+      for (const option of [...select.options].filter((option) => !kept.has(option.value))) {
+        offeredValues.delete(option.value);
+        option.remove();
+      }
+    };
+    return { select, offer, keepOnly };
   }
 }
 

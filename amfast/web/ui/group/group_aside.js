@@ -7,7 +7,7 @@ import * as api from "../common/api.js";
 import { h, show } from "../common/dom.js";
 import { alertCount, badge, sumOf } from "../common/labels.js";
 import { matchersFor } from "../common/matchers.js";
-import { knownSinceMs, lastDay } from "./last_day.js";
+import { lastDay } from "./last_day.js";
 import { liveHistory } from "../history/notifications.js";
 import { paced } from "./pacing.js";
 import { receiverTable } from "./receiver_table.js";
@@ -30,7 +30,6 @@ export function aside(container, id, rest, matchers = []) {
   const receivers = receiverTable();
   const { history, update } = liveHistory(id, receivers);
   const day = h("section", { class: "day" });
-  const historyStart = knownSinceMs();
   /** @type {Group} */
   let group;
   let ofLabels = matchers;
@@ -48,7 +47,7 @@ export function aside(container, id, rest, matchers = []) {
 
   async function showDay() {
     // The section of the history says what has failed.
-    day.replaceChildren(...(await lastDay(id, historyStart, group).catch(() => [])));
+    day.replaceChildren(...(await lastDay(id, group).catch(() => [])));
   }
 }
 

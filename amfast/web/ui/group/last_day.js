@@ -11,20 +11,13 @@ import { formatTime } from "../common/times.js";
 
 const ENTRIES = 1000;
 
-/** Gives the time from which the history is complete, or 0 if it has the whole day or cannot say. */
-export async function knownSinceMs() {
-  const counts = await api.historyCounts({ since: `${HOURS}h`, steps: 1 }, {}).catch(() => undefined);
-  return counts && counts.knownSince > counts.since ? Date.parse(counts.knownSince) : 0;
-}
-
 /**
  * The content of the section; nothing if the history has no entry of the group in that time.
  *
  * @param {string} id
- * @param {Promise<number>} historyStart what knownSinceMs gives
  * @param {import("../common/api.js").Group} [group] unless it has ended
  */
-export async function lastDay(id, historyStart, group) {
+export async function lastDay(id, group) {
   const query = { group: id, event: ["fired", "ended"], since: `${HOURS}h`, limit: ENTRIES, alerts: 1 };
   const { entries, next, cluster, coverage } = await api.history(query);
   const hours = Array(HOURS).fill(0);
@@ -52,7 +45,7 @@ export async function lastDay(id, historyStart, group) {
   const text =
     times > 0 ? `Fired ${often(times)} in the last day${size}.` : `An alert joined ${often(began)} in the last day.`;
   const axis = h("p", { class: "axis" }, h("span", {}, "24h ago"), h("span", {}, "now"));
-  const knownMs = await historyStart;
+  const knownMs = coverage ? Date.parse(coverage.since) : 0;
   const gap =
     knownMs > nowMs() - HOURS * HOUR_MS && ` The history is incomplete before ${formatTime(new Date(knownMs))}.`;
   const unrecorded = unrecordedMs(coverage);

@@ -41,20 +41,29 @@ export function routeFinder() {
     if (!asked) {
       return;
     }
-    const answer = await api.routes(asked.matchers).then(
-      (root) => ({ root, problem: asked.unread && `This cannot be read: ${asked.unread}\n${asked.advice}` }),
-      (/** @type {Error} */ error) => ({ root: undefined, problem: error.message }),
-    );
+    const answer = await answerTo(asked).catch((/** @type {Error} */ error) => ({ problem: error.message }));
     if (asked === question) {
-      show(
-        tree,
-        [answer],
-        () => "answer",
-        ({ root, problem }) =>
-          h("div", {}, problem && h("p", { class: "problem" }, problem), root && h("ul", {}, branch(root))),
-      );
+      show(tree, [answer], () => "answer", shown);
     }
   }
+}
+
+/** @param {ReturnType<typeof readMatchers>} question */
+async function answerTo({ matchers, unread, advice }) {
+  const [root, { problems }] = await Promise.all([api.routes(matchers), api.healthCheck()]);
+  const isDisputed = problems.some(({ kind }) => kind === "configuration");
+  return { root, isDisputed, problem: unread && `This cannot be read: ${unread}\n${advice}` };
+}
+
+/** @param {{ root?: api.Route, isDisputed?: boolean, problem?: string }} answer */
+function shown({ root, isDisputed, problem }) {
+  return h(
+    "div",
+    {},
+    problem && h("p", { class: "problem" }, problem),
+    isDisputed && h("p", { class: "facts" }, "The configurations differ, so another node may send it elsewhere."),
+    root && h("ul", {}, branch(root)),
+  );
 }
 
 /**
