@@ -118,7 +118,7 @@ export async function open(container, address) {
     partly.textContent = [
       counts.knownSince > counts.since &&
         `The shaded time before ${formatTime(new Date(counts.knownSince))} is not counted.`,
-      unrecorded.length > 0 && "The history has gaps, which are shaded and stand in the list.",
+      unrecorded.length > 0 && "The history has gaps, which are shaded. Choose one to list it with its reason.",
       listing.isCut && "The node is short of memory, so it lists fewer events and alerts.",
       ofNodes.next && `Only the latest ${marks.length} events of nodes are marked.`,
     ]

@@ -32,7 +32,7 @@ export function timeLine(counts, marks, gaps, chosen, choose) {
   const time = writer({ weekday: "short", hour: "2-digit", minute: "2-digit" });
   const failedRow = series.findIndex(({ name }) => name === "failed");
   const shades = gaps.map((gap) => ({
-    from: Math.max(gap.from ? Date.parse(gap.from) : 0, since),
+    from: Math.max(gap.from ? Date.parse(gap.from) : Math.min(knownSince, Date.parse(gap.to)), since),
     to: Math.min(Date.parse(gap.to), until),
     text: h("span", {}, wordsOfGap(gap)).textContent,
     // The other members have recorded all but a node's failures.
