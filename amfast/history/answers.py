@@ -188,10 +188,12 @@ class _Page:
             last = max(
                 (entries[-1].position for entries, has_more in selections.values() if has_more), default=None
             )
-            merged = yield from self._joined(_merged(selections, last), selects, before)
+            merged = _merged(selections, last)
+            lines += yield from self._seen_first((yield from self._joined(merged, selects, before)))
             before = last
-            lines += yield from self._seen_first(merged)
-            weight = sum([line.entry.weight for line in lines])
+            # The last one may be no line, and weigh as much as a node has read in vain.
+            unlisted = [line.entry.weight for line in merged[-1:] if line.entry.topic]
+            weight = max([sum([line.entry.weight for line in lines]), *unlisted])
             if before is None or len(lines) > question.limit or weight >= WEIGHT_MAX:
                 break
         return lines, before

@@ -3,6 +3,7 @@
 import json
 from bisect import bisect_left
 from collections.abc import Iterator, Mapping, Sequence
+from copy import replace
 from functools import cached_property
 from hashlib import blake2b
 from heapq import nsmallest
@@ -37,6 +38,8 @@ from amfast.model.wire import Int64, Natural
 WEIGHT_MAX: Final = 20_000
 """A selection ends with the entry that brings it to this many alerts, of which each counts like 128 bytes of text."""
 BYTES_PER_WEIGHT: Final = 128
+CONTINUED_MAX: Final = 200_000
+"""A selection also ends when it has left out so many entries for which later ones stand, which takes a second."""
 _SHARED_TIES: Final = 1 << 100
 """Ties from this number on stand for an event, and lower ones for an entry of one node."""
 _WAITING_MAX: Final = 10_000
@@ -168,6 +171,7 @@ class HistorySelection:
         self._since_ns = asked.question.since_ns
         """No earlier entry is wanted. This time grows once the selection is full."""
         self._stretches = asked.stretches() if asked.is_joined else None
+        self._continued = 0
 
     def latest(self) -> tuple[list[Selected], bool]:
         """Return the latest entries, the newest first, and whether there may be earlier ones."""
@@ -201,11 +205,16 @@ class HistorySelection:
         topic, is_continued = "", False
         if self._stretches is not None:
             _, topic, is_continued = self._stretches.take(entry, is_asked=is_asked)
-        if not is_asked or is_continued or entry.at_ns > before.at_ns:
+        if not is_asked or entry.at_ns > before.at_ns:
+            return None
+        self._continued += is_continued
+        if is_continued and self._continued <= CONTINUED_MAX:
             return None
         fields = fields_of(entry)
         position = position_of(entry, fields, self._node)
-        return self._with_alerts(entry, fields, position, topic) if position < before else None
+        selected = self._with_alerts(entry, fields, position, topic) if position < before else None
+        # This one only marks how far the selection has come. The node that asks leaves it out.
+        return replace(selected, weight=WEIGHT_MAX) if selected and is_continued else selected
 
     def _with_alerts(
         self, entry: HistoryEntry, fields: dict[str, Any], position: Position, topic: str

@@ -1,4 +1,4 @@
-"""What several nodes have recorded, or one has recorded twice, is one line of the history."""
+"""What several nodes have recorded, or one has recorded twice, is one line of the history, which a search finds."""
 
 import json
 import re
@@ -8,10 +8,11 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from amfast.programs.tool.__main__ import main
-from tests.e2e.api import alert, call
+from tests.e2e.api import alert, call, ended
 from tests.support.sink import Answer
 from tests.support.waiting import eventually
 
+from .conftest import Visitor
 from .installation import Installation
 
 NODES = re.compile(" · am-0, am-1, am-2")
@@ -75,3 +76,59 @@ def test_the_failure_of_a_fallback_is_marked_as_that(troubled: Installation, pag
     page.route("**/history?*", lambda route: route.fulfill(json={"entries": [failed], "next": None}))
     page.goto(f"{troubled.url}/#/history")
     assert "could not be notified as the fallback of pager: " in page.locator(".entries li").inner_text()
+
+
+def test_an_outage_reads_since_its_first_failure_and_counts_as_one_group(
+    troubled: Installation, page: Page
+) -> None:
+    page.goto(f"{troubled.url}/#/history?filter=case%3Drefused")
+    failure = page.locator(".entries li", has_text="status code 503")
+    expect(failure).to_contain_text(re.compile(r"\(at least \d+ attempts since \d\d:\d\d\)"))
+    expect(failure.locator("time").last).to_have_attribute("datetime", recorded(troubled, "failed")[-1]["at"])
+    expect(page.locator(".time-line .failed text")).to_have_text("Groups with failed attempts1")
+
+
+def test_a_group_names_both_alerts_of_an_entry_when_only_one_is_left(troubled: Installation, page: Page) -> None:
+    troubled.sink.forget_plan()
+    pair = [alert("pair", instance=name) for name in ("db1", "db2")]
+    troubled.post_alerts([*pair])
+    eventually(lambda: "db2" in json.dumps(recorded(troubled, "fired")), "their start is recorded")
+    troubled.post_alerts([ended(pair[0])])
+    page.goto(f"{troubled.url}/#/group?receiver=people&filter=case%3Dpair")
+    expect(page.locator(".about .facts")).to_contain_text("1 alert")
+    expect(page.locator(".history .ended")).to_contain_text("instance db1")
+    for name in ("db1", "db2"):
+        expect(page.locator(".history .fired", has_text=f"instance {name}")).to_have_count(1)
+
+
+def test_what_is_typed_is_what_the_entries_the_chart_and_the_address_mean(
+    troubled: Installation, visitor: Visitor
+) -> None:
+    troubled.post_alerts([alert("found", alertname="Lagging", instance="db7")])
+    eventually(lambda: "db7" in json.dumps(recorded(troubled, "fired")), "its start is recorded")
+    page = visitor.open(f"{troubled.url}/#/history?show=fired")
+    page.set_viewport_size({"width": 1280, "height": 900})
+    field, lines = page.get_by_label("Search the history"), page.locator(".entries > .fired")
+    expect(lines.filter(has_text="refused")).to_have_count(1)
+    field.press_sequentially("DB7")
+    expect(lines).to_contain_text(["Lagging"])
+    expect(lines).to_have_count(1)
+    expect(page.locator(".time-line .fired .sum")).to_have_text("1")
+    page.get_by_role("link", name="Week").click()
+    expect(page.get_by_role("heading", name="Noisiest alerts of the last week")).to_be_visible()
+    page.go_back()
+    expect(page.get_by_role("heading", name="Noisiest alerts of the last day")).to_be_visible()
+    expect(field).to_have_value("DB7")
+    colleague = visitor.open(page.url.replace(troubled.url, troubled.api.base_url))
+    expect(colleague.locator(".entries > .fired")).to_contain_text(["Lagging"])
+    expect(colleague.locator(".entries > .fired")).to_have_count(1)
+    assert visitor.errors == []
+
+    field.fill('case=~"("')
+    expect(page.get_by_role("alert")).to_contain_text("The history cannot be shown")
+    expect(lines).to_be_hidden()
+    field.fill("@receiver=nobody")
+    expect(page.get_by_role("alert")).to_contain_text("names no receiver. There are people.")
+    with page.expect_request(re.compile(r"history\?.*receiver=people")):
+        field.fill("db7 @receiver=PEOPLE")
+    expect(lines).to_have_count(1)

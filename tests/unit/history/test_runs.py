@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from amfast.events import GroupInfo
-from amfast.history import runs
+from amfast.history import runs, selection
 from amfast.history.batch import EventRow
 from amfast.history.extent import Progress
 from amfast.history.reading import Reader
@@ -210,3 +210,18 @@ def test_a_page_reads_no_further_back_than_its_runs_and_says_if_it_has_stopped_b
     monkeypatch.setattr(runs, "EARLIER_MAX", 5)
     (outage,) = outages(tmp_path, [], since)
     assert outage["run"]["mayBeOlder"]
+
+
+def test_a_page_that_finds_only_retries_ends_early_and_the_next_ones_lead_on(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(selection, "CONTINUED_MAX", 10)
+    store = HistoryStore(tmp_path / "history.db", ROOM)
+    store.write([fired(at_ns(0), 1, 2), *map(failure, range(1, 26))], 0, Progress(START_NS, at_ns(30)))
+    pages, after = [], ""
+    while after is not None:
+        page = ask(store, f"join=true&after={after}")
+        pages.append([(entry["event"], entry.get("run", {}).get("count")) for entry in page["entries"]])
+        after = page["next"]
+    store.close()
+    assert pages == [[("failed", 50)], [], [("fired", None)]]

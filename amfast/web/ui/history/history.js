@@ -7,18 +7,18 @@ import { groupAddress } from "../common/address.js";
 import * as api from "../common/api.js";
 import { h, show } from "../common/dom.js";
 import { breakable, labelList, nameOf, shared, withCommas } from "../common/labels.js";
-import { matchersFor, readSearch, writeMatchers } from "../common/matchers.js";
+import { matchersFor, writeMatchers, writeWords } from "../common/matchers.js";
 import { noticeFailure } from "../common/notices.js";
 import { showUnasked, time } from "../common/sentences.js";
 import { whyOfEntry } from "../common/why.js";
 import { gapsWithin, isGap, showAmongGaps } from "./gaps.js";
-import { howOften, nodesOf, words } from "./notifications.js";
+import { howOften, nodesOf, words as wordsOf } from "./notifications.js";
 import { recordedLabels } from "../silences/acknowledgements.js";
+import { searchField, selectionOf } from "./search.js";
 import { timeLine } from "./time_line.js";
 import { formatTime } from "../common/times.js";
 
-/** @typedef {import("../common/matchers.js").Matcher} Matcher */
-/** @typedef {{ range: string, show: string, step: number, matchers: Matcher[] }} HistoryQuery */
+/** @typedef {{ range: string, show: string, step: number } & import("./search.js").Search} HistoryQuery */
 
 const MINUTE = 60_000;
 /** The text, the number of steps and the length of one. @type {Record<string, [string, number, number]>} */
@@ -37,13 +37,15 @@ const KINDS = {
 const [PAGE, MOST, MARKS, NAMED, NOISIEST] = [50, 1000, 300, 3, 10];
 /** A large history takes the nodes a while, so the web UI waits this many times as long before it asks again. */
 const PATIENCE = 20;
+/** A search reads the whole history, so it waits for a pause in the typing. */
+const TYPING_MS = 300;
 
 /**
  * @param {HTMLElement} container
  * @param {import("../common/address.js").Address} address
  */
 export async function open(container, address) {
-  const query = queryIn(address);
+  let query = queryIn(address);
   const [, steps, stepMs] = RANGES[query.range];
   const [gaps, chart, noisy] = [h("div"), h("div"), h("div")];
   const partly = h("p", { class: "facts" });
@@ -51,12 +53,11 @@ export async function open(container, address) {
   const emptyNote = h("p", { class: "none", hidden: true }, "The history has no such entry in this time.");
   const more = h("button", { class: "more", onclick: showMore }, "Show more");
   const cut = h("p", { class: "facts" }, "There are more. Choose a part of the time line, or a kind, to see them.");
-  let limit = PAGE;
-  let nextMs = 0;
-  container.append(
-    h("h1", {}, "History"),
-    search(query),
-    address.unread ? h("p", { class: "problem" }, `This part of the link cannot be read: ${address.unread}`) : "",
+  const [ranges, kinds] = [h("span", { class: "chips" }), h("p", { class: "chips" })];
+  const problem = h("p", { class: "problem", role: "alert" });
+  const results = h(
+    "div",
+    {},
     gaps,
     chart,
     partly,
@@ -64,26 +65,87 @@ export async function open(container, address) {
       "div",
       { class: "halves" },
       h("section", {}, h("h2", {}, `Noisiest alerts of the last ${query.range}`), noisy),
-      h("section", {}, h("h2", {}, "What happened"), narrowed(query), emptyNote, entries, more, cut),
+      h("section", {}, h("h2", {}, "What happened"), kinds, emptyNote, entries, more, cut),
     ),
   );
-  try {
-    await load();
-  } catch (error) {
-    if (!(error instanceof api.Failed) || error instanceof api.Unreached) {
-      throw error;
-    }
-    chart.replaceChildren(h("p", { class: "problem", role: "alert" }, `The history cannot be shown: ${error.message}`));
-    container.querySelector(".halves")?.remove();
-    return { title: "History" };
-  }
+  let unread = address.unread && `This part of the link cannot be read: ${address.unread}`;
+  let limit = PAGE;
+  let nextMs = 0;
+  let turn = 0;
+  /** Back leads to the search before, and not through each letter. */
+  let isTyping = false;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  let timer;
+  const form = h("form", { class: "search", role: "search", onsubmit }, searchField(query, type), ranges);
+  container.append(h("h1", {}, "History"), form, problem, results);
+  showChoices();
+  await load();
   // What is left out here is asked for with the next "cluster", which comes every 15 seconds.
   return {
     title: "History",
     refresh: (/** @type {string} */ topic) => (topic === "all" || nowMs() >= nextMs) && load(),
   };
 
+  /**
+   * The address and the links follow each letter, and the entries when the typing pauses.
+   *
+   * @param {Omit<import("./search.js").Search, "receiver">} typed
+   */
+  function type(typed) {
+    query = { ...query, ...typed, receiver: typed.terms.length > 0 ? "" : query.receiver };
+    if (addressOf(query) === location.hash) {
+      return;
+    }
+    history[isTyping ? "replaceState" : "pushState"](null, "", addressOf(query));
+    [isTyping, unread, limit, nextMs] = [true, "", PAGE, Infinity];
+    turn++;
+    results.ariaBusy = "true";
+    showChoices();
+    clearTimeout(timer);
+    timer = setTimeout(() => form.isConnected && load().catch(noticeFailure), TYPING_MS);
+  }
+
+  /** @param {Event} event */
+  function onsubmit(event) {
+    event.preventDefault();
+    isTyping = false;
+    clearTimeout(timer);
+    load().catch(noticeFailure);
+  }
+
+  function showChoices() {
+    ranges.replaceChildren(...choices(query, "range"));
+    kinds.replaceChildren(...choices(query, "show"), ...narrowings(query));
+  }
+
+  /** If the node refuses a search, the field stays, and no entries of another search do. */
   async function load() {
+    const current = ++turn;
+    let problems;
+    let isRefused = false;
+    try {
+      const meaning = await selectionOf(query);
+      problems = meaning.problems;
+      await showResults(meaning.selection, current);
+    } catch (error) {
+      if (!(error instanceof api.Failed) || error instanceof api.Unreached) {
+        throw error;
+      }
+      [problems, isRefused] = [[`The history cannot be shown: ${error.message}`], true];
+    }
+    if (current === turn) {
+      problem.textContent = [unread, ...problems].filter(Boolean).join(" ");
+      problem.hidden = problem.textContent === "";
+      results.hidden = isRefused;
+      results.ariaBusy = "false";
+    }
+  }
+
+  /**
+   * @param {api.AlertSelection} selection
+   * @param {number} current the turn
+   */
+  async function showResults(selection, current) {
     const beganMs = nowMs();
     nextMs = Infinity;
     const until = Math.ceil(beganMs / stepMs) * stepMs;
@@ -91,12 +153,15 @@ export async function open(container, address) {
     // Without an end, the list has the latest entries even if the browser's clock is behind.
     const part = query.step ? between(query.step, query.step + stepMs) : { since: whole.since };
     const [counts, ofNodes, listing] = await Promise.all([
-      api.historyCounts({ ...whole, steps }, query),
+      api.historyCounts({ ...whole, steps }, selection),
       api.history({ ...whole, event: OF_NODES, limit: MARKS, alerts: 1 }),
-      api.history({ ...part, event: KINDS[query.show][1], limit, alerts: NAMED, join: "true" }, query),
+      api.history({ ...part, event: KINDS[query.show][1], limit, alerts: NAMED, join: "true" }, selection),
     ]).finally(() => {
       nextMs = nowMs() + Math.min(PATIENCE * (nowMs() - beganMs), MINUTE);
     });
+    if (current !== turn) {
+      return;
+    }
     const unasked = [counts, listing].flatMap(({ cluster }) => cluster?.unasked ?? []);
     showUnasked(gaps, [...new Map(unasked.map((member) => [member.node, member])).values()]);
     const gapsOf = (/** @type {typeof listing} */ { lacks = [] }, /** @type {string} */ since, untilMs = Infinity) =>
@@ -126,9 +191,9 @@ export async function open(container, address) {
       .join(" ");
     show(
       noisy,
-      [counts.noisiest],
+      [[counts.noisiest, query]],
       () => "noisy",
-      (ranking) => noisiest(ranking, query),
+      () => noisiest(counts.noisiest, query),
     );
     showAmongGaps(
       entries,
@@ -162,7 +227,7 @@ function between(since, until) {
  * @param {import("../common/address.js").Address} address
  * @returns {HistoryQuery}
  */
-function queryIn({ id, matchers }) {
+function queryIn({ id, matchers, words, terms, receiver }) {
   const parameters = new URLSearchParams(location.hash.split("?")[1]);
   const kind = parameters.get("show") ?? "";
   return {
@@ -170,15 +235,21 @@ function queryIn({ id, matchers }) {
     show: Object.hasOwn(KINDS, kind) ? kind : "all",
     step: Date.parse(parameters.get("at") ?? "") || 0,
     matchers,
+    words,
+    terms,
+    receiver,
   };
 }
 
 /** @param {HistoryQuery} query */
-function addressOf({ range, show, step, matchers }) {
+function addressOf({ range, show, step, matchers, words, terms, receiver }) {
+  const search = [writeWords(words), ...terms].join(" ").trim();
   // The filter comes last, because it takes whatever follows it.
   const parameters = [
     show !== "all" && `show=${show}`,
     step && `at=${new Date(step).toISOString()}`,
+    search && `search=${encodeURIComponent(search)}`,
+    receiver && `receiver=${encodeURIComponent(receiver)}`,
     matchers.length > 0 && `filter=${encodeURIComponent(writeMatchers(matchers))}`,
   ].filter(Boolean);
   return `#/history/${range}${parameters.length > 0 ? "?" : ""}${parameters.join("&")}`;
@@ -197,40 +268,24 @@ function choices(query, name) {
   });
 }
 
-/** @param {HistoryQuery} query */
-function search(query) {
-  const field = h("input", {
-    type: "search",
-    placeholder: "team=db, or a part of a name",
-    "aria-label": "Search the history",
-    autocapitalize: "none",
-    value: query.matchers.length > 0 && writeMatchers(query.matchers),
-  });
-  const onsubmit = (/** @type {Event} */ event) => {
-    event.preventDefault();
-    const { matchers, words: parts } = readSearch(field.value);
-    const patterns = parts.map((part) => `(?i).*${part.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")}.*`);
-    const named = patterns.map((value) => /** @type {Matcher} */ ({ name: "alertname", op: "=~", value }));
-    location.assign(addressOf({ ...query, matchers: [...matchers, ...named] }));
-  };
-  return h(
-    "form",
-    { class: "search", role: "search", onsubmit },
-    field,
-    h("span", { class: "chips" }, choices(query, "range")),
-  );
-}
-
-/** @param {HistoryQuery} query */
-function narrowed(query) {
+/**
+ * A link for what narrows the entries beside the search, which takes that away.
+ *
+ * @param {HistoryQuery} query
+ */
+function narrowings(query) {
   const [from, to] = [0, RANGES[query.range][2]].map((ms) => formatTime(new Date(query.step + ms)));
-  const part = h("a", { class: "chip", href: addressOf({ ...query, step: 0 }) }, `${from} to ${to} ×`);
-  return h("p", { class: "chips" }, choices(query, "show"), query.step > 0 && part);
+  const chip = (/** @type {string} */ text, /** @type {Partial<HistoryQuery>} */ without) =>
+    h("a", { class: "chip", href: addressOf({ ...query, ...without }) }, `${text} ×`);
+  return [
+    ...(query.step > 0 ? [chip(`${from} to ${to}`, { step: 0 })] : []),
+    ...(query.receiver ? [chip(`receiver ${query.receiver}`, { receiver: "" })] : []),
+  ];
 }
 
 /** @param {import("../common/api.js").Entry} entry */
 function markOf(entry) {
-  const text = h("span", {}, entry.node ? `${entry.node}: ` : "", words(entry)).textContent;
+  const text = h("span", {}, entry.node ? `${entry.node}: ` : "", wordsOf(entry)).textContent;
   return { at: Date.parse(entry.at), text, isBad: Boolean(entry.error) || entry.event === "lost" };
 }
 
@@ -281,7 +336,7 @@ function line(entry, namesNodes) {
       "div",
       {},
       about ? [h("strong", {}, about), " "] : [],
-      words(entry),
+      wordsOf(entry),
       howOften(entry),
       nodes && h("span", { class: "facts" }, ` · ${nodes}`),
       " ",
