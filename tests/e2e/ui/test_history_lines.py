@@ -88,7 +88,9 @@ def test_an_outage_reads_since_its_first_failure_and_counts_as_one_group(
     expect(page.locator(".time-line .failed text")).to_have_text("Groups with failed attempts1")
 
 
-def test_a_group_names_both_alerts_of_an_entry_when_only_one_is_left(troubled: Installation, page: Page) -> None:
+def test_a_group_names_both_alerts_of_an_entry_when_only_one_is_left(
+    troubled: Installation, page: Page
+) -> None:
     troubled.sink.forget_plan()
     pair = [alert("pair", instance=name) for name in ("db1", "db2")]
     troubled.post_alerts([*pair])

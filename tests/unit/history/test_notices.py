@@ -70,4 +70,12 @@ def test_the_history_has_a_notice_with_the_lines_that_the_channel_has_got(nodes:
 
 def test_a_notice_is_found_by_its_kind_and_its_receiver_but_by_no_alert_or_group(nodes: Nodes) -> None:
     queries = {"event=notice": 2, "receiver=chat": 2, "receiver=pager": 0, "filter=a!=b": 0, "group=1": 0}
+    queries["search=db1"] = 0
     assert {query: len(notices(nodes, query)) for query in queries} == queries
+
+
+def test_a_notice_that_fails_again_is_joined(nodes: Nodes) -> None:
+    nodes.nodes[0].app._recording.to_history(FAILED)
+    failed, delivered = notices(nodes, "join=true")
+    assert (failed["run"]["count"], "run" in delivered) == (2, False)
+    assert "2 attempts since" in describe(failed)

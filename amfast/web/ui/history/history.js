@@ -97,7 +97,7 @@ export async function open(container, address) {
       return;
     }
     history[isTyping ? "replaceState" : "pushState"](null, "", addressOf(query));
-    [isTyping, unread, limit, nextMs] = [true, "", PAGE, Infinity];
+    [isTyping, unread, limit, nextMs] = [true, "", PAGE, nowMs() + TYPING_MS];
     turn++;
     results.ariaBusy = "true";
     showChoices();
