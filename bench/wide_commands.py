@@ -92,6 +92,7 @@ COMMANDS = (
     Command("silence import", last=_silences_file),
     Command("silence finish", last=Site.add_recurring_silence, is_own=True),
     Command("silence skip", last=Site.add_recurring_silence, is_own=True),
+    Command("silence unskip", last=lambda site: site.add_skipped_window()["id"], is_own=True),
     Command("ack", "--author=bench", last=Site.add_unmuted_alert, is_own=True),
     Command("unack", last=lambda site: site.add_unmuted_alert(is_acknowledged=True), is_own=True),
     Command("explain", "instance=host-1", is_own=True),

@@ -74,6 +74,10 @@ def _recurring_silence(site: Site) -> bytes:
     return json.dumps({"id": site.add_recurring_silence()}).encode()
 
 
+def _skipped_window(site: Site) -> bytes:
+    return json.dumps(site.add_skipped_window()).encode()
+
+
 _READS = (
     Request("GET /api/v2/alerts"),
     Request("GET /api/v2/alerts", "with gzip", headers=_GZIP),
@@ -157,6 +161,8 @@ _OWN_CHANGES = (
     ),
     Request("POST /api/v2/series/finish", body=_recurring_silence, changes=10, is_own=True),
     Request("POST /api/v2/series/skip", body=_recurring_silence, changes=10, is_own=True),
+    Request("POST /api/v2/series/unskip", body=_skipped_window, changes=10, is_own=True),
+    Request("POST /api/v2/series/move", body=_skipped_window, changes=10, is_own=True),
     Request("GET /api/v2/series", is_own=True),
     Request("POST /api/v2/receivers/retest", target="receiver=team-1", is_own=True),
 )

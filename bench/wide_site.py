@@ -101,6 +101,12 @@ class Site(Link):
         schedule = {"amfast_repeat": f"mon-sun {begins}-{ends} UTC", "amfast_until": time_in(days=30)[:10]}
         return self.add_silence(silence | {"annotations": schedule})
 
+    def add_skipped_window(self) -> dict[str, str]:
+        """Returns the ID of its recurring silence, and its day and times."""
+        recurring_id = self.add_recurring_silence()
+        answer = self.ask("POST", "/api/v2/series/skip", json.dumps({"id": recurring_id}).encode())[1]
+        return {"id": recurring_id, **json.loads(answer)["window"]}
+
     def add_unmuted_alert(self, *, is_acknowledged: bool = False) -> str:
         """Returns a matcher that selects it alone."""
         alert = self.shape.alert(0, self.teams)

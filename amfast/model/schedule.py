@@ -82,6 +82,11 @@ class Schedule(Struct, frozen=True):
                 yield window
             day += _DAY
 
+    def on(self, day: dt.date) -> Window | None:
+        """The window that begins on a day, if there is one."""
+        is_there = day.year in _YEARS and day <= self.until and self._has(day)
+        return self._window(day) if is_there else None
+
     def _has(self, day: dt.date) -> bool:
         return (
             day.weekday() in self.weekdays

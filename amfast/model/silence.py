@@ -34,7 +34,9 @@ ORIGIN: Final = "amfast_origin"
 """The id of the recurring silence, which stays the same when an edit gives a window a new id."""
 DAY: Final = "amfast_day"
 """The day of the schedule that a window stands for, wherever it is moved. Its successors inherit it unchanged."""
-OF_RECURRING: Final = (REPEAT, UNTIL, CHAIN, WINDOW, ORIGIN, DAY)
+EXCEPTIONS: Final = "amfast_exceptions"
+"""The windows that people have skipped or moved (``schedule_exceptions.py``)."""
+OF_RECURRING: Final = (REPEAT, UNTIL, CHAIN, WINDOW, ORIGIN, DAY, EXCEPTIONS)
 CHANGED_BY: Final = "amfast_changed_by"
 """Under access rules this annotation names who has last changed a silence, if that was not its author."""
 KARMA_PREFIX: Final = "ACK!"

@@ -1,7 +1,8 @@
 """Does what people ask of a recurring silence, and keeps it in one piece whatever client they use.
 
 Every change is written in a form that Alertmanager understands: a finished window has an earlier end, a skipped one
-has the times of the window after it, and an ended recurring silence has no pending window.
+has the times of the window after it, and an ended recurring silence has no pending window. What is done to windows that
+are not stored yet is noted on the next one (:mod:`amfast.oncall.window_plan`).
 """
 
 import datetime as dt
@@ -14,7 +15,8 @@ from typing import Final, NamedTuple
 from amfast.model.error_code import ErrorCode
 from amfast.model.labels import Labels, make_labels
 from amfast.model.permission import Grants, OutOfScopeError
-from amfast.model.schedule import schedule_of
+from amfast.model.schedule import ScheduleError, Window, schedule_of
+from amfast.model.schedule_exceptions import Exceptions, exceptions_of
 from amfast.model.silence import (
     CHAIN,
     DAY,
@@ -30,6 +32,15 @@ from amfast.model.silence import (
 from amfast.model.timestamp import NS
 from amfast.mute.silences import Silences
 from amfast.oncall.recurring_silences import RecurringSilences
+from amfast.oncall.window_plan import (
+    as_window,
+    carried_over,
+    coming_exceptions,
+    first_planned,
+    listing,
+    out_of_turn,
+    with_times,
+)
 from amfast.oncall.windows import (
     StoredRecurring,
     chain_and_day,
@@ -56,12 +67,16 @@ _DERIVED_UUID: Final = re.compile(r".{14}5.{21}")
 
 
 class WindowChange(NamedTuple):
-    """What became of a recurring silence when one of its windows was finished or skipped."""
+    """What became of a recurring silence when one of its windows was finished, skipped or moved."""
 
     recurring_id: str
-    window: Silence
+    window: Window
     """The window as it was before."""
+    silence_id: str
+    """The silence that was this window, or that it would have been made from."""
     next_window: Silence | None
+    single_id: str = ""
+    """The ordinary silence that the window has become, if it was moved past another."""
 
 
 class RecurringEdits:
@@ -161,29 +176,116 @@ class RecurringEdits:
             raise SilenceRefused("no window of this series is running")
         for window in running:
             self._finish(window, user)
-        return WindowChange(recurring_id, running[0], next(iter(self._having(recurring_id, "pending")), None))
+        return WindowChange(recurring_id, as_window(running[0]), running[0].id, self._next(recurring_id))
+
+    def _next(self, recurring_id: str) -> Silence | None:
+        return next(iter(self._having(recurring_id, "pending")), None)
 
     def _finish(self, window: Silence, user: str) -> None:
         ends_at_ns = self._clock.now_ns() + _SOONEST_END_NS
         if window.ends_at_ns > ends_at_ns:
             self._silences.set(replace(window, ends_at_ns=ends_at_ns), user)
 
-    def skip(self, recurring_id: str, user: str = "") -> WindowChange:
-        """Leave out the next window that has not begun. Raises SilenceNotFound, SilenceRefused."""
-        pending = self._having(recurring_id, "pending")
-        if not pending:
-            raise SilenceRefused("this series has no window left to skip")
+    def skip(self, recurring_id: str, user: str = "", day: dt.date | None = None) -> WindowChange:
+        """Leave out the window of a day, or else the next one. Raises SilenceNotFound, SilenceRefused."""
+        recurring = self._advanced(recurring_id)
+        if day is None:
+            if (next_window := self._next(recurring_id)) is None:
+                raise SilenceRefused("this series has no window left to skip")
+            day = as_window(next_window).day
+        latest, exceptions, window = self._planned_on(recurring, day)
+        if exceptions.get(day, window) is None:
+            raise SilenceRefused(f"the window of {day} is skipped already")
+        self._replan(recurring, latest, latest, {**exceptions, day: None}, user)
         # After a partition, two silences may stand for one window.
-        for window in (window for window in pending if window.starts_at_ns == pending[0].starts_at_ns):
-            self._skip(window, user)
-        return WindowChange(recurring_id, pending[0], next(iter(self._having(recurring_id, "pending")), None))
+        for double in self._having(recurring_id, "pending"):
+            if double.starts_at_ns == window.starts_at_ns:
+                self._silences.expire(double.id, user)
+        return WindowChange(recurring.id, window, latest.id, self._next(recurring_id))
 
-    def _skip(self, window: Silence, user: str) -> None:
-        if (later := next(following(window), None)) is None:
-            self._silences.expire(window.id, user)
-        else:
-            moved = replace(window, starts_at_ns=later.starts_at_ns, ends_at_ns=later.ends_at_ns)
-            self._silences.set(_on_day(moved, later.day.isoformat()), user)
+    def unskip(self, recurring_id: str, user: str, day: dt.date) -> WindowChange:
+        """Bring the skipped window of a day back. Raises SilenceNotFound, SilenceRefused."""
+        _, exceptions, window = self._planned_on(self._advanced(recurring_id), day)
+        if exceptions.get(day, window) is not None:
+            raise SilenceRefused(f"the window of {day} is not skipped")
+        return self.move(recurring_id, user, window)
+
+    def move(self, recurring_id: str, user: str, moved: Window) -> WindowChange:
+        """Give the window of a day other times, even if it is skipped. Raises SilenceNotFound, SilenceRefused."""
+        now_ns = self._clock.now_ns()
+        recurring = self._advanced(recurring_id)
+        latest, exceptions, window = self._planned_on(recurring, moved.day)
+        moved = moved._replace(starts_at_ns=max(moved.starts_at_ns, now_ns))
+        if moved.ends_at_ns < moved.starts_at_ns + _SOONEST_END_NS:
+            raise SilenceRefused("a window has to end after its start, and in the future")
+        exceptions = with_times(exceptions, schedule_of(latest.annotations), moved)
+        _, single_ids = self._replan(recurring, latest, latest, exceptions, user)
+        single_id = single_ids.get(moved.day, "")
+        return WindowChange(recurring.id, window, latest.id, self._next(recurring_id), single_id)
+
+    def _planned_on(self, recurring: StoredRecurring, day: dt.date) -> tuple[Silence, Exceptions, Window]:
+        """The latest stored window, all exceptions, and the window of a day even if skipped. Raises SilenceRefused."""
+        now_ns = self._clock.now_ns()
+        if (latest := recurring.latest(now_ns)) is None:
+            raise SilenceRefused("this series has ended")
+        try:
+            schedule, exceptions = schedule_of(latest.annotations), coming_exceptions(latest, now_ns)
+        except ScheduleError as error:
+            raise SilenceRefused(f"this series does not repeat: {error}", error.code) from None
+        window = exceptions.get(day) or schedule.on(day)
+        if window is None:
+            raise SilenceRefused(f"this series has no window on {day}")
+        if window.starts_at_ns <= now_ns or (
+            latest.state(now_ns) == "active" and day <= as_window(latest).day
+        ):
+            raise SilenceRefused(f"the time of the window of {day} has begun")
+        return latest, exceptions, window
+
+    def _replan(
+        self, recurring: StoredRecurring, latest: Silence, wished: Silence, exceptions: Exceptions, user: str
+    ) -> tuple[str, dict[dt.date, str]]:
+        """Store the first window of the ``wished`` schedule with these exceptions. Raises SilenceRefused.
+
+        Returns its id, and by their days those of the moved windows that have had to become ordinary silences.
+        """
+        now_ns = self._clock.now_ns()
+        schedule = schedule_of(wished.annotations)
+        is_rescheduled = wished.annotations[REPEAT] != latest.annotations[REPEAT]
+        single_ids: dict[dt.date, str] = {}
+        try:
+            while (moved := out_of_turn(schedule, exceptions, now_ns)) is not None:
+                single_ids[moved.day] = self._set_single(_at(wished, moved), user)
+                exceptions = {**exceptions, moved.day: None}
+            if latest.state(now_ns) == "active":
+                return self._silences.set(listing(latest, exceptions), user), single_ids
+            free_ns = recurring.free_ns(now_ns) if is_rescheduled else now_ns + 1
+            if (first := first_planned(schedule, exceptions, free_ns, now_ns)) is not None:
+                window = listing(_at(wished, first), exceptions)
+                return self._set_next(recurring, latest, window, user), single_ids
+            if is_rescheduled:
+                message = f"invalid silence: no window is left until {wished.annotations[UNTIL]}"
+                raise SilenceRefused(message, ErrorCode.BAD_LAST_DAY)  # noqa: TRY301 - it undoes the same
+        except SilenceRefused:
+            for single_id in single_ids.values():
+                self._silences.expire(single_id, user)
+            raise
+        self._silences.expire(latest.id, user)
+        return latest.id, single_ids
+
+    def _set_next(self, recurring: StoredRecurring, old: Silence, window: Silence, user: str) -> str:
+        """Store a window in the place of the pending one. Raises SilenceRefused."""
+        is_in_chain = (
+            window.annotations[REPEAT] == old.annotations[REPEAT]
+            and day_of(window) >= chain_and_day(old)[1]
+            and recurring.coming(self._clock.now_ns())[-1:] in ([], [old])
+        )
+        if is_in_chain:
+            in_place = _in_chain(replace(window, id=old.id), _chain_annotations(old, recurring))
+            return self._silences.set(in_place, user)
+        # In its old chain the window would keep its day, and all days before that would be lost.
+        silence_id = self._silences.set(_in_chain(replace(window, id=""), {ORIGIN: recurring.id}), user)
+        self._silences.expire(old.id, user)
+        return silence_id
 
     def _move_out(self, window: Silence, posted: Silence, user: str) -> str:
         """Give a window times that its recurring silence cannot hold, by making them an ordinary silence."""
@@ -191,7 +293,7 @@ class RecurringEdits:
         if window.state(self._clock.now_ns()) == "active":
             self._finish(window, user)
         else:
-            self._skip(window, user)
+            self.skip(window.id, user, as_window(window).day)
         return silence_id
 
     def set(self, posted: Silence, user: str = "") -> str:
@@ -218,32 +320,31 @@ class RecurringEdits:
         """Whether a recurring silence that goes on is given another schedule, with no times that a person chose."""
         now_ns = self._clock.now_ns()
         return (
-            posted.annotations.get(REPEAT) != old.annotations.get(REPEAT)
-            and has_first_times(posted, now_ns)
+            posted.annotations.get(REPEAT) not in (None, old.annotations.get(REPEAT))
+            and (
+                has_first_times(posted, now_ns)
+                or (old.state(now_ns) == "pending" and _same_times(old, posted))
+            )
             and bool(self._advanced(old.id).coming(now_ns))
         )
 
     def _reschedule(self, recurring: StoredRecurring, posted: Silence, user: str) -> str:
         """Give the schedule to the latest window, which passes it on. Raises SilenceRefused."""
         now_ns = self._clock.now_ns()
-        latest = recurring.coming(now_ns)[-1]
-        starts_at_ns, ends_at_ns = latest.starts_at_ns, latest.ends_at_ns
-        if latest.state(now_ns) == "pending" and posted.annotations[REPEAT] != latest.annotations[REPEAT]:
-            if (first := recurring.first_free(latest, posted, now_ns)) is None:
-                raise SilenceRefused(
-                    f"invalid silence: no window is left until {posted.annotations[UNTIL]}",
-                    ErrorCode.BAD_LAST_DAY,
-                )
-            _, starts_at_ns, ends_at_ns = first
-        timed = replace(posted, starts_at_ns=starts_at_ns, ends_at_ns=ends_at_ns)
-        return self._edit(recurring, latest, _as_edit_of(latest, timed), user)
+        latest = recurring.latest(now_ns) or posted
+        if latest.state(now_ns) == "active" or posted.annotations[REPEAT] == latest.annotations[REPEAT]:
+            timed = replace(posted, starts_at_ns=latest.starts_at_ns, ends_at_ns=latest.ends_at_ns)
+            return self._edit(recurring, latest, _as_edit_of(latest, timed), user)
+        exceptions = _exceptions(latest, now_ns)
+        if exceptions:
+            exceptions = carried_over(
+                exceptions, schedule_of(latest.annotations), schedule_of(posted.annotations)
+            )
+        return self._replan(recurring, latest, posted, exceptions, user)[0]
 
     def _edit(self, recurring: StoredRecurring, old: Silence, posted: Silence, user: str) -> str:
         """Change a window that has not ended. It stays in its recurring silence, whatever annotations were posted."""
         now_ns = self._clock.now_ns()
-        chain_annotations = {
-            name: old.annotations[name] for name in (CHAIN, WINDOW) if name in old.annotations
-        }
         schedule = {name: old.annotations[name] for name in (REPEAT, UNTIL) if name in old.annotations}
         edited = replace(
             posted,
@@ -251,31 +352,48 @@ class RecurringEdits:
             ends_at_ns=max(posted.ends_at_ns, now_ns + _SOONEST_END_NS),
             annotations={**schedule, **posted.annotations},
         )
+        # The client may know no annotations, or have read them before somebody skipped or moved a window.
+        edited = listing(edited, {**exceptions_of(edited.annotations), **exceptions_of(old.annotations)})
+        if old.state(now_ns) == "pending":
+            return self._edit_next(recurring, old, edited, user)
         pending = [window for window in recurring.coming(now_ns) if window.state(now_ns) == "pending"]
-        if old.state(now_ns) == "active":
-            if edited.starts_at_ns <= max(now_ns, old.starts_at_ns):
-                # The past cannot be changed, and another start would only begin a new chain.
-                edited = replace(edited, starts_at_ns=old.starts_at_ns)
-            elif pending and not any(is_plain_successor(pending[0], window) for window in (old, edited)):
-                # A recurring silence has one pending window, which holds what people have planned for the later ones.
-                silence_id = self._set_single(edited, user)
-                self._finish(old, user)
-                return silence_id
-        if old.state(now_ns) == "pending" and is_past_last_day(edited):
-            self._silences.expire(old.id, user)
-            return old.id
-        if old.state(now_ns) == "pending" and edited.annotations[REPEAT] != old.annotations[REPEAT]:
-            # In its old chain the window would keep its day, and the new schedule would lose all days before that.
-            silence_id = self._silences.set(_in_chain(replace(edited, id=""), {ORIGIN: recurring.id}), user)
-            self._silences.expire(old.id, user)
+        if edited.starts_at_ns <= max(now_ns, old.starts_at_ns):
+            # The past cannot be changed, and another start would only begin a new chain.
+            edited = replace(edited, starts_at_ns=old.starts_at_ns)
+        elif pending and not any(is_plain_successor(pending[0], window) for window in (old, edited)):
+            # A recurring silence has one pending window, which holds what people have planned for the later ones.
+            silence_id = self._set_single(edited, user)
+            self._finish(old, user)
             return silence_id
         if edited.annotations[REPEAT] != old.annotations[REPEAT]:
             # Otherwise the successor could be a window of the new schedule that runs beside this one.
             edited = _on_day(edited, last_day_covered(edited, now_ns))
-        silence_id = self._silences.set(_in_chain(edited, {**chain_annotations, ORIGIN: recurring.id}), user)
-        if silence_id != old.id and old.state(now_ns) == "active" and pending:
+        if pending and (edited.starts_at_ns, edited.matcher_sets) != (old.starts_at_ns, old.matcher_sets):
+            # It begins a new chain, and knows only the exceptions that there were when it began.
+            edited = listing(edited, exceptions_of(pending[0].annotations))
+        silence_id = self._silences.set(_in_chain(edited, _chain_annotations(old, recurring)), user)
+        if silence_id != old.id and pending:
             self._replace_successor(silence_id, pending[0], user)
         return silence_id
+
+    def _edit_next(self, recurring: StoredRecurring, old: Silence, edited: Silence, user: str) -> str:
+        now_ns = self._clock.now_ns()
+        if is_past_last_day(edited):
+            self._silences.expire(old.id, user)
+            return old.id
+        try:
+            schedule = schedule_of(edited.annotations)
+        except ScheduleError:
+            return self._set_next(recurring, old, edited, user)
+        # The client may have put the window on another day, which changes nothing for the days between.
+        exceptions: Exceptions = {**exceptions_of(edited.annotations), **_exceptions(old, now_ns)}
+        if day_of(edited):
+            exceptions = with_times(exceptions, schedule, as_window(edited))
+        edited = listing(edited, exceptions)
+        exceptions = _exceptions(edited, now_ns) if edited.starts_at_ns > now_ns else {}
+        if out_of_turn(schedule, exceptions, now_ns) is not None:
+            return self._replan(recurring, old, edited, exceptions, user)[0]
+        return self._set_next(recurring, old, edited, user)
 
     def _replace_successor(self, first_id: str, former: Silence, user: str) -> None:
         """Keep what people had done to the next window when the running one began a new chain."""
@@ -283,8 +401,8 @@ class RecurringEdits:
         for successor in self._having(first_id, "pending"):
             if successor.id != first_id:
                 with suppress(SilenceRefused):
-                    carried_over = replace(former, matcher_sets=successor.matcher_sets)
-                    self._edit(self._advanced(first_id), successor, carried_over, user)
+                    kept = replace(former, matcher_sets=successor.matcher_sets)
+                    self._edit(self._advanced(first_id), successor, kept, user)
 
     def _bring(self, posted: Silence, user: str) -> str:
         """Store a silence that is new, imported, or the copy of a window that has ended."""
@@ -379,8 +497,7 @@ class RecurringEdits:
         if is_scheduled(posted) and posted.starts_at_ns <= self._clock.now_ns():
             if (later := next(following(posted), None)) is None:
                 return recurring_id
-            timed = replace(posted, starts_at_ns=later.starts_at_ns, ends_at_ns=later.ends_at_ns)
-            posted = _on_day(timed, later.day.isoformat())
+            posted = _at(posted, later)
         self._silences.set(_in_chain(replace(posted, id=""), {ORIGIN: recurring_id}), user)
         return recurring_id
 
@@ -406,7 +523,8 @@ class RecurringEdits:
             ):
                 # An export has only the next window, so the ones before this were skipped.
                 moved = replace(latest, starts_at_ns=posted.starts_at_ns, ends_at_ns=posted.ends_at_ns)
-                self._silences.set(_on_day(moved, day_of(posted)), user)
+                exceptions = {**exceptions_of(posted.annotations), **exceptions_of(latest.annotations)}
+                self._silences.set(listing(_on_day(moved, day_of(posted)), exceptions), user)
             return latest.id  # Otherwise the nodes make this window at its time, unless it was skipped.
         if keeps_id:
             return self._silences.set(replace(posted, id=""), user, new_id=posted.id)
@@ -423,7 +541,8 @@ class RecurringEdits:
         )
         if is_alike and next_window.starts_at_ns >= posted.ends_at_ns:
             # The running window comes after its successor, and nothing can be put in front of a chain.
-            first_id = self._silences.set(_in_chain(replace(posted, id=""), {ORIGIN: recurring.id}), user)
+            first = listing(replace(posted, id=""), exceptions_of(next_window.annotations))
+            first_id = self._silences.set(_in_chain(first, {ORIGIN: recurring.id}), user)
             self._replace_successor(first_id, next_window, user)
             return first_id
         return self._set_single(posted, user)
@@ -509,6 +628,28 @@ def _supersedes_next(recurring: StoredRecurring, posted: Silence, now_ns: int) -
         return True
     # The import of a running window makes the node guess the next one, which nobody has touched since.
     return any(window.starts_at_ns == window.updated_at_ns == latest.updated_at_ns - 1 for window in earlier)
+
+
+def _at(silence: Silence, window: Window) -> Silence:
+    timed = replace(silence, starts_at_ns=window.starts_at_ns, ends_at_ns=window.ends_at_ns)
+    return _on_day(timed, window.day.isoformat())
+
+
+def _same_times(window: Silence, other: Silence) -> bool:
+    return (window.starts_at_ns, window.ends_at_ns) == (other.starts_at_ns, other.ends_at_ns)
+
+
+def _exceptions(latest: Silence, now_ns: int) -> Exceptions:
+    """A window whose schedule cannot be read has none, so that it can be given another."""
+    try:
+        return coming_exceptions(latest, now_ns)
+    except ScheduleError:
+        return {}
+
+
+def _chain_annotations(window: Silence, recurring: StoredRecurring) -> Labels:
+    own = {name: window.annotations[name] for name in (CHAIN, WINDOW) if name in window.annotations}
+    return {**own, ORIGIN: recurring.id}
 
 
 def _described(window: Silence) -> tuple[str, str, str | None]:

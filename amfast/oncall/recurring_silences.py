@@ -10,6 +10,7 @@ in the same way on every node. :mod:`amfast.oncall.windows` explains the words.
 import logging
 from collections import defaultdict
 from collections.abc import Generator, Sequence
+from contextlib import suppress
 from copy import replace
 from datetime import timedelta
 from itertools import islice
@@ -17,9 +18,11 @@ from typing import NamedTuple
 
 from amfast.model.alert import NEVER_NS
 from amfast.model.labels import Labels, make_labels
-from amfast.model.schedule import ScheduleError, schedule_of
+from amfast.model.schedule import ScheduleError, Window, schedule_of
+from amfast.model.schedule_exceptions import exceptions_of
 from amfast.model.silence import CHAIN, DAY, OF_RECURRING, ORIGIN, REPEAT, UNTIL, WINDOW, Silence
 from amfast.mute.silences import Silences
+from amfast.oncall.window_plan import as_window, skipped_windows
 from amfast.oncall.windows import (
     StoredRecurring,
     WindowChain,
@@ -39,10 +42,13 @@ class Planned(NamedTuple):
 
     id: str
     silence: Silence
-    times_ns: Sequence[tuple[int, int]]
-    """The start and the end of that window, and of some that follow."""
+    windows: Sequence[Window]
+    """That window, and some that follow."""
     latest: Silence
-    """The last stored window, whose schedule the later ones follow."""
+    """The last stored window, whose schedule, matchers and comment the later ones have."""
+    skipped: Sequence[Window] = ()
+    moved: Sequence[Window] = ()
+    """Those of ``windows`` that have not begun, and have other times than the schedule gives them."""
     has_ended: bool = False
     """Whether somebody has ended the recurring silence, and only its running window is left."""
 
@@ -240,13 +246,19 @@ def _planned(recurring: StoredRecurring, count: int, now_ns: int) -> Planned | N
         last = next((window for window in recurring.windows() if window.state(now_ns) == "active"), None)
         if last is None:
             return None
-        return Planned(recurring.id, last, [(last.starts_at_ns, last.ends_at_ns)], last, has_ended=True)
+        return Planned(recurring.id, last, [as_window(last)], last, has_ended=True)
     if not (coming := recurring.coming(now_ns)):
         return None
     latest = recurring.current.windows[-1]
-    times = sorted({(window.starts_at_ns, window.ends_at_ns) for window in coming})
-    times += [window[1:] for window in islice(following(latest), count)]
-    return Planned(recurring.id, coming[0], times[:count], latest)
+    by_times = {window[1:]: window for window in map(as_window, coming)}
+    windows = [*by_times.values(), *islice(following(latest), count)]
+    skipped, moved = [], []
+    with suppress(ScheduleError):
+        skipped = skipped_windows(recurring.latest(now_ns) or latest, count, now_ns)
+        schedule, exceptions = schedule_of(latest.annotations), exceptions_of(latest.annotations)
+        doubtful = (each for each in windows if each[1:] in by_times or each.day in exceptions)
+        moved = [each for each in doubtful if each.starts_at_ns > now_ns and each != schedule.on(each.day)]
+    return Planned(recurring.id, coming[0], windows[:count], latest, skipped, moved)
 
 
 def _has_missed_edit(successor: Silence, window: Silence) -> bool:

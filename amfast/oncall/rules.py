@@ -1,7 +1,7 @@
 """Refuses silences that are longer or broader than ``amfast.yml`` allows. Those of peers are never refused."""
 
 from contextlib import suppress
-from itertools import takewhile
+from itertools import chain, takewhile
 from typing import Final
 
 from amfast.config.extra import SilenceRules
@@ -9,9 +9,10 @@ from amfast.matching.matcher import MatchType
 from amfast.matching.regex import Pattern
 from amfast.model.duration import format_duration
 from amfast.model.schedule import ScheduleError, schedule_of
+from amfast.model.schedule_exceptions import exceptions_of
 from amfast.model.silence import ANY_VALUES, REPEAT, MatcherSpec, Silence, SilenceRefused
 from amfast.model.timestamp import NS, Time, format_ms
-from amfast.oncall.windows import following
+from amfast.oncall.windows import day_of, following
 
 _GRACE_NS: Final = 60 * NS
 """A client computes the end by its own clock, which may be a little ahead."""
@@ -48,7 +49,7 @@ def check(rules: SilenceRules, silence: Silence, old: Silence | None, now_ns: in
 def mutes_no_more(silence: Silence, old: Silence) -> bool:
     """Whether a change only shortens a silence or its recurring silence, or skips a window."""
     if REPEAT in silence.annotations:
-        if silence.annotations[REPEAT] != old.annotations.get(REPEAT):
+        if silence.annotations[REPEAT] != old.annotations.get(REPEAT) or _plans_more(silence, old):
             return False
         with suppress(ScheduleError):
             if schedule_of(silence.annotations).until > schedule_of(old.annotations).until:
@@ -59,12 +60,24 @@ def mutes_no_more(silence: Silence, old: Silence) -> bool:
     return silence.ends_at_ns <= old.ends_at_ns and silence.starts_at_ns >= old.starts_at_ns - NS
 
 
+def _plans_more(window: Silence, old: Silence) -> bool:
+    """Whether a later window is moved, or is skipped or moved no longer."""
+    before, after = exceptions_of(old.annotations), exceptions_of(window.annotations)
+    own_day = day_of(window)
+    changed = {day for day, _ in before.items() ^ after.items() if day.isoformat() > own_day}
+    return any(day not in after or after[day] for day in changed)
+
+
 def _check_windows(max_duration_ns: int, silence: Silence, now_ns: int) -> None:
     """Count maintenance windows that follow each other without a gap as one silence. Raises SilenceRefused."""
     starts_ns = max(silence.starts_at_ns, now_ns)
     ends_ns = silence.ends_at_ns
     horizon_ns = ends_ns + max_duration_ns + _LOOKED_AHEAD_NS
-    for window in takewhile(lambda window: window.starts_at_ns < horizon_ns, following(silence)):
+    moved = filter(None, exceptions_of(silence.annotations).values())
+    for window in chain(
+        takewhile(lambda window: window.starts_at_ns < horizon_ns, following(silence)),
+        sorted(window for window in moved if window.starts_at_ns >= horizon_ns),
+    ):
         if window.starts_at_ns > ends_ns + _NO_GAP_NS:
             starts_ns = window.starts_at_ns
         ends_ns = max(ends_ns, window.ends_at_ns)

@@ -24,6 +24,7 @@ from typing import Final
 from msgspec import Struct, field
 
 from amfast.model.schedule import Schedule, ScheduleError, Window, schedule_of
+from amfast.model.schedule_exceptions import exceptions_of, planned_windows
 from amfast.model.silence import CHAIN, DAY, OF_RECURRING, ORIGIN, REPEAT, UNTIL, WINDOW, Silence
 from amfast.model.timestamp import NS
 
@@ -88,8 +89,12 @@ def _noted_day(silence: Silence) -> str:
 def day_of(silence: Silence) -> str:
     """The day of the schedule that a window stands for. It is empty if nothing tells.
 
-    A window with the very times of its schedule is the window of that day, so a skip can be undone.
+    A window with the very times of its schedule is the window of that day, so a skip can be undone. But
+    another may have been moved to those times.
     """
+    for moved in filter(None, exceptions_of(silence.annotations).values()):
+        if moved[1:] == (silence.starts_at_ns, silence.ends_at_ns):
+            return moved.day.isoformat()
     window = _ending_with(silence)
     noted_day = _noted_day(silence)
     if window is not None and (window.starts_at_ns == silence.starts_at_ns or not noted_day):
@@ -106,9 +111,13 @@ def is_past_last_day(silence: Silence) -> bool:
 
 
 def following(silence: Silence) -> Iterator[Window]:
-    """The windows after that of a silence, even if somebody has moved it. An unreadable schedule has none."""
+    """The windows that are planned after that of a silence, even if it was moved. An unreadable schedule has none."""
+    try:
+        schedule = schedule_of(silence.annotations)
+    except ScheduleError:
+        return
     day = _noted_day(silence)
-    for window in _windows_after(silence, silence.starts_at_ns):
+    for window in planned_windows(schedule, exceptions_of(silence.annotations), silence.starts_at_ns):
         if window.starts_at_ns > silence.starts_at_ns and window.day.isoformat() > day:
             yield window
 
@@ -165,10 +174,10 @@ def last_day_covered(silence: Silence, now_ns: int) -> str:
 
 
 def _planned_end_ns(silence: Silence, now_ns: int) -> int:
-    """When a window ends, or would if nobody had finished it."""
+    """When the usual time of a window ends, if it is that time now; otherwise 0."""
+    begun = takewhile(lambda window: window.starts_at_ns <= now_ns, _windows_after(silence, now_ns))
     day = day_of(silence)
-    planned = takewhile(lambda window: window.day.isoformat() <= day, _windows_after(silence, now_ns))
-    return max([silence.ends_at_ns, *(window.ends_at_ns for window in planned)])
+    return max((window.ends_at_ns for window in begun if window.day.isoformat() <= day), default=0)
 
 
 class WindowChain(Struct):
@@ -213,24 +222,18 @@ class StoredRecurring(Struct):
         windows += [window for window in of_other_chains if window.state(now_ns) == "active"]
         return sorted(windows, key=lambda window: window.starts_at_ns)
 
-    def first_free(self, pending: Silence, rescheduled: Silence, now_ns: int) -> Window | None:
-        """The first window of another schedule that begins after all that run, were finished or were skipped."""
+    def latest(self, now_ns: int) -> Silence | None:
+        """The window that says what comes later: the next one, or else the running one."""
+        coming = self.coming(now_ns)
+        pending = (window for window in coming if window.state(now_ns) == "pending")
+        return next(pending, coming[-1] if coming else None)
+
+    def free_ns(self, now_ns: int) -> int:
+        """From when another schedule holds. It must not repeat a window that is running or was finished early."""
         begun = (
             window for window in self.windows() if window.starts_at_ns <= now_ns and not was_expired(window)
         )
-        free_ns = max([now_ns + 1, *(_planned_end_ns(window, now_ns) for window in begun)])
-        # A skip leaves no record but that the pending window stands for a later day.
-        pending_day = day_of(pending)
-        earlier = takewhile(
-            lambda window: window.day.isoformat() < pending_day, _windows_after(pending, free_ns)
-        )
-        skipped_day = date.min
-        if skipped := [window for window in earlier if window.starts_at_ns >= free_ns]:
-            skipped_day, _, free_ns = skipped[-1]
-        later = _windows_after(rescheduled, free_ns)
-        return next(
-            (window for window in later if window.starts_at_ns >= free_ns and window.day > skipped_day), None
-        )
+        return max([now_ns + 1, *(_planned_end_ns(window, now_ns) for window in begun)])
 
 
 def recurring_silences_of(origin: str, chains: Iterable[WindowChain]) -> list[StoredRecurring]:

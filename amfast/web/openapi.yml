@@ -309,7 +309,7 @@ paths:
       summary: End the running window of a recurring silence within two seconds. The later ones stay.
       tags: [amfast]
       parameters: [*seen]
-      requestBody: &ofSeries
+      requestBody:
         required: true
         content:
           application/json:
@@ -332,10 +332,54 @@ paths:
   /api/v2/series/skip:
     post:
       operationId: skipWindow
-      summary: Leave out the next window of a recurring silence that has not begun. The later ones stay.
+      summary: Leave out the window of a day, or else the next one that has not begun. The others stay.
       tags: [amfast]
       parameters: [*seen]
-      requestBody: *ofSeries
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [id]
+              properties: &ofWindow
+                id: {type: string, description: Any ID of the recurring silence.}
+                day: {type: string, format: date, description: The `day` with which the window is listed.}
+      responses: *windowChanged
+
+  /api/v2/series/unskip:
+    post:
+      operationId: unskipWindow
+      summary: Bring back a skipped window whose time has not begun.
+      tags: [amfast]
+      parameters: [*seen]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [id, day]
+              properties: *ofWindow
+      responses: *windowChanged
+
+  /api/v2/series/move:
+    post:
+      operationId: moveWindow
+      summary: Give a window that has not begun other times, even if it is skipped. The others stay.
+      tags: [amfast]
+      parameters: [*seen]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [id, day, startsAt, endsAt]
+              properties:
+                <<: *ofWindow
+                startsAt: {type: string, format: date-time}
+                endsAt: {type: string, format: date-time}
       responses: *windowChanged
 
   /api/v2/receivers/retest:
@@ -1087,7 +1131,7 @@ components:
           properties: {firingAlerts: *integer, combinations: *integer, examples: {type: array, items: *labels}}
     Series:
       type: object
-      required: [id, silenceID, matchers, createdBy, comment, repeat, until, windows]
+      required: [id, silenceID, matchers, createdBy, comment, later, repeat, until, windows, skipped]
       properties:
         <<: *brief
         id: *string
@@ -1095,9 +1139,22 @@ components:
         until: {type: string, description: It is empty if the recurring silence has no end.}
         foundBy: {type: string, description: The parameter `id` if it was given.}
         hasEnded: {type: boolean, description: Beside `foundBy`. Whether the recurring silence was ended while its last window still runs.}
-        windows:
+        later:
+          type: object
+          description: The last stored window, whose matchers and comment all have that have not begun.
+          required: [silenceID, matchers, createdBy, comment]
+          properties: *brief
+        windows: &plannedWindows
           type: array
-          items: {type: object, required: [startsAt, endsAt], properties: {startsAt: *time, endsAt: *time}}
+          items:
+            type: object
+            required: [day, startsAt, endsAt]
+            properties:
+              day: &windowDay {type: string, format: date, description: 'The day of the schedule that it stands for, wherever it is moved.'}
+              startsAt: *time
+              endsAt: *time
+              isMoved: *boolean
+        skipped: *plannedWindows
     WindowChange:
       type: object
       required: [seriesID, window]
@@ -1105,9 +1162,10 @@ components:
         seriesID: *string
         window: &storedWindow
           type: object
-          required: [silenceID, startsAt, endsAt]
-          properties: {silenceID: *string, startsAt: *time, endsAt: *time}
+          required: [silenceID, day, startsAt, endsAt]
+          properties: {silenceID: *string, day: *windowDay, startsAt: *time, endsAt: *time}
         next: *storedWindow
+        singleID: {type: string, description: 'The ordinary silence that the window has become, if it was moved past another.'}
 
     Unasked:
       type: object

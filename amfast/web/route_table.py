@@ -108,6 +108,8 @@ class RouteTable(Struct, frozen=True):
         yield WebRoute("GET", "/api/v2/series", recurring.get_recurring_silences, READ)
         yield WebRoute("POST", "/api/v2/series/finish", recurring.finish, SILENCE)
         yield WebRoute("POST", "/api/v2/series/skip", recurring.skip, SILENCE)
+        yield WebRoute("POST", "/api/v2/series/unskip", recurring.unskip, SILENCE)
+        yield WebRoute("POST", "/api/v2/series/move", recurring.move, SILENCE)
 
     def _of_status(self) -> Iterator[WebRoute]:
         ports = self.ports

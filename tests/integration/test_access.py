@@ -29,7 +29,7 @@ NEEDS = {
     "send": "POST /api/v2/alerts, POST /api/v1/alerts",
     "silence": "POST /api/v2/silences, DELETE /api/v2/silence/{silenceID}, POST /api/v2/acknowledgements, "
     "DELETE /api/v2/acknowledgements, POST /api/v2/series/finish, POST /api/v2/series/skip, POST /api/v1/silences, "
-    "DELETE /api/v1/silence/:sid",
+    "DELETE /api/v1/silence/:sid, POST /api/v2/series/unskip, POST /api/v2/series/move",
 }
 """All other routes need ``read``."""
 

@@ -44,8 +44,10 @@ def test_a_team_makes_changes_and_ends_only_its_own_silences(node: GuardedNode, 
         assert (await node.silence(ADA, team("db"), id=others, **more)).status == 403
         assert await node.status(f"DELETE /api/v2/silence/{others}", ADA) == 403
         if more is NIGHTLY:
-            for change in ("skip", "finish"):
-                assert (await node.ask("POST", f"/api/v2/series/{change}", {"id": others}, ADA)).status == 403
+            times = {"startsAt": "2099-01-01T02:00:00Z", "endsAt": "2099-01-01T03:00:00Z"}
+            window = {"id": others, "day": "2099-01-01", **times}
+            for change in ("skip", "finish", "unskip", "move"):
+                assert (await node.ask("POST", f"/api/v2/series/{change}", window, ADA)).status == 403
         assert await node.silences() == before
         assert await node.status(f"DELETE /api/v2/silence/{own}", ADA) == 200
         assert await node.status(f"DELETE /api/v2/silence/{others}", SAM) == 200

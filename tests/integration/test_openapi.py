@@ -153,7 +153,13 @@ def test_answers_about_alerts_in_every_state_fit_the_document(client: Client) ->
     assert client.ask("DELETE", "acknowledgements", query=chosen)
     client.ask("DELETE", "acknowledgements", 404, query=chosen)
     (recurring, *_) = client.ask("GET", "series")
-    assert client.ask("POST", "series/skip", body={"id": recurring["id"]})["next"]
+    skipped = client.ask("POST", "series/skip", body={"id": recurring["id"]})
+    assert skipped["next"]
+    window = {"id": recurring["id"], "day": skipped["window"]["day"]}
+    assert client.ask("GET", "series")[0]["skipped"]
+    client.ask("POST", "series/unskip", body=window)
+    times = {name: skipped["next"][name] for name in ("startsAt", "endsAt")}
+    assert client.ask("POST", "series/move", body=window | times)["singleID"]
     client.ask("GET", "status", 304, headers={"If-None-Match": "*"})
 
 

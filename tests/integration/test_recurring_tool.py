@@ -387,7 +387,7 @@ def test_an_update_that_brings_an_ended_recurring_silence_back_says_so(run: Run)
     assert "repeats again until 2199-01-01" in run("update", recurring_id, f"--end={end}")
 
 
-def test_a_window_that_is_moved_back_says_which_skipped_one_mutes_again(run: Run) -> None:
+def test_a_window_that_is_moved_back_leaves_the_others_skipped(run: Run) -> None:
     recurring_id = run(*_WEEKLY).split()[0]
     if exported(run)[0]["status"]["state"] == "active":
         run("finish", recurring_id)
@@ -396,10 +396,30 @@ def test_a_window_that_is_moved_back_says_which_skipped_one_mutes_again(run: Run
     run("skip", recurring_id)
     second = exported(run)[-1]
     back = first["id"], f"--start={first['startsAt']}", f"--end={first['endsAt']}"
-    assert "had been skipped" not in run("update", *back)
+    run("update", *back)
     run("skip", recurring_id, recurring_id)
-    said = run("update", *back)
-    assert f"the windows from {second['startsAt']} on had been skipped, and mute again" in said
+    run("update", *back)
+    assert f"{second['startsAt'][:10]} 04:00:00 UTC (skipped)" in run("query")
+
+
+def test_any_window_is_skipped_moved_and_brought_back_by_its_day_or_a_time_in_it(run: Run) -> None:
+    first, second, third, far = (datetime.now(UTC).date() + timedelta(days=days) for days in (3, 10, 17, 703))
+    schedule = f"--repeat={first:%a} 02:00-04:00 UTC", "--until=2199-01-01"
+    recurring_id = run("add", "job=a", *schedule, "-cx").split()[0]
+    assert run("skip", recurring_id, f"--window={second}").startswith(f"Skipped the window {second} 02:00")
+    assert run("skip", recurring_id, f"--window={far} 03:00 UTC").startswith(f"Skipped the window {far}")
+    said = run("update", recurring_id, f"--window={third}", f"--start={third} 05:00 UTC")
+    assert said.endswith(f"It is now {third} 05:00:00 UTC to {third} 07:00:00 UTC.\n")
+    run("update", recurring_id, f"--repeat={first:%a} 02:00-05:00 UTC")
+    listed = run("query")
+    assert f"{second} 05:00:00 UTC (skipped)" in listed
+    assert f"{third} 07:00:00 UTC (moved)" in listed
+    assert run("unskip", recurring_id).startswith(f"The window {second} 02:00")
+    assert f"{second} 05:00:00 UTC\n" in run("query")
+    with pytest.raises(AssertionError, match="has no window at"):
+        run("skip", recurring_id, f"--window={first + timedelta(days=1)}")
+    with pytest.raises(AssertionError, match="moves one window"):
+        run("update", recurring_id, f"--window={first}", "-cy")
 
 
 def test_a_script_is_told_what_still_mutes(run: Run) -> None:

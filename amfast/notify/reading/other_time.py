@@ -16,7 +16,8 @@ from amfast.dispatch.route import Route
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.schedule import ScheduleError, schedule_of
-from amfast.model.silence import REPEAT, Silence
+from amfast.model.schedule_exceptions import exceptions_of, planned_windows
+from amfast.model.silence import DAY, REPEAT, WINDOW, Silence
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
 from amfast.mute.intervals import IntervalsByName
@@ -47,7 +48,11 @@ def as_of(silences: Sequence[Silence], at_ns: int, now_ns: int) -> Iterator[Sile
             yield silence
         elif REPEAT in silence.annotations and is_latest:
             with suppress(ScheduleError):
-                for _, starts_ns, ends_ns in islice(schedule_of(silence.annotations).windows(at_ns), 1):
+                notes = silence.annotations
+                own_day = max(notes.get(DAY, ""), notes.get(WINDOW, ""))
+                planned = planned_windows(schedule_of(notes), exceptions_of(notes), at_ns)
+                later = (window for window in planned if window.day.isoformat() > own_day)
+                for _, starts_ns, ends_ns in islice(later, 1):
                     yield replace(silence, starts_at_ns=starts_ns, ends_at_ns=ends_ns)
 
 

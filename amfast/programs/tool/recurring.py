@@ -1,23 +1,28 @@
 """What the command ``silence`` does for maintenance windows that repeat."""
 
 from collections.abc import Iterator, Sequence
-from datetime import UTC, datetime
+from datetime import UTC, date, datetime
+from itertools import islice
 from typing import TYPE_CHECKING, Any, Final
 from urllib.parse import quote
 
 from amfast.model.error_code import ErrorCode
 from amfast.model.errors import AmfastError
 from amfast.model.silence import CHAIN, ORIGIN, REPEAT, UNTIL
-from amfast.model.timestamp import NS, Time
+from amfast.model.timestamp import NS, Time, parse_rfc3339
+from amfast.model.typed_times import Tense
 from amfast.programs.tool import formats, times
 from amfast.programs.tool.api import ApiError
 from amfast.programs.tool.call import Call
+from amfast.programs.tool.moved_times import TypedTimes, moved
 from amfast.programs.tool.post_silence import post_edit
 
 if TYPE_CHECKING:
     from amfast.model.schedule import Schedule
 
+WINDOW_HELP: Final = "Which window: its day in the zone of its schedule, as 2027-01-26, or a time within it."
 _NOT_FOUND: Final = 404
+_WINDOWS_MAX: Final = 62
 _ARRIVAL_NS: Final = 2 * NS
 """A node refuses an end that has passed when the request arrives."""
 
@@ -56,9 +61,11 @@ def origin(window: dict[str, Any]) -> str:
     )
 
 
-def planned(call: Call, any_id: str = "") -> list[Any]:
+def planned(call: Call, any_id: str = "", windows: int = 0) -> list[Any]:
     """The recurring silences that go on, or the one that an ID names. Alertmanager has none. Raises AmfastError."""
     query = [("id", any_id)] if any_id else []
+    if windows:
+        query.append(("windows", str(windows)))
     try:
         listed = call.api.get("/series", query)
     except ApiError as error:
@@ -133,7 +140,7 @@ def rescheduled(window: dict[str, Any], repeat: str, until: str, *, is_last: boo
         schedule[REPEAT] = old[REPEAT]
     changed = {**window, "annotations": {**old, **schedule}}
     if schedule[REPEAT] != old[REPEAT] and window["status"]["state"] == "pending":
-        # The node moves these times on, past the windows that run, were finished or were skipped.
+        # By these times the node sees that nobody has chosen any, and keeps what was finished, skipped or moved.
         changed.update(startsAt=times.written(start), endsAt=times.written(end))
     return changed
 
@@ -173,22 +180,107 @@ def update(window: dict[str, Any], call: Call) -> Any:  # noqa: ANN401 - JSON
 
 def finish(any_id: str, call: Call) -> str:
     """End the running window of a recurring silence, and say what became of it. Raises AmfastError."""
-    return _change("finish", "Finished", any_id, call)
+    return _take_away("finish", "Finished", {"id": any_id}, call)
 
 
-def skip(any_id: str, call: Call) -> str:
-    """Leave out the next window of a recurring silence, and say what became of it. Raises AmfastError."""
-    return _change("skip", "Skipped", any_id, call)
+def skip(any_id: str, which: str, call: Call) -> str:
+    """Leave out a window of a recurring silence, by default the next, and say what became of it. Raises AmfastError."""
+    day = {"day": _chosen(any_id, which, call)["day"]} if which else {}
+    return _take_away("skip", "Skipped", {"id": any_id, **day}, call)
 
 
-def _change(action: str, done: str, any_id: str, call: Call) -> str:
+def unskip(any_id: str, which: str, call: Call) -> str:
+    """Bring a skipped window back, by default the first, and say so. Raises AmfastError."""
+    window = _chosen(any_id, which, call) if which else next(iter(_plan(any_id, call)["skipped"]), None)
+    if window is None:
+        raise AmfastError(f"no coming window of {any_id} is skipped")
+    answer = _change("unskip", {"id": any_id, "day": window["day"]}, call)
+    if call.common.output == "json":
+        return formats.json_line(answer)
+    return formats.lines([f"The window {_span(window, call)} is planned again."])
+
+
+def move(any_id: str, which: str, typed: TypedTimes, call: Call) -> str:
+    """Give a window that has not begun other times, and say what became of it. Raises AmfastError."""
+    window = _chosen(any_id, which, call)
+    old_start, old_end = parse_rfc3339(window["startsAt"]), parse_rfc3339(window["endsAt"])
+    start, end = moved(old_start, old_end, typed, is_window=True)
+    if not (typed.end or typed.duration):
+        end = Time(start.ns + old_end.ns - old_start.ns)
+    times.check_order(start, end)
+    span = {"startsAt": times.written(start), "endsAt": times.written(end)}
+    answer = _change("move", {"id": any_id, "day": window["day"], **span}, call)
+    if "singleID" in answer:
+        call.caution(
+            f"The moved window is a silence of its own now, {answer['singleID']}, "
+            "which stays if you end the recurring one.\n"
+        )
+    if call.common.output == "json":
+        return formats.json_line(answer)
+    return formats.lines([f"Moved the window {_span(window, call)}. It is now {_span(span, call)}."])
+
+
+def _plan(any_id: str, call: Call) -> Any:  # noqa: ANN401 - JSON
+    """A recurring silence with as many windows as a node lists. Raises AmfastError."""
+    for recurring in planned(call, any_id, _WINDOWS_MAX):
+        # A node that lists no skipped windows would pass over the day, and skip the next one.
+        if "skipped" in recurring:
+            return recurring
+    raise AmfastError(f"{any_id} names no recurring silence whose windows this node can choose among")
+
+
+def _chosen(any_id: str, which: str, call: Call) -> Any:  # noqa: ANN401 - JSON
+    """The window that begins on a day or covers a time, even if it is skipped. Raises AmfastError."""
+    recurring = _plan(any_id, call)
+    schedule = _schedule(recurring["repeat"], recurring["until"])
+    windows = [*recurring["windows"], *recurring["skipped"]]
     try:
-        answer = call.api.post(f"/series/{action}", {"id": any_id})
+        day = date.fromisoformat(which.strip())
+    except ValueError:
+        at_ns = times.given(which, Tense.FUTURE).ns
+        usual = next(
+            (each for each in islice(schedule.windows(at_ns), 1) if each.starts_at_ns <= at_ns), None
+        )
+        meant = [
+            each for each in windows if times.order(each["startsAt"]) <= at_ns < times.order(each["endsAt"])
+        ]
+    else:
+        usual = schedule.on(day)
+        meant = [
+            each
+            for each in windows
+            if datetime.fromtimestamp(times.order(each["startsAt"]) // NS, schedule.zone).date() == day
+        ]
+    if len(meant) > 1:
+        spans = " and ".join(_span(window, call) for window in meant)
+        raise AmfastError(f"--window={which} fits the windows {spans}: give a time that lies in only one")
+    if meant:
+        return meant[0]
+    if usual is None:
+        raise AmfastError(
+            f"{any_id} has no window at {which}: it repeats {recurring['repeat']} until {recurring['until']}"
+        )
+    # The window is moved away from its day, or comes after those that are listed.
+    span = {
+        "startsAt": times.written(Time(usual.starts_at_ns)),
+        "endsAt": times.written(Time(usual.ends_at_ns)),
+    }
+    day_text = usual.day.isoformat()
+    return next((each for each in windows if each["day"] == day_text), {"day": day_text, **span})
+
+
+def _change(action: str, body: dict[str, str], call: Call) -> Any:  # noqa: ANN401 - JSON
+    try:
+        return call.api.post(f"/series/{action}", body)
     except ApiError as error:
         # Alertmanager answers 404 for the path.
         if error.status == _NOT_FOUND and error.code != ErrorCode.UNKNOWN_RECURRING_SILENCE:
             raise AmfastError(f"this node cannot {action} a window: ask an amfast node") from None
-        raise AmfastError(f"cannot {action} {any_id}: {error}") from None
+        raise AmfastError(f"cannot {action} {body['id']}: {error}") from None
+
+
+def _take_away(action: str, done: str, body: dict[str, str], call: Call) -> str:
+    answer = _change(action, body, call)
     with formats.optional():
         _warn_of_like_recurring(answer["seriesID"], answer["window"], call)
     if call.common.output == "json":
@@ -265,5 +357,10 @@ def _lines(recurring: Any, call: Call) -> Iterator[str]:  # noqa: ANN401 - JSON
     if recurring["silenceID"] != recurring["id"]:
         of_recurring = f" of the series {recurring['id']}"
     yield f"{recurring['silenceID']}{of_recurring} repeats {recurring['repeat']} until {recurring['until']}:"
-    for window in recurring["windows"]:
-        yield f"  {_span(window, call)}"
+    skipped = [(window, " (skipped)") for window in recurring.get("skipped", ())]
+    listed = [(window, " (moved)" if window.get("isMoved") else "") for window in recurring["windows"]]
+    for window, note in sorted([*listed, *skipped], key=lambda pair: times.order(pair[0]["startsAt"])):
+        yield f"  {_span(window, call)}{note}"
+    later = recurring.get("later", recurring)
+    if (later["matchers"], later["comment"]) != (recurring["matchers"], recurring["comment"]):
+        yield f"  The later windows are {later['silenceID']}, for {' '.join(later['matchers'])}: {later['comment']}"

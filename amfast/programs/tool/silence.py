@@ -20,7 +20,7 @@ from amfast.programs.tool.call import AMTOOL, Call
 from amfast.programs.tool.commands import command, group
 from amfast.programs.tool.post_silence import author, naming_missing, naming_refused, post
 from amfast.programs.tool.silence_tables import tables
-from amfast.programs.tool.silence_update import UpdateOptions, update_named
+from amfast.programs.tool.silence_update import UpdateOptions, move_window, update_named
 
 _PREFIX: Final = re.compile(r"[0-9a-fA-F-]{4,35}")
 """A whole ID has 36 characters. Fewer than four would too easily name a silence by accident."""
@@ -234,7 +234,7 @@ def expire(options: ExpireOptions, call: Call) -> None:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class WindowOptions:
-    """The flags of ``silence finish`` and ``silence skip``."""
+    """The flags of ``silence finish``."""
 
     ids: tuple[str, ...] = argument(
         "[ID]...", help="Recurring silences, each by any of its IDs or the beginning of one."
@@ -247,10 +247,25 @@ def finish(options: WindowOptions, call: Call) -> None:
         call.write(recurring.finish(name, call))
 
 
-def skip(options: WindowOptions, call: Call) -> None:
-    """Leave out the next window of each recurring silence. Raises AmfastError."""
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SkipOptions(WindowOptions):
+    """The flags of ``silence skip`` and ``silence unskip``."""
+
+    window: str = option("--window", help=recurring.WINDOW_HELP)
+
+
+def skip(options: SkipOptions, call: Call) -> None:
+    """Leave out a window of each recurring silence. Raises AmfastError."""
     for name in _whole_ids(options.ids, call):
-        call.write(recurring.skip(name, call))
+        with formats.expected():
+            call.write(recurring.skip(name, options.window, call))
+
+
+def unskip(options: SkipOptions, call: Call) -> None:
+    """Bring a skipped window of each recurring silence back. Raises AmfastError."""
+    for name in _whole_ids(options.ids, call):
+        with formats.expected():
+            call.write(recurring.unskip(name, options.window, call))
 
 
 def _whole_ids(ids: Sequence[str], call: Call) -> Sequence[str]:
@@ -297,6 +312,11 @@ def update(options: UpdateOptions, call: Call) -> None:
     """Change silences, in order, and print them. Raises AmfastError."""
     if options.repeat and (options.start or options.end or options.duration):
         raise AmfastError("--repeat gives the times of the silence: leave out --start, --end and --duration")
+    if options.window:
+        for name in _whole_ids(options.ids, call):
+            with formats.expected():
+                call.write(move_window(name, options, call))
+        return
     updated = []
     for name in _whole_ids(options.ids, call):
         with formats.expected(), naming_refused(name):
@@ -341,7 +361,8 @@ COMMAND: Final = group(
     command("finish", "End the running window of a recurring silence.", WindowOptions, finish),
     command("import", _IMPORT, ImportOptions, add_all),
     command("query", _QUERY, SilenceQueryOptions, query),
-    command("skip", "Leave out the next window of a recurring silence.", WindowOptions, skip),
+    command("skip", "Leave out a window of a recurring silence, by default the next.", SkipOptions, skip),
+    command("unskip", "Bring a skipped window back, by default the first.", SkipOptions, unskip),
     command("update", "Change silences, and print what became of them.", UpdateOptions, update),
     default="query",
 )

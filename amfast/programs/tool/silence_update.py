@@ -33,9 +33,18 @@ class UpdateOptions:
         "--repeat", help="Other days, times and zone for a recurring silence, as in silence add."
     )
     until: str = option("--until", help="Another last day for a recurring silence, as 2027-06-30.")
+    window: str = option("--window", help=f"{recurring.WINDOW_HELP} Only that one gets the new times.")
     ids: tuple[str, ...] = argument(
         "[ID]...", help="Silences to change, by their IDs or the beginnings of those."
     )
+
+
+def move_window(name: str, options: UpdateOptions, call: Call) -> str:
+    """Give the window of ``--window`` other times, and say what became of it. Raises AmfastError."""
+    typed = TypedTimes(options.start, options.end, options.duration)
+    if options.comment or options.repeat or options.until or not any(typed):
+        raise AmfastError("--window moves one window: give it with --start, --end or --duration, and no more")
+    return recurring.move(name, options.window, typed, call)
 
 
 def update_named(name: str, options: UpdateOptions, call: Call) -> list[Any]:
@@ -174,9 +183,6 @@ def _update_coming(windows: list[Any], name: str, options: UpdateOptions, call: 
     # The latest goes first, because another start for the running window gives its successor a new ID.
     updated = [recurring.update(window, call) for window in reversed(changed)][::-1]
     _warn_of_slips(timed, options, call)
-    if options.start and not options.repeat and timed["status"]["state"] == "pending":
-        with formats.optional():
-            _warn_of_undone_skips(timed, _changes(timed, options)["endsAt"], call)
     if options.until and updated[-1]["status"]["state"] == "expired":
         is_running = updated[0]["status"]["state"] == "active"
         how = "ends with its running window" if is_running else "has ended"
@@ -200,19 +206,6 @@ def _warn_of_slips(window: dict[str, Any], options: UpdateOptions, call: Call) -
     if is_stretched(typed, end_ns - start_ns, new_end_ns - new_start_ns):
         hours = round((new_end_ns - new_start_ns) / (3600 * NS))
         call.warn(f"Warning: the window now mutes for {hours} hours. If you meant less, update its end.\n")
-
-
-def _warn_of_undone_skips(window: dict[str, Any], new_end: str, call: Call) -> None:
-    """Only the next window is stored, so moving that back also brings back the skipped ones on its way."""
-    for planned in recurring.planned(call, recurring.origin(window)):
-        starts = [later["startsAt"] for later in planned["windows"]]
-        between = times.order(new_end), times.order(window["startsAt"])
-        if revived := [start for start in starts if between[0] <= times.order(start) < between[1]]:
-            message = (
-                f"Warning: the windows from {revived[0]} on had been skipped, and mute again. "
-                "Skip them once the moved window has begun."
-            )
-            call.warn(formats.lines([message]))
 
 
 def _changes(silence: dict[str, Any], options: UpdateOptions) -> dict[str, str]:

@@ -1,15 +1,18 @@
 """``/api/v2/series``, which Alertmanager does not have (docs/reference/commands.md)."""
 
+import datetime as dt
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from functools import partial
-from typing import Final
+from typing import Any, Final
 
 from amfast.model.error_code import ErrorCode
 from amfast.model.json_text import encode_for_html
+from amfast.model.schedule import Window
 from amfast.model.silence import REPEAT, UNTIL, SilenceNotFound, SilenceRefused
 from amfast.model.timestamp import Time, format_ms
 from amfast.oncall.recurring_edits import WindowChange
 from amfast.oncall.recurring_silences import Planned
+from amfast.oncall.window_plan import as_window
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import batches, in_steps
 from amfast.web.api import json_in
@@ -27,7 +30,7 @@ WINDOWS_MAX: Final = 62
 
 
 class RecurringSilencesApi:
-    """Lists the recurring silences, and finishes or skips single windows."""
+    """Lists the recurring silences, and finishes, skips or moves single windows."""
 
     def __init__(self, decisions: Decisions, store: SilenceStore, large: LargeQueries, clock: Clock) -> None:
         self._store = store
@@ -57,11 +60,26 @@ class RecurringSilencesApi:
 
     def finish(self, request: WebRequest) -> Awaitable[Response]:
         """End the running window of a recurring silence. Raises RequestRefused."""
-        return self._change(self._decisions.recurring_edits.finish, _id_in(request), request)
+        return self._change(self._decisions.recurring_edits.finish, _WindowRequest(request).id(), request)
 
     def skip(self, request: WebRequest) -> Awaitable[Response]:
-        """Leave out the next window of a recurring silence. Raises RequestRefused."""
-        return self._change(self._decisions.recurring_edits.skip, _id_in(request), request)
+        """Leave out the window of a day, or else the next one. Raises RequestRefused."""
+        body = _WindowRequest(request)
+        any_id = body.id()
+        skip = partial(self._decisions.recurring_edits.skip, day=body.day() if body.has("day") else None)
+        return self._change(skip, any_id, request)
+
+    def unskip(self, request: WebRequest) -> Awaitable[Response]:
+        """Bring a skipped window back. Raises RequestRefused."""
+        body = _WindowRequest(request)
+        any_id = body.id()
+        return self._change(partial(self._decisions.recurring_edits.unskip, day=body.day()), any_id, request)
+
+    def move(self, request: WebRequest) -> Awaitable[Response]:
+        """Give the window of a day other times. Raises RequestRefused."""
+        body = _WindowRequest(request)
+        any_id, moved = body.id(), Window(body.day(), body.time_ns("startsAt"), body.time_ns("endsAt"))
+        return self._change(partial(self._decisions.recurring_edits.move, moved=moved), any_id, request)
 
     async def _change(
         self, act: Callable[[str, str], WindowChange], any_id: str, request: WebRequest
@@ -75,28 +93,59 @@ class RecurringSilencesApi:
         except SilenceRefused as error:
             return error_response(400, str(error), error.code)
         await self._store.wait_written()
-        answer: dict[str, object] = {"seriesID": change.recurring_id}
-        for name, window in ("window", change.window), ("next", change.next_window):
-            if window is not None:
-                answer[name] = {"silenceID": window.id, **_times(window.starts_at_ns, window.ends_at_ns)}
+        answer: dict[str, object] = {
+            "seriesID": change.recurring_id,
+            "window": {"silenceID": change.silence_id, **_times(change.window)},
+        }
+        if change.next_window is not None:
+            answer["next"] = {"silenceID": change.next_window.id, **_times(as_window(change.next_window))}
+        if change.single_id:
+            answer["singleID"] = change.single_id
         return json_response(200, answer)
 
 
-def _id_in(request: WebRequest) -> str:
-    """The ID in the body of a request. Raises RequestRefused."""
-    try:
-        for name, value in json_in.pairs(json_in.first_value(short_body(request)), "the body"):
-            if name == "id":
-                return json_in.text(value, "id")
-    except json_in.JsonBodyEmpty:
-        raise required("id") from None
-    except json_in.JsonBodyError as error:
-        raise body_unreadable("series", str(error)) from None
-    raise required("id")
+class _WindowRequest:
+    """The fields in the body of a request. Whatever reads them raises RequestRefused."""
+
+    def __init__(self, request: WebRequest) -> None:
+        try:
+            self._fields = dict(json_in.pairs(json_in.first_value(short_body(request)), "the body"))
+        except json_in.JsonBodyEmpty:
+            raise required("id") from None
+        except json_in.JsonBodyError as error:
+            raise body_unreadable("series", str(error)) from None
+
+    def has(self, name: str) -> bool:
+        return name in self._fields
+
+    def id(self) -> str:
+        return self._read("id", json_in.text)
+
+    def day(self) -> dt.date:
+        try:
+            return dt.date.fromisoformat(self._read("day", json_in.text))
+        except ValueError:
+            raise body_unreadable("series", "day must be a date such as 2027-06-30") from None
+
+    def time_ns(self, name: str) -> int:
+        return self._read(name, json_in.time).ns
+
+    def _read[T](self, name: str, read: Callable[[Any, str], T]) -> T:
+        if self._fields.get(name) is None:
+            raise required(name)
+        try:
+            return read(self._fields[name], name)
+        except json_in.JsonBodyError as error:
+            raise body_unreadable("series", str(error)) from None
 
 
-def _times(starts_ns: int, ends_ns: int) -> dict[str, str]:
-    return {"startsAt": format_ms(Time(starts_ns)), "endsAt": format_ms(Time(ends_ns))}
+def _times(window: Window) -> dict[str, object]:
+    day, starts_ns, ends_ns = window
+    return {
+        "day": day.isoformat(),
+        "startsAt": format_ms(Time(starts_ns)),
+        "endsAt": format_ms(Time(ends_ns)),
+    }
 
 
 def _portions(planned: Sequence[Planned]) -> Iterator[bytes]:
@@ -113,7 +162,12 @@ def _planned(recurring: Planned) -> dict[str, object]:
     return {
         "id": recurring.id,
         **brief(recurring.silence),
+        "later": brief(recurring.latest),
         "repeat": annotations[REPEAT],
         "until": annotations.get(UNTIL, ""),
-        "windows": [_times(*times_ns) for times_ns in recurring.times_ns],
+        "windows": [
+            _times(window) | ({"isMoved": True} if window in recurring.moved else {})
+            for window in recurring.windows
+        ],
+        "skipped": list(map(_times, recurring.skipped)),
     }

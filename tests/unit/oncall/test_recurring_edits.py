@@ -1,9 +1,7 @@
 """What people do to a recurring silence. Virtual time begins on Friday, 2027-01-15, at 08:00 UTC."""
 
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
 from copy import replace
-from typing import Any
 
 import pytest
 
@@ -16,34 +14,24 @@ from tests.support.nodes import Nodes
 from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.oncall.recurring_members import DAY_S, Member, meet, run_apart
-
-CONFIG = "{route: {receiver: page}, receivers: [{name: page}]}"
-RUNS_NOW = "daily 07:00-08:01 UTC"
-RESTORE = [{"name": "job", "value": "restore", "isRegex": False}]
-Json = dict[str, Any]
+from tests.unit.oncall.recurring_requests import (
+    CONFIG,
+    PUT_OFF,
+    RESTORE,
+    RUNS_NOW,
+    Json,
+    coming,
+    move_next,
+    other_cluster,
+    post,
+    wish,
+)
 
 
 @pytest.fixture
 def nodes() -> Iterator[Nodes]:
     with Nodes(CONFIG) as nodes:
         yield nodes
-
-
-def wish(repeat: str = RUNS_NOW, until: str = "2027-06-30") -> Json:
-    matchers = [{"name": "job", "value": "backup", "isRegex": False}]
-    annotations = {REPEAT: repeat, UNTIL: until}
-    return {"matchers": matchers, "createdBy": "ada", "comment": "", "annotations": annotations}
-
-
-def post(nodes: Nodes, silence: Json) -> str:
-    status, answer = nodes.request("POST", "/silences", silence)
-    assert status == 200, answer
-    return answer["silenceID"]
-
-
-def coming(nodes: Nodes) -> list[Json]:
-    silences = nodes.request("GET", "/silences")[1]
-    return [silence for silence in silences if silence["status"]["state"] != "expired"]
 
 
 def listed(nodes: Nodes) -> list[tuple[str, list[str]]]:
@@ -416,10 +404,6 @@ def test_a_forecast_knows_the_later_windows_before_the_successor_is_made() -> No
     assert window.ends_at_ns == running.ends_at_ns + 3 * DAY_S * NS
 
 
-def move_next(nodes: Nodes, starts: str, ends: str) -> None:
-    post(nodes, coming(nodes)[-1] | {"startsAt": f"2027-01-{starts}:00Z", "endsAt": f"2027-01-{ends}:00Z"})
-
-
 @pytest.mark.parametrize("is_first", [True, False])
 def test_a_window_that_is_begun_early_and_finished_does_not_come_again(nodes: Nodes, is_first: bool) -> None:
     recurring_id = post(nodes, wish("fri 09:00-10:00 UTC" if is_first else RUNS_NOW))
@@ -518,7 +502,8 @@ def spans(nodes: Nodes) -> list[str]:
         (["finish"], "daily 07:30-10:00 UTC", ["pending 16 to 10:00"]),
         (["finish"], "daily 08:30-10:00 UTC", ["pending 16 to 10:00"]),
         (["finish", "skip"], "daily 07:30-10:00 UTC", ["pending 17 to 10:00"]),
-        (["finish", "skip", "skip"], "daily 22:00-23:00 UTC", ["pending 18 to 23:00"]),
+        (["finish", "skip", "skip"], "daily 05:00-06:00 UTC", ["pending 18 to 06:00"]),
+        (["finish", "skip", "skip"], "daily 22:00-23:00 UTC", ["pending 15 to 23:00"]),
     ],
 )
 def test_another_schedule_begins_no_mute_and_brings_no_finished_or_skipped_window_back(
@@ -560,7 +545,6 @@ CHANGES_TO_NEXT: dict[str, Callable[[Nodes], object]] = {
     "commented": lambda nodes: post(nodes, coming(nodes)[-1] | {"comment": "edited"}),
     "made the last": lambda nodes: post(nodes, coming(nodes)[-1] | {"annotations": {UNTIL: "2027-01-16"}}),
 }
-PUT_OFF = {"startsAt": "2027-01-15T10:00:00Z", "endsAt": "2027-01-15T11:00:00Z"}
 
 
 def plan_and_change_next(nodes: Nodes, change: str) -> str:
@@ -630,15 +614,6 @@ def test_a_window_goes_on_running_if_the_rules_refuse_its_later_times() -> None:
         too_long = coming(nodes)[0] | PUT_OFF | {"endsAt": "2027-01-15T20:00:00Z"}
         assert nodes.request("POST", "/silences", too_long)[0] == 400
         assert spans(nodes) == ["active 15 to 09:00", "pending 17 to 09:00"]
-
-
-@contextmanager
-def other_cluster() -> Iterator[Nodes]:
-    """All simulated nodes draw the same IDs, so this one first uses up those that an importing node will draw."""
-    with Nodes(CONFIG) as nodes:
-        for _ in range(5):
-            nodes.expire(post(nodes, wish() | PUT_OFF | {"annotations": {}}))
-        yield nodes
 
 
 @pytest.mark.parametrize("ends", ["09:00", "09:30"])

@@ -13,7 +13,7 @@ import { explained, nameOf } from "../silences/meanwhile.js";
 /** @typedef {import("../common/api.js").Silence} Silence */
 /** @typedef {import("../common/api.js").Texts} Texts */
 
-const OF_RECURRING = /^amfast_(repeat|until|series|window|origin|day)$/;
+const OF_RECURRING = /^amfast_(repeat|until|series|window|origin|day|exceptions)$/;
 /** In every zone, a day is over so long after it has begun in UTC. */
 const TWO_DAYS_MS = 2 * 86_400_000;
 
