@@ -136,8 +136,9 @@ def test_a_deadline_that_is_changed_while_the_node_reads_it_is_neither_shown_nor
 
 
 def test_a_comment_does_not_bring_back_what_a_colleague_has_taken_back(
-    installation: Installation, page: Page
+    installation: Installation, visitor: Visitor
 ) -> None:
+    page = visitor.open()  # The browser logs the refusal as an error.
     notified(installation, "withdrawn", "db1")
     follow_link(page, installation, "withdrawn")
     page.get_by_role("button", name="Acknowledge").click()
@@ -145,7 +146,8 @@ def test_a_comment_does_not_bring_back_what_a_colleague_has_taken_back(
     page.get_by_label("Comment", exact=True).fill("Too late")
     installation[1].api.expire_silence(silences_of(installation, "withdrawn")[0]["id"])
     page.keyboard.press("Enter")
-    expect(page.locator("dialog .problem")).to_contain_text("Nothing is saved")
+    expect(page.locator("dialog .overtaken")).to_contain_text("It was taken back meanwhile")
+    assert [one["status"]["state"] for one in silences_of(installation, "withdrawn")] == ["expired"]
 
 
 def test_a_comment_of_a_colleague_says_whose_it_is(installation: Installation, page: Page) -> None:

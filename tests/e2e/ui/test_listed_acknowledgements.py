@@ -91,4 +91,4 @@ def test_the_plan_folds_matchers_and_ends_a_running_window(node: OurAlertmanager
     expect(page.locator(".week .label").first).to_contain_text("(230 values)")
     expect(page.locator(".week button")).to_have_text(["End this window", "Skip the next"])
     page.get_by_role("button", name="End this window").click()
-    expect(page.locator("#notices")).to_contain_text("The window ends in two seconds.")
+    expect(page.locator("#notices")).to_contain_text("The window ends in two seconds: pod=~")

@@ -222,7 +222,9 @@ def test_a_running_window_is_finished_and_the_end_of_its_recurring_silence_is_ta
     page.goto(f"{node.api.base_url}/#/silences/{coming(node)[0]['id']}")
     page.reload()
     page.get_by_role("button", name="End this window").click()
-    expect(page.locator("#notices")).to_contain_text("The window ends in two seconds. The next begins")
+    expect(page.locator("#notices")).to_contain_text(
+        'The window ends in two seconds: job="early". The next begins'
+    )
     eventually(lambda: len(coming(node)) == 1, "only the next window is left")
     assert coming(node)[0]["annotations"]["amfast_origin"] == first
 
@@ -246,7 +248,10 @@ def test_an_earlier_last_day_does_not_bring_a_skipped_window_back(
     assert [times_of(window)[0] for window in coming(node)] == [day(ahead, 2) for ahead in left]
 
 
-def test_a_form_whose_window_has_begun_meanwhile_changes_nothing(node: RestartableNode, page: Page) -> None:
+def test_a_form_whose_window_has_begun_meanwhile_changes_nothing(
+    node: RestartableNode, visitor: Visitor
+) -> None:
+    page = visitor.open()  # The browser logs the refusal as an error.
     notes = {"amfast_repeat": "daily 02:00-04:00 UTC", "amfast_until": f"{day(40):%Y-%m-%d}"}
     times = {"startsAt": day(1, 2).isoformat(), "endsAt": day(1, 4).isoformat()}
     first = node.api.add_silence(silence(matcher("job", "begun")) | times | {"annotations": notes})
@@ -254,15 +259,17 @@ def test_a_form_whose_window_has_begun_meanwhile_changes_nothing(node: Restartab
     page.get_by_role("link", name="Edit recurrence").click()
     page.get_by_label("Why").fill("Too late")
     node.api.add_silence(coming(node)[0] | {"startsAt": datetime.now(UTC).isoformat()})
-    page.locator("form.silence [type=submit]").click()
-    expect(page.locator(".problem:visible")).to_contain_text("changed meanwhile")
+    with page.expect_response(lambda response: response.status == 412):
+        page.locator("form.silence [type=submit]").click()
+    expect(page.locator(".problem:visible")).to_contain_text("meanwhile")
     assert "Too late" not in [window["comment"] for window in coming(node)]
 
 
 @pytest.mark.parametrize(("form", "deed"), [("Edit recurrence", "skip"), ("Edit window", "end")])
 def test_a_form_does_not_take_back_what_a_colleague_has_done_meanwhile(
-    node: RestartableNode, page: Page, form: str, deed: str
+    node: RestartableNode, visitor: Visitor, form: str, deed: str
 ) -> None:
+    page = visitor.open()  # The browser logs the refusal as an error.
     notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(40):%Y-%m-%d}"}
     first = node.api.add_silence(silence(matcher("job", "stale")) | {"annotations": notes})
     eventually(lambda: len(coming(node)) == 2, "the next window is made")
@@ -275,8 +282,11 @@ def test_a_form_does_not_take_back_what_a_colleague_has_done_meanwhile(
     else:
         page.request.delete(f"{node.api.base_url}/api/v2/silence/{first}")
     left = coming(node)
-    page.locator("form.silence [type=submit]").click()
-    expect(page.locator(".problem:visible")).to_contain_text("changed meanwhile")
+    with page.expect_response(lambda response: response.status == 412):
+        page.locator("form.silence [type=submit]").click()
+    expect(page.locator(".problem:visible")).to_contain_text(
+        "changed meanwhile" if deed == "skip" else "ended meanwhile"
+    )
     assert coming(node) == left
 
 
@@ -371,14 +381,16 @@ def test_an_edit_of_a_colleague_s_recurring_silence_takes_neither_her_name_nor_t
 
 
 def test_a_form_does_not_bring_back_an_acknowledgement_that_was_taken_back_meanwhile(
-    node: RestartableNode, page: Page
+    node: RestartableNode, visitor: Visitor
 ) -> None:
+    page = visitor.open()  # The browser logs the refusal as an error.
     node.api.post_alerts({"labels": {"alertname": "TakenBack"}})
     acknowledgements = f"{node.api.base_url}/api/v2/acknowledgements?filter=alertname%3DTakenBack"
     (made,) = page.request.post(acknowledgements, data={"createdBy": "ada"}).json()
     page.goto(f"{node.api.base_url}/#/silences/{made['silenceID']}/edit")
     page.get_by_label("Why").fill("Still on it")
     page.request.delete(acknowledgements)
-    page.locator("form.silence [type=submit]").click()
-    expect(page.locator(".problem:visible")).to_contain_text("changed meanwhile")
+    with page.expect_response(lambda response: response.status == 412):
+        page.locator("form.silence [type=submit]").click()
+    expect(page.locator(".problem:visible")).to_contain_text("taken back meanwhile")
     assert coming(node) == []
