@@ -100,6 +100,18 @@ def test_who_gets_an_alert_follows_a_reload_of_this_node_and_of_another(
     expect(menu.locator("option")).to_have_text(["All receivers", "night"])
 
 
+def test_a_history_that_was_refused_comes_back_by_itself(cluster: ProcessCluster, visitor: Visitor) -> None:
+    page = visitor.open()
+    page.clock.install()
+    page.route("**/history/counts?*", lambda route: route.fulfill(status=503, json="the disk is full"))
+    page.goto(f"{cluster[0].api.base_url}/#/history")
+    expect(page.locator("#view")).to_contain_text("The history cannot be shown")
+    page.unroute("**/history/counts?*")
+    page.clock.fast_forward("10:01")
+    expect(page.locator(".entries")).to_contain_text("the node started")
+    expect(page.locator("#view")).not_to_contain_text("cannot be shown")
+
+
 def test_gaps_stand_where_they_lie_and_only_in_what_they_touch(
     cluster: ProcessCluster, visitor: Visitor
 ) -> None:

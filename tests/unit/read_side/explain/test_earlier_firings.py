@@ -110,5 +110,5 @@ def test_a_firing_that_is_no_time_is_refused(nodes: Nodes) -> None:
         ("firing=night", "firing must be a time"),
         ("firing=2027-01-15T08:01:00Z&at=2027-02-15T08:01:00Z", "either"),
     ):
-        status, text = nodes.request("GET", f"explain?filter=instance=a&{query}")
+        status, text = nodes.request("GET", f"/explain?filter=instance=a&{query}")
         assert (status, words in text) == (400, True)
