@@ -593,7 +593,7 @@ class Coordinator:
                 text = "Alerts wait for a receiver that the configuration no longer has, those that have ended are lost"
                 self._parts.log.warning(text, extra={"attrs": attrs})
 
-    async def backlogs(self) -> Sequence[tuple[str, str, int]]:
+    async def backlogs(self) -> Mapping[tuple[str, str, int], bool]:
         """See :func:`amfast.notify.reading.backlogs.backlogs`."""
         mutes = self._parts.queries.mutes
         is_muted = partial(mutes.is_muted, deadline_us=mutes.search_deadline_us())

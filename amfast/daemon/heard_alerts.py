@@ -126,7 +126,7 @@ class HeardAlerts:
                 continue
             if not intervals.muting(route.active_time_intervals, route.mute_time_intervals, now_ns):
                 watched |= hashes
-            paged |= hashes if receiver.is_failing else routed.heard(alerts)
+            paged |= hashes if receiver.fails_or_throttles else routed.heard(alerts)
         return watched - paged
 
     async def handed_over(self, alerts: Mapping[int, tuple[Labels, int]], change_ns: int) -> set[int]:

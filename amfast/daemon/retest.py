@@ -17,7 +17,7 @@ from amfast.model.notification import ANSWER_S, Notification, NotifyError
 from amfast.notify.decision.due import FIRST
 from amfast.notify.health.attempts import Attempt
 from amfast.notify.health.failed_addresses import FailedAddress
-from amfast.notify.health.failing import failing, has_one_address, note_overdue, untried_outage
+from amfast.notify.health.failing import has_one_address, note_overdue, untried_outage
 from amfast.notify.health.failure_log import LoggedOutage, end_outage, logged_outage
 from amfast.notify.log.log_keys import IntegrationName, key_of_integration
 from amfast.notify.sending.delivery import Delivery
@@ -64,7 +64,7 @@ class Retests:
         nflog = self._coordinator.nflog
         attempts = delivery.attempts
         return bool(
-            failing(nflog, name, attempts, self._clock)
+            delivery.failing(name[0])
             or untried_outage(nflog, name, attempts)
             or attempts.doubt
             or _addresses(delivery)
@@ -114,7 +114,7 @@ class Retests:
             resolved = sample_alerts.resolved(body, self._clock.now_ns())
             if error := await self._send(name[0], route, delivery, resolved):
                 warnings.append(f"its resolution has failed, so close its incident by hand: {error}")
-        still_failing = failing(nflog, name, attempts, self._clock)
+        still_failing = delivery.failing(name[0])
         error = f"the test alert has arrived, but {_OVERDUE}" if still_failing else ""
         return Retested(*name[1:], error, "; ".join(filter(None, warnings)))
 

@@ -127,6 +127,8 @@ class Report(Struct, frozen=True):
     """A sentence for each member that runs, but not at the address that it advertises."""
     reached: _Lines
     """The names and addresses of its ``--cluster.peer`` that lead to a member."""
+    queued: _Lines = ()
+    """At these integrations firing alerts have waited a minute, which need not make them ``backlogs``."""
 
 
 @dataclass(frozen=True, slots=True)

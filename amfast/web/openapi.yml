@@ -1556,6 +1556,7 @@ components:
               lastNotifyAttemptWarning: {type: string, description: What did not work of an attempt that succeeded.}
               nextNotifyAttempt: {<<: *timeOrNull, description: After a failure. The attempt may come sooner.}
               failingSince: {<<: *timeOrNull, description: Only a delivery or a change of its settings ends the failure.}
+              throttled: {type: boolean, description: The error has only made the message wait. That is no failure.}
               node: *stringOrNull
               fromLog: *fromLog
     Status:

@@ -322,6 +322,8 @@ class IntegrationStatus(Struct, frozen=True):
     failing_since_ns: int | None = None
     warning: str = ""
     """What did not work of the last attempt, although it succeeded."""
+    is_throttled: bool = False
+    """Whether the error has only made the message wait, because the service takes no more for now."""
 
 
 class Retested(Struct, frozen=True):

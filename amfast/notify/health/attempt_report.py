@@ -115,7 +115,7 @@ class AttemptReport:
         attempt.outage = None if is_own_error else outage
         attempt.is_misdirected = error is not None and error.is_misdirected
         attempt.is_unreached = error is None or error.is_unreached
-        attempt.is_throttled = error is not None and error.is_too_many
+        attempt.throttled_in = None
         if error is not None and self._failed_addresses is not None:
             attempt.on_abandoned = self._failed_addresses.note_failure(
                 notification, error, is_refusal=outage is None
@@ -226,8 +226,9 @@ class AttemptReport:
             starts_fallback_clock = is_down and not is_overtaken
             down_ns = began_ns if starts_fallback_clock else 0
             outage = outage_of(self._attempts, due.key, self.attempt)
-            outage = outage._replace(since_ns=began_ns, down_ns=down_ns, error=why)
-            is_new = logged_outage(nflog, self._key) is None
+            is_throttled = outage.is_throttled and not self.is_unanswered
+            outage = outage._replace(since_ns=began_ns, down_ns=down_ns, error=why, is_throttled=is_throttled)
+            is_new = not is_throttled and logged_outage(nflog, self._key) is None
             note_overdue(nflog, self._key[1:], self._attempts, outage, now_ns)
             # A later node seldom has a turn, in which it could show that it works again.
             if is_new and not self._context.cluster_wait_s() and logged_outage(nflog, self._key) is not None:
@@ -299,7 +300,8 @@ class AttemptReport:
 
     def _count_failure(self, due: Due, error: NotifyError) -> None:
         self.is_failing = True
-        self._counts.failures[error.reason] += 1
+        if not self.attempt.is_queued(self._context.clock.monotonic_us()):
+            self._counts.failures[error.reason] += 1
         self._show(str(error), None)
         self._record(due, error, is_retried=False)
 

@@ -47,8 +47,8 @@ class Attempt(Struct, eq=False):
     """The time of the group's entry in the notification log when it began; 0 if there was none."""
     on_abandoned: Callable[[], None] | None = None
     """Is called if the notification ends undelivered."""
-    is_throttled: bool = False
-    """Whether the last attempt that has failed was answered with "too many requests"."""
+    throttled_in: Outage | None = None
+    """If the last attempt that has ended was answered with "too many requests", the outage that this was part of."""
     is_unreached: bool = True
     """Whether the service has given no answer at all."""
     may_have_arrived: bool = False
@@ -64,12 +64,19 @@ class Attempt(Struct, eq=False):
         """Whether its next attempt is so late that none will come."""
         return self.next_us is not None and self.next_us <= now_us - _ABANDONED_US
 
+    def _hangs(self, now_us: int) -> bool:
+        return self.began_us is not None and self.took_us is None and now_us - self.began_us >= UNANSWERED_US
+
+    def is_queued(self, now_us: int) -> bool:
+        """Whether the notification was only throttled, by a service that is not failing."""
+        outage = self.throttled_in
+        return bool(self.error and outage and not outage.is_failure(now_us) and not self._hangs(now_us))
+
     def trouble(self, now_us: int) -> str:
         """Why the notification is overdue; empty if it is not."""
-        hangs = self.began_us is not None and self.took_us is None and now_us - self.began_us >= UNANSWERED_US
-        if hangs and not self.error:
+        if self._hangs(now_us) and (not self.error or self.throttled_in):
             return "no answer"
-        return self.error
+        return "" if self.is_queued(now_us) else self.error
 
 
 class Doubt(NamedTuple):
@@ -110,6 +117,11 @@ class Attempts:
         return len(self._failing)
 
     @property
+    def is_throttled(self) -> bool:
+        """Whether a group waits because the service has answered with "too many requests"."""
+        return any(attempt.throttled_in for attempt in self._failing.values())
+
+    @property
     def is_at_rest(self) -> bool:
         """Whether all attempts have ended, and none is to be repeated."""
         last = self._last
@@ -129,6 +141,7 @@ class Attempts:
         if (failed := self._failing.get(group_key)) is not None:
             attempt.error = failed.error
             attempt.outage = failed.outage
+            attempt.throttled_in = failed.throttled_in
             attempt.first_began_us = failed.first_began_us
             attempt.may_have_arrived = failed.may_have_arrived
             attempt.unanswered_count = failed.unanswered_count

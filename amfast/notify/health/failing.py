@@ -4,6 +4,9 @@ A notification is overdue when an attempt has failed, or has had no answer for t
 summary, ``/api/v2/receivers``, the metrics and the fallback all go by this. The fallback has one exception, which
 :attr:`amfast.notify.health.failure_log.LoggedOutage.down_ns` explains.
 
+A notification that the service throttles is only queued, until the destination has taken nothing for two minutes. Its
+outage is in the log from the start all the same, because a fallback counts from there.
+
 An example. The pager answers 401 at 03:00, and the alert resolves at 03:02. Nothing is left to send, but the pager is
 still failing at noon, on every node and after a restart, because its outage is an entry of the notification log
 (``failure_log.py``). That ends when any node delivers anything to it, or its configuration changes. If the pager takes
@@ -29,6 +32,7 @@ from amfast.notify.health.failure_log import (
 )
 from amfast.notify.log.log_keys import IntegrationName, Key, key_of_integration, log_key
 from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.queue.outage import THROTTLED_MAX_US
 from amfast.runtime.clock import Clock
 
 
@@ -42,17 +46,21 @@ class Failing(NamedTuple):
     node: str = ""
     """Without an attempt, the node that has written the log's entry."""
     is_throttled: bool = False
-    """Whether the service has only answered with "too many requests"."""
+    """Whether the log shows that the service has throttled every attempt for two minutes."""
 
 
 def failing(
-    nflog: NotificationLog, name: IntegrationName, attempts: Attempts, clock: Clock
+    nflog: NotificationLog, name: IntegrationName, attempts: Attempts, clock: Clock, taken_us: int = 0
 ) -> Failing | None:
-    """How an integration is failing; None if it is not."""
+    """How an integration is failing; None if it is not. ``taken_us`` is when its destination last took a message."""
     now_us = clock.monotonic_us()
     zero_ns = clock.now_ns() - now_us * 1000  # Monotonic time was 0 at this wall time.
 
     outage = _outage_in_force(nflog, name, attempts)
+    if outage is not None and outage.is_throttled:
+        since_us = (outage.since_ns - zero_ns) // 1000
+        if abs(now_us - since_us) < THROTTLED_MAX_US or taken_us > max(since_us, 0):
+            outage = None
     overdue = attempts.all_overdue(now_us, partial(_is_made_good, nflog, name, attempts))
     if not overdue:
         if outage is None:
@@ -66,8 +74,9 @@ def failing(
     since_ns = zero_ns + min(attempt.first_began_us for attempt in overdue) * 1000
     if outage is not None:
         since_ns = min(since_ns, outage.overdue_ns or outage.since_ns)
-    is_throttled = all(attempt.is_throttled for attempt in overdue)
-    return Failing(since_ns, overdue[0].trouble(now_us), overdue[0], is_throttled=is_throttled)
+    return Failing(
+        since_ns, overdue[0].trouble(now_us), overdue[0], is_throttled=bool(outage and outage.is_throttled)
+    )
 
 
 def _outage_in_force(
@@ -113,7 +122,7 @@ def outage_of(attempts: Attempts, key: Key, attempt: Attempt) -> LoggedOutage:
         error=attempt.error,
         group_key=key[0].decode(errors="replace"),
         is_unreached=attempt.is_unreached,
-        is_throttled=attempt.is_throttled,
+        is_throttled=attempt.throttled_in is not None,
     )
 
 
@@ -127,9 +136,15 @@ def note_overdue(
     attempts.failed_ns = now_ns
     # A time in the future comes from a wrong clock, and must not put off the fallback.
     if in_force is not None and max(in_force.since_ns, in_force.down_ns) <= now_ns:
-        if in_force.down_ns or not outage.down_ns:
+        is_worse = in_force.is_throttled and not outage.is_throttled
+        if not is_worse and (in_force.down_ns or not outage.down_ns):
             return
-        outage = outage._replace(since_ns=in_force.since_ns, overdue_ns=in_force.overdue_ns)
+        outage = outage._replace(
+            since_ns=in_force.since_ns,
+            down_ns=in_force.down_ns or outage.down_ns,
+            overdue_ns=in_force.overdue_ns,
+            is_throttled=in_force.is_throttled and outage.is_throttled,
+        )
     elif has_ended_since(nflog, key, outage.since_ns, now_ns):
         return
     elif logged is not None and 0 < logged.down_ns <= now_ns and logged.set_aside is SetAside.CUT_OFF:

@@ -83,7 +83,7 @@ class LoggedOutage(NamedTuple):
     """Whether it began without any answer of the service."""
     is_of_peer: bool = False
     is_throttled: bool = False
-    """Whether it began with an answer of "too many requests"."""
+    """Whether the service has only answered with "too many requests"."""
 
     @property
     def is_of_other_settings(self) -> bool:

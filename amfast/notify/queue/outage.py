@@ -22,6 +22,8 @@ _FAILURE_VALID_US: Final = 100_000_000
 
 Raising the time blames an outage for the delay of messages that have since waited only for the rate.
 """
+THROTTLED_MAX_US: Final = 120_000_000
+"""A service that has throttled every attempt for this long is failing, as with a ban or a quota that is used up."""
 _UNKNOWN_ERROR: Final = NotifyError("the service was down", retry=True)
 
 
@@ -64,6 +66,11 @@ class Outage(Struct):
             self.error = str(error)
             self.shared_error = NotifyError(self.error, retry=True) if self.error else _UNKNOWN_ERROR
         self.throttled_since_us = 0
+
+    def is_failure(self, now_us: int) -> bool:
+        """Whether the destination is failing. Throttling alone makes it so only after a while."""
+        has_taken_nothing = 0 < self.throttled_since_us < now_us - THROTTLED_MAX_US
+        return not self.is_over and (self.failures > 0 or has_taken_nothing)
 
     def spans(self, ticket: Ticket) -> bool:
         """Whether this outage covers the whole wait of a ticket's message.

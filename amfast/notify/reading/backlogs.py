@@ -11,8 +11,8 @@ from amfast.runtime.clock import Clock
 
 async def backlogs(
     outbox: Outbox, is_muted: Callable[[Labels], Awaitable[bool]], clock: Clock
-) -> list[IntegrationName]:
-    """Return the integrations at which alerts have waited long and are not muted.
+) -> dict[IntegrationName, bool]:
+    """Return the integrations at which alerts have waited and are not muted, and for each whether that is long.
 
     A notification looks at its alerts only at its turn or the next flush, so it may still have alerts that are muted.
     """
@@ -27,10 +27,11 @@ async def backlogs(
             await clock.pause()
         return False
 
-    integrations: set[IntegrationName] = set()
+    is_long: dict[IntegrationName, bool] = {}
     for key, of_key in list(outbox.sending.items()):
         for sending in of_key:
-            if key[1:] not in integrations and sending.is_backlog and await has_unmuted_news(sending):
-                integrations.add(key[1:])
+            is_news = sending.is_long_backlog > is_long[key[1:]] if key[1:] in is_long else sending.is_backlog
+            if is_news and await has_unmuted_news(sending):
+                is_long[key[1:]] = sending.is_long_backlog
         await clock.pause()
-    return sorted(integrations)
+    return dict(sorted(is_long.items()))

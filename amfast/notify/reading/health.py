@@ -7,7 +7,7 @@ from amfast.config.types import IntegrationConfig
 from amfast.model.labels import format_labels
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.attempts import Attempt, Attempts
-from amfast.notify.health.failing import failing, untried_outage
+from amfast.notify.health.failing import untried_outage
 from amfast.notify.health.failure_log import SetAside
 from amfast.notify.health.losses import recent_loss
 from amfast.notify.log.log_keys import IntegrationName
@@ -40,6 +40,8 @@ class IntegrationHealth(NamedTuple):
     """Since when it is failing, with which error, and at which other node if only the log says so."""
     attempt: SeenAttempt | None
     """This node's attempt that is overdue, or else its last."""
+    is_throttled: bool
+    """Whether the error of that attempt has only made its message wait."""
     flaw: str
     """What did not work of the last notification that was delivered."""
     loss: tuple[str, str] | None
@@ -60,7 +62,7 @@ def health_of(
 ) -> IntegrationHealth:
     """An integration without a delivery is not used, so it loses no page and is not failing."""
     now_ns, now_us = context.clock.now_ns(), context.clock.monotonic_us()
-    failure = failing(context.nflog, name, attempts, context.clock) if delivery else None
+    failure = delivery.failing(name[0]) if delivery else None
     shown = (failure and failure.attempt) or attempts.last or Attempt()
     attempt = seen_attempt(shown, now_ns, now_us)
     loss = recent_loss(context.nflog, name, now_ns)
@@ -69,7 +71,8 @@ def health_of(
         name[2],
         config,
         failure=failure and (failure.since_ns, failure.error, failure.node),
-        attempt=attempt and attempt._replace(error=shown.trouble(now_us)),
+        attempt=attempt and attempt._replace(error=shown.trouble(now_us) or shown.error),
+        is_throttled=not failure and shown.is_queued(now_us),
         flaw=attempts.flaw,
         loss=loss and (loss.group[:_LABELS_CHARS_MAX], loss.error),
         unproven=tuple(_unproven(name, delivery)) if delivery and not failure else (),

@@ -11,7 +11,7 @@ from amfast.dispatch.flush import FlushPipeline
 from amfast.dispatch.group import Group
 from amfast.dispatch.snapshots import take_held_snapshot
 from amfast.notify.health.attempts import UNANSWERED_US
-from amfast.notify.health.failing import Failing, failing
+from amfast.notify.health.failing import Failing
 from amfast.notify.health.failure_log import (
     clock_since_ns,
     error_before_end,
@@ -26,7 +26,6 @@ from amfast.notify.pipeline import Pipeline
 from amfast.notify.reading.health import SeenAttempt, seen_attempt
 from amfast.notify.reading.receipts import Receipt, of_present_episodes, receipts_of
 from amfast.notify.sending.delivery import Delivery
-from amfast.notify.sending.outgoing_state import THROTTLED_MAX_US
 from amfast.runtime.slices import batches
 
 
@@ -40,7 +39,7 @@ class MessageProgress(NamedTuple):
     is_refused: bool
     """Whether it waits in line because its destination has failed for everybody lately."""
     is_paced: bool
-    """Whether it waits in line for a rate or a pause."""
+    """Whether it waits for a rate or a pause, or was only throttled."""
     paused_until_ns: int | None
 
 
@@ -115,15 +114,13 @@ class IntegrationReader:
 
     @cached_property
     def _failing(self) -> Failing | None:
-        name = self.receiver, self.kind, self.index
-        return failing(self._nflog, name, self._delivery.attempts, self._clock)
+        return self._delivery.failing(self.receiver)
 
-    @cached_property
-    def _is_only_throttled(self) -> bool:
-        """Whether its failure is a service's answer of "too many requests", which has not lasted long."""
-        failure = self._failing
-        is_young = failure is not None and failure.since_ns > self._clock.now_ns() - THROTTLED_MAX_US * 1000
-        return failure is not None and failure.is_throttled and is_young
+    @property
+    def is_throttled(self) -> bool:
+        """Whether the service keeps a message of any node waiting, which need not be a failure."""
+        outage = logged_outage(self._nflog, self._key(""))
+        return self._delivery.attempts.is_throttled or (outage is not None and outage.is_throttled)
 
     def progress(self, group_key: str) -> MessageProgress:
         key = self._key(group_key)
@@ -136,19 +133,23 @@ class IntegrationReader:
         entry = self._nflog.peek(key)
         if seen and entry and seen.began_at_ns < writer_of(entry).at_ns <= now_ns + COLLISION_NS:
             seen = None  # Another node has delivered what fails or hangs here.
+        is_throttled = bool(seen and attempt and attempt.is_queued(now_us))
         return MessageProgress(
             is_on_its_way=outgoing is not None or attempt is not None,
-            attempt=seen,
+            attempt=None if is_throttled else seen,
             owed=self._nflog.record_of(key).owed,
             is_refused=queue is not None and queue.is_dead,
-            is_paced=queue is not None and not queue.is_dead,
+            is_paced=is_throttled or (queue is not None and not queue.is_dead),
             paused_until_ns=now_ns + paused_us * 1000 if paused_us > 0 else None,
         )
 
     def is_queued(self, group: Group) -> bool:
         """Whether this node's notification of a group waits for a rate limit, which is no failure."""
         outgoing = self._delivery.outgoing(self._key(group.key)) if group.is_flushing else None
-        return outgoing is not None and outgoing.is_only_queued
+        if outgoing is None or not outgoing.is_only_queued:
+            return False
+        # A peer or an earlier process may have been throttled for longer than this one.
+        return not (self._failing and self._failing.is_throttled)
 
     def why_late(self, group: Group) -> str:
         """Say why this node's notification of a group has not arrived; empty if none is late, or it is only queued."""
@@ -161,7 +162,8 @@ class IntegrationReader:
             return ""  # This node or a peer has delivered it since the flush began.
         attempt = delivery.attempts.of(group.key)
         if attempt is not None and attempt.began_us is not None:
-            return attempt.trouble(now_us) or ("no answer" if group.has_failed else "")
+            has_hung = group.has_failed and not attempt.is_queued(now_us)
+            return attempt.trouble(now_us) or ("no answer" if has_hung else "")
         outgoing, waiting = delivery.outgoing(key), delivery.context.outbox.waiting.get(key)
         is_held = outgoing and outgoing.is_in_line and waiting and now_us - waiting.since_us >= UNANSWERED_US
         # An integration remembers only a few failing groups, so the error of another one has to do.
@@ -174,7 +176,7 @@ class IntegrationReader:
 
         A rate limit is no error, whichever node the service has throttled.
         """
-        if self._is_only_throttled or self.is_queued(group):
+        if self.is_queued(group):
             return ""
         if self.failure is not None:
             _, error = self.failure
@@ -218,8 +220,8 @@ class ReceiverReader:
             self.stand_ins = [IntegrationReader(each, name, self.fallback) for each in fallback.deliveries]
 
     @property
-    def is_failing(self) -> bool:
-        return any(integration.failure for integration in self.integrations)
+    def fails_or_throttles(self) -> bool:
+        return any(integration.failure or integration.is_throttled for integration in self.integrations)
 
     def due_us(self, group: Group) -> int | None:
         """The monotonic time of a group's next flush."""
@@ -276,7 +278,7 @@ def deliveries_state(dispatcher: Dispatcher) -> tuple[int, int, int]:
             logged += sum(nflog.changes_of(delivery.logged_as) for delivery in pipeline.fallback.deliveries)
         for delivery in pipeline.deliveries:
             failed += delivery.attempts.failing_count
-            if failing(nflog, delivery.key_of("", receiver)[1:], delivery.attempts, pipeline.context.clock):
+            if delivery.failing(receiver):
                 # In an outage that the log has already, a further group is undelivered as soon as it is flushed.
                 flushing = dispatcher.flushes_under_way()
     return failed, logged, flushing

@@ -31,7 +31,7 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.attempt_report import AttemptReport
 from amfast.notify.health.attempts import Attempt, Attempts
 from amfast.notify.health.failed_addresses import FailedAddresses
-from amfast.notify.health.failing import note_abandoned
+from amfast.notify.health.failing import Failing, failing, note_abandoned
 from amfast.notify.health.failure_log import has_failed
 from amfast.notify.health.losses import report_loss
 from amfast.notify.log.destination_details import destination_details
@@ -396,6 +396,13 @@ class Delivery(DeliveryRecords):
         """The message that is on its way for a key of the log; None if there is none."""
         sending = next(iter(self.context.outbox.sending.get(key, ())), None)
         return sending if isinstance(sending, Outgoing) else None
+
+    def failing(self, receiver: str) -> Failing | None:
+        """How the integration, which belongs to ``receiver``, is failing; None if it is not."""
+        context, destination = self.context, self.destination
+        name = receiver, self.integration.kind, self.integration.index
+        taken_us = context.outbox.taken_us(destination) if isinstance(destination, Destination) else 0
+        return failing(context.nflog, name, self.attempts, context.clock, taken_us)
 
     def _deduplicate(self, key: Key, flush: Flush, alerts: Alerts, *, are_stale: bool = False) -> Due | None:
         """Return what is due by the notification log, or None. This is the ``DedupStage`` of Alertmanager.

@@ -84,6 +84,9 @@ class Sending(Protocol):
     @property
     def is_backlog(self) -> bool: ...
 
+    @property
+    def is_long_backlog(self) -> bool: ...
+
     def refresh(self) -> None: ...
 
     def end_for_reload(self) -> None: ...
@@ -200,6 +203,11 @@ class Outbox:
                 for rate in shared.pace.rates:
                     shared_queue.period.keep_for(rate)
         return queue
+
+    def taken_us(self, destination: Destination) -> int:
+        """When a destination has last taken a message of any node; 0 if that is not known."""
+        state = self._destinations.get(destination.digest)
+        return 0 if state is None else state.queue.outage.taken_us
 
     def _state_of(self, kind: str, digest: bytes) -> _DestinationState:
         state = self._destinations.get(digest)

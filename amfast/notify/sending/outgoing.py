@@ -586,6 +586,7 @@ class Outgoing(OutgoingState):
             raise report.refused(self.due, error)
         if error.is_too_many:
             self._note_waiting().count_throttled()
+            report.attempt.throttled_in = queue.outage
         back_off(wait, error, report.attempt.number, self.due, ticket, queue, self._context)
         report.failed(
             self.due,

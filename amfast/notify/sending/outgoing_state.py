@@ -10,6 +10,7 @@ from amfast.dispatch.flush import TIMER_RESOLUTION_US, Flush
 from amfast.model.notification import Integration, Notification, NotifyError
 from amfast.model.pace import ChannelOf, Destination
 from amfast.notify.decision.due import Due
+from amfast.notify.decision.terms import episodes_ns
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.attempt_report import BACKLOG_US, AttemptReport
 from amfast.notify.queue.destination_queue import DestinationQueue
@@ -38,8 +39,8 @@ _AUTH_FAILURES: Final = 3
 An earlier attempt may have read a secret's file while that was being replaced, which must not page the fallback. With a
 higher value, the fallback of a receiver with wrong credentials is paged later.
 """
-THROTTLED_MAX_US: Final = 120_000_000
-"""A service that has throttled every attempt for this long is failing, as with a ban or a quota that is used up."""
+_LONG_BACKLOG_US: Final = 600_000_000
+"""A new alert that has waited this long for its turn is a problem, although its service takes other messages."""
 _LINING_UP_US: Final = 400_000
 """After a reload or a restart all waiting messages line up again, which by itself may delay each for this long.
 
@@ -178,26 +179,37 @@ class OutgoingState:
         """Whether the message waits for a rate, a pause or a peer, while the service seems to work."""
         error, queue = self._error, self.queue
         is_retrying = self.state is MessageState.ATTEMPTING and error is not None
-        if (
-            not (is_retrying or self.state in (MessageState.QUEUED, MessageState.PREPARING))
-            or queue.outage.failures
-        ):
+        if not (is_retrying or self.state in (MessageState.QUEUED, MessageState.PREPARING)):
             return False
         now_us = self._context.clock.monotonic_us()
-        has_taken_nothing = 0 < queue.outage.throttled_since_us < now_us - THROTTLED_MAX_US
         hangs = 0 < queue.hangs_from_us() < now_us
-        return (error is None or error.is_too_many) and not (has_taken_nothing or hangs)
+        return (error is None or error.is_too_many) and not (queue.outage.is_failure(now_us) or hangs)
 
     @property
     def is_backlog(self) -> bool:
-        """Whether the message has a new firing alert, and has stood in line for long although the service works."""
-        claim = self.ticket.claim
-        if not self.is_in_line or self.queue.outage.failures or not is_firing_news(claim.rank):
+        """Whether the message has a new firing alert, and has waited for its turn although the service works."""
+        claim, error = self.ticket.claim, self._error
+        awaits_turn = self.is_in_line or (error is not None and error.is_too_many)
+        if not awaits_turn or self.queue.outage.failures or not is_firing_news(claim.rank):
             return False
-        waiting = self._context.outbox.waiting.get(self.due.key)
-        was_owed_before = waiting is not None and waiting.was_owed_before
-        patience_us = _LINING_UP_US if was_owed_before else BACKLOG_US
+        patience_us = _LINING_UP_US if self._was_owed_before else BACKLOG_US
         return self._context.clock.monotonic_us() - claim.queued_us > patience_us
+
+    @property
+    def is_long_backlog(self) -> bool:
+        """After a restart the wait is not known, and counts from the begin of the oldest new alert."""
+        if not self.is_backlog:
+            return False
+        clock = self._context.clock
+        if clock.monotonic_us() - self.ticket.claim.queued_us > _LONG_BACKLOG_US:
+            return True
+        began_ns = episodes_ns(self.due.alerts, self.due.newly_firing()) if self._was_owed_before else {}
+        return bool(began_ns) and clock.now_ns() - min(began_ns.values()) > _LONG_BACKLOG_US * 1000
+
+    @property
+    def _was_owed_before(self) -> bool:
+        waiting = self._context.outbox.waiting.get(self.due.key)
+        return waiting is not None and waiting.was_owed_before
 
     @property
     def is_unanswered(self) -> bool:

@@ -166,7 +166,9 @@ class HealthCheck:
         return MemberHealth(name, address, position, "answered", answer)
 
     async def _report(self) -> Report:
-        backlogs = await self._in_force.backlogs()
+        backlogs = {
+            "{}/{}[{}]".format(*name): is_long for name, is_long in (await self._in_force.backlogs()).items()
+        }
         missing_files = await self.missing_files.poll()
         peer = self._peer
         now_us = self._clock.monotonic_us()
@@ -216,7 +218,8 @@ class HealthCheck:
                     *self._in_force.warnings,
                 ]
             ),
-            backlogs=_shortened([f"{name}/{kind}[{index}]" for name, kind, index in backlogs]),
+            backlogs=_shortened([name for name, is_long in backlogs.items() if is_long]),
+            queued=_shortened(list(backlogs)),
             differs_from=() if self._sharing is None else _shortened(self._sharing.differing()),
             flaws=_shortened(flaws),
             templates_digest=self._in_force.templates_digest or "none",

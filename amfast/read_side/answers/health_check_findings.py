@@ -29,6 +29,12 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> HealthC
     """Check the health of a cluster whose live members are ``members``, as the node ``name`` sees them."""
     reports = {member.name: member.report for member in members if member.report is not None}
     absent = _absent(members, reports)
+    failing = {
+        f"{failure.receiver}/{failure.integration}"
+        for report in reports.values()
+        for failure in report.failing_integrations
+    }
+    backlogs = {member: report.backlogs for member, report in reports.items()}
     problems = [
         *_shared("address", {member: report.wrong_addresses for member, report in reports.items()}),
         *(_lost(peer, now_ns) for peer in absent if peer.is_missing),
@@ -47,7 +53,7 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> HealthC
         *(finding for member, report in reports.items() for finding in _failures(member, report)),
         *_outages(reports, now_ns),
         *_sharing(reports),
-        *_backlog(reports),
+        *_backlog(backlogs, failing),
         *_shared(
             "flood",
             {
@@ -74,6 +80,9 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> HealthC
     ]
     said = {problem.text for problem in problems}
     warnings = [
+        *_backlog(
+            {member: report.queued for member, report in reports.items()}, failing.union(*backlogs.values())
+        ),
         *_stranded(reports),
         *_duplicates(reports),
         *_shared("partly", {member: report.flaws for member, report in reports.items()}),
@@ -295,19 +304,9 @@ def _listed(texts: Sequence[str], separator: str = ", ") -> str:
     return separator.join(texts[:_LISTED_MAX]) + more
 
 
-def _backlog(reports: Mapping[str, Report]) -> Iterator[Finding]:
-    """Yield one finding for all integrations at which alerts wait. At a failing one, that is part of its outage."""
-    failing = {
-        f"{failure.receiver}/{failure.integration}"
-        for report in reports.values()
-        for failure in report.failing_integrations
-    }
-    waiting = [
-        (member, name)
-        for member, report in reports.items()
-        for name in report.backlogs
-        if name not in failing
-    ]
+def _backlog(by_member: Mapping[str, Sequence[str]], worse: set[str]) -> Iterator[Finding]:
+    """Yield one finding for all integrations at which alerts wait, except those of which ``worse`` is said."""
+    waiting = [(member, name) for member, names in by_member.items() for name in names if name not in worse]
     if names := list(dict.fromkeys(name for _, name in waiting)):
         which = "is at its" if len(names) == 1 else "are at their"
         text = f"new alerts wait for their turn at {_listed(names)}, which {which} rate limit or slow"

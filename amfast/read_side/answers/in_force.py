@@ -1,6 +1,6 @@
 """What the answers need to know of the configuration in force."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Protocol
 
 from amfast.config.types import Config
@@ -37,4 +37,4 @@ class InForce(Protocol):
 
     def stranded(self) -> Sequence[Stranded]: ...
 
-    async def backlogs(self) -> Sequence[tuple[str, str, int]]: ...
+    async def backlogs(self) -> Mapping[tuple[str, str, int], bool]: ...

@@ -105,6 +105,7 @@ class StatusQueries:
             attempted_at_ns=attempt.began_at_ns,
             took_ns=attempt.took_ns,
             error=attempt.error,
+            is_throttled=health.is_throttled,
             next_at_ns=attempt.next_at_ns,
             warning="" if health.failure or attempt.took_ns is None else health.flaw,
         )

@@ -220,6 +220,7 @@ def _integration(status: IntegrationStatus) -> dict[str, object]:
         **node_field,
         **unless_empty("fromLog", status.is_from_log),
         "sendResolved": status.send_resolved,
+        **unless_empty("throttled", status.is_throttled),
     }
 
 

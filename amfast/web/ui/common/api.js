@@ -130,6 +130,7 @@ import { shownZone } from "./times.js";
  * @property {string} [failingSince]
  * @property {string | null} lastNotifyAttempt
  * @property {string} lastNotifyAttemptError
+ * @property {boolean} [throttled]
  */
 /**
  * @typedef {object} Entry

@@ -159,6 +159,7 @@ function lastResult({
   lastNotifyAttemptError,
   nextNotifyAttempt,
   node,
+  throttled,
 }) {
   if (!lastNotifyAttempt || lastNotifyAttempt.startsWith("0001")) {
     return "no attempt is known";
@@ -171,8 +172,8 @@ function lastResult({
     return `delivered at ${at}`;
   }
   return [
-    `failed at ${at}: `,
-    h("span", { class: "problem" }, lastNotifyAttemptError),
+    `${throttled ? "queued by a rate limit" : "failed"} at ${at}: `,
+    h("span", { class: throttled ? "facts" : "problem" }, lastNotifyAttemptError),
     nextNotifyAttempt && `, next attempt by ${formatTime(new Date(nextNotifyAttempt))}`,
   ];
 }

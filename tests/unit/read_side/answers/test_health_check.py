@@ -28,6 +28,11 @@ def found(nodes, node=0):
     return answer.verdict, [(one.kind, *map(names.index, one.members)) for one in findings]
 
 
+def findings(nodes):
+    answer = health_check(nodes)
+    return [finding.kind for finding in (*answer.problems, *answer.warnings) if finding.kind != "setting"]
+
+
 def test_a_healthy_cluster_gives_the_position_and_the_peer_wait_of_each_member():
     with Nodes(CONFIG, 3) as nodes:
         assert found(nodes) == ("ok", [])
@@ -35,16 +40,31 @@ def test_a_healthy_cluster_gives_the_position_and_the_peer_wait_of_each_member()
         assert waits == [(0, 0), (1, 15_000), (2, 30_000)]
 
 
-def test_firing_alerts_that_wait_for_a_rate_are_a_problem_and_resolutions_are_none():
+def test_firing_alerts_that_wait_for_a_rate_are_a_warning_and_resolutions_are_none():
     with Nodes(BY_ALERT, 2, extra=PACED) as nodes:
         nodes.post(*SIX, ends_in_s=340)
         nodes.pass_s(50)
-        assert found(nodes) == ("ok", [])
+        assert findings(nodes) == []
         nodes.pass_s(50)
-        assert found(nodes, 1) == ("failing", [("backlog", 0, 1)])
-        assert "page/webhook[0]" in health_check(nodes).problems[0].text
+        (backlog,) = health_check(nodes, 1).warnings
+        assert (found(nodes, 1), backlog.kind, len(backlog.members)) == (("ok", []), "backlog", 2)
+        assert "page/webhook[0]" in backlog.text
         nodes.pass_s(400)
-        assert (len(nodes.notified), found(nodes)) == (8, ("ok", []))
+        assert (len(nodes.notified), findings(nodes)) == (8, [])
+
+
+@pytest.mark.parametrize("count", [1, 3])
+def test_an_alert_that_has_waited_ten_minutes_for_a_rate_is_a_problem(count):
+    with Nodes(BY_ALERT, count, extra="receivers: {page: {pace: 5/15m}}") as nodes:
+        nodes.post(*SIX)
+        nodes.pass_s(590)
+        assert (problems(nodes), findings(nodes)) == ([], ["backlog"])
+        nodes.pass_s(60)
+        assert problems(nodes) == findings(nodes) == ["backlog"]
+        for index in range(count):
+            nodes.restart(index)
+            nodes.pass_s(20)
+        assert problems(nodes) == ["backlog"]
 
 
 def test_alerts_that_wait_at_two_receivers_are_one_finding_and_none_beside_an_outage():
@@ -54,13 +74,14 @@ def test_alerts_that_wait_at_two_receivers_are_one_finding_and_none_beside_an_ou
     with Nodes(config, 1, "page chat", "receivers: {page: {pace: 5/5m}, chat: {pace: 5/5m}}") as nodes:
         nodes.post(*SIX)
         nodes.pass_s(100)
-        (backlog,) = health_check(nodes).problems
+        (backlog,) = health_check(nodes).warnings
         assert "page/webhook[0]" in backlog.text
         assert "chat/webhook[0]" in backlog.text
         (member,) = health_check(nodes).members
     failing = tuple(FailingIntegration(name, "webhook[0]", "429", 0, "slack") for name in ("page", "chat"))
     member = replace(member, report=replace(member.report, failing_integrations=failing))
-    assert [problem.kind for problem in conclude("", 0, [member]).problems] == ["receiver"]
+    answer = conclude("", 0, [member])
+    assert [finding.kind for finding in (*answer.problems, *answer.warnings)] == ["receiver"]
 
 
 def test_a_restart_does_not_hide_a_backlog():
@@ -69,7 +90,7 @@ def test_a_restart_does_not_hide_a_backlog():
         nodes.pass_s(90)
         nodes.restart(0)
         nodes.pass_s(20)
-        assert problems(nodes) == ["backlog"]
+        assert findings(nodes) == ["backlog"]
 
 
 def test_a_rollout_without_disks_does_not_hide_a_backlog():
@@ -80,7 +101,7 @@ def test_a_rollout_without_disks_does_not_hide_a_backlog():
             nodes.replace(index)
             nodes.pass_s(20)
         nodes.pass_s(10)
-        assert problems(nodes) == ["backlog"]
+        assert findings(nodes) == ["backlog"]
 
 
 @pytest.mark.parametrize("count", [1, 3])
@@ -92,7 +113,7 @@ def test_after_an_outage_what_waits_for_the_rate_is_a_backlog_and_no_failure(cou
         assert set(problems(nodes)) == {"receiver"}
         nodes.receivers["page"].mode = "well"
         nodes.pass_s(15)
-        assert problems(nodes) == ["backlog"]
+        assert (problems(nodes), findings(nodes)) == ([], ["backlog"])
         assert nodes.get("receivers?integrations=true")[0]["integrations"][0]["lastNotifyAttemptError"] == ""
 
 
@@ -106,13 +127,13 @@ def test_a_backlog_ends_as_soon_as_all_its_alerts_are_muted(muted_by, count):
         nodes.post({"i": "a", "rack": "a"}, {"i": "b", "rack": "b"}, ends_in_s=1000)
         nodes.pass_s(110)
         for rack in "ab":
-            assert problems(nodes) == ["backlog"]
+            assert findings(nodes) == ["backlog"]
             if muted_by == "silence":
                 nodes.silence(f"rack={rack}", for_s=600)
             else:
                 nodes.post({"i": "site", "rack": rack}, ends_in_s=600)
             nodes.pass_s(2)
-        assert problems(nodes) == []
+        assert findings(nodes) == []
 
 
 def test_a_dead_node_does_not_answer_then_is_lost_and_a_restarted_member_knows_since_when():
