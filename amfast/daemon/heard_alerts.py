@@ -63,7 +63,7 @@ class HeardAlerts:
         async for _, group_key, receiver, hashes in self._by_group(by_hash):
             for integration in (*receiver.integrations, *receiver.stand_ins):
                 is_first = not receiver.min_age_ns and integration in receiver.integrations
-                for receipt in integration.receipts(group_key, hashes):
+                for receipt in integration.shown_receipts(group_key, hashes):
                     heard[receiver.name] |= integration.told(receipt, began_ns, starts_ns)
                     if is_first and integration.send_resolved and not receipt.fires:
                         # After a resolution it gets the next episode although that is acknowledged.
@@ -88,7 +88,7 @@ class HeardAlerts:
                 if not (service := block_of(integration.kind).ringing_service):
                     continue
                 attempt = integration.progress(group_key).attempt
-                is_paged = any(receipt.fires for receipt in integration.receipts(group_key, hashes))
+                is_paged = any(receipt.fires for receipt in integration.shown_receipts(group_key, hashes))
                 if is_paged or (attempt is not None and attempt.may_have_arrived):
                     services.add(service)
         return sorted(services, key=str.lower)

@@ -18,6 +18,7 @@ for. The code has to tell them apart, as two threads behind one webhook are two 
 ``pager (recovered)``     with five more, the notes of a record that peers need      ``formats.py``
 ``pager (outage)``        since when an integration has failed                       ``health/failure_log.py``
 ``pager (failing)``       since when one group of it has failed                      ``health/failure_log.py``
+``pager (last told)``     when muted alerts were notified                            ``told_log.py``
 ``0c2d15ff (addresses)``  the failed addresses that templates of this digest choose  ``health/failed_addresses.py``
 ``(rate)``                how much of a destination's rate a process has used, and   ``queue/rate_log.py``,
                           what the last notice of a storm has named                  ``storm_log.py``

@@ -23,7 +23,7 @@ from typing import Final, NamedTuple
 from amfast._ext.codec.pb import EntryFields
 from amfast.config.receivers.common import block_of
 from amfast.notify.log.formats import SIDE_SUFFIXES
-from amfast.notify.log.log_keys import ALL_GROUPS, FAILING, IntegrationName, Key
+from amfast.notify.log.log_keys import ALL_GROUPS, FAILING, TOLD, IntegrationName, Key
 from amfast.notify.log.writer import STAMP_HEAD
 
 RECEIVER_BYTES: Final = 4
@@ -31,7 +31,7 @@ ROUTING_BYTES: Final = 2
 SHARERS_BYTES: Final = 2
 _UNKNOWN_ROUTING: Final = bytes(ROUTING_BYTES)
 STAMP_BYTES: Final = 15
-_SUFFIXES: Final = (*SIDE_SUFFIXES, FAILING)
+_SUFFIXES: Final = (*SIDE_SUFFIXES, FAILING, TOLD)
 """The entries with these ends of their receivers go wherever their record goes."""
 _PARKED: Final = re.compile(rf"\(to ([0-9a-f]{{{2 * STAMP_BYTES}}})\) ")
 _HOMES_MAX: Final = 10_000

@@ -15,6 +15,7 @@ IntegrationName = tuple[str, str, int]
 ALL_GROUPS: Final = b"(all groups)"
 FAILING: Final = " (failing)"
 OUTAGE: Final = " (outage)"
+TOLD: Final = " (last told)"
 RATE: Final = "(rate)"
 """The entries of ``rate_log.py`` have this as their receiver, a destination as group, and a process as index."""
 
@@ -40,6 +41,11 @@ def with_receiver(key: Key, receiver: str) -> Key:
 def key_of_failure(key: Key) -> Key:
     """The key under which the log has since when a group's notification fails."""
     return key[0], key[1] + FAILING, key[2], key[3]
+
+
+def key_of_told(key: Key) -> Key:
+    """The key under which the log has when a group's muted alerts were notified."""
+    return key[0], key[1] + TOLD, key[2], key[3]
 
 
 def key_of_readings(group_key: str, receiver: str) -> Key:

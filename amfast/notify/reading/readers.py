@@ -21,10 +21,11 @@ from amfast.notify.health.failure_log import (
 )
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import COLLISION_NS
+from amfast.notify.log.told_log import told_before_mute
 from amfast.notify.log.writer import writer_of
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.reading.health import SeenAttempt, seen_attempt
-from amfast.notify.reading.receipts import Receipt, of_present_episodes, receipts_of
+from amfast.notify.reading.receipts import Receipt, of_present_episodes, receipts_of, with_expired
 from amfast.notify.sending.delivery import Delivery
 from amfast.runtime.slices import batches
 
@@ -71,6 +72,10 @@ class IntegrationReader:
         """See :func:`receipts_of`."""
         return receipts_of(self._delivery, self._key(group_key), hashes)
 
+    def shown_receipts(self, group_key: str, hashes: Iterable[int]) -> list[Receipt]:
+        """See :func:`with_expired`."""
+        return with_expired(self._delivery, self._key(group_key), hashes)
+
     def told(
         self, receipt: Receipt, began_ns: Mapping[int, int], starts_ns: Mapping[int, int]
     ) -> frozenset[int]:
@@ -88,8 +93,9 @@ class IntegrationReader:
 
     def told_as_firing(self, group_key: str) -> HashTable:
         """The alerts of a group of which its last word is that they fire."""
-        record = self._nflog.record_of(self._key(group_key))
-        told = chain(record.firing, record.left_out, record.pending)
+        record = self._nflog.record_of(key := self._key(group_key))
+        expired = () if record.entry else told_before_mute(self._nflog, key, self._clock.now_ns()).values()
+        told = chain(record.firing, record.left_out, record.pending, *expired)
         return HashTable(filterfalse(record.owed.__contains__, told) if record.owed else told)
 
     def logged_ns(self, group_key: str) -> int:
@@ -104,6 +110,10 @@ class IntegrationReader:
         since_ns = max(loaded_ns, self._clock.now_ns() - repeat_interval_ns)
         outage = logged_outage(self._nflog, self._key(group_key))
         return since_ns if outage is None else min(since_ns, outage.since_ns)
+
+    def owed(self, group_key: str) -> frozenset[int]:
+        """The alerts whose first notification has had to wait, and is not sent yet."""
+        return self._nflog.record_of(self._key(group_key)).owed
 
     # What waits or fails
 

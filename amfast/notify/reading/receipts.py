@@ -14,6 +14,7 @@ from amfast._ext.codec.pb import EntryFields
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.receiver_data import ALL_LISTED_AT, NO_RESOLUTIONS, WARNING, WAS_CUT, listed_in
+from amfast.notify.log.told_log import told_before_mute
 from amfast.notify.log.writer import writer_of
 from amfast.notify.sending.delivery import Delivery
 
@@ -78,6 +79,18 @@ def receipts_of(delivery: Delivery, key: Key, hashes: Iterable[int]) -> list[Rec
         receipts += Receipt(sure, True), Receipt(perhaps, True, is_sure=False)
     if record.pending:
         receipts = [receipt._replace(muted=receipt.alerts & record.pending) for receipt in receipts]
+    return [receipt for receipt in receipts if receipt.alerts]
+
+
+def with_expired(delivery: Delivery, key: Key, hashes: Iterable[int]) -> list[Receipt]:
+    """Like :func:`receipts_of`, with the messages whose entries have expired under a mute. Nothing is sent by these."""
+    hashes = frozenset(hashes)
+    receipts = receipts_of(delivery, key, hashes)
+    context = delivery.context
+    for writer, told in told_before_mute(context.nflog, key, context.clock.now_ns()).items():
+        if alerts := (told & hashes).difference(*(each.alerts for each in receipts if each.at_ns)):
+            receipts = [each._replace(alerts=each.alerts - alerts) for each in receipts]
+            receipts.append(Receipt(alerts, True, writer.at_ns, SentMessage(*writer, False, "", None)))
     return [receipt for receipt in receipts if receipt.alerts]
 
 

@@ -42,6 +42,7 @@ from amfast.notify.log.receiver_data import (
     with_texts,
 )
 from amfast.notify.log.record import NO_HASHES, Hashes, Record, united
+from amfast.notify.log.told_log import keep_told
 from amfast.notify.sending.message import build_notification, carried_receiver_data, texts_to_log
 from amfast.notify.sending.outgoing import Outgoing, Refresh
 from amfast.notify.sending.progress import RunEnd
@@ -430,6 +431,8 @@ class Delivery(DeliveryRecords):
             context.log.debug(
                 "Decided", extra={"attrs": {**attrs, "due": due is not None, "why": decision.why.value}}
             )
+        if case.flush.muted:
+            keep_told(context.nflog, case.key, case.flush)
         if case.given_up:
             report_loss(context, case)
         if case.named:

@@ -679,7 +679,7 @@ class _Explainer:
     def _last(
         self, about: AlertFacts, integration: IntegrationReader, group_key: str, name: tuple[str, str]
     ) -> ex.LastNotification | None:
-        last = next(map(self._notification, integration.receipts(group_key, [about.hash])), None)
+        last = next(map(self._notification, integration.shown_receipts(group_key, [about.hash])), None)
         if last and last.at_ns and not last.fires and about.firing_ns and last.at_ns < last_arrival_ns(about):
             return None  # That was the resolution of an earlier firing.
         if about.past is None:

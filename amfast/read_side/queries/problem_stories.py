@@ -19,7 +19,7 @@ from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route
 from amfast.model.duration import format_duration
-from amfast.model.timestamp import Time, format_ms
+from amfast.model.timestamp import NS, Time, format_ms
 from amfast.notify.reading.readers import IntegrationReader, ReceiverReader, starts_after
 from amfast.notify.reading.receipts import Receipt
 from amfast.read_side.queries.group_delivery import ActiveAlerts, GroupDeliveries, as_undelivered
@@ -30,6 +30,8 @@ _FORECASTS_MAX: Final = 4
 """If an escalation receiver has many groups for one row, only those with the oldest alerts are forecast."""
 _PORTIONS: Final = 16
 """A row has at most so many portions, because each goes through the log's entries of its groups."""
+_REACHED_NS: Final = 300 * NS
+"""A sender repeats an alert within this time, so an older one reaches a new node by then."""
 
 
 class ProblemStage(IntEnum):
@@ -73,6 +75,8 @@ class _ReceiverStory(Struct):
     has_active: bool = False
     """Whether it has ever got one of the active alerts."""
     lacks: int = 0
+    unknown: int = 0
+    """Of so many active alerts the log does not show whether it has got them."""
     fallback_ns: int = 0
     undelivered: dict[IntegrationReader, str] = field(default_factory=dict)
     queued: set[str] = field(default_factory=set)
@@ -89,6 +93,8 @@ class _Got(NamedTuple):
     """The alerts that it has got at a time which the log no longer has."""
     left_out: set[int]
     """Those of them whose last word is that they fire."""
+    unknown: set[int]
+    """The active alerts that it may have got in a message which the log no longer has."""
 
 
 class Stories:
@@ -153,6 +159,7 @@ class Stories:
                 "notifiedAt": _written(story.notified_ns),
                 "notifiedEarlier": story.has_earlier and not story.notified_ns,
                 "lacks": story.lacks,
+                "unknown": story.unknown,
                 "unsent": dict(story.unsent),
                 "undelivered": [as_undelivered(*failure) for failure in story.undelivered.items()],
                 "queued": sorted(story.queued),
@@ -198,12 +205,14 @@ class Stories:
         return by_spot, True
 
     def _add_portion(self, story: _ReceiverStory, by_group: Mapping[Group, _RowAlerts]) -> Generator[None]:
-        got = _Got(set(), set(), set())
+        got = _Got(set(), set(), set(), set())
         for group, alerts in by_group.items():
             yield from self._add(story, group, alerts, got)
             yield
         active = set[int]().union(*(alerts.active for alerts in by_group.values()))
-        story.lacks += len(active.difference(got.notified, got.left_out))
+        unrecorded = active.difference(got.notified, got.left_out)
+        story.lacks += len(unrecorded - got.unknown)
+        story.unknown += len(unrecorded & got.unknown)
         story.has_earlier |= bool(got.earlier)
         story.has_active |= not (active.isdisjoint(got.notified) and active.isdisjoint(got.earlier))
         for group, alerts in by_group.items() if story.receiver.min_age_ns else ():
@@ -223,10 +232,12 @@ class Stories:
             return
         for integration in receiver.integrations:
             notified = frozenset[int]()
-            unsent = set(alerts.acknowledged)
-            for receipt in integration.receipts(group.key, began_ns):
+            unsent, unrecorded = set(alerts.acknowledged), set(alerts.active)
+            for receipt in integration.shown_receipts(group.key, began_ns):
                 told = yield from self._told(integration, group, receipt, began_ns)
                 unsent -= told
+                if receipt.at_ns:
+                    unrecorded -= receipt.alerts
                 if not receipt.fires:
                     got.earlier.update(
                         told if receiver.min_age_ns else told.intersection(alerts.acknowledged)
@@ -234,18 +245,45 @@ class Stories:
                 elif receipt.message is None:
                     got.earlier.update(told)
                     got.left_out.update(told)
-                elif notified := told:
+                elif told:
+                    notified |= told
                     got.notified.update(told)
                     story.notified_ns = max(story.notified_ns, receipt.message.at_ns)
             if unsent and not receiver.min_age_ns:
                 since_ns = self.nothing_since_ns(integration, group)
-                story.unsent.update(integration.name for hashed in unsent if began_ns[hashed] > since_ns)
+                unsent = yield from self._begun_after(since_ns, integration, group, unsent, began_ns)
+                story.unsent.update(integration.name for _ in unsent)
+            if unrecorded := unrecorded - integration.owed(group.key):
+                since_ns = self.nothing_since_ns(integration, group)
+                if integration.logged_ns(group.key):
+                    # The last message may have left out a muted alert, which the one before it had.
+                    since_ns -= group.route.options.group_interval_ns
+                new = yield from self._begun_after(since_ns, integration, group, unrecorded, began_ns)
+                got.unknown.update(unrecorded - new)
             if lacking := alerts.active.keys() - notified:
                 oldest_ns = min(map(alerts.active.__getitem__, lacking))
                 of_group.lacking_ns[integration] = min(
                     oldest_ns, of_group.lacking_ns.get(integration, oldest_ns)
                 )
         yield from self._add_fallback(story, group, began_ns)
+
+    def _begun_after(
+        self,
+        since_ns: int,
+        integration: IntegrationReader,
+        group: Group,
+        hashes: set[int],
+        began_ns: Mapping[int, int],
+    ) -> Generator[None, None, set[int]]:
+        """The alerts that have surely begun after a time. A new node takes an old alert for a new episode."""
+        later = {hashed for hashed in hashes if began_ns[hashed] > since_ns}
+        if found := {hashed for hashed in later if began_ns[hashed] < integration.started_ns + _REACHED_NS}:
+            if (group, since_ns) not in self._starts_ns:
+                self._starts_ns[group, since_ns] = yield from starts_after(
+                    group, since_ns, self._clock.now_ns()
+                )
+            later -= found.difference(self._starts_ns[group, since_ns])
+        return later
 
     def _add_troubles(self, story: _ReceiverStory, group: Group, alerts: _GroupStory) -> None:
         for integration in story.receiver.integrations:
@@ -259,7 +297,7 @@ class Stories:
         self, story: _ReceiverStory, group: Group, began_ns: Mapping[int, int]
     ) -> Generator[None]:
         for stand_in in story.receiver.stand_ins:
-            for receipt in stand_in.receipts(group.key, began_ns):
+            for receipt in stand_in.shown_receipts(group.key, began_ns):
                 message = receipt.message
                 if receipt.fires and message and (yield from self._told(stand_in, group, receipt, began_ns)):
                     story.fallback_ns = max(story.fallback_ns, message.at_ns)

@@ -174,6 +174,7 @@ function outstanding(receivers) {
     (receiver) => receiver.lacks && !receiver.escalatesAt && !muted.includes(receiver) && !queued.includes(receiver),
   );
   const lacking = namesBy(waiting, howMany);
+  const unknown = working.filter(({ unknown, escalatesAt, mutedBy }) => unknown && !escalatesAt && !mutedBy?.length);
   const coming = working
     .filter(({ escalatesAt }) => escalatesAt)
     .sort((first, second) => Date.parse(first.escalatesAt ?? "") - Date.parse(second.escalatesAt ?? ""));
@@ -187,6 +188,9 @@ function outstanding(receivers) {
         detail(" by a rate limit"),
       ),
     ...lacking.map(({ text, names }) => h("span", {}, `${text} yet sent to ${names}`)),
+    ...namesBy(unknown, ({ notifiedAt }) => (notifiedAt ? "all were sent" : "sent")).map(({ text, names }) =>
+      h("span", {}, `Not known whether ${text} to ${names}`),
+    ),
     coming.length > 0 &&
       h(
         "span",

@@ -19,6 +19,7 @@ import { shownZone } from "./times.js";
  * @property {string[]} groups the ids of up to ten of its groups that have these alerts
  * @property {string} [notifiedAt] the time of its last notification with any of them
  * @property {boolean} [notifiedEarlier] whether it got an alert, as before a gap, at an unknown time
+ * @property {number} [unknown]
  * @property {number} [lacks] how many active alerts it has not got
  * @property {Record<string, number>} [unsent] by integration, how many acknowledged alerts it has not got
  * @property {{ integration: string, reason: string }[]} [undelivered]

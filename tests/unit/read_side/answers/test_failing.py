@@ -183,9 +183,9 @@ def test_a_service_that_only_ever_asks_for_short_pauses_is_failing_however_often
     with Nodes(CONFIG.replace("30s", "10s")) as nodes:
         monkeypatch.setattr(nodes.nodes[0].app._http, "request", too_many)
         nodes.post(ALERT)
-        nodes.pass_s(5)
+        nodes.pass_s(115)
         assert failing(nodes) == []
-        nodes.pass_s(20)
+        nodes.pass_s(10)
         assert failing(nodes) == [0]
 
 

@@ -1,5 +1,9 @@
 """The list, explain and acknowledging agree on who has been told of an alert, in whole nodes on virtual time."""
 
+from collections.abc import Callable
+from functools import partial
+from typing import Any
+
 import pytest
 
 from tests.support.nodes import Nodes
@@ -101,3 +105,85 @@ def test_a_resolution_vouches_for_the_next_episode_only_where_that_is_sent_in_an
         nodes.post(DB1)
         assert nodes.notified
         assert is_told_by_acknowledging(nodes) == is_told
+
+
+REPEATING = (
+    CONFIG.replace("1m}", "1m, repeat_interval: 3m}")
+    + "inhibit_rules: [{source_matchers: [host=site], target_matchers: [host=db1]}]"
+)
+
+
+def at_page(nodes: Nodes, node: int = 0) -> dict[str, Any]:
+    (row,) = nodes.get("alerts/groups/summary?incidents=true&filter=host=db1", node)["groups"]
+    return {name: value for name, value in row["receivers"][0].items() if name not in ("name", "groups")}
+
+
+def mute(nodes: Nodes, by: str) -> Callable[[], object]:
+    """Mute db1, and return what ends that."""
+    if by == "silence":
+        return partial(nodes.expire, nodes.silence("host=db1", for_s=9000))
+    if by == "inhibition":
+        nodes.post(site := {"alertname": "Site", "host": "site"})
+        return partial(nodes.post, site, ends_in_s=0, began_s=1)
+    nodes.request("POST", "/acknowledgements?filter=host=db1", {"createdBy": "ada"})
+    return partial(nodes.request, "DELETE", "/acknowledgements?filter=host=db1")
+
+
+@pytest.mark.parametrize("send_resolved", ["true", "false"])
+@pytest.mark.parametrize(
+    ("by", "count", "for_s"), [("acknowledgement", 2, 500), ("silence", 2, 900), ("inhibition", 1, 6000)]
+)
+def test_a_page_stays_known_after_its_entry_has_expired_under_a_mute(
+    by: str, count: int, for_s: int, send_resolved: str
+) -> None:
+    with Nodes(REPEATING.replace("true", send_resolved), count, "page sms") as nodes:
+        nodes.post(DB1)
+        nodes.pass_s(20)
+        told = at_page(nodes)
+        unmute = mute(nodes, by)
+        nodes.pass_s(for_s)
+        nodes.replace(0) if count > 1 else nodes.restart(0)
+        nodes.pass_s(15)
+        sent = len(nodes.notified)
+        unmute()
+        nodes.pass_s(0.5)
+        assert (list(told), at_page(nodes), verdicts(nodes)) == (["notifiedAt"], told, [True] * 3)
+        nodes.post(DB1, began_s=for_s + 37)
+        nodes.pass_s(80)
+        assert len(nodes.notified) > sent
+
+
+def test_a_new_outage_under_the_same_silence_does_not_count_as_told() -> None:
+    with Nodes(REPEATING.replace("true", "false"), 2, "page sms") as nodes:
+        nodes.post(DB1)
+        nodes.pass_s(20)
+        unmute = mute(nodes, "silence")
+        nodes.pass_s(500)
+        nodes.post(DB1, ends_in_s=0, began_s=520)
+        nodes.pass_s(1000)
+        nodes.post(DB1)
+        nodes.pass_s(1)
+        unmute()
+        assert at_page(nodes) == {"lacks": 1}
+
+
+def test_a_node_without_any_record_does_not_say_that_an_older_alert_was_not_sent() -> None:
+    with Nodes(REPEATING, 1, "page sms") as nodes:
+        nodes.post(DB1)
+        nodes.pass_s(20)
+        nodes.replace(0)
+        nodes.post(DB1, began_s=21)
+        assert at_page(nodes) == {"unknown": 1}
+        mute(nodes, "acknowledgement")
+        assert at_page(nodes) == {}
+
+
+def test_an_alert_that_a_later_message_has_left_out_without_a_note_is_not_called_unsent() -> None:
+    with Nodes(CONFIG.replace("true", "false"), 1, "page sms") as nodes:
+        nodes.post(DB1)
+        nodes.pass_s(20)
+        unmute = mute(nodes, "silence")
+        nodes.post(DB2)
+        nodes.pass_s(130)
+        unmute()
+        assert at_page(nodes) == {"unknown": 1}
