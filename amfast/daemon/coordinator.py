@@ -31,6 +31,7 @@ from amfast.memory.messages import MessageTurns
 from amfast.model.errors import AmfastError
 from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName
+from amfast.model.health_check import FailedReload
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, single
 from amfast.model.notification import Notification
@@ -148,6 +149,10 @@ class Coordinator:
         self.health_watch = HealthWatch(parts.context.nflog, parts.context.clock)
         self._succeeded = False
         self._succeeded_at_s = 0.0
+        self.failed_reload: FailedReload | None = None
+        """The last reload that has failed, whether or not one has succeeded since."""
+        self.contents_since_ns = 0, 0
+        """Since when ``alertmanager.yml`` and ``amfast.yml`` have been in force as they are, comments aside."""
         self.warnings: Sequence[str] = ()
         """What ``check-config`` would warn of in the configuration in force."""
         self.holes: Sequence[str] = ()
@@ -302,7 +307,9 @@ class Coordinator:
     def _log_failure(self, user: str, reason: str, for_history: str = "") -> None:
         attrs = {"err": reason.partition("\n")[0]}
         self._parts.log.error("Reloading failed, the configuration stays as it was", extra={"attrs": attrs})
-        self._keep_reload(user, {"changed": False, "error": for_history or attrs["err"]})
+        error = for_history or attrs["err"]
+        self.failed_reload = FailedReload(self._parts.clock.now_ns(), error)
+        self._keep_reload(user, {"changed": False, "error": error})
 
     def _keep_reload(self, user: str, fields: Mapping[str, object]) -> None:
         if (to_history := self._parts.context.recording.to_history) is not None:
@@ -375,9 +382,18 @@ class Coordinator:
                 await self._parts.queries.dispatcher.flush_all()
         self.timers_hash = config.hash_of_both
         self._warn(new, findings)
+        self._note_contents(None if old is None else old.config, config)
         self._succeeded = True
         self._succeeded_at_s = self._parts.clock.now_ns() / NS
         self.applied.send()
+
+    def _note_contents(self, old: Config | None, new: Config) -> None:
+        now_ns = self._parts.clock.now_ns()
+        main_ns, extra_ns = self.contents_since_ns
+        self.contents_since_ns = (
+            main_ns if old and old.content_digest == new.content_digest else now_ns,
+            extra_ns if old and old.extra_content_digest == new.extra_content_digest else now_ns,
+        )
 
     def _build_indexes(self, config: Config) -> tuple[Audiences, Route, RouteCache, Inhibitor]:
         """Build the audiences, the routes and the indexes of matchers.

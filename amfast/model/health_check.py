@@ -23,6 +23,7 @@ FLOOD_CHARS_MAX: Final = 120
 LISTED_MAX: Final = 50
 """A report lists at most this many failing integrations, and as many absent peers and warnings."""
 LINE_CHARS_MAX: Final = 400
+CONFIG_FILES: Final = "alertmanager.yml", "amfast.yml"
 
 type _Listed[T] = Annotated[tuple[T, ...], Meta(max_length=LISTED_MAX)]
 type _Lines = _Listed[Annotated[str, Meta(max_length=LINE_CHARS_MAX)]]
@@ -85,6 +86,13 @@ class AbsentPeer(Struct, frozen=True, order=True):
         return format_ms(Time(max(now_ns - self.for_ms * 1_000_000, 0)))
 
 
+class FailedReload(Struct, frozen=True):
+    """The last reload of a node, as its history has it."""
+
+    at_ns: Natural
+    error: Annotated[str, Meta(max_length=LINE_CHARS_MAX)]
+
+
 class Report(Struct, frozen=True):
     """The state of one node, as the node itself knows it."""
 
@@ -104,6 +112,8 @@ class Report(Struct, frozen=True):
     warnings: _Lines
     backlogs: _Lines
     """At these integrations, such as ``chat/slack[0]``, firing alerts have waited long for their turn."""
+    queued: _Lines
+    """At these they have waited a minute, which is only worth a warning."""
     differs_from: _Lines
     """The firing alerts of these members stay different from the node's, although it gets alerts from them."""
     flaws: _Lines
@@ -117,8 +127,10 @@ class Report(Struct, frozen=True):
     """For each token its user, a blank, and a checksum that is too short to find the token by."""
     has_no_sharing_flag: bool
     """Whether it keeps its alerts to itself on purpose."""
-    contents: tuple[str, ...]
-    """The digests of its two files of configuration, without comments."""
+    contents: tuple[str, str]
+    """The digests of its two files of configuration, without comments. That of a missing file is empty."""
+    contents_since_ns: tuple[Natural, Natural]
+    """Since when this process has had each of them in force."""
     floods: _Listed[Flood]
     """The floods of the last day."""
     stranded: _Listed[Stranded]
@@ -127,8 +139,6 @@ class Report(Struct, frozen=True):
     """A sentence for each member that runs, but not at the address that it advertises."""
     reached: _Lines
     """The names and addresses of its ``--cluster.peer`` that lead to a member."""
-    queued: _Lines = ()
-    """At these integrations firing alerts have waited a minute, which need not make them ``backlogs``."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -141,6 +151,8 @@ class MemberHealth:
     answer: Literal["answered", "cannotSay", "noAnswer"]
     report: Report | None = None
     reason: str = ""
+    failed_reload: FailedReload | None = None
+    """This is None also if the member has one, and keeps its records from this node."""
 
 
 class Finding(NamedTuple):

@@ -107,7 +107,8 @@ SAYS = {
             {"kind": "lost", "text": "am3 (10.0.0.3:9094) has been lost since 2026-03-14T03:03:35.377Z"},
             {
                 "kind": "reload",
-                "text": "am2 failed to reload and runs an earlier configuration; its log says why",
+                "text": "am2 failed to reload at 2026-03-14T03:01:12.204Z and runs an earlier configuration: "
+                "alertmanager.yml:2:13: route.receiver: there is no receiver named 'pgaer'",
             },
         ],
         "unknown": [],

@@ -11,6 +11,7 @@ from typing import Final, Protocol
 from amfast import __version__
 from amfast.cluster.peer import Peer
 from amfast.cluster.questions import Question, Topic, Unanswered
+from amfast.cluster.requests import RequestError
 from amfast.config.integration_digests import service_digest
 from amfast.model.duplication import Duplication
 from amfast.model.health_check import (
@@ -18,6 +19,7 @@ from amfast.model.health_check import (
     LISTED_MAX,
     SHARING_IS_OFF,
     AbsentPeer,
+    FailedReload,
     FailingIntegration,
     Finding,
     Flood,
@@ -47,6 +49,8 @@ ASKED_MAX: Final = 64
 _ERROR_CHARS_MAX: Final = 300
 _NAMED_GROUPS_MAX: Final = 3
 _REPORT: Final = Question(KIND, 3.0, Nothing, Report, Topic.HEALTH_CHECK, answer_bytes_max=512 << 10)
+_RELOAD: Final = Question("ask.reload", 1.0, Nothing, FailedReload, Topic.RECORDS)
+"""The error may quote the configuration. So only a member that may read it in the history gets it."""
 _REPEATED_NS: Final = 300 * NS
 """A sender repeats an alert within this time, so that one which does not fit is dropped again."""
 _FILES: Final = {
@@ -122,6 +126,7 @@ class HealthCheck:
         """Begin to answer other members. Call this once a configuration is in force."""
         if self._peer is not None:
             self._peer.questions.serve(_REPORT, lambda _: self._report())
+            self._peer.questions.serve(_RELOAD, self._serve_reload)
         if self._clocks is not None:
             self._clocks.serve(clock_was_set)
             tasks.keep(self._clocks.watch)
@@ -141,7 +146,7 @@ class HealthCheck:
     async def _of_members(self) -> HealthCheckResult:
         peer = self._peer
         if peer is None or self._clocks is None:
-            alone = MemberHealth("", "", 0, "answered", await self._report())
+            alone = await self._own("", "", 0)
             return conclude("", self._clock.now_ns(), [alone])
         # Reports have ages, which a wait for a silent member must not shift.
         asked_ns = self._clock.now_ns()
@@ -157,13 +162,28 @@ class HealthCheck:
 
     async def _ask(self, peer: Peer, name: str, address: str, position: int) -> MemberHealth:
         if name == peer.name:
-            return MemberHealth(name, address, position, "answered", await self._report())
+            return await self._own(name, address, position)
         async with self._slots:
             answer = await peer.questions.ask(_REPORT, name, Nothing())
         if isinstance(answer, Unanswered):
             how: Final = "noAnswer" if answer.is_silent else "cannotSay"
             return MemberHealth(name, address, position, how, reason=answer.reason)
-        return MemberHealth(name, address, position, "answered", answer)
+        reload = await peer.questions.ask(_RELOAD, name, Nothing()) if answer.reload_failed else None
+        failed_reload = None if isinstance(reload, Unanswered) else reload
+        return MemberHealth(name, address, position, "answered", answer, failed_reload=failed_reload)
+
+    async def _own(self, name: str, address: str, position: int) -> MemberHealth:
+        report = await self._report()
+        return MemberHealth(name, address, position, "answered", report, failed_reload=self._failed_reload())
+
+    def _failed_reload(self) -> FailedReload | None:
+        failed = self._in_force.failed_reload
+        return failed and replace(failed, error=_shortened([failed.error])[0])
+
+    async def _serve_reload(self, _request: Nothing) -> FailedReload:
+        if (failed := self._failed_reload()) is None:
+            raise RequestError("no reload has failed")
+        return failed
 
     async def _report(self) -> Report:
         backlogs = {
@@ -228,6 +248,7 @@ class HealthCheck:
             token_checksums=_shortened(self._access.token_checksums()),
             has_no_sharing_flag=peer is not None and self._sharing is None,
             contents=(self._in_force.config.content_digest, self._in_force.config.extra_content_digest),
+            contents_since_ns=self._in_force.contents_since_ns,
             floods=self._memory.floods(),
             stranded=tuple(map(_with_few_groups, self._in_force.stranded()[:LISTED_MAX])),
             duplications=self._duplications(),

@@ -8,6 +8,7 @@ from typing import Final
 
 from amfast.model.duplication import DuplicateCause, Duplication
 from amfast.model.health_check import (
+    CONFIG_FILES,
     NO_SHARING_FLAG,
     SHARING_IS_OFF,
     AbsentPeer,
@@ -50,7 +51,7 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> HealthC
         *_views(name, {member.name for member in members}, reports),
         *_differing_configurations(reports),
         *_differing("version", {member: report.version for member, report in reports.items()}),
-        *(finding for member, report in reports.items() for finding in _failures(member, report)),
+        *(finding for member in members for finding in _failures(member)),
         *_outages(reports, now_ns),
         *_sharing(reports),
         *_backlog(backlogs, failing),
@@ -163,10 +164,25 @@ def _differing(kind: str, values: Mapping[str, str]) -> Iterator[Finding]:
 
 
 def _differing_configurations(reports: Mapping[str, Report]) -> Iterator[Finding]:
-    if len({report.contents for report in reports.values()}) > 1:
-        yield from _differing(
-            "configuration", {member: f"{report.config_hash}" for member, report in reports.items()}
-        )
+    """Yield one finding for each file. A member knows nothing from before its start, hence "at least"."""
+    for index, file in enumerate(CONFIG_FILES):
+        by_digest: dict[str, list[str]] = defaultdict(list)
+        for member, report in reports.items():
+            by_digest[report.contents[index]].append(member)
+        if len(by_digest) > 1:
+            since_ns, latest = max(
+                min((reports[member].contents_since_ns[index], member) for member in members)
+                for members in by_digest.values()
+            )
+            without = by_digest.pop("", None)
+            first, *others = map(", ".join, by_digest.values())
+            sides = [f"one version is at {first}", *(f"another at {members}" for members in others)]
+            sides += [f"none at {', '.join(without)}"] if without else []
+            text = (
+                f"the configurations differ in {file}, at least since {latest} loaded its files at "
+                f"{format_ms(Time(since_ns))}: {'; '.join(sides)}"
+            )
+            yield Finding("configuration", tuple(reports), text)
 
 
 def _differing_tokens(reports: Mapping[str, Report]) -> Iterator[Finding]:
@@ -313,10 +329,16 @@ def _backlog(by_member: Mapping[str, Sequence[str]], worse: set[str]) -> Iterato
         yield Finding("backlog", tuple(dict.fromkeys(member for member, _ in waiting)), text)
 
 
-def _failures(name: str, report: Report) -> Iterator[Finding]:
+def _failures(member: MemberHealth) -> Iterator[Finding]:
+    name, report = member.name, member.report
+    if report is None:
+        return
     called = name or "the node"
     if report.reload_failed:
-        text = f"{called} failed to reload and runs an earlier configuration; its log says why"
+        text = f"{called} failed to reload and runs an earlier configuration; its own health check says why"
+        if (failed := member.failed_reload) is not None:
+            at = format_ms(Time(failed.at_ns))
+            text = f"{called} failed to reload at {at} and runs an earlier configuration: {failed.error}"
         yield Finding("reload", (name,), text)
     if report.failing_files:
         yield Finding(

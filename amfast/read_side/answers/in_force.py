@@ -5,6 +5,7 @@ from typing import Protocol
 
 from amfast.config.types import Config
 from amfast.dispatch.route import Route
+from amfast.model.health_check import FailedReload
 from amfast.model.stranded import Stranded
 from amfast.notify.reading.health import IntegrationHealth
 from amfast.notify.reading.health_watch import HealthWatch
@@ -17,6 +18,8 @@ class InForce(Protocol):
     warnings: Sequence[str]
     holes: Sequence[str]
     templates_digest: str
+    failed_reload: FailedReload | None
+    contents_since_ns: tuple[int, int]
     health_watch: HealthWatch
 
     @property

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Mapping
 from copy import replace
 
 from amfast.cluster.roster import ACCESS, INSTALLATION, Roster
-from amfast.model.health_check import Finding, HealthCheckResult
+from amfast.model.health_check import CONFIG_FILES, Finding, HealthCheckResult
 from amfast.sharing.policy import in_force_at
 
 _FieldsByMember = Mapping[str, Mapping[str, str]]
@@ -26,7 +26,9 @@ def _other_configurations(health: HealthCheckResult, announced: _FieldsByMember)
     for member in health.members:
         in_force = in_force_at(announced.get(member.name, {}))
         if member.report is None and in_force and in_force != own_configuration:
-            text = f"the configuration of {member.name} differs from that of {health.name}"
+            text = (
+                f"the configuration of {member.name} differs from that of {health.name} in {CONFIG_FILES[0]}"
+            )
             yield Finding("configuration", (health.name, member.name), text)
 
 

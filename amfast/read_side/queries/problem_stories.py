@@ -236,8 +236,7 @@ class Stories:
             for receipt in integration.shown_receipts(group.key, began_ns):
                 told = yield from self._told(integration, group, receipt, began_ns)
                 unsent -= told
-                if receipt.at_ns:
-                    unrecorded -= receipt.alerts
+                unrecorded.difference_update(receipt.alerts if receipt.at_ns else ())
                 if not receipt.fires:
                     got.earlier.update(
                         told if receiver.min_age_ns else told.intersection(alerts.acknowledged)
@@ -253,19 +252,25 @@ class Stories:
                 since_ns = self.nothing_since_ns(integration, group)
                 unsent = yield from self._begun_after(since_ns, integration, group, unsent, began_ns)
                 story.unsent.update(integration.name for _ in unsent)
-            if unrecorded := unrecorded - integration.owed(group.key):
-                since_ns = self.nothing_since_ns(integration, group)
-                if integration.logged_ns(group.key):
-                    # The last message may have left out a muted alert, which the one before it had.
-                    since_ns -= group.route.options.group_interval_ns
-                new = yield from self._begun_after(since_ns, integration, group, unrecorded, began_ns)
-                got.unknown.update(unrecorded - new)
+            if unrecorded:
+                got.unknown.update((yield from self._unknown(integration, group, unrecorded, began_ns)))
             if lacking := alerts.active.keys() - notified:
                 oldest_ns = min(map(alerts.active.__getitem__, lacking))
                 of_group.lacking_ns[integration] = min(
                     oldest_ns, of_group.lacking_ns.get(integration, oldest_ns)
                 )
         yield from self._add_fallback(story, group, began_ns)
+
+    def _unknown(
+        self, integration: IntegrationReader, group: Group, unrecorded: set[int], began_ns: Mapping[int, int]
+    ) -> Generator[None, None, set[int]]:
+        """Those alerts without a receipt that a message may have had all the same."""
+        since_ns = self.nothing_since_ns(integration, group)
+        if integration.logged_ns(group.key):
+            # The last message may have left out a muted alert, which the one before it had.
+            since_ns -= group.route.options.group_interval_ns
+        unowed = unrecorded - integration.owed(group.key)
+        return unowed - (yield from self._begun_after(since_ns, integration, group, unowed, began_ns))
 
     def _begun_after(
         self,

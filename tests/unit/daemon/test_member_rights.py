@@ -297,3 +297,14 @@ def test_the_health_check_names_the_only_member_that_refuses_a_sender():
     with Nodes(CONFIG, 2) as nodes:
         nodes.nodes[1].app._web.control.locked_out = lambda: ["alerts were refused"]
         assert [problem.text for problem in health_check(nodes).problems] == ["at node1: alerts were refused"]
+
+
+def test_a_member_that_keeps_its_history_to_itself_does_the_same_with_the_error_of_a_reload(flags):
+    flags["cluster_answer_peers"] = False
+    with Nodes(CONFIG, 2) as nodes:
+        reload(nodes, 1, CONFIG.replace("receiver: page", "receiver: private"))
+        texts = [health_check(nodes, node).problems[0].text for node in (0, 1)]
+        assert [("failed to reload" in text, "private" in text) for text in texts] == [
+            (True, False),
+            (True, True),
+        ]

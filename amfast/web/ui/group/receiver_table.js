@@ -277,6 +277,9 @@ function troubleOf({ integrations, doubt }, routed, whyLate, isQueued) {
   if (doubt) {
     return { ...NOT_KNOWN, note: doubt };
   }
+  if (integrations.some(({ throttled }) => throttled)) {
+    return { text: "Rate limit", note: "The last message was queued." };
+  }
   const isTried = integrations.some(({ lastNotifyAttempt }) => lastNotifyAttempt);
   return { text: isTried ? "None seen" : "Not tried yet", kind: "blank" };
 }

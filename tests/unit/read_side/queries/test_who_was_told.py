@@ -148,6 +148,7 @@ def test_a_page_stays_known_after_its_entry_has_expired_under_a_mute(
         unmute()
         nodes.pass_s(0.5)
         assert (list(told), at_page(nodes), verdicts(nodes)) == (["notifiedAt"], told, [True] * 3)
+        nodes.request("DELETE", "/acknowledgements?filter=host=db1")
         nodes.post(DB1, began_s=for_s + 37)
         nodes.pass_s(80)
         assert len(nodes.notified) > sent
