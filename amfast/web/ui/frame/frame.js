@@ -121,7 +121,7 @@ async function showHealth() {
     const isStarting = health.unknown.filter(({ kind }) => kind === "settling").length === health.members.length;
     if (health.problems.length > 0) {
       showTrouble("Alerting has a problem.", headlines(health).join(" "), true);
-    } else if (health.warnings.some(({ kind }) => kind === "backlog")) {
+    } else if (health.warnings?.some(({ kind }) => kind === "backlog")) {
       showTrouble("Notifications are queued.", "New alerts wait for their turn.");
     } else {
       showTrouble(isStarting ? "Alerting has just started." : "", "It may not have all alerts and silences yet.");
