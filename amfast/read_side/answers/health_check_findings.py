@@ -30,12 +30,7 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> HealthC
     """Check the health of a cluster whose live members are ``members``, as the node ``name`` sees them."""
     reports = {member.name: member.report for member in members if member.report is not None}
     absent = _absent(members, reports)
-    failing = {
-        f"{failure.receiver}/{failure.integration}"
-        for report in reports.values()
-        for failure in report.failing_integrations
-    }
-    backlogs = {member: report.backlogs for member, report in reports.items()}
+    long_backlog, backlog = _backlogs(reports)
     problems = [
         *_shared("address", {member: report.wrong_addresses for member, report in reports.items()}),
         *(_lost(peer, now_ns) for peer in absent if peer.is_missing),
@@ -54,7 +49,7 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> HealthC
         *(finding for member in members for finding in _failures(member)),
         *_outages(reports, now_ns),
         *_sharing(reports),
-        *_backlog(backlogs, failing),
+        *long_backlog,
         *_shared(
             "flood",
             {
@@ -81,9 +76,7 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> HealthC
     ]
     said = {problem.text for problem in problems}
     warnings = [
-        *_backlog(
-            {member: report.queued for member, report in reports.items()}, failing.union(*backlogs.values())
-        ),
+        *backlog,
         *_stranded(reports),
         *_duplicates(reports),
         *_shared("partly", {member: report.flaws for member, report in reports.items()}),
@@ -318,6 +311,18 @@ def _listed(texts: Sequence[str], separator: str = ", ") -> str:
     if len(texts) > _LISTED_MAX:
         more = f" and {len(texts) - _LISTED_MAX} more"
     return separator.join(texts[:_LISTED_MAX]) + more
+
+
+def _backlogs(reports: Mapping[str, Report]) -> tuple[Iterator[Finding], Iterator[Finding]]:
+    """The problem of alerts that have waited long, and the warning of the others. An outage explains both."""
+    failing = {
+        f"{failure.receiver}/{failure.integration}"
+        for report in reports.values()
+        for failure in report.failing_integrations
+    }
+    backlogs = {member: report.backlogs for member, report in reports.items()}
+    queued = {member: report.queued for member, report in reports.items()}
+    return _backlog(backlogs, failing), _backlog(queued, failing.union(*backlogs.values()))
 
 
 def _backlog(by_member: Mapping[str, Sequence[str]], worse: set[str]) -> Iterator[Finding]:

@@ -282,12 +282,14 @@ class Stories:
     ) -> Generator[None, None, set[int]]:
         """The alerts that have surely begun after a time. A new node takes an old alert for a new episode."""
         later = {hashed for hashed in hashes if began_ns[hashed] > since_ns}
-        if found := {hashed for hashed in later if began_ns[hashed] < integration.started_ns + _REACHED_NS}:
+        if at_start := {
+            hashed for hashed in later if began_ns[hashed] < integration.started_ns + _REACHED_NS
+        }:
             if (group, since_ns) not in self._starts_ns:
                 self._starts_ns[group, since_ns] = yield from starts_after(
                     group, since_ns, self._clock.now_ns()
                 )
-            later -= found.difference(self._starts_ns[group, since_ns])
+            later -= at_start.difference(self._starts_ns[group, since_ns])
         return later
 
     def _add_troubles(self, story: _ReceiverStory, group: Group, alerts: _GroupStory) -> None:
