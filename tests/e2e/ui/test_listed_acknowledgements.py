@@ -89,6 +89,6 @@ def test_the_plan_folds_matchers_and_ends_a_running_window(node: OurAlertmanager
     node.post_silence(silence(LISTED_PODS) | {"annotations": schedule})
     page.goto(f"{node.url}/#/plan")
     expect(page.locator(".week .label").first).to_contain_text("(230 values)")
-    expect(page.locator(".week button")).to_have_text(["End this window", "Skip the next"])
+    expect(page.locator(".week button")).to_have_text(["End this window", *["Change"] * 6])
     page.get_by_role("button", name="End this window").click()
     expect(page.locator("#notices")).to_contain_text("The window ends in two seconds: pod=~")

@@ -1,11 +1,12 @@
 """Silences that begin later or repeat: their form, the list and the week, against three nodes."""
 
+import re
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import pytest
-from playwright.sync_api import Page, expect
+from playwright.sync_api import Locator, Page, expect
 
 from tests.e2e.api import matcher, silence
 from tests.e2e.node import RestartableNode
@@ -394,3 +395,56 @@ def test_a_form_does_not_bring_back_an_acknowledgement_that_was_taken_back_meanw
         page.locator("form.silence [type=submit]").click()
     expect(page.locator(".problem:visible")).to_contain_text("taken back meanwhile")
     assert coming(node) == []
+
+
+def rows_of(page: Page, ahead: int) -> Locator:
+    return page.locator(".week > li").nth(ahead).locator("ul > li")
+
+
+def test_two_people_skip_move_and_bring_back_any_window_of_the_plan(
+    installation: Installation, node: RestartableNode, page: Page, visitor: Visitor
+) -> None:
+    notes = {"amfast_repeat": "daily 02:00-04:00 UTC", "amfast_until": f"{day(40):%Y-%m-%d}"}
+    times = {"startsAt": day(1, 2).isoformat(), "endsAt": day(1, 4).isoformat()}
+    node.api.add_silence(silence(matcher("job", "any")) | times | {"annotations": notes})
+    desktop = visitor.open()
+    desktop.set_viewport_size({"width": 1280, "height": 800})
+    desktop.goto(f"{installation[1].api.base_url}/#/plan")
+    page.goto(f"{node.api.base_url}/#/plan")
+
+    rows_of(desktop, 4).get_by_role("button", name="Change").click()
+    rows_of(page, 3).get_by_role("button", name="Change").click()
+    page.get_by_role("button", name="Skip this window").click()
+    expect(page.locator("#notices")).to_contain_text('job="any"')
+    expect(rows_of(desktop, 3)).to_contain_text("skipped")
+    desktop.get_by_role("button", name="Skip this window").click()
+    expect(desktop.locator("dialog .problem:visible")).to_contain_text("changed meanwhile")
+    desktop.get_by_role("button", name="Cancel").click()
+
+    rows_of(desktop, 4).get_by_role("button", name="Change").click()
+    desktop.get_by_label("Start", exact=True).fill(f"{day(4, 22):%Y-%m-%dT%H:%M}")
+    desktop.get_by_label("Duration").fill("22:00-23:00")
+    desktop.get_by_role("button", name="Move it").click()
+    expect(desktop.locator("dialog .problem:visible")).to_contain_text("write 1h or 'until 23:00'")
+    desktop.get_by_label("Duration").fill("1h")
+    desktop.get_by_role("button", name="Move it").click()
+    expect(rows_of(page, 4)).to_contain_text(re.compile("22:00 to 23:00.*moved"))
+    desktop.get_by_role("button", name="Undo").click()
+    expect(rows_of(page, 4)).to_contain_text(re.compile("02:00 to 04:00.*repeats"))
+
+    rows_of(page, 3).get_by_role("button", name="Change").click()
+    page.get_by_role("button", name="Bring it back").click()
+    expect(rows_of(desktop, 3)).to_contain_text("repeats")
+    assert "amfast_exceptions" not in coming(node)[0]["annotations"]
+    visitor.errors[:] = [error for error in visitor.errors if "412" not in error]
+    visitor.hosts.remove(installation[1].api.base_url.split("/")[2])
+
+
+def test_the_plan_shows_the_matchers_that_each_window_has(node: RestartableNode, page: Page) -> None:
+    notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(30):%Y-%m-%d}"}
+    first = {"annotations": notes, "endsAt": day(1).isoformat()}
+    node.api.add_silence(silence(matcher("job", "before")) | first)
+    eventually(lambda: len(coming(node)) == 2, "the next window is made")
+    node.api.add_silence(coming(node)[1] | {"matchers": [matcher("job", "after")]})
+    page.goto(f"{node.api.base_url}/#/plan")
+    expect(page.locator(".week .label")).to_have_text(['job="before"', *['job="after"'] * 6])

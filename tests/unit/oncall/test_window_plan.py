@@ -187,6 +187,52 @@ def test_a_change_that_cannot_be_made_says_why_and_changes_nothing(
         assert (answer[0], words in str(answer[1]), coming(nodes)) == (status, True, before)
 
 
+@pytest.mark.parametrize(("day", "later"), [("01-19", ["26", "02"]), ("01-26", ["19", "02"])])
+def test_a_window_that_is_moved_to_now_runs_at_once_and_does_not_come_again(
+    nodes: Nodes, day: str, later: list[str]
+) -> None:
+    post(nodes, wish(TUESDAYS))
+    change(nodes, "move", day, "01-15T07:59", "01-15T08:01")
+    assert [silence["status"]["state"] for silence in coming(nodes)] == ["active", "pending"]
+    nodes.pass_s(100)
+    assert days(nodes)[:2] == later
+
+
+def test_the_only_window_after_the_running_one_is_skipped_in_advance_and_brought_back(nodes: Nodes) -> None:
+    post(nodes, wish("daily 08:01-09:00 UTC", "2027-01-16"))
+    change(nodes, "skip", "01-16")
+    nodes.pass_s(100)
+    assert (days(nodes), days(nodes, "skipped")) == (["15"], ["16"])
+    change(nodes, "unskip", "01-16")
+    assert [silence["startsAt"][8:10] for silence in coming(nodes)] == ["15", "16"]
+
+
+@pytest.mark.parametrize(
+    ("action", "planned"), [("skip", ["15", "17", "18"]), ("unskip", ["15", "16", "17"])]
+)
+def test_a_later_window_stays_as_changed_although_a_node_that_has_missed_that_has_gone_on_alone(
+    action: str, planned: list[str]
+) -> None:
+    with Nodes(CONFIG, 2) as nodes:
+        post(nodes, wish("daily 08:05-09:00 UTC"))
+        if action == "unskip":
+            change(nodes, "skip", "01-16")
+        nodes.pass_s(30)
+        nodes.crash(1)
+        change(nodes, action, "01-16")
+        nodes.pass_s(30)
+        nodes.crash(0)
+        nodes.start(1)
+        nodes.until(400)
+        nodes.start(0)
+        nodes.pass_s(120)
+        assert days(nodes)[:3] == planned
+        for day in planned[2], planned[1]:
+            change(nodes, "skip", f"01-{day}")
+        nodes.pass_s(30)
+        assert [silence["startsAt"][8:10] for silence in coming(nodes)] == ["15", str(int(planned[2]) + 1)]
+
+
 def test_a_forecast_knows_what_is_skipped() -> None:
     now_ns = 1_800_000_000 * NS
     notes = wish("daily 09:00-10:00 UTC")["annotations"] | {EXCEPTIONS: "2027-01-16 nonsense 2027-01-17=/"}

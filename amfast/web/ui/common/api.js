@@ -377,8 +377,14 @@ export function expire(id, seen) {
  * @property {string} comment
  * @property {string} repeat
  * @property {string} until
- * @property {{ startsAt: string, endsAt: string }[]} windows
+ * @property {{ silenceID: string, matchers: string[], comment: string }} [later] what all have that have not begun
+ * @property {PlannedWindow[]} windows
+ * @property {PlannedWindow[]} [skipped]
  */
+
+/** @typedef {{ day: string, startsAt: string, endsAt: string, isMoved?: boolean }} PlannedWindow */
+/** @typedef {PlannedWindow & { silenceID: string }} StoredWindow */
+/** @typedef {{ window: StoredWindow, next?: StoredWindow, singleID?: string }} WindowChange */
 
 /**
  * @param {number} windows how many of each recurring silence, up to 62
@@ -400,16 +406,17 @@ export async function recurringWith(id) {
 }
 
 /**
- * Finish the running window of a recurring silence, or skip its next one.
+ * Finish the running window of a recurring silence, or change one that has not begun.
  *
- * @param {"finish" | "skip"} action
+ * @param {"finish" | "skip" | "unskip" | "move"} action
  * @param {string} id any id of the recurring silence
  * @param {Version[]} [seen]
- * @returns {Promise<{ window: { silenceID: string, startsAt: string, endsAt: string }, next?: { startsAt: string } }>}
+ * @param {Partial<PlannedWindow>} [window] its day, unless it is the next one, and the times to which it moves
+ * @returns {Promise<WindowChange>}
  */
-export function changeWindow(action, id, seen) {
+export function changeWindow(action, id, seen, window) {
   const headers = { "Content-Type": "application/json", ...ifAsSeen(seen) };
-  return ask(`series/${action}`, { method: "POST", headers, body: JSON.stringify({ id }) });
+  return ask(`series/${action}`, { method: "POST", headers, body: JSON.stringify({ id, ...window }) });
 }
 
 /**

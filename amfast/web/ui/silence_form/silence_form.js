@@ -404,7 +404,7 @@ function questionAboutRecurring(original, matchers, repeats) {
     return "";
   }
   if (original.status?.state === "pending") {
-    return "This ends the recurrence, and leaves a single silence. To move one window, skip it and add a silence. End the recurrence?";
+    return "This ends the recurrence, and leaves a single silence. To move one window, change it in the plan. End the recurrence?";
   }
   const isSame = writeMatchers(matchers) === writeMatchers(original.matchers.map(fromSilence));
   return isSame ? "" : "Other matchers hold for all coming windows too. For this one alone, add a silence. Change all?";

@@ -23,13 +23,14 @@ const KINDS = [
 /**
  * @param {import("../common/api.js").Silence | undefined} old the silence that is changed
  * @param {boolean} isPlanned whether a new one is to begin later
+ * @param {boolean} [mayRepeat] whether it can be given a schedule
  */
-export function silenceTimes(old, isPlanned) {
+export function silenceTimes(old, isPlanned, mayRepeat = true) {
   const hasBegun = old?.status?.state === "active";
   const isPending = old !== undefined && !hasBegun;
   /** @type {Kind} */
   let kind = "now";
-  if (isPending && old.annotations?.amfast_repeat) {
+  if (mayRepeat && isPending && old.annotations?.amfast_repeat) {
     kind = "repeating";
   } else if (isPending || isPlanned) {
     kind = "later";
@@ -45,7 +46,7 @@ export function silenceTimes(old, isPlanned) {
   const repeatingFields = h("div");
   /** @type {ReturnType<typeof repetition> | undefined} */
   let repeating;
-  const choices = KINDS.map(([value, text]) => {
+  const choices = KINDS.filter(([value]) => mayRepeat || value !== "repeating").map(([value, text]) => {
     const input = h("input", { type: "radio", name: "kind", checked: value === kind, onchange: () => choose(value) });
     return h("label", {}, input, text);
   });

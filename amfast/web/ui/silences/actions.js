@@ -90,7 +90,7 @@ export function finishButton(running) {
 }
 
 /** @param {Silence} [pending] the first window that has not begun */
-export function skipButton(pending) {
+function skipButton(pending) {
   return pending && button("Skip the next", [pending], () => skip(pending));
 }
 

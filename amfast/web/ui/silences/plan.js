@@ -3,19 +3,31 @@
  */
 
 import { nowMs } from "../common/clock.js";
+import { guard } from "../alerts/moving_rows.js";
 import * as api from "../common/api.js";
 import { midnight, writer } from "../common/days.js";
 import { draw, h, show } from "../common/dom.js";
 import { fromSilence, readMatchers, writeMatcher } from "../common/matchers.js";
 import { isAcknowledgement } from "./acknowledgements.js";
-import { finishButton, skipButton } from "./actions.js";
+import { finishButton } from "./actions.js";
 import { folded } from "./folding.js";
 import { recurringId } from "./repetition.js";
 import * as user from "../common/user.js";
+import { changeOneWindow } from "./window_change.js";
 
-/** @typedef {{ id: string, from: number, to: number, comment: string, matchers: string[], repeats: boolean }} Window */
-/** @typedef {{ from: number, to: number, windows: Window[], more: number, now: number, running: Running[] }} Day */
-/** @typedef {{ silence: api.Silence, next?: api.Silence }} Running a window that the user may end, and the next */
+/**
+ * @typedef {object} Window
+ * @property {string} key
+ * @property {string} id of the silence that it is, or that it will be made from
+ * @property {number} from
+ * @property {number} to
+ * @property {string} comment
+ * @property {string[]} matchers
+ * @property {"" | "repeats" | "moved" | "skipped"} note
+ * @property {api.Silence} [stored] that silence, if the user may change the window here
+ * @property {api.PlannedWindow} [planned] if it repeats and has not begun
+ */
+/** @typedef {{ from: number, to: number, windows: Window[], now: number }} Day */
 
 const DAYS = 7;
 /** The node names 62 windows of a recurring silence at most. */
@@ -24,6 +36,7 @@ const WEEKS = 8;
 const MOST = 20;
 const HOURS = [0, 6, 12, 18];
 const LANE = 22;
+const BARS = { "": "once", repeats: "again", moved: "again", skipped: "skipped" };
 
 /**
  * @param {HTMLElement} container
@@ -33,7 +46,12 @@ export async function open(container, address) {
   const week = Math.min(Math.max(Number.parseInt(address.id, 10) || 0, 0), WEEKS - 1);
   const date = writer({ weekday: "short", day: "numeric", month: "short" });
   const clock = writer({ hour: "2-digit", minute: "2-digit" });
-  const days = h("ol", { class: "week" });
+  const days = Array.from({ length: DAYS }, () => ({ head: h("div", { class: "day" }), list: h("ul") }));
+  const weekList = h(
+    "ol",
+    { class: "week" },
+    days.map(({ head, list }) => h("li", {}, head, list)),
+  );
   const omissionNote = h("p", { class: "facts" });
   const step = (/** @type {number} */ to, /** @type {string} */ text) =>
     to >= 0 && to < WEEKS && h("a", { class: "button", href: to > 0 ? `#/plan/${to}` : "#/plan" }, text);
@@ -46,9 +64,10 @@ export async function open(container, address) {
       step(week - 1, "Week before"),
       step(week + 1, "Week after"),
     ),
-    days,
+    weekList,
     omissionNote,
   );
+  guard(weekList);
   await refresh();
   return { title: "Planned silences", refresh };
 
@@ -62,24 +81,23 @@ export async function open(container, address) {
     ]);
     const allWindows = windowsOf(silences, recurringSilences);
     const now = nowMs();
-    const running = runningWindows(silences);
-    const shown = Array.from({ length: DAYS }, (_, count) => {
+    days.forEach(({ head, list }, count) => {
       const [from, to] = [0, 1].map((more) => midnight(now, week * DAYS + count + more));
-      const windows = allWindows.filter((window) => window.from < to && window.to > from);
-      return {
-        from,
-        to,
-        windows: windows.slice(0, MOST),
-        more: windows.length - MOST,
-        now: from <= now ? now : 0,
-        running,
-      };
+      const ofDay = allWindows.filter((window) => window.from < to && window.to > from);
+      const day = { from, to, windows: ofDay.slice(0, MOST), now: from <= now ? now : 0 };
+      head.replaceChildren(h("h2", {}, date(from), day.now > 0 && h("small", {}, " today")), bars(day));
+      const rows = day.windows.map((window) => ({ window, times: timesOf(window, day), isToday: day.now > 0 }));
+      const rest = ofDay.length > MOST ? [`and ${ofDay.length - MOST} more`] : [];
+      show(
+        list,
+        [...rows, ...rest],
+        (row) => (typeof row === "string" ? "rest" : row.window.key),
+        (row) => (typeof row === "string" ? h("li", {}, row) : windowItem(row.window, row.times, row.isToday)),
+      );
     });
-    show(days, shown, ({ from }) => String(from), dayItem);
-    const listed = new Set(recurringSilences.map(({ silenceID }) => silenceID));
     const holding = silences
       .filter((silence) => !isAcknowledgement(silence))
-      .filter(({ id = "", status }) => status?.state === "active" && !listed.has(id)).length;
+      .filter(({ annotations, status }) => status?.state === "active" && !annotations?.amfast_repeat).length;
     const text = holding === 1 ? "1 other silence that holds now" : `${holding} other silences that hold now`;
     omissionNote.replaceChildren(
       "Not shown: ",
@@ -88,71 +106,95 @@ export async function open(container, address) {
     );
   }
 
-  /** @param {Day} day */
-  function dayItem(day) {
+  /**
+   * @param {Window} window
+   * @param {Day} day
+   */
+  function timesOf({ from, to }, day) {
     const time = (/** @type {number} */ ms) => (ms < day.from || ms > day.to ? `${date(ms)}, ${clock(ms)}` : clock(ms));
-    const lines = day.windows.map(({ id, from, to, comment, matchers, repeats }) =>
-      h(
-        "li",
-        {},
-        h("a", { href: `#/silences/${id}` }, `${time(from)} to ${time(to)}`),
-        h("span", {}, comment),
-        matchers.map((matcher) =>
-          h("span", { class: "label" }, readMatchers(matcher).matchers.map(folded)[0] ?? matcher),
-        ),
-        repeats && h("span", { class: "repeats" }, "repeats"),
-        day.running
-          .filter(({ silence }) => silence.id === id && day.now > 0 && from <= Date.parse(silence.startsAt))
-          .map(({ silence, next }) => h("p", { class: "actions" }, finishButton(silence), skipButton(next))),
-      ),
-    );
-    return h(
-      "li",
-      {},
-      h("h2", {}, date(day.from), day.now > 0 && h("small", {}, " today")),
-      bars(day),
-      h("ul", {}, lines, day.more > 0 && h("li", {}, `and ${day.more} more`)),
-    );
+    return `${time(from)} to ${time(to)}`;
   }
 }
 
 /**
- * @param {import("../common/api.js").Silence[]} silences
- * @param {import("../common/api.js").RecurringSilence[]} recurringSilences
- * @returns {Window[]} the earliest first
+ * @param {Window} window
+ * @param {string} times
+ * @param {boolean} isToday
  */
-function windowsOf(silences, recurringSilences) {
-  const recurringIds = new Set(recurringSilences.flatMap(({ id, silenceID }) => [id, silenceID]));
-  const single = silences
-    .filter(({ id = "", status }) => status?.state === "pending" && !recurringIds.has(id))
-    .filter((silence) => !recurringIds.has(recurringId(silence)))
-    .map((silence) => ({ ...silence, matchers: silence.matchers.map(fromSilence).map(writeMatcher), repeats: false }));
-  const repeated = recurringSilences.flatMap((recurring) =>
-    recurring.windows.map((times) => ({ ...recurring, ...times, id: recurring.silenceID, repeats: true })),
+function windowItem({ id, comment, matchers, note, stored, planned }, times, isToday) {
+  // The dialog names its window, so a tap that was meant for another row changes nothing.
+  const change = stored && planned && (() => changeOneWindow(planned, note === "skipped", stored));
+  return h(
+    "li",
+    { class: note === "skipped" && note },
+    h("a", { href: `#/silences/${id}` }, times),
+    h("span", {}, comment),
+    matchers.map((matcher) => h("span", { class: "label" }, readMatchers(matcher).matchers.map(folded)[0] ?? matcher)),
+    note && h("span", { class: "repeats" }, note),
+    change && h("p", { class: "actions" }, h("button", { name: "change", onclick: change }, "Change")),
+    stored && !planned && isToday && h("p", { class: "actions" }, finishButton(stored)),
   );
-  return [...single, ...repeated]
-    .map(({ id = "", startsAt, endsAt, comment, matchers, repeats }) => ({
-      id,
-      comment,
-      matchers,
-      repeats,
-      from: Date.parse(startsAt),
-      to: Date.parse(endsAt),
-    }))
-    .sort((first, second) => first.from - second.from);
 }
 
 /**
  * @param {api.Silence[]} silences
- * @returns {Running[]}
+ * @param {api.RecurringSilence[]} recurringSilences
+ * @returns {Window[]} the earliest first
  */
-function runningWindows(silences) {
-  const inState = (/** @type {string} */ state) =>
-    silences.filter(({ annotations, status }) => annotations?.amfast_repeat && status?.state === state);
-  const pending = new Map(inState("pending").map((silence) => [recurringId(silence), silence]));
-  return inState("active")
-    .filter(user.mayChange)
-    .map((silence) => ({ silence, next: pending.get(recurringId(silence)) }));
+function windowsOf(silences, recurringSilences) {
+  const byId = new Map(silences.map((silence) => [silence.id, silence]));
+  const running = silences.filter(
+    ({ annotations, status }) => annotations?.amfast_repeat && status?.state === "active",
+  );
+  const begun = new Set(
+    running.flatMap((silence) => [silence.id, recurringId(silence)].map((id) => `${id} ${silence.startsAt}`)),
+  );
+  const recurringIds = new Set(recurringSilences.flatMap(({ id, silenceID }) => [id, silenceID]));
+  const single = silences
+    .filter(({ id = "", status }) => status?.state === "pending" && !recurringIds.has(id))
+    .filter((silence) => !recurringIds.has(recurringId(silence)));
+  const later = recurringSilences.flatMap((recurring) => {
+    const { silenceID, comment, matchers } = recurring.later ?? recurring;
+    const silence = byId.get(silenceID);
+    // A node that does not name the days of windows cannot change them either.
+    const stored = recurring.later && silence && user.mayChange(silence) ? silence : undefined;
+    const of = (/** @type {api.PlannedWindow} */ planned, /** @type {Window["note"]} */ note) => {
+      const key = `${recurring.id} ${planned.day ?? planned.startsAt}`;
+      return { key, id: silenceID, ...spanOf(planned), comment, matchers, note, stored, planned };
+    };
+    return [
+      ...recurring.windows
+        .filter(({ startsAt }) => ![recurring.id, recurring.silenceID].some((id) => begun.has(`${id} ${startsAt}`)))
+        .map((planned) => of(planned, planned.isMoved ? "moved" : "repeats")),
+      ...(recurring.skipped ?? []).map((planned) => of(planned, "skipped")),
+    ];
+  });
+  return [...[...running, ...single].map(storedWindow), ...later].sort(
+    (first, second) => first.from - second.from || first.key.localeCompare(second.key),
+  );
+}
+
+/**
+ * @param {api.Silence} silence
+ * @returns {Window}
+ */
+function storedWindow(silence) {
+  const { id = "", comment, annotations, status } = silence;
+  const isRunning = Boolean(annotations?.amfast_repeat) && status?.state === "active";
+  return {
+    key: id,
+    id,
+    ...spanOf(silence),
+    comment,
+    matchers: silence.matchers.map(fromSilence).map(writeMatcher),
+    note: isRunning ? "repeats" : "",
+    stored: isRunning && user.mayChange(silence) ? silence : undefined,
+  };
+}
+
+/** @param {{ startsAt: string, endsAt: string }} times */
+function spanOf({ startsAt, endsAt }) {
+  return { from: Date.parse(startsAt), to: Date.parse(endsAt) };
 }
 
 /**
@@ -173,7 +215,7 @@ function bars({ from, to, windows, now }) {
       width: `${Math.max(percentOf(window.to) - percentOf(window.from), 0.5)}%`,
       height: LANE - 4,
     };
-    const bar = draw("rect", { ...size, y: LANE * (lane + 1) - 2, rx: 3, class: window.repeats ? "again" : "once" });
+    const bar = draw("rect", { ...size, y: LANE * (lane + 1) - 2, rx: 3, class: BARS[window.note] });
     return draw("a", { href: `#/silences/${window.id}`, tabindex: -1 }, draw("title", {}, window.comment), bar);
   });
   const hours = HOURS.flatMap((hour) => {
