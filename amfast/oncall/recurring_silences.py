@@ -161,8 +161,8 @@ class RecurringSilences:
         now_ns = self._clock.now_ns()
         for position, window in enumerate(chain.windows):
             if was_expired(window):
-                for later in chain.windows[position + 1 :]:
-                    silences.expire(later.id, is_automatic=True)
+                for descendant in chain.windows[position + 1 :]:
+                    silences.expire(descendant.id, is_automatic=True)
                 return
         latest = chain.windows[-1]
         if latest.state(now_ns) == "pending":
@@ -170,30 +170,40 @@ class RecurringSilences:
         if self._has_run_out(latest):
             self._warn_if_unreadable(latest)
             return
-        for day, starts_at_ns, ends_at_ns in following(latest):
-            successor = replace(
-                latest,
-                id=window_id(chain.id, day.isoformat()),
-                starts_at_ns=starts_at_ns,
-                ends_at_ns=ends_at_ns,
-                updated_at_ns=latest.updated_at_ns + 1,
-                annotations=make_labels({**latest.annotations, CHAIN: chain.id, WINDOW: day.isoformat()}),
-            )
+        for later in following(latest):
+            successor = _successor(chain.id, latest, later)
             if silences.find(successor.id) is not None:
                 self._restore_annotations(successor.id, successor.annotations)
                 return
-            if ends_at_ns > now_ns:
+            if later.ends_at_ns > now_ns:
                 silences.add(successor, max(latest.starts_at_ns, successor.updated_at_ns))
                 chain.windows.append(successor)
                 self._seen[successor.id] = successor.annotations
-                if starts_at_ns > now_ns:
+                if later.starts_at_ns > now_ns:
                     return
 
     def _pass_on_missed_edits(self, chain: WindowChain) -> None:
         windows = chain.windows
-        for position in range(1, len(windows)):
-            if _has_missed_edit(windows[position], windows[position - 1]):
-                windows[position] = self._make_again(windows[position], windows[position - 1])
+        position = 1
+        while position < len(windows):
+            edited, outdated = windows[position - 1 : position + 1]
+            if _has_missed_edit(outdated, edited):
+                if (left_out := self._left_out(outdated, edited)) is not None:
+                    self._silences.add(left_out, left_out.updated_at_ns)
+                    windows.insert(position, left_out)
+                else:
+                    windows[position] = self._make_again(outdated, edited)
+            position += 1
+
+    def _left_out(self, outdated: Silence, edited: Silence) -> Silence | None:
+        """The window before the outdated one, if its maker has not heard that it is skipped no longer."""
+        chain_id, own_day = chain_and_day(outdated)
+        now_ns = self._clock.now_ns()
+        later = next((window for window in following(edited) if window.ends_at_ns > now_ns), None)
+        if later is None or later.day.isoformat() >= own_day:
+            return None
+        successor = _successor(chain_id, edited, later)
+        return None if self._silences.find(successor.id) else successor
 
     def _make_again(self, outdated: Silence, edited: Silence) -> Silence:
         """Turn a window into the successor of the edited one before it. It keeps its id, so the copies merge."""
@@ -239,6 +249,18 @@ class RecurringSilences:
                 self._unreadable.add(window.id)
                 attrs = {"silence_id": window.id, "err": str(error)}
                 self._log.warning("A maintenance window does not repeat", extra={"attrs": attrs})
+
+
+def _successor(chain_id: str, window: Silence, later: Window) -> Silence:
+    day = later.day.isoformat()
+    return replace(
+        window,
+        id=window_id(chain_id, day),
+        starts_at_ns=later.starts_at_ns,
+        ends_at_ns=later.ends_at_ns,
+        updated_at_ns=window.updated_at_ns + 1,
+        annotations=make_labels({**window.annotations, CHAIN: chain_id, WINDOW: day}),
+    )
 
 
 def _planned(recurring: StoredRecurring, count: int, now_ns: int) -> Planned | None:
