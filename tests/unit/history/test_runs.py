@@ -57,7 +57,7 @@ def test_an_outage_is_one_entry_of_each_group_since_its_first_failure_on_any_pag
     nodes.post(DOWN | {"instance": "db2"})
     nodes.pass_s(300)
     nodes.reload()
-    nodes.receivers["page"].mode = "ok"
+    nodes.receivers["page"].mode = "well"
     nodes.pass_s(100)
     failures = entries(nodes, "event=failed")
     joined = entries(nodes, "join=true")
