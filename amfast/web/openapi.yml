@@ -95,6 +95,7 @@ paths:
           description: 'List alerts that several receivers get once, by severity and then by `stage`.'},
          {name: fold, in: query, schema: {type: boolean, default: false},
           description: 'With `incidents`, list five or more rows of one `alertname` and `severity` as one.'},
+         {name: by, in: query, schema: {type: string}, description: The label of `total.values`.},
          {name: heartbeats, in: query, schema: {type: boolean},
           description: Whether heartbeats count. With `incidents` and without `id` they do not by default.},
          &after {name: after, in: query, description: The `next` of the page before., schema: {type: string}},
@@ -881,6 +882,18 @@ components:
                 With `incidents`. Memory is too short to make rows for so many alerts, on any page. They count in all
                 numbers of alerts, also of folds, but not in those of groups or rows, nor in what `receivers` lack.
             isCut: {type: boolean, description: Memory is short. The page has fewer groups or alerts than were asked for.}
+            values:
+              type: array
+              description: >-
+                With `by`. Up to 20 values of that label among the alerts in the states asked for. Those with the worst
+                alert come first, and then those with the most.
+              items:
+                type: object
+                required: [value, alerts, urgency]
+                properties:
+                  value: *string
+                  alerts: *integer
+                  urgency: {type: integer, description: Of its worst alert. It is only for comparing; higher is worse.}
             alerts: &alertCounts {$ref: '#/components/schemas/AlertCounts'}
             severities:
               type: array
@@ -922,6 +935,8 @@ components:
               atFallback: {type: integer, description: The fallback has got some of the alerts.}
         acknowledgedBy: {type: array, items: *string, description: Up to ten people.}
         acknowledgedUntil: {<<: *time, description: The first deadline of their acknowledgements.}
+        silencedBy: {type: array, items: *string, description: Up to ten authors of the silences that mute its alerts.}
+        silencedUntil: {<<: *time, description: The first end of these silences.}
         unsent:
           type: object
           description: By integration, how many alerts were acknowledged before it had got them.

@@ -124,6 +124,8 @@ class SummaryPage(Struct, frozen=True):
     with_heartbeats: bool = True
     is_folded: bool = False
     """Whether many problems of one name and severity are one row."""
+    by: str = ""
+    """The label whose values with the worst alerts are asked for, if any."""
 
 
 class LabelsAsked(Struct, frozen=True):

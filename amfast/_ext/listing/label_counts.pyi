@@ -1,6 +1,7 @@
 from typing import Self, final
 
 from amfast._ext.alerts.grouping import GroupRows
+from amfast._ext.listing.alert_states import AlertStates
 from amfast._ext.listing.listing import Listing
 from amfast._ext.listing.text_search import TextSearch
 
@@ -17,14 +18,23 @@ class LabelCounts:
     def count_labels(self) -> bool:
         """Count alerts by their labels, and return whether all are counted."""
 
+    def weigh_values(self, name: str, states: AlertStates, counted: bytes) -> bool:
+        """In place of :meth:`count_labels`, count the values of one label, and note the worst alert of each.
+
+        ``counted`` is :attr:`amfast._ext.listing.summary.SummaryWriter.counted`.
+        """
+
+    def urgencies(self) -> list[int]:
+        """How bad the worst alert is of each label that :meth:`labels_with` has returned. Higher is worse."""
+
     def counts_by_name(self) -> list[tuple[str, int, int]]:
         """Return each label name with its numbers of alerts and of values."""
 
     def labels_with(self, part: TextSearch, name: str, count_max: int) -> list[tuple[str, str, int]] | None:
         """Return name, value and number of alerts for labels whose value contains a word, or None if not done yet.
 
-        Values that begin with the word come first, then the most frequent ones. A ``name`` limits the search to that
-        label.
+        Values that begin with the word come first, then the worst if they were weighed, then the most frequent ones.
+        A ``name`` limits the search to that label.
         """
 
     def label_sets(self, count_max: int) -> list[dict[str, str]] | None:

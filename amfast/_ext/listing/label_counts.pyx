@@ -4,10 +4,11 @@
 cimport cython
 from libc.stdint cimport uint8_t, uint32_t
 from libc.stdlib cimport free, realloc
-from libc.string cimport memset
+from libc.string cimport memcmp, memset
 
 from amfast._ext.alerts.grouping cimport GroupRows
-from amfast._ext.listing.listing cimport PORTION_EFFORT, Listing
+from amfast._ext.listing.alert_states cimport AlertStates
+from amfast._ext.listing.listing cimport ACKNOWLEDGED, ACTIVE, PORTION_EFFORT, STATES, Listing
 from amfast._ext.alerts.pool cimport Pair, Pool
 from amfast._ext.containers.slots cimport NOTHING
 from amfast._ext.alerts.table cimport Row, Table
@@ -16,10 +17,12 @@ from amfast._ext.listing.text_search cimport TextSearch
 cdef enum:
     ROW_EFFORT = 2
     VALUES_MAX = 100  # at most so many values are returned
+    UNMUTED = 100  # more than any rank: an alert that nothing mutes comes before all muted ones
 
 cdef struct Label:
     uint32_t alerts
     uint32_t name
+    uint32_t urgency  # of its worst alert, or 0 if that is not asked for
 
 cdef struct Name:
     uint32_t alerts
@@ -114,22 +117,55 @@ cdef class LabelCounts:
 
     def count_labels(self):
         cdef Row* row
-        cdef Label* label
-        cdef Pair* pair
         cdef uint32_t id, i
         self._begin()
         while (id := self._next()) != NOTHING:
             row = &self.table.rows[id]
             for i in range(row.labels_size):
-                label = &self.labels[row.labels[i]]
-                if label.alerts == 0:
-                    pair = self.table.pool.pairs[row.labels[i]]
-                    pair.refs += 1
-                    label.name = pair.name
-                    self.names[label.name].values += 1
-                label.alerts += 1
-                self.names[label.name].alerts += 1
+                self._count(row.labels[i])
         return self._is_done()
+
+    cdef inline void _count(self, uint32_t number) noexcept:
+        cdef Label* label = &self.labels[number]
+        cdef Pair* pair
+        if label.alerts == 0:
+            pair = self.table.pool.pairs[number]
+            pair.refs += 1
+            label.name = pair.name
+            self.names[label.name].values += 1
+        label.alerts += 1
+        self.names[label.name].alerts += 1
+
+    def weigh_values(self, str name, AlertStates states not None, bytes counted not None):
+        cdef bytes encoded_name = name.encode("utf-8", "surrogatepass")
+        cdef uint32_t number = self.table.pool.find_name(<const uint8_t*><const char*>encoded_name, len(encoded_name))
+        cdef const char* state_by_row = counted
+        cdef uint32_t size = min(<uint32_t>len(counted), self.table.rows_size, states.size)
+        cdef uint32_t id, pair, urgency
+        cdef int state
+        self._begin()
+        while self.at < size and number != NOTHING:
+            if self.listing.effort >= PORTION_EFFORT:
+                return False
+            id = self.at
+            self.at += 1
+            self.listing.effort += ROW_EFFORT
+            # An alert may have ended since it was counted, and another may have got its row.
+            if not (state_by_row[id] and self.table.rows[id].labels != NULL and self.listing._passes(id)):
+                continue
+            if (pair := self.table.label(id, number)) == NOTHING:
+                continue
+            state = (state_by_row[id] - 1) % STATES
+            urgency = 1 + 2 * states.ranks[states.rows[id].severity] + (state == ACTIVE)
+            if state == ACTIVE or state == ACKNOWLEDGED:
+                urgency += UNMUTED
+            self._count(pair)
+            self.labels[pair].urgency = max(self.labels[pair].urgency, urgency)
+        return True
+
+    def urgencies(self):
+        cdef uint32_t i
+        return [self.labels[self.best[i]].urgency for i in range(self.best_size)]
 
     def counts_by_name(self):
         cdef uint32_t i
@@ -180,7 +216,18 @@ cdef class LabelCounts:
         cdef bint begins = part.begins(pairs[pair])
         if begins != part.begins(pairs[rival]):
             return begins
-        return self.labels[pair].alerts > self.labels[rival].alerts
+        cdef Label* label = &self.labels[pair]
+        cdef Label* other = &self.labels[rival]
+        if label.urgency != other.urgency:
+            return label.urgency > other.urgency
+        if label.alerts != other.alerts or not label.urgency:
+            return label.alerts > other.alerts
+        # All nodes have to agree, or columns would come and go behind a balancer.
+        cdef Pair* first = pairs[pair]
+        cdef Pair* second = pairs[rival]
+        if first.value_size != second.value_size:
+            return first.value_size < second.value_size
+        return memcmp(first.bytes + first.value_at, second.bytes + second.value_at, first.value_size) < 0
 
     def label_sets(self, Py_ssize_t count_max):
         cdef uint32_t id

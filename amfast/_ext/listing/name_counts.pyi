@@ -16,6 +16,8 @@ class NameCounts:
     """The name and the severity of each kind. A label that is missing is empty."""
     parts_by_spot: dict[tuple[GroupRows, ...], tuple[tuple[int, bool], ...]]
     """The parts that the alerts of each spot belong to. An alert's spot is all its groups."""
+    silences_by_kind: dict[int, set[str]]
+    """The silences, active or not, that match the silenced alerts of each kind that has some."""
     acknowledgements: set[str]
     """After :meth:`read`: the silences, active or not, that match the part's acknowledged alerts."""
 

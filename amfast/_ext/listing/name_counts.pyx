@@ -16,7 +16,7 @@ from amfast._ext.alerts.table cimport Row, Table
 from amfast._ext.codec.instant cimport Instant, is_before, total_ns
 from amfast._ext.containers.slots cimport NOTHING
 from amfast._ext.listing.alert_states cimport AlertState, AlertStates
-from amfast._ext.listing.listing cimport ACKNOWLEDGED, ACTIVE, PORTION_EFFORT, STATES, Listing
+from amfast._ext.listing.listing cimport ACKNOWLEDGED, ACTIVE, PORTION_EFFORT, SILENCED, STATES, Listing
 from amfast._ext.messages.message cimport row_hash
 
 cdef extern from *:
@@ -67,6 +67,7 @@ cdef class NameCounts:
     cdef dict numbers  # of the kinds, by name and severity
     cdef readonly list kinds
     cdef readonly dict parts_by_spot
+    cdef readonly dict silences_by_kind
     cdef readonly set acknowledgements
     # The labels that are being counted. Their pairs are referenced, because the event loop runs between two steps.
     cdef dict alerts_by_spot  # None between two calls of ``read``
@@ -79,7 +80,7 @@ cdef class NameCounts:
         self.has_omitted = bool(counted.translate(None, bytes(range(STATES + 1))))
         self.table = listing.table
         self.pool = listing.table.pool
-        self.numbers, self.kinds, self.parts_by_spot = {}, [], {}
+        self.numbers, self.kinds, self.parts_by_spot, self.silences_by_kind = {}, [], {}, {}
         self.row_before = <uint32_t*>resized(NULL, len(counted) * sizeof(uint32_t))
         self.last_part_of_spot = <uint32_t*>calloc(len(states.spots) + 1, sizeof(uint32_t))
         if self.last_part_of_spot == NULL:
@@ -157,6 +158,8 @@ cdef class NameCounts:
             part.starts = alert.starts
         part.last_row = id
         part.size += 1
+        if state == SILENCED and self.table.rows[id].silenced != NULL:
+            self._add_silences(kind, <tuple>self.table.rows[id].silenced)
         if not is_omitted and self.last_part_of_spot[alert.spot] != 2 * kind + is_firing + 1:
             self.last_part_of_spot[alert.spot] = 2 * kind + is_firing + 1
             self.listing.effort += OBJECT_EFFORT
@@ -164,6 +167,15 @@ cdef class NameCounts:
             parts = self.parts_by_spot.get(spot, ())
             if (kind, is_firing) not in parts:
                 self.parts_by_spot[spot] = (*parts, (kind, is_firing))
+        return 0
+
+    cdef int _add_silences(self, uint32_t kind, tuple silence_ids) except -1:
+        cdef set known = self.silences_by_kind.get(kind)
+        if known is None:
+            known = self.silences_by_kind[kind] = set()
+        for silence_id in silence_ids:
+            known.add(silence_id)
+            self.listing.effort += 2 * ROW_EFFORT
         return 0
 
     cdef KindPart* _part(self, Py_ssize_t kind, bint is_firing) except NULL:

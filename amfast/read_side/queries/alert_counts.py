@@ -1,13 +1,17 @@
 """Counts alerts for the API: which labels they have, and which silences match them."""
 
 from collections.abc import Generator
+from typing import Final
 
 from amfast._ext.alerts.grouping import GroupRows
+from amfast._ext.listing.alert_states import AlertStates
 from amfast._ext.listing.label_counts import LabelCounts
 from amfast._ext.listing.listing import Listing
 from amfast._ext.listing.text_search import TextSearch
 from amfast.model.json_text import encode_for_html
 from amfast.web.ports import LabelsAsked
+
+_WORST_VALUES: Final = 20
 
 
 def count_labels(
@@ -30,6 +34,22 @@ def count_labels(
         yield
     labels = [{"name": name, "value": value, "alerts": alerts} for name, value, alerts in pairs]
     return as_json({"names": names[: request.limit], "labels": labels})
+
+
+def worst_values(
+    listing: Listing, states: AlertStates, counted: bytes, name: str
+) -> Generator[None, None, list[dict[str, object]]]:
+    """Find in steps the values of a label that have the worst of the alerts that a summary has counted."""
+    tally = LabelCounts(listing)
+    while not tally.weigh_values(name, states, counted):
+        yield
+    any_text = TextSearch("")
+    while (labels := tally.labels_with(any_text, name, _WORST_VALUES)) is None:
+        yield
+    return [
+        {"value": value, "alerts": alerts, "urgency": urgency}
+        for (_, value, alerts), urgency in zip(labels, tally.urgencies(), strict=True)
+    ]
 
 
 def count_by_silence(listing: Listing) -> Generator[None, None, dict[str, int]]:

@@ -60,6 +60,8 @@ class Fold(Struct, eq=False, dict=True):
     """Its groups, counted by how far their notifications are (web/openapi.yml, Fold)."""
     acknowledgements: tuple[str, ...] = ()
     """The silences, active or not, that match its acknowledged alerts."""
+    silences: tuple[str, ...] = ()
+    """The silences, active or not, that match its silenced alerts."""
     values_by_name: dict[str, tuple[int, list[tuple[str, int]]]] = field(default_factory=dict)
     """For each label, how many values it has, and the most frequent ones with their numbers of alerts."""
 
@@ -155,6 +157,7 @@ def _read(fold: Fold, counts: NameCounts, stories: Stories) -> Generator[None]:
         yield
     fold.values_by_name, by_spot = alerts
     fold.acknowledgements = tuple(counts.acknowledgements)
+    fold.silences = tuple(counts.silences_by_kind.get(fold.kind, ()))
     delivery = FoldDelivery(stories)
     yield from delivery.add(fold.firing, by_spot)
     fold.stage = delivery.stage

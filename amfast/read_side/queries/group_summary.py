@@ -23,6 +23,7 @@ from amfast.model.severity import rank_of
 from amfast.model.silence import NO_COMMENT, Silence
 from amfast.model.timestamp import Time, format_ms
 from amfast.mute.silences import Silences
+from amfast.read_side.queries.alert_counts import worst_values
 from amfast.read_side.queries.folds import Fold, folded, labels_of, may_fold
 from amfast.read_side.queries.group_delivery import ActiveAlerts, GroupDeliveries
 from amfast.read_side.queries.problem_rows import ProblemRow, problem_rows
@@ -102,7 +103,7 @@ def summarize(
         yield None
     with sources.budget.claim(summary.spots_size * SPOT_BYTES if page.as_problems else 0) as granted_bytes:
         stories = Stories(summary, sources.dispatcher, sources.deliveries)
-        total: dict[str, int] = {}
+        total: dict[str, object] = {}
         if page.as_problems:
             spots_max = room_bytes(granted_bytes) // SPOT_BYTES
             omitted = yield from keep_worst_spots(summary, states.severities, spots_max)
@@ -114,6 +115,9 @@ def summarize(
         else:
             candidates = ((group, None) for group in groups.values())
             heap, count = yield from _heap_of_rows(summary, states.severities, candidates, page, stories)
+        if page.by:
+            counted = _in_states(summary.counted, page.states)
+            total["values"] = yield from worst_values(listing, states, counted, page.by)
         if page.is_folded and (yield from may_fold(row.group for row in heap)):
             names = NameCounts(listing, states, _in_states(summary.counted, page.states))
             heap = yield from _with_folds(heap, names, stories)
@@ -335,11 +339,10 @@ def _label_fields(
 def _fold_shown(row: _Row, fold: Fold, of_example: tuple[bytes, ...], silences: Silences) -> bytes:
     """A fold has the fields of a row, so that a client can treat both alike (web/openapi.yml, Fold)."""
     common, differing = labels_of(fold, _LOCATING_LABELS)
-    acknowledgements = list(silences.stored(silences.active(fold.acknowledgements)))
-    authors = sorted({silence.created_by for silence in acknowledgements})
-    told = fold.numbers | {"differing": differing, "acknowledgedBy": authors[:_AUTHORS_SHOWN]}
-    if acknowledgements:
-        told["acknowledgedUntil"] = format_ms(Time(min(silence.ends_at_ns for silence in acknowledgements)))
+    ordinary = tuple(one for one in fold.silences if not silences.kinds.are_acknowledgements((one,)))
+    told = fold.numbers | {"differing": differing}
+    told |= _who_and_until("acknowledged", fold.acknowledgements, silences)
+    told |= _who_and_until("silenced", ordinary, silences)
     labels, notes, other_labels, other_notes = map(json.loads, of_example)
     labels |= other_labels
     # The example's worst alert may have another name or severity, and then it says nothing of the fold.
@@ -363,6 +366,16 @@ def _fold_shown(row: _Row, fold: Fold, of_example: tuple[bytes, ...], silences: 
         "fold": told,
     }
     return _json(fields)
+
+
+def _who_and_until(state: str, silence_ids: tuple[str, ...], silences: Silences) -> dict[str, object]:
+    """The authors of those among some silences that are active, and the first of their ends."""
+    active = list(silences.stored(silences.active(silence_ids)))
+    authors = sorted({silence.created_by for silence in active})
+    fields: dict[str, object] = {f"{state}By": authors[:_AUTHORS_SHOWN]}
+    if active:
+        fields[f"{state}Until"] = format_ms(Time(min(silence.ends_at_ns for silence in active)))
+    return fields
 
 
 def _with_fields(json_object: bytes, fields: Mapping[str, object]) -> bytes:
@@ -439,7 +452,7 @@ def _shown(row: _Row, shared: tuple[bytes, ...]) -> bytes:
     )
 
 
-def _total(summary: SummaryWriter, severities: list[str], numbers: Mapping[str, int]) -> bytes:
+def _total(summary: SummaryWriter, severities: list[str], numbers: Mapping[str, object]) -> bytes:
     """The numbers for all pages together: alerts by severity, the worst first."""
     by_severity = [(severity, summary.total(number)) for number, severity in enumerate(severities)]
     by_severity.sort(key=lambda pair: (-rank_of(pair[0]), pair[0]))

@@ -180,7 +180,9 @@ def read_page(params: Params) -> SummaryPage:
     is_folded = bool(params.many("fold")) and params.flag("fold")
     if is_folded and (alerts or params.last("id") or not as_problems):
         raise BadParameter("fold needs incidents=true, and takes neither alerts nor id")
-    return SummaryPage(limit, cursor, alerts, states, as_problems, with_heartbeats, is_folded)
+    return SummaryPage(
+        limit, cursor, alerts, states, as_problems, with_heartbeats, is_folded, params.last("by")
+    )
 
 
 def receiver_filter(

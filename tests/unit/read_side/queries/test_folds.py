@@ -321,3 +321,56 @@ def test_each_fold_is_what_its_two_matchers_list_and_pages_add_up_on_all_nodes(q
 def test_folding_is_refused_where_rows_have_to_be_groups(query: str) -> None:
     with Nodes(CONFIG, 1, NAMES) as nodes:
         assert nodes.request("GET", f"/alerts/groups/summary?{query}")[0] == 400
+
+
+def silence(nodes: Nodes, author: str, year: int, **labels: str) -> Any:
+    body = {
+        "matchers": [{"name": name, "value": value, "isRegex": False} for name, value in labels.items()],
+        "startsAt": "2000-01-01T00:00:00Z",
+        "endsAt": f"{year}-01-01T00:00:00Z",
+        "createdBy": author,
+        "comment": "why",
+    }
+    status, made = nodes.request("POST", "/silences", body)
+    assert status == 200
+    return nodes.get(f"silence/{made['silenceID']}")
+
+
+def test_a_fold_says_who_has_silenced_its_alerts_and_when_the_first_silence_ends() -> None:
+    with Nodes(CONFIG, 1, NAMES) as nodes:
+        nodes.post(*storm(8), *storm(6, "Other"))
+
+        def told(name: str) -> tuple[list[str], str | None]:
+            (row,) = (row for row in summary(nodes)["groups"] if row["labels"]["alertname"] == name)
+            return row["fold"]["silencedBy"], row["fold"].get("silencedUntil")
+
+        acknowledge(nodes, "filter=namespace=ns1")
+        assert told("Slow") == ([], None)
+        of_part = silence(nodes, "cy", 2098, alertname="Slow", namespace="ns0")
+        assert told("Slow") == (["cy"], of_part["endsAt"])
+        of_all = silence(nodes, "bo", 2099, alertname="Slow")
+        assert (told("Slow"), told("Other")) == ((["bo", "cy"], of_part["endsAt"]), ([], None))
+        nodes.request("DELETE", f"/silence/{of_part['id']}")
+        nodes.pass_s(1)
+        assert told("Slow") == (["bo"], of_all["endsAt"])
+
+
+def test_the_values_of_a_label_go_by_their_worst_alert_however_few_rows_are_asked_for() -> None:
+    with Nodes(CONFIG, 1, NAMES) as nodes:
+        for number in range(30, 0, -1):
+            nodes.post(*storm(6, "Chatty", "info", team=f"t{number}"))
+        for team in ("taken", "hushed", "paged"):
+            nodes.post(*storm(1, team.title(), "critical", team=team))
+        nodes.post(*storm(1, team="few"), *storm(2, team="more"), *storm(3, "Ownerless", "critical"))
+        nodes.post({"alertname": "Watchdog", "severity": "critical", "team": "beating"})
+        acknowledge(nodes, "filter=team=taken")
+        silence(nodes, "bo", 2099, team="hushed")
+
+        def values(query: str) -> list[str]:
+            return [one["value"] for one in summary(nodes, f"limit=1&{query}")["total"].get("values", [])]
+
+        assert values("by=team") == ["paged", "taken", "more", "few", *(f"t{n}" for n in range(1, 17))]
+        assert values("by=team&receiver=pager") == ["paged", "taken", "hushed"]
+        assert values("by=team&state=silenced") == ["hushed"]
+        assert values("by=team&search=slow") == ["more", "few"]
+        assert values("by=nothing") == values("") == []
