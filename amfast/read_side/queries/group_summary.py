@@ -339,7 +339,9 @@ def _label_fields(
 def _fold_shown(row: _Row, fold: Fold, of_example: tuple[bytes, ...], silences: Silences) -> bytes:
     """A fold has the fields of a row, so that a client can treat both alike (web/openapi.yml, Fold)."""
     common, differing = labels_of(fold, _LOCATING_LABELS)
-    ordinary = tuple(one for one in fold.silences if not silences.kinds.are_acknowledgements((one,)))
+    ordinary = tuple(
+        silence_id for silence_id in fold.silences if not silences.kinds.are_acknowledgements((silence_id,))
+    )
     told = fold.numbers | {"differing": differing}
     told |= _who_and_until("acknowledged", fold.acknowledgements, silences)
     told |= _who_and_until("silenced", ordinary, silences)

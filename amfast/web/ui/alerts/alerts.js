@@ -5,7 +5,7 @@
 import { alertsAddress, readAddress, STATES } from "../common/address.js";
 import * as api from "../common/api.js";
 import { afterFrame, growing, h, show } from "../common/dom.js";
-import { row, rowsOf } from "./group_row.js";
+import { refusesWhileSearching, row, rowsOf } from "./group_row.js";
 import { sumOf } from "../common/labels.js";
 import { menus, search, statesOf, totalsOf } from "./list_filters.js";
 import { together } from "../frame/live.js";
@@ -20,7 +20,7 @@ import { usualLabels } from "./row_labels.js";
 /** @typedef {import("./search_terms.js").Meaning} Meaning */
 /**
  * @typedef {object} Answer
- * @property {string} question the address, with the words that were typed
+ * @property {Address} address that it answers, with the words that were typed
  * @property {number} count of the rows that were asked for
  * @property {Summary} summary
  * @property {Meaning} [meaning]
@@ -33,6 +33,7 @@ const MOST = 1000;
 /** A button that is held for longer than this no longer keeps the list from showing what is new. */
 const PRESS_MAX_MS = 3_000;
 const PRESS_POLL_MS = 50;
+const TYPING_PAUSE_MS = 80;
 /** @type {State[]} */
 const FIRING = ["active", "acknowledged"];
 
@@ -73,20 +74,26 @@ export async function open(container, requestedAddress) {
   const totals = h("p", { class: "totals" });
   const choices = menus(address);
   const problem = h("p", { class: "problem", role: "alert", hidden: true });
-  const remarks = remarksOn(() => lastAnswer && paint(lastAnswer));
+  const remarks = remarksOn(() => shownAnswer && paint(shownAnswer));
   const list = columns ? h("div", { class: "columns" }) : h("ul", { class: "groups" });
   const rest = wall && !columns ? h("p", { class: "rest" }) : undefined;
   const more = h("button", { class: "more", hidden: true, onclick: showMore }, "Show more");
   const showRows = growing(list, (/** @type {import("./group_row.js").Row} */ { group }) => group.id, row);
   const fit = wall?.fitting(container);
   const refreshSoon = together(refresh);
-  /** Words in the search field that are not in the address yet. @type {string[]} */
+  /** Words in the search field that were not entered. @type {string[]} */
   let typed = [];
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  let typingTimer;
+  /** Whether the node is checking what was entered, or the next list is being opened. */
+  let isEntering = false;
   let turn = 0;
-  if (aboveFold.answer?.question === alertsAddress(address)) {
+  if (isAnswerTo(address, aboveFold.answer)) {
     [lastAnswer, lastRowHref, aboveFold] = [aboveFold.answer, aboveFold.href, { href: "" }];
   }
-  const cachedAnswer = lastAnswer?.question === alertsAddress(address) ? lastAnswer : undefined;
+  const cachedAnswer = isAnswerTo(address, lastAnswer) ? lastAnswer : undefined;
+  /** @type {Answer | undefined} */
+  let shownAnswer;
   let count = cachedAnswer?.count ?? PAGE;
 
   container.classList.toggle("wall", address.wall);
@@ -97,7 +104,7 @@ export async function open(container, requestedAddress) {
       "div",
       { class: "bar" },
       totals,
-      search(address, searchWhileTyping),
+      search(address, searchWhileTyping, enter),
       leave ?? [choices.toggle, choices.element],
       remarks.context,
     ),
@@ -111,7 +118,7 @@ export async function open(container, requestedAddress) {
       const element = /** @type {Element} */ (target);
       lastRowHref = element.closest(".row")?.querySelector(".open")?.getAttribute("href") ?? "";
       if (type === "click" && element.closest(".fold > .open")) {
-        aboveFold = { answer: lastAnswer, href: lastRowHref };
+        aboveFold = { answer: shownAnswer, href: lastRowHref };
       }
     });
   }
@@ -130,8 +137,8 @@ export async function open(container, requestedAddress) {
     title: "Alerts",
     /** @param {string} topic */
     async refresh(topic) {
-      if (topic === "minute" && lastAnswer) {
-        paint(lastAnswer); // Durations go on even if the node does not answer.
+      if (topic === "minute" && shownAnswer) {
+        paint(shownAnswer); // Durations go on even if the node does not answer.
       }
       // No event reports time intervals, nor an attempt that gets no answer. So each minute asks too.
       if (topic !== "cluster") {
@@ -153,7 +160,7 @@ export async function open(container, requestedAddress) {
     /** @type {Answer | undefined} */
     let answer;
     try {
-      answer = { question: alertsAddress(typedAddress), count, meaning, ...(await ask(selection, isLive)) };
+      answer = { address: typedAddress, count, meaning, ...(await ask(selection, isLive)) };
       const { alerts, heartbeats } = answer.summary.total;
       const hasOnlyHeartbeats = heartbeats && sumOf(alerts) === 0;
       if (hasOnlyHeartbeats && !wall && (selection.receiver || typedAddress.matchers.some(isPositive))) {
@@ -169,6 +176,14 @@ export async function open(container, requestedAddress) {
         lastAnswer = answer;
         problem.hidden = true;
         paint(lastAnswer, wall && MOST);
+      }
+    } catch (error) {
+      // The field and the chips have to stay, as only they can mend a bad filter.
+      if (!api.isBadRequest(error)) {
+        throw error;
+      }
+      if (current === turn) {
+        complain(/** @type {Error} */ (error));
       }
     } finally {
       afterFrame(() => {
@@ -237,8 +252,10 @@ export async function open(container, requestedAddress) {
    * @param {Answer} answer
    * @param {number} [added] how many rows there may be more than before
    */
-  function paint({ summary, meaning, areHeartbeats, columns: answeredColumns = [] }, added) {
-    const typedAddress = withTyped();
+  function paint(answer, added) {
+    const { address: typedAddress, summary, meaning, areHeartbeats, columns: answeredColumns = [] } = answer;
+    shownAnswer = answer;
+    markSearching();
     const selectsNothing = meaning?.isUnprocessed && !summary.total.unprocessed;
     const listedStates = selectsNothing ? [] : statesFor(typedAddress, meaning);
     const groups = summary.groups.filter(({ alerts }) => listedStates.some((state) => alerts[state]));
@@ -278,8 +295,28 @@ export async function open(container, requestedAddress) {
 
   /** @param {Error} error */
   function complain(error) {
-    problem.textContent = `The list below may not be what you have asked for. ${error.message}`;
+    const lead = shownAnswer ? "The list below may not be what you have asked for." : "Nothing is listed.";
+    problem.textContent = `${lead} ${error.message}`;
     problem.hidden = false;
+  }
+
+  function markSearching() {
+    container.classList.toggle("searching", isEntering || !isAnswerTo(withTyped(), shownAnswer));
+  }
+
+  /** @param {Promise<string | undefined>} checkedHref */
+  async function enter(checkedHref) {
+    const hash = location.hash;
+    isEntering = true;
+    markSearching();
+    const href = await checkedHref;
+    if (href && href !== alertsAddress(address) && location.hash === hash) {
+      history.replaceState(null, "", alertsAddress(address)); // Back leads to the list without what was typed.
+      location.hash = href;
+    } else {
+      isEntering = false;
+      markSearching();
+    }
   }
 
   /**
@@ -292,7 +329,14 @@ export async function open(container, requestedAddress) {
     const { words } = readListSearch(text);
     if (words.join() !== typed.join()) {
       typed = words;
-      refresh().catch(complain);
+      // While another view is being opened, the address is that view's.
+      if (!container.closest('[aria-busy="true"]')) {
+        history.replaceState(null, "", alertsAddress(withTyped()));
+      }
+      choices.keepWords(withTyped().words);
+      markSearching();
+      clearTimeout(typingTimer);
+      typingTimer = setTimeout(() => refresh().catch(complain), TYPING_PAUSE_MS);
     }
   }
 
@@ -300,6 +344,14 @@ export async function open(container, requestedAddress) {
     count = Math.min(count * 4, MOST);
     refresh().catch(complain);
   }
+}
+
+/**
+ * @param {Address} address
+ * @param {Answer} [answer]
+ */
+function isAnswerTo(address, answer) {
+  return answer !== undefined && alertsAddress(answer.address) === alertsAddress(address);
 }
 
 /**
@@ -362,6 +414,9 @@ function press(event, container, address) {
   if (document.activeElement?.matches("select")) {
     return; // Letters choose among its options.
   }
+  if (["a", "s"].includes(event.key) && refusesWhileSearching(container)) {
+    return;
+  }
   const links = linksIn(container);
   const focused = document.activeElement?.closest(".row");
   const focusedIndex = links.findIndex((link) => focused?.contains(link));
@@ -410,14 +465,24 @@ async function withoutFingerprint(address) {
 }
 
 /**
- * A team starts with its own alerts. An address that asks for anything gets just that.
+ * A team starts with its own alerts. An address that asks for anything gets just that. The browser's address then says
+ * whose alerts these are, as a colleague of another team would start with others.
  *
  * @param {Address} address
  * @returns {Address}
  */
 function withOwnTeams(address) {
-  const isPlain = alertsAddress(address) === "#/alerts" && !address.unread;
-  return isPlain && user.teams().length > 0 ? { ...address, scopes: user.teams() } : address;
+  // In this tab it stays the start, so that it follows a change of the user or the rules.
+  const isStart = history.state?.isStart || (alertsAddress(address) === "#/alerts" && !address.unread);
+  if (!isStart || !user.hasRules()) {
+    return address;
+  }
+  const start = { ...address, scopes: user.teams() };
+  const present = readAddress(location.hash); // The person may have gone on meanwhile.
+  if (present.view === "alerts" && alertsAddress(present) === alertsAddress(address)) {
+    history.replaceState({ isStart: true }, "", alertsAddress(start));
+  }
+  return start;
 }
 
 /**

@@ -14,9 +14,9 @@ import { byUrgency } from "./urgency.js";
 
 /** @typedef {import("../common/address.js").Address} Address */
 /** @typedef {import("../common/matchers.js").Matcher} Matcher */
-/** @typedef {{ title: string, matcher: Matcher, summary: import("../common/api.js").Summary }} Column */
+/** @typedef {{ title: string, matcher: Matcher, isMixed?: boolean, summary: import("../common/api.js").Summary }} Column */
 
-/** Each column takes a request, so only the values of the most alerts get their own. */
+/** Each column takes a request, so only the values with the worst alerts get their own. */
 const VALUES = 11;
 const ROWS = 20;
 
@@ -28,21 +28,20 @@ const ROWS = 20;
  * @returns {Promise<Column[]>}
  */
 export async function ask({ by: name, scopes, unfolded }, selection, isLive, askSummary) {
-  const { matchers = [], words, states = [] } = selection;
-  const shown = { silenced: states.includes("silenced"), inhibited: states.includes("inhibited"), acknowledged: true };
+  const { matchers = [] } = selection;
   const scopesToAsk = scopes?.length ? scopes : [[]];
   const ofTeams = await Promise.all(
-    scopesToAsk.map((scope) =>
-      api.labels({ matchers: [...matchers, ...scope], words, name, shown, limit: VALUES + 1 }),
-    ),
+    scopesToAsk.map((scope) => api.worstValues({ ...selection, matchers: [...matchers, ...scope] }, name)),
   );
-  const counted = ofTeams.flatMap(({ labels }) => labels).sort((first, second) => second.alerts - first.alerts);
-  const allValues = [...new Set(counted.map(({ value }) => value))];
+  const worst = ofTeams.flat().sort((first, second) => second.urgency - first.urgency || second.alerts - first.alerts);
+  const allValues = [...new Set(worst.map(({ value }) => value))];
   const values = allValues.slice(0, VALUES).sort();
-  /** @type {{ title: string, matcher: Matcher }[]} */
+  /** @type {Omit<Column, "summary">[]} */
   const columns = values.map((value) => ({ title: value, matcher: { name, op: "=", value } }));
+  const isMixed = allValues.length > VALUES;
   columns.push({
-    title: allValues.length > VALUES ? "All others" : `Without ${name}`,
+    title: isMixed ? "All others" : `Without ${name}`,
+    isMixed,
     matcher:
       values.length > 0 ? { name, op: "!~", value: values.map(literal).join("|") } : { name, op: "=~", value: ".*" },
   });
@@ -73,7 +72,7 @@ export function paint(container, columns, address, selection, usual) {
     (title) => title,
     make,
   );
-  for (const [index, { title, matcher, summary }] of columns.entries()) {
+  for (const [index, { title, matcher, isMixed, summary }] of columns.entries()) {
     const [heading, totals, list, rest] = container.children[index].children;
     const columnAddress = { ...address, by: "", matchers: [...address.matchers, matcher] };
     heading.textContent = title;
@@ -83,7 +82,7 @@ export function paint(container, columns, address, selection, usual) {
       ({ href }) => href,
       ({ href, kind, text }) => h("a", { href, class: `total ${kind}` }, text),
     );
-    const rows = rowsOf(summary.groups, address, { ...selection, matchers: columnAddress.matchers }, usual);
+    const rows = rowsOf(summary.groups, address, { ...selection, matchers: columnAddress.matchers }, usual, isMixed);
     show(list, rows, ({ group }) => group.id, row);
     const omittedCount = (summary.total.rows ?? summary.total.groups) - summary.groups.length;
     rest.setAttribute("href", alertsAddress({ ...columnAddress, wall: false }));

@@ -1,18 +1,21 @@
 /**
- * Acknowledges or silences all alerts of a fold, and takes acknowledgements back. The person learns the number first.
+ * Acknowledges or silences all alerts of a fold, and takes either back. The person learns the number first.
  */
 
 import * as acknowledging from "../common/acknowledging.js";
 import { newSilenceAddress } from "../common/address.js";
 import * as api from "../common/api.js";
 import { nowMs } from "../common/clock.js";
-import { h } from "../common/dom.js";
+import { h, texted } from "../common/dom.js";
 import { alertCount, sumOf, withCommas } from "../common/labels.js";
-import { matchersFor, toSilence, writeMatcher } from "../common/matchers.js";
+import { fromSilence, matchersFor, toSilence, writeMatcher } from "../common/matchers.js";
 import { notice, showDialog } from "../common/notices.js";
+import { formatTime } from "../common/times.js";
 import * as user from "../common/user.js";
+import { isAcknowledgement } from "../group/acknowledgement.js";
 import { save } from "../silence_form/saving.js";
 import { withOwnScope } from "../silence_form/scope_choice.js";
+import { endAll, finishButton } from "../silences/actions.js";
 import { WITH_HEARTBEATS } from "../silences/coverage.js";
 import { ownPart } from "./teams.js";
 
@@ -29,6 +32,8 @@ const TOLERATED_GROWTH = 1.1;
 const VALUE_LENGTH_MAX = 200;
 /** A dialog takes no answer for this long, or the second half of a double tap would answer it. */
 const UNSEEN_MS = 500;
+/** Nobody reads more silences before one answer. */
+const SILENCES_NAMED = 20;
 const HOUR_MS = 3_600_000;
 /** The hours for which a fold can be silenced without the form. */
 const DURATIONS = { "Silence for 1 h": 1, "4 h": 4, "1 day": 24 };
@@ -135,6 +140,64 @@ export async function silence(fold, listed, reason) {
   return true;
 }
 
+/**
+ * Name the silences that mute alerts of a fold now, and end these and no others.
+ *
+ * @param {Group} fold
+ * @param {AlertSelection} listed
+ */
+export async function endSilences(fold, listed) {
+  const name = fold.labels.alertname;
+  const [all, inFold, everywhere] = await Promise.all([api.silences(), api.silenced(listed), api.silenced()]);
+  const muting = all
+    .filter((one) => inFold[one.id ?? ""] && one.status?.state === "active" && !isAcknowledgement(one))
+    .sort((first, second) => Number(user.mayChange(second)) - Number(user.mayChange(first)));
+  if (muting.length === 0) {
+    notice(`No silence mutes these alerts of ${name} any more.`);
+    return false;
+  }
+  const named = muting.slice(0, SILENCES_NAMED);
+  // To expire a window would end all later ones, so it has a button of its own.
+  const ending = named.filter((one) => user.mayChange(one) && !one.annotations?.amfast_repeat);
+  const items = named.map((one) => silenceItem(one, inFold[one.id ?? ""], everywhere[one.id ?? ""]));
+  const unnamedCount = muting.length - named.length;
+  const details = h(
+    "div",
+    { class: "fold-silences" },
+    h("ul", { tabindex: 0 }, items),
+    paragraph(unnamedCount > 0 && `${withCommas(unnamedCount)} more are not listed, and go on.`),
+  );
+  const action = ending.length === 1 ? "End 1 silence" : `End ${ending.length} silences`;
+  if (!(await choose(`What silences ${name}`, [details], ending.length > 0 ? [action] : []))) {
+    return false;
+  }
+  await endAll(ending.map((one) => [one]));
+  return true;
+}
+
+/**
+ * @param {api.Silence} silence
+ * @param {number} inFold how many alerts of the fold it mutes
+ * @param {number} [inAll]
+ */
+function silenceItem(silence, inFold, inAll = inFold) {
+  const { matchers, createdBy, comment, endsAt, annotations } = silence;
+  const mayEnd = user.mayChange(silence);
+  const excess = `It covers more than this fold: ${alertCount(inAll - inFold)} outside of it may notify again too.`;
+  return h(
+    "li",
+    {},
+    h("p", {}, h("b", {}, createdBy || "Somebody"), ` until ${formatTime(new Date(endsAt))}: ${alertCount(inFold)}`),
+    comment && texted("p", "text", comment),
+    texted("p", "text facts", matchers.map(fromSilence).map(writeMatcher).join(", ")),
+    mayEnd && inAll > inFold && h("p", { class: "problem" }, excess),
+    !mayEnd && h("p", {}, "It goes on, as it is not yours to end."),
+    mayEnd &&
+      annotations?.amfast_repeat &&
+      h("p", {}, "It is a window of a recurring silence. ", finishButton(silence)),
+  );
+}
+
 /** @param {AlertSelection} selection */
 async function count(selection) {
   return sumOf((await api.summary({ ...selection, shown: WITH_HEARTBEATS }, { limit: 1 })).total.alerts);
@@ -182,7 +245,7 @@ function choose(question, details, choices) {
     for (const button of buttons) {
       button.removeAttribute("disabled");
     }
-    (isTyping ? cancel : buttons[0]).focus();
+    ((!isTyping && buttons[0]) || cancel).focus();
   }, UNSEEN_MS);
   return showDialog(question, () =>
     h(

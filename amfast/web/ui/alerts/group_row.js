@@ -21,13 +21,13 @@ import {
 import { ago } from "../common/times.js";
 import { matchersFor } from "../common/matchers.js";
 import * as user from "../common/user.js";
-import { differingLabels, labelsOfRows } from "./row_labels.js";
+import { differingLabels, labelOfRow, labelsOfRows } from "./row_labels.js";
 import { at, deliveries, detail, failures, storyOfFold } from "./story.js";
 
 /** @typedef {import("../common/address.js").Address} Address */
 /** @typedef {import("../common/api.js").Group} Group */
 /** @typedef {import("../common/api.js").AlertSelection} AlertSelection */
-/** @typedef {"acknowledge" | "silence" | "takeBack"} FoldAction */
+/** @typedef {"acknowledge" | "silence" | "takeBack" | "endSilences"} FoldAction */
 /** @typedef {ReturnType<typeof rowsOf>[number]} Row */
 
 /** About this many characters of labels fit on a card. */
@@ -50,8 +50,10 @@ const drawnFolds = new Map();
  * @param {Partial<Address>} [address] of the list, to which a click on a label adds a matcher
  * @param {AlertSelection} [selection] what has selected the alerts that the rows count
  * @param {import("./row_labels.js").Usual} [usual] the labels that the list names once for all rows
+ * @param {boolean} [isMixedColumn] whether their column has several values of its label, so that each row names its own
  */
-export function rowsOf(groups, address = {}, selection = address, usual = {}) {
+export function rowsOf(groups, address = {}, selection = address, usual = {}, isMixedColumn = false) {
+  const named = isMixedColumn ? address.by : undefined;
   const isWide = !PHONE.matches && !address.wall;
   const spansWindow = isWide && !address.by;
   const room = spansWindow ? Math.max((innerWidth - FIXED_PIXELS) / PIXELS, ROOM_ON_CARD) : ROOM_ON_CARD;
@@ -68,9 +70,9 @@ export function rowsOf(groups, address = {}, selection = address, usual = {}) {
       selection: group.fold
         ? { matchers: [...matchersFor(group.labels), ...matchers], words, receiver }
         : { matchers, words, without: group.without },
-      differing: group.fold ? differingLabels(group.fold) : [],
+      differing: group.fold ? differingLabels(group.fold).filter(({ name }) => name !== named) : [],
       since: ago(nowMs() - Date.parse(group.startsAt)),
-      labels: labels[index],
+      labels: named ? [labelOfRow(group, named), ...labels[index]] : labels[index],
       hasHours: isWide,
     };
   });
@@ -144,6 +146,7 @@ function foldRow({ group, address, selection, since, labels, differing }, fold) 
   const buttons = [
     allowed.silence && active + acknowledged > 0 && button("silence", "hush", "Silence…"),
     allowed.takeBack && acknowledged > 0 && button("takeBack", "back", `Take back ${alertCount(acknowledged)}`),
+    allowed.silence && fold.silencedUntil && button("endSilences", "back", "End silence…"),
   ].filter(Boolean);
   const story = [...storyOfFold(fold), buttons.length > 0 && h("span", { class: "buttons" }, buttons)];
   return h(
@@ -316,7 +319,7 @@ function actingOnFold(name, seen, selection) {
   const load = () => import("./fold_actions.js");
   return (/** @type {Event} */ event) => {
     const fold = seen();
-    listener(name !== "silence", load, (module) => module[name](fold, selection))(event);
+    listener(["acknowledge", "takeBack"].includes(name), load, (module) => module[name](fold, selection))(event);
   };
 }
 
@@ -331,6 +334,9 @@ function actingOnFold(name, seen, selection) {
 function listener(movesRow, load, action) {
   return async (/** @type {Event} */ event) => {
     const button = /** @type {HTMLElement} */ (event.currentTarget);
+    if (refusesWhileSearching(button)) {
+      return;
+    }
     if (movesRow) {
       ignoreSecondTap(/** @type {MouseEvent} */ (event));
     }
@@ -341,6 +347,23 @@ function listener(movesRow, load, action) {
       button.textContent = "Failed: reload the page";
     }
   };
+}
+
+/**
+ * Until its search is answered, a view shows other alerts than its field names. The person may mean either, so nothing
+ * is done, and this says so.
+ *
+ * @param {Element} element of the view
+ */
+export function refusesWhileSearching(element) {
+  const isSearching = element.closest(".searching") !== null;
+  if (isSearching) {
+    import("../common/notices.js").then(
+      ({ notice }) => notice("Nothing is done, because the alerts of your search are not shown yet."),
+      () => {}, // The header says that the node does not answer.
+    );
+  }
+  return isSearching;
 }
 
 /**

@@ -14,8 +14,6 @@ import * as user from "../common/user.js";
 /** @typedef {import("../common/api.js").State} State */
 /** @typedef {import("../common/matchers.js").Matcher} Matcher */
 
-const PAUSE_MS = 80;
-
 /**
  * An address that lists these states and no others, or else the usual ones.
  *
@@ -94,8 +92,9 @@ export function totalsOf({ total }, address) {
  *
  * @param {Address} address
  * @param {(text: string) => void} onTyping called with what is typed
+ * @param {(href: Promise<string | undefined>) => void} onEnter called with the next address, unless it has a problem
  */
-export function search(address, onTyping) {
+export function search(address, onTyping, onEnter) {
   const field = h("input", {
     type: "search",
     name: "filter",
@@ -105,25 +104,19 @@ export function search(address, onTyping) {
     autocapitalize: "none",
     spellcheck: "false",
   });
-  /** @type {ReturnType<typeof setTimeout> | undefined} */
-  let timer;
-  field.addEventListener("input", () => {
-    clearTimeout(timer);
-    timer = setTimeout(() => onTyping(field.value), PAUSE_MS);
-  });
   const { matchers, words, terms, receiver, scopes } = address;
   const problem = h("p", { class: "problem", role: "alert" });
-  field.addEventListener("input", () => problem.remove());
   /** @param {Matcher[]} chosen among the suggestions */
-  const add = async (...chosen) => {
-    clearTimeout(timer);
+  const add = (...chosen) => {
     const typed = readListSearch(field.value);
-    problem.textContent = typed.terms.length > 0 ? await problemsOf(typed.terms) : "";
-    if (problem.textContent) {
-      field.form?.append(problem);
-    } else {
-      location.hash = withSearch(address, { ...typed, matchers: [...typed.matchers, ...chosen] });
-    }
+    const href = problemsOf(typed, words).then((text) => {
+      problem.textContent = text;
+      if (text) {
+        field.form?.append(problem);
+      }
+      return text ? undefined : withSearch(address, { ...typed, matchers: [...typed.matchers, ...chosen] });
+    });
+    onEnter(href);
   };
   /** @param {Event} event */
   const submit = (event) => {
@@ -144,8 +137,15 @@ export function search(address, onTyping) {
     silence.href = newSilenceAddress([...labels, ...ofTeam], { words: unused, receiver });
   };
   aimSilence();
-  field.addEventListener("input", aimSilence);
-  const filterChips = chips(address).filter(Boolean);
+  const filterChips = chips(address);
+  field.addEventListener("input", () => {
+    problem.remove();
+    aimSilence();
+    for (const [index, { href }] of chips(address, readListSearch(field.value).words).entries()) {
+      filterChips[index].href = href;
+    }
+    onTyping(field.value);
+  });
   // A phone keeps an unused field small. It does not shrink again, as the rows would move away under a tap.
   field.addEventListener("focus", () => field.form?.classList.remove("unused"));
   return h(
@@ -161,29 +161,41 @@ export function search(address, onTyping) {
   );
 }
 
-/** @param {string[]} terms */
-function problemsOf(terms) {
-  return import("./search_terms.js")
-    .then(async ({ meaningOf }) => (await meaningOf(terms)).problems.join("\n"))
-    .catch((error) => error.message);
+/**
+ * @param {Pick<Address, "matchers" | "words" | "terms">} typed
+ * @param {string[]} enteredWords which count too, as the node takes only so many
+ * @returns {Promise<string>}
+ */
+async function problemsOf({ matchers, words, terms }, enteredWords) {
+  const problems = await Promise.all([
+    matchers.length + words.length > 0 && api.searchProblem({ matchers, words: [...enteredWords, ...words] }),
+    terms.length > 0 &&
+      import("./search_terms.js")
+        .then(async ({ meaningOf }) => (await meaningOf(terms)).problems)
+        .catch((error) => error.message),
+  ]);
+  return problems.flat().filter(Boolean).join("\n");
 }
 
 /**
  * A link for each part of the filter, which takes that part away.
  *
  * @param {Address} address
+ * @param {string[]} [typed] the words in the field, which stay
  */
-function chips(address) {
+function chips(address, typed = []) {
   /**
    * @param {string} text
    * @param {string} label
    * @param {Partial<Address>} without
    */
-  const chip = (text, label, without) =>
-    h("a", { class: "chip", href: alertsAddress({ ...address, ...without }), "aria-label": label }, text, " ×");
+  const chip = (text, label, without) => {
+    const href = alertsAddress({ ...address, ...without, words: [...(without.words ?? address.words), ...typed] });
+    return h("a", { class: "chip", href, "aria-label": label }, text, " ×");
+  };
   const { matchers, words, terms, receiver } = address;
   const states = statesOf(address);
-  const isNarrow = states && !(states.includes("active") && states.includes("acknowledged"));
+  const isNarrow = states !== undefined && !(states.includes("active") && states.includes("acknowledged"));
   return [
     ...matchers.map((matcher) => {
       const text = writeMatcher(matcher);
@@ -194,10 +206,10 @@ function chips(address) {
     }),
     ...words.map((word) => chip(word, `Without ${word}`, { words: words.filter((otherWord) => otherWord !== word) })),
     ...terms.map((term) => chip(term, `Without ${term}`, { terms: terms.filter((otherTerm) => otherTerm !== term) })),
-    receiver && chip(`receiver ${receiver}`, "For all receivers", { receiver: "" }),
+    receiver !== "" && chip(`receiver ${receiver}`, "For all receivers", { receiver: "" }),
     isNarrow && chip(`only ${states.join(", ") || "no state"}`, "In the usual states", { shown: undefined }),
     address.unfolded && chip("unfolded", "Fold again", { unfolded: false }),
-  ];
+  ].filter((link) => link !== false);
 }
 
 /**
@@ -207,6 +219,8 @@ function chips(address) {
  * @param {Address} address
  */
 export function menus(address) {
+  /** The words in the search field count too. */
+  let { words } = address;
   const termsOn = (/** @type {string} */ subject) =>
     address.terms.filter((term) => subjectOf(term) === subject).join(" ");
   const chosen = termsOn("@state") || (statesOf(address)?.join() ?? "");
@@ -214,7 +228,8 @@ export function menus(address) {
     "State",
     address.matchers.length + address.words.length > 0 ? "Any state" : "Not muted",
     chosen,
-    (value) => inStates(address, value ? STATES.filter((name) => value.split(",").includes(name)) : undefined),
+    (value) =>
+      inStates({ ...address, words }, value ? STATES.filter((name) => value.split(",").includes(name)) : undefined),
   );
   state.offer([
     ["active", "Not acknowledged"],
@@ -249,11 +264,12 @@ export function menus(address) {
       isAsking = false;
     }
   };
+  const wall = h("a", { class: "button", href: alertsAddress({ ...address, wall: true }) }, "Wall");
   const element = h(
     "div",
     { class: "menus", onpointerenter: complete, onfocusin: complete },
     [state, receiver, by].map(({ select }) => select),
-    h("a", { class: "button", href: alertsAddress({ ...address, wall: true }) }, "Wall"),
+    wall,
   );
   /** @param {import("../common/api.js").Group[]} groups */
   const learn = (groups) =>
@@ -267,7 +283,13 @@ export function menus(address) {
   toggle.addEventListener("click", () =>
     toggle.setAttribute("aria-expanded", String(toggle.getAttribute("aria-expanded") !== "true")),
   );
-  return { element, toggle, learn };
+  return { element, toggle, learn, keepWords };
+
+  /** @param {string[]} searched */
+  function keepWords(searched) {
+    words = searched;
+    wall.href = alertsAddress({ ...address, words, wall: true });
+  }
 
   /**
    * @param {string} name
@@ -276,7 +298,7 @@ export function menus(address) {
    * @param {(value: string) => Partial<Address>} change
    */
   function menu(name, usual, value, change) {
-    const onchange = () => location.assign(alertsAddress({ ...address, ...change(select.value) }));
+    const onchange = () => location.assign(alertsAddress({ ...address, words, ...change(select.value) }));
     const select = h("select", { "aria-label": name, onchange }, h("option", { value: "" }, usual));
     const offeredValues = new Set([""]);
     /** @param {string[][]} options each a value and its text */

@@ -128,6 +128,22 @@ export function labelsOfRows(groups, { usual: knownUsual, column, room }) {
 }
 
 /**
+ * What a row has of one label, however usual or hidden that is.
+ *
+ * @param {Group} group
+ * @param {string} name
+ * @returns {RowLabel}
+ */
+export function labelOfRow({ commonLabels, oldest, fold }, name) {
+  if (name in commonLabels) {
+    return { name, values: [commonLabels[name]], isPartial: false };
+  }
+  const ofFold = fold?.differing.find((label) => label.name === name);
+  const values = ofFold?.values.map(({ value }) => value) ?? (name in oldest.labels ? [oldest.labels[name]] : []);
+  return { name, values, isPartial: ofFold ? ofFold.distinct > values.length : values.length > 0 };
+}
+
+/**
  * The labels in which the alerts of a row differ, although a reader would take them to be alike.
  *
  * @param {Group} group

@@ -76,6 +76,8 @@ export function storyOfFold({
   receivers,
   acknowledgedBy,
   acknowledgedUntil,
+  silencedBy,
+  silencedUntil,
 }) {
   const namesWith = (/** @type {"undelivered" | "muted" | "toEscalate"} */ state) =>
     receivers.flatMap((receiver) => (receiver[state] ? receiver.name : [])).join(", ");
@@ -104,6 +106,14 @@ export function storyOfFold({
     // An acknowledgement ends the attempts, so a pager that was down never gets these alerts.
     ...Object.entries(unsent).map(([to, count]) => h("span", {}, `${alertCount(count)} not sent to ${to}`)),
     part(quiet, isAllMuted ? "muted" : "more muted"),
+    silencedUntil &&
+      h(
+        "span",
+        { class: "silenced" },
+        `${isAllMuted ? "Silenced" : "Some are silenced"} by `,
+        h("b", {}, silencedBy.map((name) => name || "somebody").join(", ")),
+        `${silencedBy.length > 1 ? ", the first" : ""} until ${at(silencedUntil)}`,
+      ),
   ];
 }
 

@@ -8,7 +8,6 @@ import * as api from "./api.js";
 import { h } from "./dom.js";
 import { alertCount } from "./labels.js";
 import { matchersFor } from "./matchers.js";
-import { recall, remember } from "./memory.js";
 import { notice, noticeFailure, showDialog } from "./notices.js";
 import { formatTime } from "./times.js";
 import * as user from "./user.js";
@@ -16,8 +15,6 @@ import * as user from "./user.js";
 /** @typedef {{ id: string, commonLabels?: api.Texts, acknowledgement?: { silenceIDs?: string[] } }} Group */
 /** @typedef {import("./api.js").AlertSelection} AlertSelection */
 
-/** The form for a silence remembers its author under the same name. */
-const AUTHOR = "defaultCreator";
 /** A button takes no second tap for this long, in which the node reports the change. */
 const BUSY_MS = 1_500;
 const NOT_CONFIRMED = 409;
@@ -95,7 +92,7 @@ export async function offerSilence(reason, formAddress) {
  */
 async function acknowledgeAndTell(group, selection, givenAuthor) {
   await user.firstAnswer;
-  const knownAuthor = givenAuthor || user.author() || recall(AUTHOR);
+  const knownAuthor = givenAuthor || user.author() || user.typedName();
   const author = knownAuthor || (await askName("Acknowledge"));
   if (!author) {
     return false;
@@ -162,7 +159,7 @@ export async function amend({ acknowledgement }) {
 /** @param {string[]} ids of silences */
 export async function amendByIds(ids) {
   const { amendSilences } = await import("../group/amending.js");
-  return amendSilences(ids, user.author() || recall(AUTHOR));
+  return amendSilences(ids, user.author() || user.typedName());
 }
 
 /**
@@ -172,7 +169,7 @@ export async function amendByIds(ids) {
 export async function takeBack(group, selection) {
   const shown = group.acknowledgement?.silenceIDs?.map((id) => ({ id, status: { state: "active" } }));
   // Nobody is asked for a name here, as nothing may stand in the way of being notified again.
-  const ended = await api.unacknowledge(group.id, selection, user.author() || recall(AUTHOR), shown).catch(explain);
+  const ended = await api.unacknowledge(group.id, selection, user.author() || user.typedName(), shown).catch(explain);
   const [{ restores = [], notAllowed = 0 }] = ended;
   const authors = [...new Set(ended.map(({ createdBy }) => createdBy))].sort();
   const [noun, verb] = authors.length > 1 ? ["acknowledgements", "are"] : ["acknowledgement", "is"];
@@ -196,12 +193,15 @@ function explain(error) {
  * @returns {Promise<string>} the name of the user, or an empty text if they are asked for it and cancel
  */
 export async function authorFor(action) {
-  return user.author() || recall(AUTHOR) || askName(action);
+  return user.author() || user.typedName() || askName(action);
 }
 
-/** @param {string} action */
-async function askName(action) {
-  const field = h("input", { autocomplete: "name", required: true, pattern: ".*\\S.*" });
+/**
+ * @param {string} action
+ * @returns {Promise<string>} the name, or an empty text if the person cancels
+ */
+export async function askName(action) {
+  const field = h("input", { autocomplete: "name", required: true, pattern: ".*\\S.*", value: user.typedName() });
   const answer = await showDialog(action, (close) =>
     h(
       "form",
@@ -217,7 +217,9 @@ async function askName(action) {
     ),
   );
   const name = answer ? field.value.trim() : "";
-  remember(AUTHOR, name);
+  if (name) {
+    user.rememberName(name);
+  }
   return name;
 }
 

@@ -35,7 +35,8 @@ import { shownZone } from "./times.js";
  *
  * @typedef {Record<"groups" | "notified" | "queued" | "acknowledged" | "undelivered" | "escalated" | "waiting" | "quiet" | "unrouted", number>
  *   & { failures: { integration: string, reason: string }[], differing: Differing[], unsent: Record<string, number> }
- *   & { receivers: FoldReceiver[], acknowledgedBy: string[], acknowledgedUntil?: string }} Fold
+ *   & { receivers: FoldReceiver[], acknowledgedBy: string[], acknowledgedUntil?: string }
+ *   & { silencedBy: string[], silencedUntil?: string }} Fold
  */
 /**
  * @typedef {Partial<Record<"notified" | "queued" | "undelivered" | "waiting" | "muted" | "toEscalate" | "atFallback", number>>
@@ -191,6 +192,7 @@ export { Failed, Unreached };
 
 /** The statuses for the id of no silence, and for what cannot be one. */
 const UNKNOWN = new Set([404, 422]);
+const BAD_REQUEST = 400;
 const LONG = 500;
 const SEEN_MAX = 64;
 
@@ -229,6 +231,17 @@ export function query({ matchers = [], words = [], receiver = "", shown = {}, st
  */
 export function summary(selection, { limit = 50, isLive = false, mayFold = false } = {}) {
   return problems(query(selection, { limit, ...(mayFold && { fold: "true" }), ...(isLive && { live: "true" }) }));
+}
+
+/**
+ * The values of a label that have the worst of the selected alerts. A higher urgency is worse.
+ *
+ * @param {AlertSelection} selection
+ * @param {string} name
+ * @returns {Promise<{ value: string, alerts: number, urgency: number }[]>}
+ */
+export async function worstValues(selection, name) {
+  return (await problems(query(selection, { limit: 1, by: name }))).total.values ?? [];
 }
 
 /** @param {string} parameters */
@@ -288,6 +301,28 @@ export function labels({ part = "", name = "", matchers, words, group, limit, sh
  */
 export async function hasAlert(matchers) {
   return (await labels({ matchers, limit: 1 })).names.length > 0;
+}
+
+/**
+ * Why the node cannot search for something, or an empty text if it can. Only the node can judge an expression.
+ *
+ * @param {AlertSelection} selection
+ * @returns {Promise<string>}
+ */
+export function searchProblem({ matchers, words }) {
+  return labels({ matchers, words, limit: 1 }).then(
+    () => "",
+    (error) => `Nothing is searched: ${error.message}`,
+  );
+}
+
+/**
+ * Whether the node finds fault with a request, so that asking again would not help.
+ *
+ * @param {unknown} error
+ */
+export function isBadRequest(error) {
+  return error instanceof Failed && error.status === BAD_REQUEST;
 }
 
 /**

@@ -168,6 +168,9 @@ export function completing(field, { choose, among, group, terms } = {}) {
 
   /** @param {KeyboardEvent} event */
   function press(event) {
+    if (event.key === "Enter" && active < 0) {
+      close(); // They would cover what the form says of the text.
+    }
     if (list.hidden) {
       return;
     }

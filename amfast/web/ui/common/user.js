@@ -6,6 +6,7 @@
 import * as api from "./api.js";
 import { sumOf } from "./labels.js";
 import { fromSilence, matchersFor, writeMatcher } from "./matchers.js";
+import { recall, remember } from "./memory.js";
 
 /** @typedef {import("./matchers.js").Matcher} Matcher */
 /**
@@ -14,6 +15,8 @@ import { fromSilence, matchersFor, writeMatcher } from "./matchers.js";
  * @typedef {{ silence: boolean, acknowledge: boolean, takeBack: boolean, isAll: boolean, own?: api.Counts }} Allowed
  */
 
+/** Alertmanager's web UI uses the same key, so nobody has to type their name again. */
+const TYPED_NAME = "defaultCreator";
 const REMINDER = "SilenceEndsSoon";
 /** Each reminder takes a request. A group with this many may have one of the user among the rest. */
 const REMINDERS_ASKED = 20;
@@ -45,7 +48,7 @@ export function rulesAsText() {
   return hasRules() ? JSON.stringify(currentUser) : "";
 }
 
-/** @param {() => void} listener called when the rules or their user have changed */
+/** @param {() => void} listener called when the rules, their user or the typed name have changed */
 export function follow(listener) {
   onChange = listener;
 }
@@ -57,6 +60,17 @@ export function hasRules() {
 /** The name is empty if nobody is signed in. */
 export function name() {
   return currentUser?.name ?? "";
+}
+
+/** The name that the person has given in this browser, or an empty text. */
+export function typedName() {
+  return recall(TYPED_NAME);
+}
+
+/** @param {string} typed */
+export function rememberName(typed) {
+  remember(TYPED_NAME, typed);
+  onChange();
 }
 
 export function signOutUrl() {

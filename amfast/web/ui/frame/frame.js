@@ -40,6 +40,9 @@ export function start() {
   byId("installation").textContent = ROOT.replace(/^\w+:\/\/|\/$/g, "");
   watch((topic) => (topic === "cluster" || topic === "all") && Promise.all([checkHealth(), user.learn()]));
   listen(showFreshness);
+  byId("name").onclick = async () => (await import("../common/acknowledging.js")).askName("Change the name");
+  addEventListener("storage", showTypedName);
+  user.firstAnswer.then(showTypedName);
 }
 
 export function showUser() {
@@ -51,6 +54,13 @@ export function showUser() {
     byId("user").append(h("a", { href: user.signOutUrl() }, "Sign out"));
   }
   byId("user").title = words;
+  showTypedName();
+}
+
+/** The name is asked for only once, so this is the way to mend a slip. It does not count for one who is signed in. */
+function showTypedName() {
+  byId("name").textContent = user.typedName();
+  byId("name").hidden = user.author() !== "" || user.typedName() === "";
 }
 
 /** Where anybody may read, nothing else makes the browser ask for a password. */

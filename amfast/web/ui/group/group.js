@@ -9,7 +9,7 @@ import { afterFrame, h, link, show, texted, webAddress, withLinks } from "../com
 import { isAcknowledgement } from "./acknowledgement.js";
 import { findGroup, LOADED, missingFrom } from "./finding_group.js";
 import { alertList, differences } from "./group_alerts.js";
-import { acknowledgeButton, notes } from "../alerts/group_row.js";
+import { acknowledgeButton, notes, refusesWhileSearching } from "../alerts/group_row.js";
 import {
   alertCount,
   badge,
@@ -110,7 +110,8 @@ export async function open(container, address) {
    */
   async function take(group, isLive) {
     const current = ++turn;
-    const meant = group && (await meantOf(group, isLive));
+    const searched = list.searched();
+    const meant = group && (await meantOf(group, searched, isLive));
     const newFacts = meant && { ...(await factsOf(meant.part)), ...meant.scope };
     if (current !== turn) {
       return;
@@ -130,7 +131,7 @@ export async function open(container, address) {
       await showFate(current);
     }
     if (id && current === turn) {
-      list.update(group, facts?.acknowledgements ?? [], isLive);
+      list.update(group, searched, facts?.acknowledgements ?? [], isLive);
       afterFrame(() =>
         finish(group, meant?.part).catch(() =>
           side.replaceChildren(
@@ -143,14 +144,19 @@ export async function open(container, address) {
 
   /**
    * @param {OpenGroup} group
+   * @param {AlertSelection} selection
    * @param {boolean} [isLive]
    * @returns {Promise<{ part: OpenGroup, scope: Scope }>}
    */
-  async function meantOf(group, isLive) {
-    const selection = list.entered();
+  async function meantOf(group, selection, isLive) {
     const whole = { selection: ALL, more: 0, isOfOthers: false };
     if (selection.matchers.length + selection.words.length > 0) {
-      const part = await api.group(id, LOADED, { ...selection, isLive });
+      const part = await api.group(id, LOADED, { ...selection, isLive }).catch((error) => {
+        // Of a bad filter the list of alerts says why, below the field that can mend it.
+        if (!api.isBadRequest(error)) {
+          throw error;
+        }
+      });
       if (!part) {
         return { part: group, scope: { ...whole, isOfOthers: true } };
       }
@@ -216,7 +222,7 @@ export async function open(container, address) {
   async function showFate(current) {
     goneModule ??= await import("./gone_group.js");
     const { fateOf, describe, isMixed } = goneModule;
-    const fate = await fateOf(id, address, list.entered(), lastShown);
+    const fate = await fateOf(id, address, list.searched(), lastShown);
     // Without a history, the id of the link's group is known only once it fires again.
     const isBack = !id && fate.moved.length === 1 && Boolean((await findGroup(address))?.group);
     if (current !== turn) {
@@ -330,7 +336,7 @@ function about(facts, address, linked) {
     allowed.silence &&
       h(
         "a",
-        { class: "button silencing", href: groupSilenceAddress(group, selection) },
+        { class: "button silencing", href: groupSilenceAddress(group, selection), onclick: stayWhileSearching },
         `Silence${isOfOthers && allowed.isAll ? " the group" : silenced}…`,
       ),
     linksIn({ ...worst.annotations, ...annotations }),
@@ -376,6 +382,13 @@ function about(facts, address, linked) {
     mutes(facts),
     labelList(labels, ["alertname", "severity"], (matcher) => alertsAddress({ matchers: [matcher] })),
   );
+}
+
+/** @param {Event} event */
+function stayWhileSearching(event) {
+  if (refusesWhileSearching(/** @type {Element} */ (event.currentTarget))) {
+    event.preventDefault();
+  }
 }
 
 /**

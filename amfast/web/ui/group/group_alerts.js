@@ -53,9 +53,9 @@ const EXPLAINED = {
 /**
  * @param {string} id of the group
  * @param {import("./narrowing.js").AlertSelection & { sort: string }} initial what the address asks for
- * @param {() => void} onEntered is called when a matcher or a word is entered or removed
+ * @param {() => void} onSearch is called when the search has changed
  */
-export function alertList(id, initial, onEntered) {
+export function alertList(id, initial, onSearch) {
   let { sort } = initial;
   const narrow = narrowing(id, initial, onSearch, () => sort);
   const searchStatus = h("p", { class: "facts", role: "status" });
@@ -66,7 +66,7 @@ export function alertList(id, initial, onEntered) {
     stateOf,
     details: (alert) => item(alert, NOTHING, stateOf(alert), true).make(),
     filtered(matcher) {
-      const { matchers, words } = narrow.selection();
+      const { matchers, words } = selection;
       return groupAddress(id, { matchers: [...matchers, matcher], words, sort });
     },
     onSort(key) {
@@ -95,16 +95,20 @@ export function alertList(id, initial, onEntered) {
   let group;
   /** @type {string[]} */
   let acknowledgements = [];
+  /** What the head of the view is about. The list follows it, so that both show the same alerts. */
+  let selection = narrow.selection();
   narrow.element.addEventListener("input", aimSilence);
-  return { section, update, entered: narrow.entered, search: () => narrow.element.hidden || narrow.focus() };
+  return { section, update, searched: narrow.selection, search: () => narrow.element.hidden || narrow.focus() };
 
   /**
    * @param {OpenGroup | undefined} current with the first alerts
+   * @param {import("./narrowing.js").AlertSelection} searched
    * @param {string[]} ids of the silences that are acknowledgements
    * @param {boolean} [isLive] whether the node has reported a change
    */
-  function update(current, ids, isLive) {
+  function update(current, searched, ids, isLive) {
     group = current;
+    selection = searched;
     acknowledgements = ids;
     askAgain(isLive);
   }
@@ -116,14 +120,6 @@ export function alertList(id, initial, onEntered) {
         h("span", { class: "problem" }, `These may not be the alerts asked for. ${error.message}`),
       );
     });
-  }
-
-  /** @param {boolean} isEntered */
-  function onSearch(isEntered) {
-    askAgain();
-    if (isEntered) {
-      onEntered();
-    }
   }
 
   function showAll() {
@@ -151,11 +147,11 @@ export function alertList(id, initial, onEntered) {
   async function ask(isLive = false) {
     const current = ++turn;
     const total = group ? sumOf(group.alerts) : 0;
-    const selection = narrow.selection();
     const isNarrow = selection.matchers.length + selection.words.length > 0;
     section.hidden = total < 2; // The head of the view shows everything about a single alert.
     narrow.element.hidden = total <= FEW && !isNarrow;
     if (!group || section.hidden) {
+      narrow.noteShown(selection);
       return;
     }
     const isMore = total > LOADED && (isWhole || sort !== "" || total <= WHOLE);
@@ -169,6 +165,7 @@ export function alertList(id, initial, onEntered) {
     const names = isTableOfSeveralNames ? await namesOf(id, selection) : new Map();
     if (current === turn) {
       paint(group, part, names, isNarrow);
+      narrow.noteShown(selection);
     }
   }
 
@@ -198,7 +195,7 @@ export function alertList(id, initial, onEntered) {
       () => overview(common, names, narrow.add),
     );
     if (isTable) {
-      table.paint(alerts, ofPart.labels, sort, [narrow.selection(), sort]);
+      table.paint(alerts, ofPart.labels, sort, [selection, sort]);
     } else {
       show(
         list,
@@ -220,7 +217,7 @@ export function alertList(id, initial, onEntered) {
     searchStatus.replaceChildren();
     if (isNarrow) {
       aimSilence();
-      const offersSilence = part && user.allowedBySummary(part).silence && narrow.selection().matchers.length > 0;
+      const offersSilence = part && user.allowedBySummary(part).silence && selection.matchers.length > 0;
       searchStatus.append(`${alertCount(total)} of ${withCommas(sumOf(group.alerts))}. `, offersSilence ? silence : "");
     }
     if (total > alerts.length) {

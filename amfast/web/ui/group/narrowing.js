@@ -1,9 +1,10 @@
 /**
- * The search field for the alerts of one group. Matchers and words that were entered stand beside it, and in the
- * address.
+ * The search field for the alerts of one group. Matchers and words that were entered stand beside it. Words count
+ * as soon as they are typed, for the address too.
  */
 
 import { groupAddress } from "../common/address.js";
+import * as api from "../common/api.js";
 import { completing } from "../common/completion.js";
 import { h } from "../common/dom.js";
 import { readSearch, writeMatcher } from "../common/matchers.js";
@@ -16,7 +17,7 @@ const PAUSE_MS = 80;
 /**
  * @param {string} id of the group
  * @param {AlertSelection} initial what was entered before
- * @param {(isEntered: boolean) => void} onChange
+ * @param {() => void} onChange
  * @param {() => string} sorted gives the order of the table, which stands in the address too
  */
 export function narrowing(id, initial, onChange, sorted) {
@@ -25,6 +26,10 @@ export function narrowing(id, initial, onChange, sorted) {
   let typed = [];
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   let timer;
+  let isEntering = false;
+  /** The selection whose alerts the view shows. */
+  let shown = { matchers, words };
+  const problem = h("p", { class: "problem", role: "alert", hidden: true });
   const chips = h("span", { class: "chips" });
   const field = h("input", {
     type: "search",
@@ -35,15 +40,16 @@ export function narrowing(id, initial, onChange, sorted) {
     spellcheck: "false",
   });
   field.addEventListener("input", () => {
-    clearTimeout(timer);
-    timer = setTimeout(() => {
-      // A matcher counts only after Enter, as it may be incomplete until then.
-      const { words } = readSearch(field.value);
-      if (words.join() !== typed.join()) {
-        typed = words;
-        onChange(false);
-      }
-    }, PAUSE_MS);
+    problem.hidden = true;
+    // A matcher counts only after Enter, as it may be incomplete until then.
+    const { words } = readSearch(field.value);
+    if (words.join() !== typed.join()) {
+      typed = words;
+      writeAddress();
+      markSearching();
+      clearTimeout(timer);
+      timer = setTimeout(onChange, PAUSE_MS);
+    }
   });
   const element = h(
     "form",
@@ -54,6 +60,7 @@ export function narrowing(id, initial, onChange, sorted) {
       choose: (matcher) => add({ matchers: [matcher], words: readSearch(field.value).words }),
     }),
     chips,
+    problem,
   );
   showChips();
   return {
@@ -61,10 +68,25 @@ export function narrowing(id, initial, onChange, sorted) {
     add,
     written,
     writeAddress,
-    entered: () => ({ matchers, words }),
-    selection: () => ({ matchers, words: [...words, ...typed] }),
+    selection,
+    noteShown,
     focus: () => field.focus(),
   };
+
+  function selection() {
+    return { matchers, words: [...words, ...typed] };
+  }
+
+  /** @param {AlertSelection} answered */
+  function noteShown(answered) {
+    shown = answered;
+    markSearching();
+  }
+
+  function markSearching() {
+    const isShown = api.query(shown) === api.query(selection());
+    element.closest(".view")?.classList.toggle("searching", isEntering || !isShown);
+  }
 
   /** What was entered, and all that is still in the field. */
   function written() {
@@ -73,9 +95,20 @@ export function narrowing(id, initial, onChange, sorted) {
   }
 
   /** @param {Event} event */
-  function submit(event) {
+  async function submit(event) {
     event.preventDefault();
-    add(readSearch(field.value));
+    const text = field.value;
+    isEntering = true;
+    markSearching();
+    problem.textContent = await api.searchProblem({ ...written(), matchers: readSearch(text).matchers });
+    isEntering = false;
+    if (field.value === text) {
+      problem.hidden = problem.textContent === "";
+      if (problem.hidden) {
+        add(readSearch(text));
+      }
+    }
+    markSearching();
   }
 
   /** @param {{ matchers: Matcher[], words?: string[] }} more */
@@ -87,17 +120,21 @@ export function narrowing(id, initial, onChange, sorted) {
     change({ matchers: [...matchers, ...more.matchers], words: [...words, ...(more.words ?? [])] });
   }
 
-  /** @param {AlertSelection} selection */
-  function change(selection) {
-    ({ matchers, words } = selection);
+  /** @param {AlertSelection} entered */
+  function change(entered) {
+    ({ matchers, words } = entered);
     writeAddress();
     showChips();
-    onChange(true);
+    markSearching();
+    onChange();
   }
 
   /** The address serves to come back, and to show the search to others. */
   function writeAddress() {
-    history.replaceState(null, "", groupAddress(id, { matchers, words, sort: sorted() }));
+    // While another view is being opened, and afterwards, the address is that view's.
+    if (element.closest('[aria-busy="false"]')) {
+      history.replaceState(null, "", groupAddress(id, { ...selection(), sort: sorted() }));
+    }
   }
 
   function showChips() {

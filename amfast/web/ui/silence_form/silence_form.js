@@ -11,7 +11,6 @@ import { hasEnded, isOvertaken, twinsOf } from "../silences/meanwhile.js";
 import { coverage } from "../silences/coverage.js";
 import { h } from "../common/dom.js";
 import { fromSilence, readMatchers, toSilence, writeMatcher, writeMatchers } from "../common/matchers.js";
-import { recall, remember } from "../common/memory.js";
 import { consentFor } from "./consent.js";
 import { messageFor } from "./messages.js";
 import { overtaken } from "./overtaken.js";
@@ -24,8 +23,6 @@ import { questionAboutScope, scopeChoice, withOwnScope } from "./scope_choice.js
 /** @typedef {import("../common/address.js").Address} Address */
 /** @typedef {import("../common/matchers.js").Matcher} Matcher */
 
-/** Alertmanager's web UI uses the same key, so nobody has to type their name again. */
-const AUTHOR = "defaultCreator";
 /** What a change of a maintenance window does, by its state. @type {Record<string, string>} */
 const OF_WINDOW = {
   active: "This is the running window of a recurring silence. Another end or comment holds for this window only.",
@@ -160,7 +157,7 @@ export async function open(container, address) {
     limits.hidden = isAllowed;
     limits.textContent = isAllowed ? "" : user.limits("change only silences");
     naming.hidden = author.disabled = !user.may("name_author");
-    author.defaultValue = old?.createdBy || user.name() || recall(AUTHOR) || original?.createdBy || "";
+    author.defaultValue = old?.createdBy || user.name() || user.typedName() || original?.createdBy || "";
     scopes.update();
   }
 
@@ -348,7 +345,7 @@ export async function open(container, address) {
       meanwhile.clear();
       // The name of a colleague whose silence is edited must not go on this person's next acknowledgement.
       if (!author.disabled && author.value !== original?.createdBy) {
-        remember(AUTHOR, author.value);
+        user.rememberName(author.value);
       }
       if (location.hash === formHash) {
         // The list of alerts shows nothing of a silence that begins later.
