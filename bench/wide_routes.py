@@ -114,6 +114,7 @@ _OWN_READS = (
     Request("GET /api/v2/alerts/groups/fate", target="filter=team%3Dteam-1&receiver=team-1", is_own=True),
     Request("GET /api/v2/alerts/labels", target="name=instance", is_own=True),
     Request("GET /api/v2/alerts/silenced", is_own=True),
+    Request("GET /api/v2/silences/unused", is_own=True),
     Request("GET /api/v2/explain", target=_ONE_ALERT, is_own=True),
     *(
         Request(f"GET /api/v2/{name}", is_own=True)

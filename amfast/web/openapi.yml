@@ -137,6 +137,24 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/Counts'}}}
         <<: *reading
 
+  /api/v2/silences/unused:
+    get:
+      operationId: getUnusedSilences
+      summary: Name the active silences that match no firing alert, without recurring ones and acknowledgements.
+      tags: [amfast]
+      responses:
+        '200':
+          description: The silences.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [doubts, silenceIDs]
+                properties:
+                  doubts: {type: array, items: {type: string}, description: Why alerts may fire that this node lacks.}
+                  silenceIDs: {type: array, items: {type: string}}
+        <<: *reading
+
   /api/v2/silences:
     get:
       operationId: getSilences

@@ -181,6 +181,10 @@ class AlertReader(Protocol):
         """How many of these alerts each silence matches, as JSON."""
         ...
 
+    async def counts_by_silence(self, selection: AlertFilter, /) -> dict[str, int]:
+        """The same by the id of the silence."""
+        ...
+
     async def count(self) -> None:
         """Count the alerts for the next scrape of the metrics."""
         ...
@@ -196,6 +200,10 @@ class SilenceStore(Protocol):
 
     def steady_until_ns(self) -> int:
         """Return the time at which the next silence becomes active or expires."""
+        ...
+
+    def list(self) -> Iterator[Silence]:
+        """Every silence until its retention is over."""
         ...
 
     def listing(self, states: Collection[str], matchers: Iterable[MatcherSpec]) -> SilenceList:
@@ -233,6 +241,8 @@ class SilenceStore(Protocol):
     def are_indexed(self) -> bool:
         """Whether the matchers of every stored silence are in the index. Until then a silence mutes nothing."""
         ...
+
+    async def wait_indexed(self) -> None: ...
 
 
 class Decisions(Protocol):

@@ -29,6 +29,7 @@ from amfast.web.api.seen_versions import SeenVersions
 from amfast.web.api.silences import SilencesApi
 from amfast.web.api.status import StatusApi, retest_receiver, version_1_gone
 from amfast.web.api.typed_time import get_time
+from amfast.web.api.unused_silences import get_unused
 from amfast.web.api.user import get_user
 from amfast.web.metrics import MetricsPage
 from amfast.web.openapi import get_document
@@ -99,6 +100,8 @@ class RouteTable(Struct, frozen=True):
         yield WebRoute("POST", "/api/v2/silences", silences.post, SILENCE, is_lenient=True)
         yield WebRoute("GET", "/api/v2/silence/{silenceID}", silences.get_one, READ, is_lenient=True)
         yield WebRoute("DELETE", "/api/v2/silence/{silenceID}", silences.delete, SILENCE, is_lenient=True)
+        unused = partial(get_unused, self.ports, self.clock)
+        yield WebRoute("GET", "/api/v2/silences/unused", unused, READ, slots=Slots.CLUSTER)
         if decisions is None:
             return
         on_call = OnCallApi(decisions, store, self.alerts.read_filter, self.large_queries)

@@ -136,6 +136,7 @@ def test_answers_about_alerts_in_every_state_fit_the_document(client: Client) ->
     assert client.ask("GET", "silence/{silenceID}", path_parameters={"silenceID": made["silenceID"]})
     for path in ("alerts", "alerts/groups", "alerts/silenced", "silences", "series", "receivers", "routes"):
         assert client.ask("GET", path)
+    assert "silenceIDs" in client.ask("GET", "silences/unused")
     assert client.ask("GET", "alerts/labels", query={"part": "n"})["names"]
     assert client.ask("GET", "alerts/groups/summary", query={"alerts": 5, "limit": 5})["next"]
     assert len(client.ask("GET", "alerts/groups/summary", query={"alerts": 5})["groups"]) >= len(NAMES)

@@ -36,6 +36,7 @@ def test_one_tap_is_one_row_whose_buttons_hold_for_all_its_alerts(node: OurAlert
     page.get_by_role("button", name="+1 h").click()
     expect(rows).to_have_text([re.compile(r"230 alerts of Crash.*(4h 59m|5h) left.*230 firing")])
     page.get_by_role("button", name="Take back").click()
+    page.mouse.move(0, 0)  # Under the mouse, the row keeps its place.
     expect(rows).to_have_count(0)
     page.get_by_role("button", name="Undo").click()
     expect(rows).to_have_text([re.compile("230 alerts of Crash")])

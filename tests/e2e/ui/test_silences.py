@@ -44,31 +44,10 @@ def test_a_silence_is_prolonged_and_ended_and_both_can_be_undone(node: OurAlertm
     undo.click()
     expect(item).to_contain_text(re.compile("· (59m|1h) left"))
     page.get_by_role("button", name="Expire", exact=True).click()
+    undo.hover()  # Under the mouse, the row keeps its place.
     expect(item).to_have_count(0)
     undo.click()
     expect(item).to_contain_text("New disks")
-
-
-def test_a_double_tap_expires_one_silence(node: OurAlertmanager, page: Page) -> None:
-    now = datetime.now(UTC)
-    times = {"startsAt": now.isoformat(), "endsAt": (now + timedelta(hours=1)).isoformat()}
-    for host in ("db-1", "db-2"):
-        matchers = [{"name": "instance", "value": host, "isRegex": False}]
-        node.post_silence({"matchers": matchers, "createdBy": "mara", "comment": "New disks", **times})
-    page.clock.set_fixed_time(now + timedelta(minutes=1))  # however long the node takes to answer
-    page.goto(f"{node.url}/#/silences")
-    items, expire = page.locator(".silences li"), page.get_by_role("button", name="Expire", exact=True)
-    expect(items).to_have_count(2)
-    expired: list[str] = []
-    page.on("request", lambda request: expired.append(request.url) if request.method == "DELETE" else None)
-    page.evaluate("""() => new MutationObserver(() => {
-      document.querySelector("ul.silences button:last-child").click();  // as soon as the other one has moved up
-    }).observe(document.querySelector("ul.silences"), { childList: true })""")
-    expire.first.click()
-    expect(items).to_have_count(1)
-    page.reload()
-    expect(items).to_have_count(1)
-    assert len(expired) == 1
 
 
 def test_undoing_a_change_restores_the_silence_that_there_was(

@@ -228,7 +228,7 @@ function paragraph(text) {
  * @param {string[]} choices of which Enter takes the first
  * @returns {Promise<string>} the choice, or an empty text if the person cancels
  */
-function choose(question, details, choices) {
+export function choose(question, details, choices) {
   const buttons = choices.map((value, index) =>
     h("button", { class: index === 0 && "main", value, disabled: true }, value),
   );

@@ -28,21 +28,34 @@ import { inQuotes, matchersFor, readListSearch, readMatchers, writeMatchers, wri
  * @property {string} sort the column by which a group's table is sorted, after a minus for descending order
  * @property {boolean} acknowledge whether the link was made to acknowledge its group
  * @property {boolean} moved whether a link to another group has led here
+ * @property {SilenceFilter} silences what the list of silences shows
  * @property {string} comment
  * @property {string} from the id of the group that a new silence is to cover
  * @property {string} unread what could not be read of the filter, empty if all was
  * @property {string[]} unused the parameters, with their values, that a silence cannot express
  */
 
+/**
+ * @typedef {object} SilenceFilter
+ * @property {string} search as it was typed
+ * @property {string} state
+ * @property {boolean} mine
+ * @property {boolean} unused whether only those that cover nothing are listed
+ * @property {boolean} all whether a long list is shown whole
+ */
+
+export const SILENCE_STATES = ["active", "pending", "expired"];
+const OF_SILENCES = ["state", "mine", "unused", "all"];
 /** The states of alerts, in the order in which the web UI names them. */
 export const STATES = /** @type {const} */ (["active", "acknowledged", "silenced", "inhibited", "muted"]);
 const PARAMETERS = new Set([
   ..."filter search receiver group customGrouping comment from".split(" "),
   ..."by wall fold sort acknowledge moved scope heartbeats".split(" "),
   ...STATES,
+  ...OF_SILENCES,
 ]);
 /** These parameters select alerts, but not by their labels. */
-const NO_MATCHERS = new Set(["search", "receiver", "scope"]);
+const NO_MATCHERS = new Set(["search", "receiver", "scope", ...OF_SILENCES]);
 /** An unescaped plus is a blank, unless it belongs to a regular expression. */
 const BLANK = /(?<!(?<!%5C)(?:[.\])}]|%5D|%29|%7D|%2E)|\\|(?:\\|%5C)[dsw])\+/gi;
 const QUOTE = '(?:"|%22)';
@@ -106,6 +119,7 @@ export function readAddress(hash) {
     sort: decoded(valuesByName.get("sort") ?? ""),
     acknowledge: readBoolean(valuesByName.get("acknowledge"), false),
     moved: readBoolean(valuesByName.get("moved"), false),
+    silences: readSilenceFilter(valuesByName),
     comment: readComment(valuesByName.get("comment") ?? ""),
     from: decoded(valuesByName.get("from") ?? ""),
     unread: filters.flatMap(({ unread }) => unread || []).join(", "),
@@ -155,6 +169,17 @@ export async function settled({ readings = [], ...address }, hasAlert) {
  */
 function masked(text) {
   return text.replace(VALUE, ({ length }) => "_".repeat(length));
+}
+
+/** @param {Map<string, string>} valuesByName */
+function readSilenceFilter(valuesByName) {
+  return {
+    search: readComment(valuesByName.get("search") ?? ""),
+    state: SILENCE_STATES.find((state) => state === valuesByName.get("state")) ?? "active",
+    mine: readBoolean(valuesByName.get("mine"), false),
+    unused: readBoolean(valuesByName.get("unused"), false),
+    all: readBoolean(valuesByName.get("all"), false),
+  };
 }
 
 /** @param {Map<string, string>} valuesByName */
@@ -355,6 +380,21 @@ export function groupAddress(id, { matchers = [], words = [], sort = "", acknowl
     sort,
     acknowledge: acknowledge && "true",
     moved: moved && "true",
+  });
+}
+
+/**
+ * The address of the list of silences.
+ *
+ * @param {SilenceFilter} filter
+ */
+export function silencesAddress({ search, state, mine, unused, all }) {
+  return withParameters("#/silences", {
+    state: state !== "active" && state,
+    mine: mine && "true",
+    unused: unused && "true",
+    all: all && "true",
+    search: search.trim(),
   });
 }
 

@@ -61,7 +61,7 @@ function fill(element, attributes, children) {
 
 /**
  * Make the children of a list show these items. Children whose item has not changed stay, with focus and selection.
- * In a child that is made again, the focus goes to the button of the same `name`, or else to the first link or button.
+ * In a child that is made again, the focus goes to the control of the same `name` or text, or else to the first.
  *
  * @template T
  * @param {Element} list
@@ -86,9 +86,11 @@ export function show(list, items, keyOf, make) {
     newChild.setAttribute("data-key", key);
     newChild.setAttribute("data-digest", digest(json));
     if (oldChild?.contains(document.activeElement)) {
-      const name = document.activeElement?.getAttribute("name");
+      const nameOf = (/** @type {Element | null} */ control) => control?.getAttribute("name") ?? control?.textContent;
+      const controls = [...newChild.querySelectorAll(":is(a, button, input):not([inert] *)")];
       const successor =
-        (name && newChild.querySelector(`button[name="${name}"]`)) || newChild.querySelector("a, button");
+        controls.find((control) => nameOf(control) === nameOf(document.activeElement)) ??
+        newChild.querySelector("a, button");
       // The item may have moved far down, as an acknowledged row does, and the screen must not follow it.
       queueMicrotask(() => /** @type {HTMLElement | null} */ (successor)?.focus({ preventScroll: true }));
     }

@@ -43,7 +43,7 @@ const TIMEOUT_MS = 30_000;
 /** A node that has not begun to answer after this time may be frozen. */
 const PATIENCE_MS = 800;
 /** For these a node asks all the others, which takes it longer. */
-const OF_ALL_NODES = /^(cluster|explain|history|receivers)/;
+const OF_ALL_NODES = /^(cluster|explain|history|receivers|silences\/unused)/;
 const PATIENCE_WITH_ALL_MS = 4_000;
 /** Nodes exchange all silences once a minute, so after this time even one that has missed the gossip has a change. */
 const SPREAD_MS = 90_000;

@@ -58,6 +58,7 @@ const last = {
 /** What has changed and has not been asked for yet. @type {Set<string>} */
 const changed = new Set();
 let wasAnswerBehind = false;
+let bursts = 0;
 let shownMs = 0;
 /**
  * A time in which changes may have been missed, as by a phone that slept. It lasts until all was asked for again.
@@ -98,7 +99,24 @@ export function noteFailure(error) {
 
 /** Note that the user has changed a silence, which is shown without waiting for an event. */
 export function noteChange() {
-  refresh("silences");
+  if (bursts === 0) {
+    refresh("silences");
+  }
+}
+
+/**
+ * Make many changes in a row, which are shown every few seconds and at the end. A refresh for each would hold them up.
+ *
+ * @param {() => Promise<void>} change
+ */
+export async function inBurst(change) {
+  bursts++;
+  try {
+    await change();
+  } finally {
+    bursts--;
+    noteChange();
+  }
 }
 
 /** Note that the web UI shows the answer of a node that has yet to catch up. No event says when it has. */
@@ -162,7 +180,7 @@ async function refresh(topic) {
 
 /** Views drop an answer once they have asked again. So this waits for them, or a slow phone would show no storm. */
 function askForChanges() {
-  const isAsking = [...running].some(({ topic }) => topic === "alerts" || topic === "silences");
+  const isAsking = bursts > 0 || [...running].some(({ topic }) => topic === "alerts" || topic === "silences");
   if (changed.size > 0 && (!isAsking || Date.now() - last.changes >= ASK_MS)) {
     last.changes = Date.now();
     for (const topic of changed) {

@@ -7,6 +7,7 @@ import { h } from "../common/dom.js";
 import { notice, noticeFailure } from "../common/notices.js";
 import { formatTime } from "../common/times.js";
 import * as user from "../common/user.js";
+import { inBurst } from "../frame/live.js";
 import { isAcknowledgement } from "./acknowledgements.js";
 import { endParts, follow, setParts } from "./changing.js";
 import { explained, nameOf } from "./meanwhile.js";
@@ -205,9 +206,11 @@ export async function endAll(taps) {
 async function eachOf(items, act) {
   /** @type {PromiseSettledResult<R>[]} */
   const outcomes = [];
-  for (let start = 0; start < items.length; start += AT_ONCE) {
-    outcomes.push(...(await Promise.allSettled(items.slice(start, start + AT_ONCE).map(act))));
-  }
+  await inBurst(async () => {
+    for (let start = 0; start < items.length; start += AT_ONCE) {
+      outcomes.push(...(await Promise.allSettled(items.slice(start, start + AT_ONCE).map(act))));
+    }
+  });
   const reasons = outcomes.flatMap((outcome) => (outcome.status === "rejected" ? [outcome.reason.message] : []));
   const others = reasons.length > 1 ? ` Nor did it for ${reasons.length - 1} more.` : "";
   return {

@@ -19,6 +19,7 @@ import { isLong, matcherLabel } from "./folding.js";
 import { listedOnce } from "./recurring.js";
 import { h, show } from "../common/dom.js";
 import { row, rowsOf } from "../alerts/group_row.js";
+import { guard } from "../alerts/moving_rows.js";
 import { alertCount, sumOf } from "../common/labels.js";
 import { fromSilence } from "../common/matchers.js";
 import { repeatsOf, recurringId } from "./repetition.js";
@@ -45,6 +46,7 @@ export async function open(container, address) {
   const more = h("p", { hidden: true }, h("a", {}, "Show all"));
   let shownId = address.id;
   container.append(heading, subject, head, covered, groups, more);
+  guard(groups);
   await refresh();
   return {
     title: heading.textContent ?? "",
