@@ -370,3 +370,10 @@ def test_a_silence_that_a_colleague_ends_and_brings_back_stays_its_authors(
     page.get_by_role("button", name="End recurrence" if schedule else "Expire").click()
     button(page, "Undo").click()
     expect(page.locator(".view.silence")).to_contain_text("al, changed by ada")
+
+
+def test_a_form_names_who_has_changed_its_silence_meanwhile(node: RestartableNode, visitor: Visitor) -> None:
+    silence_id = node.api.add_silence(silence(matcher("case", "overtaken")))
+    page = sign_in(visitor, node, "desk", f"silences/{silence_id}/edit")
+    page.request.delete(f"{node.api.base_url}/api/v2/silence/{silence_id}", headers={"X-User": "bob"})
+    expect(page.locator(".overtaken")).to_contain_text("It was ended meanwhile by bob")

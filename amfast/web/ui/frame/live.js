@@ -63,7 +63,7 @@ let shownMs = 0;
 /**
  * A time in which changes may have been missed, as by a phone that slept. It lasts until all was asked for again.
  *
- * @type {{ fromMs: number, noticedMs: number } | undefined}
+ * @type {{ fromMs: number } | undefined}
  */
 let gap;
 let freshMs = Date.now();
@@ -83,7 +83,7 @@ export function noteAnswer() {
 /** That the node answers again does not make true what was shown before. */
 function noteSilence() {
   if (Date.now() - last.answer >= STALE_MS) {
-    gap ??= { fromMs: last.answer, noticedMs: Date.now() };
+    gap ??= { fromMs: last.answer };
   }
 }
 
@@ -160,7 +160,7 @@ export function together(call) {
 /** @param {string} topic */
 async function refresh(topic) {
   const run = { topic, beganMs: Date.now() };
-  const failureBefore = failure;
+  const [failureBefore, gapBefore] = [failure, gap];
   if (topic === "all" || topic === "cluster" || topic === "minute") {
     last[topic] = run.beganMs;
   }
@@ -170,8 +170,8 @@ async function refresh(topic) {
   if (topic === "all" && failure === failureBefore) {
     failure = undefined;
     // The phone may have slept again between the question and the answer.
-    if (gap && run.beganMs >= gap.noticedMs) {
-      gap = last.answer - run.beganMs < STALE_MS ? undefined : { fromMs: run.beganMs, noticedMs: Date.now() };
+    if (gap && gap === gapBefore) {
+      gap = last.answer - run.beganMs < STALE_MS ? undefined : { fromMs: run.beganMs };
     }
   }
   askForChanges();
@@ -286,7 +286,7 @@ export function listen(onState) {
       source?.close(); // A browser has only six connections to a host for all its tabs.
     } else {
       shownMs = Date.now();
-      gap = { fromMs: gap?.fromMs ?? last.answer, noticedMs: shownMs };
+      gap = { fromMs: gap?.fromMs ?? last.answer };
       connect();
       check();
     }
