@@ -139,11 +139,6 @@ def test_a_phone_that_wakes_is_not_live_until_it_has_caught_up_and_overwrites_no
     ada.goto(f"{installation.url}/#/silences/{first}")
     expect(ada.locator(".view.silence")).to_contain_text(re.compile("(3h 59m|4h) left"))
     expect(ada.locator("#freshness")).to_have_text("Live")
-    held: list[Route] = []
-    ada.route(
-        "**/api/v2/silence/*",
-        lambda route: held.append(route) if route.request.method == "GET" else route.continue_(),
-    )
     asleep_at = datetime.now(UTC) + timedelta(seconds=2)
     ada.clock.pause_at(asleep_at)
 
@@ -153,6 +148,11 @@ def test_a_phone_that_wakes_is_not_live_until_it_has_caught_up_and_overwrites_no
     expect(bob.locator("#notices")).to_contain_text("Silenced until")
 
     # The network is back, and all is answered but the question about the silence.
+    held: list[Route] = []
+    ada.route(
+        "**/api/v2/silence/*",
+        lambda route: held.append(route) if route.request.method == "GET" else route.continue_(),
+    )
     ada.unroute("**/api/v2/events")
     with ada.expect_response("**/api/v2/cluster*") as answer:
         ada.clock.fast_forward(30 * 60_000)
