@@ -1028,7 +1028,7 @@ components:
               groups: {<<: *texts, description: The IDs of up to ten of its groups that have these alerts.}
               notifiedAt: *time
               lacks: {type: integer, description: It has not got so many of the active alerts.}
-              unknown: {type: integer, description: Of so many others the log no longer shows whether it has got them.}
+              unknown: {type: integer, description: Of so many others the log does not show whether it has got them.}
               notifiedEarlier: {type: boolean, description: It got an alert at a time that the log no longer has.}
               unsent:
                 type: object

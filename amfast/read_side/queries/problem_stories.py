@@ -94,7 +94,7 @@ class _Got(NamedTuple):
     left_out: set[int]
     """Those of them whose last word is that they fire."""
     unknown: set[int]
-    """The active alerts that it may have got in a message which the log no longer has."""
+    """The active alerts that it may have got in a message which the log no longer has, or which got no answer."""
 
 
 class Stories:
@@ -236,6 +236,7 @@ class Stories:
             for receipt in integration.shown_receipts(group.key, began_ns):
                 told = yield from self._told(integration, group, receipt, began_ns)
                 unsent -= told
+                got.unknown.update(() if receipt.is_sure else receipt.alerts - integration.owed(group.key))
                 unrecorded.difference_update(receipt.alerts if receipt.at_ns else ())
                 if not receipt.fires:
                     got.earlier.update(

@@ -147,7 +147,7 @@ def test_only_a_documented_pause_puts_the_next_attempt_off_beyond_the_next_flush
     with OneIntegration(pace=Pace(has_pauses=has_pauses)) as node:
         node.answer(too_many(400))
         node.flush(A, until_s=60)
-        assert node.delivery.attempts.overdue(node.clock.monotonic_us()).next_us == node.clock.us_at(next_s)
+        assert node.delivery.attempts.last.next_us == node.clock.us_at(next_s)
 
 
 def test_a_retry_after_beyond_the_end_of_a_flush_is_left_to_the_next_flush() -> None:

@@ -67,7 +67,7 @@ def test_a_silence_does_not_turn_an_attempt_without_an_answer_into_a_page(
         nodes.restart(0)
     nodes.pass_s(610)
     (group,) = nodes.get("alerts/groups/summary?incidents=true")["groups"]
-    assert group["receivers"][0].get("lacks") == 1
+    assert group["receivers"][0].get("unknown") == 1
     _, (made,) = nodes.request("POST", "/acknowledgements?filter=instance%3Da", {"createdBy": "ada"})
     assert made["notNotified"]["alerts"] == 1
 
