@@ -448,3 +448,21 @@ def test_the_plan_shows_the_matchers_that_each_window_has(node: RestartableNode,
     node.api.add_silence(coming(node)[1] | {"matchers": [matcher("job", "after")]})
     page.goto(f"{node.api.base_url}/#/plan")
     expect(page.locator(".week .label")).to_have_text(['job="before"', *['job="after"'] * 6])
+
+
+def test_a_click_in_the_plan_does_not_end_a_window_that_has_just_moved_under_the_mouse(
+    node: RestartableNode, page: Page
+) -> None:
+    # Time advances only when it is read, so that a busy machine does not delay the click.
+    page.add_init_script("let ticks = 0; performance.now = () => ++ticks / 1000")
+    notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(1):%Y-%m-%d}"}
+    running = {"annotations": notes, "endsAt": day(1).isoformat()}
+    first, *_ = (node.api.add_silence(silence(matcher("job", name)) | running) for name in "abc")
+    page.goto(f"{node.api.base_url}/#/plan")
+    buttons = page.get_by_role("button", name="End this window")
+    buttons.first.hover(position={"x": 10, "y": 3})
+    node.api.expire_silence(first)
+    expect(buttons).to_have_count(2)
+    page.mouse.down()
+    page.mouse.up()
+    expect(page.locator("#notices")).to_contain_text("the rows have just moved")
