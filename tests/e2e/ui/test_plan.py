@@ -448,6 +448,8 @@ def test_the_plan_shows_the_matchers_that_each_window_has(node: RestartableNode,
     node.api.add_silence(coming(node)[1] | {"matchers": [matcher("job", "after")]})
     page.goto(f"{node.api.base_url}/#/plan")
     expect(page.locator(".week .label")).to_have_text(['job="before"', *['job="after"'] * 6])
+    rows_of(page, 0).get_by_role("link").click()
+    expect(page.locator("#view")).to_contain_text('The later windows cover job="after".')
 
 
 def test_a_click_in_the_plan_does_not_end_a_window_that_has_just_moved_under_the_mouse(

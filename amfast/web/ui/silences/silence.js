@@ -16,6 +16,7 @@ import {
 import { actions } from "./actions.js";
 import { ALL_STATES, countCovered, fitsAddress, WITH_HEARTBEATS } from "./coverage.js";
 import { isLong, matcherLabel } from "./folding.js";
+import { nameOf } from "./meanwhile.js";
 import { listedOnce } from "./recurring.js";
 import { h, show } from "../common/dom.js";
 import { row, rowsOf } from "../alerts/group_row.js";
@@ -89,6 +90,7 @@ export async function open(container, address) {
               ),
             ),
           ),
+          next && nameOf([next]) !== nameOf([silence]) && h("p", {}, `The later windows cover ${nameOf([next])}.`),
           linkToRest(rest),
           actionsOrLimits(parts, next),
         ),
