@@ -190,7 +190,8 @@ class RecurringEdits:
         """Leave out the window of a day, or else the next one. Raises SilenceNotFound, SilenceRefused."""
         recurring = self._advanced(recurring_id)
         if day is None:
-            if (next_window := self._next(recurring_id)) is None:
+            now_ns = self._clock.now_ns()
+            if (next_window := recurring.latest(now_ns)) is None or next_window.state(now_ns) != "pending":
                 raise SilenceRefused("this series has no window left to skip")
             day = as_window(next_window).day
         latest, exceptions, window = self._planned_on(recurring, day)
@@ -198,8 +199,8 @@ class RecurringEdits:
             raise SilenceRefused(f"the window of {day} is skipped already")
         self._replan(recurring, latest, latest, {**exceptions, day: None}, user)
         # After a partition, two silences may stand for one window.
-        for double in self._having(recurring_id, "pending"):
-            if double.starts_at_ns == window.starts_at_ns:
+        for double in recurring.windows():
+            if double.starts_at_ns == window.starts_at_ns and double.id != latest.id:
                 self._silences.expire(double.id, user)
         return WindowChange(recurring.id, window, latest.id, self._next(recurring_id))
 

@@ -276,7 +276,9 @@ def _planned(recurring: StoredRecurring, count: int, now_ns: int) -> Planned | N
     windows = [*by_times.values(), *islice(following(latest), count)]
     skipped, moved = [], []
     with suppress(ScheduleError):
-        skipped = skipped_windows(recurring.latest(now_ns) or latest, count, now_ns)
+        planner = recurring.latest(now_ns) or latest
+        own_day = by_times[planner.starts_at_ns, planner.ends_at_ns].day
+        skipped = skipped_windows(planner, own_day, count, now_ns)
         schedule, exceptions = schedule_of(latest.annotations), exceptions_of(latest.annotations)
         doubtful = (each for each in windows if each[1:] in by_times or each.day in exceptions)
         moved = [each for each in doubtful if each.starts_at_ns > now_ns and each != schedule.on(each.day)]

@@ -80,9 +80,9 @@ def _passed_over(schedule: Schedule, day: date, now_ns: int) -> Iterator[Window]
     return (window for window in earlier if window.starts_at_ns > now_ns)
 
 
-def skipped_windows(latest: Silence, count: int, now_ns: int) -> list[Window]:
-    """The first of the skipped windows that could still be brought back. Raises ScheduleError."""
-    schedule, own_day = schedule_of(latest.annotations), as_window(latest).day
+def skipped_windows(latest: Silence, own_day: date, count: int, now_ns: int) -> list[Window]:
+    """The first skipped windows that could be brought back, given a window and its day. Raises ScheduleError."""
+    schedule = schedule_of(latest.annotations)
     days = [day for day, moved in exceptions_of(latest.annotations).items() if not moved and day > own_day]
     later = (window for window in map(schedule.on, sorted(days)) if window and window.starts_at_ns > now_ns)
     earlier = list(islice(_passed_over(schedule, own_day, now_ns), count))
