@@ -140,8 +140,8 @@ def test_nothing_fails_a_command_that_has_made_its_silence(
     says["series"] = [{"id": NEW_ID, "until": "2026-06-30", "windows": []}]
     post = Api.post
 
-    def post_and_fail_from_then_on(api: Api, path: str, value: object) -> Any:
-        answer = post(api, path, value)
+    def post_and_fail_from_then_on(api: Api, *arguments: Any) -> Any:
+        answer = post(api, *arguments)
         monkeypatch.setattr(Direct, "connect", Mock(side_effect=failure))
         return answer
 
