@@ -46,7 +46,7 @@ def follow(
     groups = {topic.partition(" ")[0] for topic in topics}
     page_since_ns -= ROUND_NS
     stretches = asked.stretches()
-    found: list[OpenStretch] = []
+    followed: list[OpenStretch] = []
     earliest: dict[str, OpenStretch] = {}
     work = unread_ns = 0
 
@@ -71,13 +71,13 @@ def follow(
                 later = earliest.get(topic)
                 if not is_earlier or (later is not None and not later.has_beginning):
                     earliest[topic] = stretch
-                    found.append(stretch)
-        is_whole = unread_ns < page_since_ns and all(is_known(one, unread_ns) for one in earliest.values())
-        if is_whole or work > EARLIER_MAX:
+                    followed.append(stretch)
+        are_known = (is_known(stretch, unread_ns) for stretch in earliest.values())
+        if (unread_ns < page_since_ns and all(are_known)) or work > EARLIER_MAX:
             break
     for stretch in earliest.values():
         stretches.has_begun(stretch, max(unread_ns, keep_from_ns))
-    return [sent for stretch in found if (sent := _sent(stretch, node)).floor_ns <= asked.before.at_ns]
+    return [sent for stretch in followed if (sent := _sent(stretch, node)).floor_ns <= asked.before.at_ns]
 
 
 def _sent(stretch: OpenStretch, node: str) -> Stretch:
@@ -101,7 +101,7 @@ class _Run:
 
     def add(self, node: str, stretch: Stretch) -> None:
         self.floor_ns = min(self.floor_ns, stretch.floor_ns)
-        self.first = min(self.first, stretch, key=lambda one: one.since_ns)
+        self.first = min(self.first, stretch, key=lambda candidate: candidate.since_ns)
         self.counts[node] += stretch.count
         self.own_counts[node] += stretch.own_count
 
@@ -125,9 +125,11 @@ class Runs:
         self._by_topic: dict[str, list[_Run]] = defaultdict(list)
         reloads = {entry.topic for entry in entries if entry.kind == "reloaded"}
         placed = [
-            (Position.of(one.last), node, one) for node, stretches in by_node.items() for one in stretches
+            (Position.of(stretch.last), node, stretch)
+            for node, stretches in by_node.items()
+            for stretch in stretches
         ]
-        for last, node, stretch in sorted(placed, key=lambda one: one[:2], reverse=True):
+        for last, node, stretch in sorted(placed, key=lambda place: place[:2], reverse=True):
             runs = self._by_topic[stretch.topic]
             if (
                 not runs
@@ -170,9 +172,9 @@ def with_whole_acknowledgements(entries: Sequence[Selected]) -> list[Selected | 
     return joined
 
 
-def _with_found(setting: Selected, found: Selected) -> Selected:
+def _with_found(setting: Selected, flushed: Selected) -> Selected:
     known, total = (setting.alerts, setting.fields["total"]) if "by" in setting.fields else ([], 0)
-    alerts = sorted({*known, *found.alerts})
-    total += found.fields["total"] - (len(known) + len(found.alerts) - len(alerts))
-    fields = setting.fields | {"by": found.fields["by"], "total": total}
+    alerts = sorted({*known, *flushed.alerts})
+    total += flushed.fields["total"] - (len(known) + len(flushed.alerts) - len(alerts))
+    fields = setting.fields | {"by": flushed.fields["by"], "total": total}
     return replace(setting, fields=fields, alerts=alerts, states=[1] * len(alerts))
