@@ -10,7 +10,6 @@ import * as api from "../common/api.js";
 import { h, texted } from "../common/dom.js";
 import { alertCount, withCommas } from "../common/labels.js";
 import { fromSilence, readSearch, writeMatcher } from "../common/matchers.js";
-import { recall } from "../common/memory.js";
 import { ask } from "../common/request.js";
 import { byTap, isAcknowledgement, labelsOf, linkToRest, restOf, titleOf } from "./acknowledgements.js";
 import { actions } from "./actions.js";
@@ -267,7 +266,7 @@ async function unusedNow() {
 
 /** @param {Silence} silence */
 function isMine({ createdBy }) {
-  const names = user.hasRules() && user.author() ? [user.author()] : [user.name(), recall("defaultCreator")];
+  const names = user.hasRules() && user.author() ? [user.author()] : [user.name(), user.typedName()];
   return createdBy !== "" && names.includes(createdBy);
 }
 
