@@ -57,7 +57,7 @@ _PERIOD: Final = (
 )
 _WESTERN_OFFSET: Final = r"-(?:0?\d|1[0-2])(?::?\d\d)?"
 _AS_PROGRAMS_WRITE: Final = (
-    rf"\d{{4}}-\d\d-\d\d(?:(?:T[\d:]+| \d\d:\d\d:\d\d| \d\d:\d\d ){_WESTERN_OFFSET}| [\d:]+-\d{{4}})"
+    rf"\d{{4}}-\d\d-\d\d(?:(?:T[\d:]+| \d\d:\d\d:\d\d){_WESTERN_OFFSET}| [\d:]+-\d{{4}})"
 )
 _MONTHS: Final = ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec")
 _MONTH: Final = f"(?P<month>{'|'.join(_MONTHS)})"
@@ -158,10 +158,12 @@ def _refuse_period(text: str, tense: Tense) -> None:
 
     Nor can it be taken as its length, which would count from another start than the one that it names.
     """
-    period = re.fullmatch(_PERIOD, text, _FLAGS)
+    period = re.fullmatch(_PERIOD, _as_typed(text), _FLAGS)
     if not period or re.fullmatch(_AS_PROGRAMS_WRITE, text, _FLAGS):
         return
-    if tense is not Tense.LENGTH and re.fullmatch(rf".*\S {_WESTERN_OFFSET}", text, _FLAGS):
+    # A space sets an offset apart. But in place of a duration, a bare "22:00 -02:00" is likelier a slip.
+    is_slip = tense is Tense.LENGTH and re.fullmatch(r"\d\d?(?::?\d\d)?(?: ?[ap]m)? -.*", text, _FLAGS)
+    if not is_slip and re.fullmatch(rf".*\S {_WESTERN_OFFSET}", period[0], _FLAGS):
         return
     start, end = (
         re.sub(r"(?<![\d:-])(\d\d?)(\d\d)?$", lambda hour: f"{hour[1]}:{hour[2] or '00'}", edge)

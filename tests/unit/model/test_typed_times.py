@@ -114,6 +114,19 @@ PERIODS = [
 ]
 
 
+@pytest.mark.parametrize("tense", [Tense.LENGTH, Tense.FUTURE])
+@pytest.mark.parametrize(
+    "text",
+    [
+        *("1970-01-02 10:00:00 -0500 EST", "1970-01-02 12:00:00 -0300 -03", "1970-01-02 11:30:00 -0330 NST"),
+        *("1970-01-02 10:00:00 -0500", "1970-01-02 10:00:00 -05:00", "1970-01-02 12:00:00 -03"),
+        *("1970-01-02 10:00:00-05:00", "tomorrow 10:00 -05:00", "until 10:00 -05:00", "10:00:00 -0500"),
+    ],
+)
+def test_a_time_west_of_greenwich_is_no_period(text: str, tense: Tense) -> None:
+    assert parse_time(text, tense, 20 * 3600 * 10**9).ns == 39 * 3600 * 10**9
+
+
 @pytest.mark.parametrize("text", PERIODS)
 def test_a_period_is_never_read_as_a_time_with_its_zone(text: str) -> None:
     for tense in Tense:
