@@ -37,6 +37,8 @@ DAY: Final = "amfast_day"
 EXCEPTIONS: Final = "amfast_exceptions"
 """The windows that people have skipped or moved (``schedule_exceptions.py``)."""
 OF_RECURRING: Final = (REPEAT, UNTIL, CHAIN, WINDOW, ORIGIN, DAY, EXCEPTIONS)
+MOVED_FROM: Final = "amfast_moved_from"
+"""On an ordinary silence that a moved window has become: the id of its recurring silence, a space, and its day."""
 CHANGED_BY: Final = "amfast_changed_by"
 """Under access rules this annotation names who has last changed a silence, if that was not its author."""
 KARMA_PREFIX: Final = "ACK!"

@@ -20,6 +20,7 @@ from amfast.model.schedule_exceptions import Exceptions, exceptions_of
 from amfast.model.silence import (
     CHAIN,
     DAY,
+    MOVED_FROM,
     OF_RECURRING,
     ORIGIN,
     REPEAT,
@@ -209,12 +210,27 @@ class RecurringEdits:
         _, exceptions, window = self._planned_on(self._advanced(recurring_id), day)
         if exceptions.get(day, window) is not None:
             raise SilenceRefused(f"the window of {day} is not skipped")
-        return self.move(recurring_id, user, window)
+        return self._give_times(self._advanced(recurring_id), user, window)
 
     def move(self, recurring_id: str, user: str, moved: Window) -> WindowChange:
         """Give the window of a day other times, even if it is skipped. Raises SilenceNotFound, SilenceRefused."""
-        now_ns = self._clock.now_ns()
         recurring = self._advanced(recurring_id)
+        _, exceptions, window = self._planned_on(recurring, moved.day)
+        if exceptions.get(moved.day, window) is None:
+            self._refuse_second_single(recurring.id, moved.day)
+        return self._give_times(recurring, user, moved)
+
+    def _refuse_second_single(self, recurring_id: str, day: dt.date) -> None:
+        """Raises SilenceRefused if a window has become an ordinary silence, which would stay at the wrong time."""
+        place, now_ns = _place(recurring_id, day), self._clock.now_ns()
+        for single in self._silences.list():
+            if single.annotations.get(MOVED_FROM) == place and single.state(now_ns) != "expired":
+                raise SilenceRefused(
+                    f"the window of {day} has become the silence {single.id}: change or expire that one"
+                )
+
+    def _give_times(self, recurring: StoredRecurring, user: str, moved: Window) -> WindowChange:
+        now_ns = self._clock.now_ns()
         latest, exceptions, window = self._planned_on(recurring, moved.day)
         moved = moved._replace(starts_at_ns=max(moved.starts_at_ns, now_ns))
         if moved.ends_at_ns < moved.starts_at_ns + _SOONEST_END_NS:
@@ -222,7 +238,7 @@ class RecurringEdits:
         exceptions = with_times(exceptions, schedule_of(latest.annotations), moved)
         _, single_ids = self._replan(recurring, latest, latest, exceptions, user)
         single_id = single_ids.get(moved.day, "")
-        return WindowChange(recurring.id, window, latest.id, self._next(recurring_id), single_id)
+        return WindowChange(recurring.id, window, latest.id, self._next(recurring.id), single_id)
 
     def _planned_on(self, recurring: StoredRecurring, day: dt.date) -> tuple[Silence, Exceptions, Window]:
         """The latest stored window, all exceptions, and the window of a day even if skipped. Raises SilenceRefused."""
@@ -255,7 +271,9 @@ class RecurringEdits:
         single_ids: dict[dt.date, str] = {}
         try:
             while (moved := out_of_turn(schedule, exceptions, now_ns)) is not None:
-                single_ids[moved.day] = self._set_single(_at(wished, moved), user)
+                single_ids[moved.day] = self._set_single(
+                    _at(wished, moved), user, _place(recurring.id, moved.day)
+                )
                 exceptions = {**exceptions, moved.day: None}
             if latest.state(now_ns) == "active":
                 return self._silences.set(listing(latest, exceptions), user), single_ids
@@ -290,7 +308,7 @@ class RecurringEdits:
 
     def _move_out(self, window: Silence, posted: Silence, user: str) -> str:
         """Give a window times that its recurring silence cannot hold, by making them an ordinary silence."""
-        silence_id = self._set_single(posted, user)
+        silence_id = self._set_single(posted, user, _place(window.origin, as_window(window).day))
         if window.state(self._clock.now_ns()) == "active":
             self._finish(window, user)
         else:
@@ -336,11 +354,7 @@ class RecurringEdits:
         if latest.state(now_ns) == "active" or posted.annotations[REPEAT] == latest.annotations[REPEAT]:
             timed = replace(posted, starts_at_ns=latest.starts_at_ns, ends_at_ns=latest.ends_at_ns)
             return self._edit(recurring, latest, _as_edit_of(latest, timed), user)
-        exceptions = _exceptions(latest, now_ns)
-        if exceptions:
-            exceptions = carried_over(
-                exceptions, schedule_of(latest.annotations), schedule_of(posted.annotations)
-            )
+        exceptions = carried_over(_exceptions(latest, now_ns), latest, posted)
         return self._replan(recurring, latest, posted, exceptions, user)[0]
 
     def _edit(self, recurring: StoredRecurring, old: Silence, posted: Silence, user: str) -> str:
@@ -354,7 +368,9 @@ class RecurringEdits:
             annotations={**schedule, **posted.annotations},
         )
         # The client may know no annotations, or have read them before somebody skipped or moved a window.
-        edited = listing(edited, {**exceptions_of(edited.annotations), **exceptions_of(old.annotations)})
+        known = exceptions_of(old.annotations)
+        added = {day: moved for day, moved in exceptions_of(edited.annotations).items() if day not in known}
+        edited = listing(edited, {**added, **carried_over(known, old, edited)})
         if old.state(now_ns) == "pending":
             return self._edit_next(recurring, old, edited, user)
         pending = [window for window in recurring.coming(now_ns) if window.state(now_ns) == "pending"]
@@ -371,7 +387,7 @@ class RecurringEdits:
             edited = _on_day(edited, last_day_covered(edited, now_ns))
         if pending and (edited.starts_at_ns, edited.matcher_sets) != (old.starts_at_ns, old.matcher_sets):
             # It begins a new chain, and knows only the exceptions that there were when it began.
-            edited = listing(edited, exceptions_of(pending[0].annotations))
+            edited = listing(edited, carried_over(exceptions_of(pending[0].annotations), pending[0], edited))
         silence_id = self._silences.set(_in_chain(edited, _chain_annotations(old, recurring)), user)
         if silence_id != old.id and pending:
             self._replace_successor(silence_id, pending[0], user)
@@ -387,7 +403,8 @@ class RecurringEdits:
         except ScheduleError:
             return self._set_next(recurring, old, edited, user)
         # The client may have put the window on another day, which changes nothing for the days between.
-        exceptions: Exceptions = {**exceptions_of(edited.annotations), **_exceptions(old, now_ns)}
+        coming = carried_over(_exceptions(old, now_ns), old, edited)
+        exceptions: Exceptions = {**exceptions_of(edited.annotations), **coming}
         if day_of(edited):
             exceptions = with_times(exceptions, schedule, as_window(edited))
         edited = listing(edited, exceptions)
@@ -548,9 +565,11 @@ class RecurringEdits:
             return first_id
         return self._set_single(posted, user)
 
-    def _set_single(self, posted: Silence, user: str) -> str:
+    def _set_single(self, posted: Silence, user: str, moved_from: str = "") -> str:
         """Store the times of a window as an ordinary silence, which does not repeat."""
         annotations = {name: text for name, text in posted.annotations.items() if name not in OF_RECURRING}
+        if moved_from:
+            annotations[MOVED_FROM] = moved_from
         return self._silences.set(replace(posted, id="", annotations=make_labels(annotations)), user)
 
     def _advanced(self, any_id: str) -> StoredRecurring:
@@ -629,6 +648,10 @@ def _supersedes_next(recurring: StoredRecurring, posted: Silence, now_ns: int) -
         return True
     # The import of a running window makes the node guess the next one, which nobody has touched since.
     return any(window.starts_at_ns == window.updated_at_ns == latest.updated_at_ns - 1 for window in earlier)
+
+
+def _place(recurring_id: str, day: dt.date) -> str:
+    return f"{recurring_id} {day}"
 
 
 def _at(silence: Silence, window: Window) -> Silence:

@@ -1,7 +1,7 @@
 """Works out which of the coming windows of a recurring silence are skipped or moved.
 
 Only the next window is stored, and it lists the *exceptions* from the schedule, which its successors inherit. An
-exception belongs to a day of the schedule, so it outlasts a change of the times, the zone or the other days.
+exception belongs to a day of the schedule, and follows its night through a change of the times, the zone or the days.
 
 The list need not be complete, because any client can give the stored window other times. So that window counts as
 moved if it has not the times of its day, and all windows before its day count as skipped.
@@ -13,7 +13,7 @@ from datetime import UTC, date, datetime, time, timedelta
 from itertools import islice, takewhile
 from typing import Final
 
-from amfast.model.schedule import Schedule, Window, schedule_of
+from amfast.model.schedule import Schedule, ScheduleError, Window, schedule_of
 from amfast.model.schedule_exceptions import (
     Exceptions,
     exceptions_of,
@@ -21,12 +21,14 @@ from amfast.model.schedule_exceptions import (
     planned_windows,
     with_exceptions,
 )
-from amfast.model.silence import Silence
+from amfast.model.silence import REPEAT, Silence
 from amfast.model.timestamp import NS
 from amfast.oncall.windows import day_of, following
 
 _ZONES_APART: Final = timedelta(days=2)
 """No two zones have dates that are further apart."""
+_NEAR_NS: Final = 6 * 3600 * NS
+"""Windows of two schedules with a longer gap between them are not of the same night."""
 
 
 def as_window(silence: Silence) -> Window:
@@ -89,16 +91,42 @@ def skipped_windows(latest: Silence, own_day: date, count: int, now_ns: int) -> 
     return [*earlier, *islice(later, count - len(earlier))]
 
 
-def carried_over(exceptions: Exceptions, old: Schedule, new: Schedule) -> Exceptions:
-    """The exceptions for another schedule, in which the same night may belong to another day."""
+def carried_over(exceptions: Exceptions, source: Silence, target: Silence) -> Exceptions:
+    """The exceptions of one window for the schedule of another, in which the same night may belong to another day."""
+    if source.annotations.get(REPEAT) == target.annotations.get(REPEAT):
+        return exceptions
+    try:
+        old, new = schedule_of(source.annotations), schedule_of(target.annotations)
+    except ScheduleError:
+        return exceptions
     skipped: dict[date, Window | None] = {}
-    for former in filter(None, (old.on(day) for day in exceptions if not new.on(day))):
-        for window in new.windows(former.starts_at_ns):
-            if window.starts_at_ns >= former.ends_at_ns:
-                break
-            if not old.on(window.day):
-                skipped[window.day] = None
-    return {**skipped, **exceptions}
+    moved: dict[date, Window | None] = {}
+    for day, window in sorted(exceptions.items()):
+        days = _same_night(old.on(day), new) or [day]
+        skipped |= dict.fromkeys(days)
+        if window is not None:
+            # Two moved windows may lie in one long window of the new schedule, and neither may get lost.
+            free_day = days[0]
+            while free_day in moved:
+                free_day += timedelta(days=1)
+            moved[free_day] = window._replace(day=free_day)
+    return skipped | moved
+
+
+def _same_night(former: Window | None, schedule: Schedule) -> list[date]:
+    """The days of the windows that lie within one of another schedule, or else of the nearest, if any is near."""
+    if former is None:
+        return []
+    day, start_ns, end_ns = former
+    # Even if the night now lies behind the last day, the exception must not pass to the night before it.
+    later = replace(schedule, until=day + timedelta(weeks=2)).windows(start_ns - _NEAR_NS)
+    overlaps_ns = {
+        window: min(window.ends_at_ns, end_ns) - max(window.starts_at_ns, start_ns)
+        for window in takewhile(lambda window: window.starts_at_ns < end_ns + _NEAR_NS, later)
+    }
+    within = [each for each in overlaps_ns if start_ns <= each.starts_at_ns and each.ends_at_ns <= end_ns]
+    nearest = sorted(overlaps_ns, key=lambda window: (-overlaps_ns[window], window.day != day))[:1]
+    return [window.day for window in within or nearest]
 
 
 def first_planned(schedule: Schedule, exceptions: Exceptions, free_ns: int, now_ns: int) -> Window | None:

@@ -312,6 +312,18 @@ def test_a_weekday_that_makes_a_window_last_for_days_is_taken_with_a_warning(run
     assert "Warning: the window now mutes for 75 hours" in run("update", recurring_id, "--end=fri 05:00 UTC")
 
 
+def test_a_moved_window_that_another_schedule_makes_a_silence_of_its_own_is_named(run: Run) -> None:
+    first, added, later = (datetime.now(UTC) + timedelta(days=ahead) for ahead in (2, 3, 4))
+    times = "02:00-04:00 UTC"
+    recurring_id = run(
+        "add", "job=a", f"--repeat={first:%a} {times}", "--until=2199-01-01", "-c", "x"
+    ).split()[0]
+    run("update", recurring_id, f"--window={first:%F}", f"--start={later:%F} 02:00 UTC")
+    said = run("update", recurring_id, f"--repeat={first:%a},{added:%a} {times}")
+    (single,) = (each for each in exported(run) if "amfast_repeat" not in each["annotations"])
+    assert f"window of {first:%F} is a silence of its own, {single['id']}" in said
+
+
 def test_a_last_day_before_any_window_ends_the_recurring_silence_unless_it_is_long_past(run: Run) -> None:
     today = datetime.now(UTC)
     repeat = f"--repeat={today + timedelta(days=4):%a} 02:00-04:00 UTC"

@@ -8,7 +8,7 @@ from urllib.parse import quote
 
 from amfast.model.error_code import ErrorCode
 from amfast.model.errors import AmfastError
-from amfast.model.silence import CHAIN, ORIGIN, REPEAT, UNTIL
+from amfast.model.silence import CHAIN, EXCEPTIONS, MOVED_FROM, ORIGIN, REPEAT, UNTIL
 from amfast.model.timestamp import NS, Time, parse_rfc3339
 from amfast.model.typed_times import Tense
 from amfast.programs.tool import formats, times
@@ -175,7 +175,19 @@ def update(window: dict[str, Any], call: Call) -> Any:  # noqa: ANN401 - JSON
             call.caution(
                 "The moved window is a silence of its own now, which stays if you end the recurring one.\n"
             )
+    elif EXCEPTIONS in stored["annotations"]:
+        with formats.optional():
+            _name_singles(origin(stored), call)
     return stored
+
+
+def _name_singles(recurring_id: str, call: Call) -> None:
+    """Name the moved windows that have left a recurring silence, as another schedule may have made them do."""
+    for silence in call.api.items("/silences"):
+        of_id, _, day = (silence.get("annotations") or {}).get(MOVED_FROM, "").partition(" ")
+        if of_id == recurring_id and silence["status"]["state"] != "expired":
+            words = f"The moved window of {day} is a silence of its own, {silence['id']}"
+            call.caution(formats.lines([f"{words}, which stays if you end the recurring one."]))
 
 
 def finish(any_id: str, call: Call) -> str:

@@ -440,6 +440,32 @@ def test_two_people_skip_move_and_bring_back_any_window_of_the_plan(
     visitor.hosts.remove(installation[1].api.base_url.split("/")[2])
 
 
+def test_a_window_that_becomes_a_silence_of_its_own_is_named_and_can_be_put_back(
+    node: RestartableNode, page: Page
+) -> None:
+    notes = {"amfast_repeat": f"{day(2):%a} 02:00-04:00 UTC".lower(), "amfast_until": f"{day(40):%Y-%m-%d}"}
+    first = node.api.add_silence(
+        silence(matcher("job", "apart"))
+        | {"startsAt": day(2, 2).isoformat(), "endsAt": day(2, 4).isoformat(), "annotations": notes}
+    )
+    page.goto(f"{node.api.base_url}/#/plan")
+    for ahead in 10, 5:
+        rows_of(page, 2).get_by_role("button", name="Change").click()
+        page.get_by_label("Start", exact=True).fill(f"{day(ahead, 2):%Y-%m-%dT%H:%M}")
+        page.get_by_role("button", name="Move it").click()
+        if ahead == 10:
+            expect(page.locator("#notices")).to_contain_text("a silence of its own")
+            page.get_by_role("button", name="Undo").click()
+            expect(rows_of(page, 2)).to_contain_text("repeats")
+    expect(rows_of(page, 5)).to_contain_text("moved")
+    (moved,) = coming(node)
+    assert moved["annotations"]["amfast_origin"] == first
+    page.goto(f"{node.api.base_url}/#/silences/{moved['id']}")
+    page.get_by_role("link", name="Edit recurrence").click()
+    page.get_by_role("button", name=f"{day(4):%a}", exact=True).click()
+    send(page, "which stays if you end the recurrence")
+
+
 def test_the_plan_shows_the_matchers_that_each_window_has(node: RestartableNode, page: Page) -> None:
     notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(30):%Y-%m-%d}"}
     first = {"annotations": notes, "endsAt": day(1).isoformat()}

@@ -436,7 +436,10 @@ def test_a_window_that_is_moved_past_later_ones_leaves_them_as_they_are(nodes: N
     nodes.pass_s(20)
     assert listed(nodes) == [(recurring_id, ["16", "17", "18"])]
     moved = next(silence for silence in coming(nodes) if silence["id"] == moved_id)
-    assert (moved["startsAt"], moved.get("annotations") or {}) == ("2027-01-17T12:00:00.000Z", {})
+    assert (moved["startsAt"], list(moved["annotations"])) == (
+        "2027-01-17T12:00:00.000Z",
+        ["amfast_moved_from"],
+    )
 
 
 def test_a_skip_that_is_undone_loses_no_window(nodes: Nodes) -> None:

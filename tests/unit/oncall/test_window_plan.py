@@ -10,7 +10,7 @@ import pytest
 
 from amfast.model.schedule import Window, parse_schedule
 from amfast.model.silence import EXCEPTIONS, REPEAT, UNTIL, MatcherSpec, Silence
-from amfast.model.timestamp import NS
+from amfast.model.timestamp import NS, Time, format_ms
 from amfast.notify.reading.other_time import as_of
 from amfast.oncall.recurring_edits import RecurringEdits
 from amfast.runtime.slices import completed, exhaust
@@ -83,6 +83,53 @@ def test_a_skip_stays_with_its_night_in_a_zone_where_that_has_another_date(nodes
     change(nodes, "skip", "01-26")
     reschedule(nodes, "mon 18:00-20:00 America/Los_Angeles")
     assert days(nodes) == ["19", "02", "09", "16"]
+
+
+@pytest.mark.parametrize("has_own_times", [False, True])
+@pytest.mark.parametrize(
+    ("old", "day", "new", "planned"),
+    [
+        ("23:00-01:00 UTC", "01-17", "00:00-02:00 UTC", ["16", "17", "19", "20"]),
+        ("00:30-01:30 Europe/Berlin", "01-18", "23:30-00:30 UTC", ["15", "16", "18", "19"]),
+        ("22:00-23:00 UTC", "01-17", "01:00-02:00 UTC", ["16", "17", "19", "20"]),
+        ("09:00-08:00 UTC", "01-17", "11:00-10:00 UTC", ["15", "16", "18", "19"]),
+    ],
+)
+def test_a_skip_stays_with_its_night_when_the_times_cross_midnight(
+    old: str, day: str, new: str, planned: list[str], has_own_times: bool
+) -> None:
+    with Nodes(CONFIG) as nodes:
+        post(nodes, wish(f"daily {old}"))
+        change(nodes, "skip", day)
+        (read,) = coming(nodes)
+        first = next(parse_schedule(f"daily {new}", "2027-06-30").windows(1_800_010_800 * NS))
+        times = {"startsAt": format_ms(Time(first[1] + 60 * NS)), "endsAt": format_ms(Time(first[2]))}
+        edit = {"id": read["id"], "annotations": read["annotations"] | {REPEAT: f"daily {new}"}}
+        post(nodes, wish() | edit | (times if has_own_times else {}))
+        assert [each for each in days(nodes) if each >= planned[0]][:3] == planned[:3]
+
+
+def test_a_moved_window_stands_for_the_same_night_when_the_times_cross_midnight(nodes: Nodes) -> None:
+    post(nodes, wish("daily 23:00-01:00 UTC"))
+    change(nodes, "move", "01-16", "01-17T03:00", "01-17T04:00")
+    reschedule(nodes, "daily 00:00-02:00 UTC")
+    assert plan(nodes)[:3] == ["01-16T00:00-02", "01-17T03:00-04", "01-18T00:00-02"]
+
+
+@pytest.mark.parametrize("is_posted", [False, True])
+def test_a_window_that_has_become_a_silence_of_its_own_is_not_moved_a_second_time(
+    nodes: Nodes, is_posted: bool
+) -> None:
+    post(nodes, wish(TUESDAYS))
+    if is_posted:
+        move_next(nodes, "27T09:00", "27T10:00")
+    else:
+        change(nodes, "move", "01-19", "01-27T09:00", "01-27T10:00")
+    (single,) = (each for each in coming(nodes) if each["startsAt"][8:10] == "27")
+    status, answer = change(nodes, "move", "01-19", "01-28T09:00", "01-28T10:00")
+    assert (status, single["id"] in str(answer), len(coming(nodes))) == (400, True, 2)
+    nodes.expire(single["id"])
+    assert change(nodes, "move", "01-19", "01-28T09:00", "01-28T10:00")[0] == 200
 
 
 def test_a_moved_window_stays_when_the_end_of_the_schedule_is_edited(nodes: Nodes) -> None:

@@ -13,7 +13,7 @@ import { explained, nameOf } from "../silences/meanwhile.js";
 /** @typedef {import("../common/api.js").Silence} Silence */
 /** @typedef {import("../common/api.js").Texts} Texts */
 
-const OF_RECURRING = /^amfast_(repeat|until|series|window|origin|day|exceptions)$/;
+const OF_RECURRING = /^amfast_(repeat|until|series|window|origin|day|exceptions|moved_from)$/;
 /** In every zone, a day is over so long after it has begun in UTC. */
 const TWO_DAYS_MS = 2 * 86_400_000;
 
@@ -67,12 +67,27 @@ export async function save(fields, { times, repeats }, original, seen) {
       ? "The recurring silence has ended: no window is left until that day"
       : wordsFor(times, old);
     const saved = /** @type {Silence} */ ({ ...old, ...fields, ...times, ...made });
-    notice(`${words}: ${nameOf([saved])}`, {
+    const apart = planned && annotations.amfast_exceptions ? await wordsForSingles(planned.id) : "";
+    notice(`${words}: ${nameOf([saved])}${apart}`, {
       label: "Undo",
       act: () => explained([saved], () => undo(made, old, isOtherKind)),
     });
   }
   return id;
+}
+
+/**
+ * Names the moved windows that have left a recurring silence, as another schedule may have made them do.
+ *
+ * @param {string} recurringId
+ */
+async function wordsForSingles(recurringId) {
+  return (await api.silences())
+    .filter(({ status }) => status?.state !== "expired")
+    .filter(({ annotations }) => annotations?.amfast_moved_from?.startsWith(`${recurringId} `))
+    .map(({ startsAt }) => formatTime(new Date(startsAt)))
+    .map((start) => `. The window moved to ${start} is a silence of its own, which stays if you end the recurrence`)
+    .join("");
 }
 
 /**

@@ -87,7 +87,7 @@ export function changeOneWindow({ day, startsAt, endsAt }, isSkipped, latest) {
    */
   function done(words, { next, singleID }, canBeUndone = true) {
     const [made, single] = [next?.silenceID ?? id, singleID].map(api.ownVersion);
-    const undo = async () => {
+    const putBack = async () => {
       if (!next && latest.status?.state === "pending") {
         await api.setSilence(latest, [made]); // Without any window, the recurring silence had ended.
       } else if (isSkipped && !singleID) {
@@ -95,9 +95,18 @@ export function changeOneWindow({ day, startsAt, endsAt }, isSkipped, latest) {
       } else if (!isSkipped) {
         await api.changeWindow("move", id, [made], { day, startsAt, endsAt });
       }
-      if (singleID) {
-        await api.expire(singleID, [single]);
+    };
+    const undo = async () => {
+      if (!singleID) {
+        return putBack();
       }
+      // The node moves no window while that is a silence of its own. If it refuses anyway, the silence is needed again.
+      const stored = await api.silence(singleID);
+      await api.expire(singleID, [single]);
+      await putBack().catch(async (error) => {
+        await api.setSilence({ ...stored, id: undefined });
+        throw error;
+      });
     };
     const act = () => undo().catch((error) => Promise.reject(new Error(wordsFor(error))));
     notice(words, ...(canBeUndone ? [{ label: "Undo", act }] : []));
