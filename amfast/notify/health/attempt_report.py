@@ -43,6 +43,7 @@ class AttemptReport:
         "_failed_addresses",
         "_flush",
         "_integration",
+        "_is_starved",
         "_logged_error",
         "_paused_until_us",
         "attempt",
@@ -66,6 +67,7 @@ class AttemptReport:
         self._context = context
         self._flush = flush
         self.attempt = _NO_ATTEMPT
+        self._is_starved = False
         self._logged_error = ""
         self._paused_until_us = 0
         """The end of a pause that the destination has asked for. Unlike a back-off, it outlasts the flush."""
@@ -185,6 +187,14 @@ class AttemptReport:
         elif attempts.doubt is not None and attempts.doubt.words == _ONLY_PEERS:
             attempts.doubt = None
 
+    def throttled(self, outage: Outage, *, is_starved: bool) -> None:
+        """Report a 429, before :meth:`failed`. If the message ``is_starved``, no success of another ends its error."""
+        self._is_starved = is_starved
+        if is_starved:
+            self.attempt.outage = None
+        else:
+            self.attempt.throttled_in = outage
+
     def failed(
         self,
         due: Due,
@@ -201,18 +211,19 @@ class AttemptReport:
         """
         why = str(error)
         is_first_refusal = error.is_too_many and self.attempt.number == 1 and not follows_pause
-        if is_first_refusal and error.after_s <= _SHORT_PAUSE_S:
+        if is_first_refusal and error.after_s <= _SHORT_PAUSE_S and not self._is_starved:
             self._log(logging.DEBUG, "The destination takes no more, waiting in line", err=why)
             self._attempts.mark_done(self._flush.group_key)
             self.attempt.error = why
             return
         self.is_failing = True
+        self._paused_until_us = paused_until_us
+        self._show(why, retry_us)
+        if why != self._logged_error or self.attempt.is_unrecorded:
+            self._record_unless_queued(due, error, is_retried=True)
         if why != self._logged_error:
             self._logged_error = why
             self._log(logging.WARNING, "Sending failed, trying again", err=why)
-            self._record(due, error, is_retried=True)
-        self._paused_until_us = paused_until_us
-        self._show(why, retry_us)
         self.note_overdue(due, why, is_down=not is_final)
 
     def note_overdue(self, due: Due, why: str, *, is_down: bool) -> None:
@@ -267,6 +278,7 @@ class AttemptReport:
         """Report that the flush has ended without a success. ``is_dead`` says that the destination fails for all."""
         if not (self.is_failing or self.is_unanswered or is_dead):
             self._log(logging.DEBUG, "Waiting for the destination goes on in the next flush")
+            self.record_if_failed_meanwhile(due)
             return
         now_us = self._context.clock.monotonic_us()
         is_late = now_us + TIMER_RESOLUTION_US >= self._flush.deadline_us
@@ -300,12 +312,27 @@ class AttemptReport:
 
     def _count_failure(self, due: Due, error: NotifyError) -> None:
         self.is_failing = True
-        if not self.attempt.is_queued(self._context.clock.monotonic_us()):
-            self._counts.failures[error.reason] += 1
+        self._counts.failures[error.reason] += 1
         self._show(str(error), None)
-        self._record(due, error, is_retried=False)
+        self._record_unless_queued(due, error, is_retried=False)
 
-    def _record(self, due: Due, error: NotifyError, *, is_retried: bool) -> None:
+    def _record_unless_queued(self, due: Due, error: NotifyError, *, is_retried: bool) -> None:
+        is_queued = error.is_too_many and self.attempt.is_queued(self._context.clock.monotonic_us())
+        if self.attempt is not _NO_ATTEMPT:
+            self.attempt.is_unrecorded = is_queued
+        if not is_queued:
+            self._record(due, error, is_retried=is_retried)
+
+    def record_if_failed_meanwhile(self, due: Due) -> None:
+        """Record a throttled attempt whose destination has taken nothing for too long since, as in a long pause."""
+        attempt = self._attempts.of(self._flush.group_key)
+        if attempt and attempt.is_unrecorded and attempt.trouble(self._context.clock.monotonic_us()):
+            attempt.is_unrecorded = False
+            self._record(due, NotifyError(attempt.error, retry=True), is_retried=True, attempt=attempt)
+
+    def _record(
+        self, due: Due, error: NotifyError, *, is_retried: bool, attempt: Attempt | None = None
+    ) -> None:
         recording = self._context.recording
         group = self._flush.group_info
         if recording.to_history is not None and group is not None:
@@ -319,7 +346,7 @@ class AttemptReport:
                     due.firing,
                     resolved,
                     str(error),
-                    self.attempt.number,
+                    (attempt or self.attempt).number,
                     goes_on=is_retried,
                     may_have_arrived=self.is_unanswered or error.may_have_arrived,
                     is_partial=error.is_partial,

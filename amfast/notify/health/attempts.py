@@ -48,7 +48,12 @@ class Attempt(Struct, eq=False):
     on_abandoned: Callable[[], None] | None = None
     """Is called if the notification ends undelivered."""
     throttled_in: Outage | None = None
-    """If the last attempt that has ended was answered with "too many requests", the outage that this was part of."""
+    """If the last attempt that has ended was answered with "too many requests", the outage that this was part of.
+
+    None once the service has throttled the notification for so long that this is an error like any other.
+    """
+    is_unrecorded: bool = False
+    """Whether the history lacks the error, because the notification was only queued by it."""
     is_unreached: bool = True
     """Whether the service has given no answer at all."""
     may_have_arrived: bool = False

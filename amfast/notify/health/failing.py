@@ -4,8 +4,8 @@ A notification is overdue when an attempt has failed, or has had no answer for t
 summary, ``/api/v2/receivers``, the metrics and the fallback all go by this. The fallback has one exception, which
 :attr:`amfast.notify.health.failure_log.LoggedOutage.down_ns` explains.
 
-A notification that the service throttles is only queued, until the destination has taken nothing for two minutes. Its
-outage is in the log from the start all the same, because a fallback counts from there.
+A notification that the service throttles is only queued, until the destination has taken nothing for two minutes, or
+has throttled this one for ten. Its outage is in the log from the start all the same, as a fallback counts from there.
 
 An example. The pager answers 401 at 03:00, and the alert resolves at 03:02. Nothing is left to send, but the pager is
 still failing at noon, on every node and after a restart, because its outage is an entry of the notification log

@@ -1,4 +1,4 @@
-"""Finds the integrations at which new alerts have waited long for their turn."""
+"""Finds the integrations at which new alerts or throttled messages have waited long for their turn."""
 
 from collections.abc import Awaitable, Callable
 
@@ -15,6 +15,7 @@ async def backlogs(
     """Return the integrations at which alerts have waited and are not muted, and for each whether that is long.
 
     A notification looks at its alerts only at its turn or the next flush, so it may still have alerts that are muted.
+    One that the service has throttled counts whatever it holds, until it is sent or dropped.
     """
 
     async def has_unmuted_news(sending: Sending) -> bool:
@@ -33,5 +34,7 @@ async def backlogs(
             is_news = sending.is_long_backlog > is_long[key[1:]] if key[1:] in is_long else sending.is_backlog
             if is_news and await has_unmuted_news(sending):
                 is_long[key[1:]] = sending.is_long_backlog
+            elif sending.is_throttled_backlog:
+                is_long.setdefault(key[1:], False)
         await clock.pause()
     return dict(sorted(is_long.items()))

@@ -82,6 +82,15 @@ class Sending(Protocol):
     due: Due
 
     @property
+    def is_in_line(self) -> bool: ...
+
+    @property
+    def is_throttled(self) -> bool: ...
+
+    @property
+    def is_throttled_backlog(self) -> bool: ...
+
+    @property
     def is_backlog(self) -> bool: ...
 
     @property
@@ -496,6 +505,10 @@ class Outbox:
                 waiting[state.kind] += state.queue.in_line
             if state.queue.paused_until_us > now_us:
                 paused[state.kind] += 1
+        # A throttled message is out of the line during its back-off and its retries.
+        for (_, _, kind, _), of_key in self.sending.items():
+            if any(sending.is_throttled and not sending.is_in_line for sending in of_key):
+                waiting[kind] += 1
         for name, text, counts in (
             ("notifications_waiting", "Notifications that wait for a destination's rate limit.", waiting),
             ("destinations_paused", "Destinations that have asked for a pause which is not over.", paused),

@@ -134,6 +134,8 @@ class Outgoing(OutgoingState):
         # slow server each time, and every retry would send it another copy.
         left_s = math.ceil((case.flush.deadline_us - context.clock.monotonic_us()) / 1e6)
         ANSWER_S.set(max(left_s, ANSWER_MIN_S))
+        if self._wait is not None:
+            self._report.record_if_failed_meanwhile(self.due)
         self._report.begin(notification)
         if (record := context.nflog.notes(case.key)) is not None and (earlier := record.partial) is not None:
             self._begin_partial_mail().recall(earlier, case.flush, notification)
@@ -444,12 +446,13 @@ class Outgoing(OutgoingState):
                 self._cut_off()
 
     def _has_only_stood_in_line(self) -> bool:
-        """Whether the delivered message was delayed only by waiting for a permit.
+        """Whether the delivered message was delayed only by waiting for a permit, or by throttling.
 
         The history shows only such a delay.
         """
         report = self._report
-        has_failed = self.ticket.claim.failures or report.is_failing or report.attempt.may_have_arrived
+        has_error = report.is_failing and not report.attempt.throttled_in
+        has_failed = self.ticket.claim.failures or has_error or report.attempt.may_have_arrived
         # A message to a fallback may have been waiting for fallback_after, which does not count as waiting in line.
         is_other_wait = has_failed or self.flush.unusual.fallback_for
         was_left_to_peers = self._context.outbox.held_until_us(self.due.key) > 0
@@ -585,8 +588,9 @@ class Outgoing(OutgoingState):
                 self._settle(Fate.TOO_LARGE)
             raise report.refused(self.due, error)
         if error.is_too_many:
-            self._note_waiting().count_throttled()
-            report.attempt.throttled_in = queue.outage
+            waiting = self._note_waiting()
+            waiting.count_throttled(self._context.clock.monotonic_us())
+            report.throttled(queue.outage, is_starved=waiting.is_starved)
         back_off(wait, error, report.attempt.number, self.due, ticket, queue, self._context)
         report.failed(
             self.due,

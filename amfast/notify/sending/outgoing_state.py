@@ -181,9 +181,23 @@ class OutgoingState:
         is_retrying = self.state is MessageState.ATTEMPTING and error is not None
         if not (is_retrying or self.state in (MessageState.QUEUED, MessageState.PREPARING)):
             return False
+        if (waiting := self._context.outbox.waiting.get(self.due.key)) is not None and waiting.is_starved:
+            return False
         now_us = self._context.clock.monotonic_us()
         hangs = 0 < queue.hangs_from_us() < now_us
         return (error is None or error.is_too_many) and not (queue.outage.is_failure(now_us) or hangs)
+
+    @property
+    def is_throttled(self) -> bool:
+        """Whether the service has throttled the message, in any flush, and has given no other error since."""
+        waiting, error = self._context.outbox.waiting.get(self.due.key), self._error
+        return waiting is not None and waiting.throttled_us > 0 and (error is None or error.is_too_many)
+
+    @property
+    def is_throttled_backlog(self) -> bool:
+        """Whether a throttled message has waited as long as a backlog, whatever it has to tell."""
+        queued_us = self.ticket.claim.queued_us
+        return self.is_throttled and 0 < queued_us < self._context.clock.monotonic_us() - BACKLOG_US
 
     @property
     def is_backlog(self) -> bool:

@@ -58,6 +58,8 @@ _HEAD_START_US: Final = 5_000_000
 A reload that changes the groups' keys has all groups notified again, and alerts that nobody has heard of must not wait
 behind those copies. A value of a minute or more would let such a message pass one of a better rank.
 """
+_STARVED_US: Final = 600_000_000
+"""A message that is still throttled this long after its first 429 has failed, whatever else the service takes."""
 
 
 class MessageState(Enum):
@@ -205,6 +207,10 @@ class Waiting(Struct, eq=False):
     """Whether the log already listed alerts as yet to be sent when this object was made, as after a restart."""
     paced_us: int = 0
     """When ``storm.py`` first saw the message wait for a channel's rate; 0 if never. A long wait causes a notice."""
+    throttled_us: int = 0
+    """When the service first throttled the message; 0 if never."""
+    is_starved: bool = False
+    """Whether the service has kept throttling it for so long that this is a failure."""
 
     def next_ticket(
         self, due: Due, rank: int, pace: Pace, wait: FlushWait, began_us: int, reader: bytes
@@ -233,7 +239,9 @@ class Waiting(Struct, eq=False):
     def count_failure(self) -> None:
         self.claim = replace(self.claim, failures=self.claim.failures + 1)
 
-    def count_throttled(self) -> None:
+    def count_throttled(self, now_us: int) -> None:
+        self.throttled_us = self.throttled_us or now_us
+        self.is_starved = now_us - self.throttled_us >= _STARVED_US
         self.claim = replace(self.claim, throttled_attempts=self.claim.throttled_attempts + 1)
 
     def on_new_alert(self, now_us: int) -> None:

@@ -330,7 +330,7 @@ def _backlog(by_member: Mapping[str, Sequence[str]], worse: set[str]) -> Iterato
     waiting = [(member, name) for member, names in by_member.items() for name in names if name not in worse]
     if names := list(dict.fromkeys(name for _, name in waiting)):
         which = "is at its" if len(names) == 1 else "are at their"
-        text = f"new alerts wait for their turn at {_listed(names)}, which {which} rate limit or slow"
+        text = f"notifications wait for their turn at {_listed(names)}, which {which} rate limit or slow"
         yield Finding("backlog", tuple(dict.fromkeys(member for member, _ in waiting)), text)
 
 

@@ -132,7 +132,7 @@ async function showHealth() {
     if (health.problems.length > 0) {
       showTrouble("Alerting has a problem.", headlines(health).join(" "), true);
     } else if (health.warnings?.some(({ kind }) => kind === "backlog")) {
-      showTrouble("Notifications are queued.", "New alerts wait for their turn.");
+      showTrouble("Notifications are queued.", "They wait for their turn.");
     } else {
       showTrouble(isStarting ? "Alerting has just started." : "", "It may not have all alerts and silences yet.");
     }
@@ -173,7 +173,7 @@ function headlines(health) {
   /** @type {Record<string, (where: string) => string>} */
   const sentences = {
     receiver: () => `Notifications to ${listed(failing.map(({ receiver }) => `"${receiver}"`))} fail.`,
-    backlog: () => "Notifications of new alerts wait for their turn.",
+    backlog: () => "Notifications wait for their turn.",
     lost: () => `The cluster has lost ${listed(lost)}.`,
     noAnswer: (where) => `There is no answer from ${where}.`,
     members: () => "The nodes do not all see each other.",

@@ -1,4 +1,4 @@
-"""What a service throttles is queued, in every answer of every node, until it takes nothing for two minutes."""
+"""What a service throttles is queued in every answer, until it takes nothing for two minutes, or not that for ten."""
 
 import asyncio
 import math
@@ -105,9 +105,6 @@ def test_a_service_that_takes_a_message_now_and_then_is_not_failing(monkeypatch,
             nodes.pass_s(10.7)
             assert saying_failing(nodes, turn % count) == set(), nodes.now_s
         health = nodes.get("cluster")
-        families = nodes.nodes[0].app._coordinator._parts.context.counts.metrics()
-        (failed,) = (family for family in families if family.name.endswith("notifications_failed_total"))
-        assert not any(value for _, value in failed.samples)
     assert health["warnings"][0]["kind"] == "backlog"
     assert "fail" not in str(health["warnings"])
     assert service.refused > 3 < len(service.taken_s)
@@ -160,14 +157,75 @@ def test_a_receiver_is_not_failing_while_its_service_takes_the_messages_of_anoth
         assert saying_failing(nodes) == set()
 
 
-def test_a_message_that_alone_is_throttled_for_ten_minutes_is_a_problem(monkeypatch):
-    async def request(*what, **more):
-        return TOO_MANY if "starved" in str((what, more)) else Answer(202, b"", {})
+def total(nodes, name):
+    coordinator = nodes.nodes[0].app._coordinator
+    families = [*coordinator.metrics(), *coordinator._parts.context.counts.metrics()]
+    return sum(value for family in families if family.name == name for _, value in family.samples)
 
+
+def recorded(nodes, event):
+    return [entry for entry in nodes.get("history?limit=500")["entries"] if entry["event"] == event]
+
+
+@pytest.mark.parametrize(
+    ("integration", "what"),
+    [(PAGERDUTY, "page"), (WEBHOOK, "page"), (PAGERDUTY, "ended page"), (PAGERDUTY, "resolution")],
+)
+def test_a_message_that_alone_is_throttled_waits_for_ten_minutes_and_has_then_failed(
+    monkeypatch, tmp_path, integration, what
+):
+    async def request(*asked, **more):
+        return TOO_MANY if starved in str((asked, more)) else Answer(202, b"", {})
+
+    starved = "nothing" if what == "resolution" else "starved"
     monkeypatch.setattr("tests.sim.contract.receiver.Client.request", request)
-    with Nodes(CONFIG % PAGERDUTY, 1, "chat") as nodes:
-        nodes.post({"i": "starved"})
-        for minute in range(11):
+    with Nodes(CONFIG % integration, 1, "chat").with_histories(tmp_path) as nodes:
+        nodes.post({"i": "starved"}, ends_in_s=9000 if what == "page" else 20)
+        nodes.pass_s(5)
+        starved = "starved"
+        for minute in range(1, 15):
             nodes.post({"i": str(minute)})
             nodes.pass_s(60)
-        assert [problem["kind"] for problem in nodes.get("cluster")["problems"]] == ["backlog"]
+            health = nodes.get("cluster")
+            if 2 <= minute < 10:
+                assert "backlog" in [warning["kind"] for warning in health["warnings"]], minute
+                assert total(nodes, "amfast_notifications_waiting") == 1
+                assert not health["problems"] + recorded(nodes, "failed")
+            elif minute > 11:
+                assert ["429" in problem["text"] for problem in health["problems"]] == [True], minute
+                assert total(nodes, "amfast_integration_failing_seconds") > 120
+                assert recorded(nodes, "failed")
+        assert total(nodes, "alertmanager_notifications_failed_total") > 0
+        if what == "page":
+            assert saying_failing(nodes) >= EVERYWHERE - {"fold", "explain"}
+            assert "waits in line" not in str(nodes.explain("i=starved", step_s=0.05)[1][0]["sentences"])
+        starved = "nothing"
+        nodes.pass_s(90)
+        assert nodes.get("cluster")["health"] == "ok"
+        assert total(nodes, "amfast_notifications_waiting") == 0
+
+
+def test_the_history_has_the_wait_of_a_throttled_message_and_no_failure(monkeypatch, tmp_path):
+    Service(monkeypatch, TOO_MANY, every_s=12)
+    with Nodes(CONFIG % WEBHOOK, 1, "chat").with_histories(tmp_path) as nodes:
+        storm(nodes, 8)
+        nodes.pass_s(300)
+        assert (len(recorded(nodes, "notified")), recorded(nodes, "failed")) == (8, [])
+        told = [str(alert["sentences"]) for alert in nodes.explain("i=~.*", limit=8, step_s=0.05)[1]]
+    assert "fail" not in str(told)
+    assert sum("waited in line" in sentences for sentences in told) >= 6
+
+
+@pytest.mark.parametrize("pause_s", ["2", "150", "900"])
+def test_the_history_has_the_failure_of_a_service_that_took_nothing_for_two_minutes(
+    monkeypatch, tmp_path, pause_s
+):
+    service = Service(monkeypatch, Answer(429, b"slow down", {"retry-after": pause_s}), every_s=math.inf)
+    with Nodes(CONFIG % SLACK, 1, "chat").with_histories(tmp_path) as nodes:
+        storm(nodes, 1)
+        nodes.pass_s(115)
+        assert recorded(nodes, "failed") == []
+        nodes.pass_s(15)
+        service.every_s = 0
+        nodes.pass_s(45)
+        assert {"429" in entry["error"] for entry in recorded(nodes, "failed")} == {True}
