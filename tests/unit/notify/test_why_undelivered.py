@@ -141,9 +141,9 @@ def test_an_attempt_has_failed_if_it_hangs_or_has_an_error_that_a_retry_can_mend
 
 @pytest.mark.parametrize(
     ("answer", "fallback_for", "waited_s"),
-    [(None, "", 90), (DOWN, "", 0), (too_many(60), "", 0), (None, "pager", 0)],
+    [(None, "", 90), (DOWN, "", 0), (too_many(60), "", 150), (None, "pager", 0)],
 )
-def test_a_delay_is_put_down_to_the_line_only_if_it_had_no_other_cause(answer, fallback_for, waited_s):
+def test_a_delay_counts_as_a_wait_only_if_the_line_or_throttling_caused_it(answer, fallback_for, waited_s):
     with OneIntegration(pace=ONE_IN_100_S) as node:
         node.flush(B, group="other", until_s=10)
         node.answer(answer, None)
