@@ -174,7 +174,7 @@ class Silences:
         return self._by_id.values()
 
     def twins(self, silence: Silence) -> Iterable[Silence]:
-        """The silences that have not ended, and have its matchers during some of its time."""
+        """The silences that have not ended, and have its matchers during all of its time."""
         return twins_among(self.records(), silence, self._clock.now_ns())
 
     def stored(self, silence_ids: Sequence[str]) -> Iterable[Silence]:

@@ -2,12 +2,16 @@
 
 from collections.abc import Iterable, Iterator, Sequence
 from copy import replace
-from typing import cast
+from typing import Final, cast
 
 from amfast._ext.codec.pb import decode_silences, encode_silence
 from amfast._ext.codec.silence_records import SilenceRecord, same_matchers
 from amfast.model.silence import REPEAT, MatcherSpec, Silence
+from amfast.model.timestamp import NS
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS
+
+_RESENT_NS: Final = 60 * NS
+"""A form that is sent again counts its duration from a little later, and still means the same silence."""
 
 
 class StoredSilences:
@@ -62,14 +66,14 @@ def is_note_on_window(old: SilenceRecord, new: SilenceRecord) -> bool:
 
 
 def twins_among(records: Iterable[SilenceRecord], silence: Silence, now_ns: int) -> list[Silence]:
-    """Those that have not ended, and have the matchers of a silence during some of its time."""
+    """Those that have not ended, and have the matchers of a silence during all of its time."""
     own = record_of(silence, silence.ends_at_ns)
     since_ns = max(now_ns, silence.starts_at_ns)
     return [
         decoded(record)
         for record in records
-        if record.ends_at_ns > since_ns
+        if record.ends_at_ns > max(since_ns, silence.ends_at_ns - _RESENT_NS)
+        and record.starts_at_ns < min(silence.ends_at_ns, since_ns + _RESENT_NS)
         and same_matchers(record, own)
-        and record.starts_at_ns < silence.ends_at_ns
         and record.state(now_ns) != "expired"
     ]

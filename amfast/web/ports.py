@@ -217,7 +217,7 @@ class SilenceStore(Protocol):
     def get(self, silence_id: str) -> Silence | None: ...
 
     def twins(self, silence: Silence) -> Iterable[Silence]:
-        """Return the silences that have not ended, and have its matchers during some of its time."""
+        """Return the silences that have not ended, and have its matchers during all of its time."""
         ...
 
     def set(self, silence: Silence, user: str = "") -> str:

@@ -139,12 +139,12 @@ class SilencesApi:
             return None
         # One that was there before another ended has not taken its place.
         since_ns = before.updated_at_ns if before else 0
-        twins = [
-            twin
+        twin_ids = {
+            twin.id
             for twin in self._store.twins(posted)
             if twin.updated_at_ns >= since_ns and _is_ordinary(twin)
-        ]
-        return min({twin.id for twin in twins} - {version.id for version in seen}, default=None)
+        }
+        return None if any(version.id in twin_ids for version in seen) else min(twin_ids, default=None)
 
     def _attributed(self, posted: Silence, grants: Grants) -> Silence:
         """Give a silence the author that the rules allow.

@@ -142,7 +142,26 @@ def test_an_ended_silence_is_made_again_once_unless_the_first_copy_is_named(
 
 
 def test_a_form_that_is_sent_again_after_its_answer_was_lost_makes_no_second_silence(nodes: Nodes) -> None:
-    assert outcome(nodes, "POST", "/silences", shown(nodes) | {"id": ""}, "none") == "412 exists"
+    again = shown(nodes) | {"id": "", "endsAt": after(nodes, 3600)}
+    assert outcome(nodes, "POST", "/silences", again, "none") == "412 exists"
+
+
+@pytest.mark.parametrize(("from_s", "for_s"), [(0, 600), (1800, 7200)], ids=["ends early", "begins late"])
+def test_a_twin_that_leaves_a_part_of_the_time_open_refuses_nothing(
+    nodes: Nodes, from_s: int, for_s: int
+) -> None:
+    wanted = shown(nodes, for_s, from_s) | {
+        "id": "",
+        "startsAt": after(nodes, 0),
+        "endsAt": after(nodes, 3600),
+    }
+    assert outcome(nodes, "POST", "/silences", wanted, "none") == "200"
+
+
+def test_whoever_names_one_twin_by_its_id_adds_theirs_even_if_it_was_edited(nodes: Nodes) -> None:
+    twin, _ = shown(nodes), shown(nodes)
+    assert save(nodes, twin, comment="corrected") == "200"
+    assert outcome(nodes, "POST", "/silences", twin | {"id": ""}, twin["id"]) == "200"
 
 
 def next_window(nodes: Nodes) -> Json:
