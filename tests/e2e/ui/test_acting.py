@@ -14,6 +14,7 @@ from tests.support.waiting import eventually
 from .accessibility import AXE, faults
 from .conftest import Visitor
 from .installation import SINK, Installation
+from .slow_answers import hold
 
 CONFIG = f"""
 route:
@@ -123,13 +124,12 @@ def test_a_deadline_that_is_changed_while_the_node_reads_it_is_neither_shown_nor
     page.get_by_role("button", name="Acknowledge").click()
     page.locator("#notices").get_by_role("button", name="Comment or deadline").click()
     before = silences_of(installation, "retyped")
-    held = []
-    page.route("**/api/v2/time?text=8h&*", lambda route: held.append(route))  # noqa: PLW0108 - which looks at its arguments
+    release = hold(page, "**/api/v2/time?text=8h&*")
     page.get_by_role("button", name="8h").click()
     page.get_by_role("button", name="Save").click()
     page.get_by_label("Another deadline").fill("soon")
     expect(page.locator("dialog .facts")).to_have_text("Write a duration or a time.")
-    page.unroute_all()
+    release()
     expect(page.locator("dialog .problem")).to_contain_text("changed meanwhile")
     expect(page.locator("dialog .facts")).to_have_text("Write a duration or a time.")
     assert silences_of(installation, "retyped") == before
@@ -270,7 +270,7 @@ def test_a_relapse_without_a_history_is_no_change_of_the_routes(
     installation.post_alerts([alert("relapse", team="a")])
     expect(page.get_by_role("heading", name="DemoDown")).to_be_visible()
     expect(page.locator(".moved")).to_have_count(0)
-    page.unroute_all(behavior="ignoreErrors")
+    page.unroute_all(behavior="wait")
 
 
 def test_a_shared_group_names_its_teams_and_a_filter_narrows_its_buttons(
@@ -303,7 +303,6 @@ def test_a_storm_does_not_ask_a_slow_history_again(installation: Installation, p
     page.goto("about:blank")
     for route in held:
         route.abort()
-    page.unroute_all(behavior="ignoreErrors")
 
 
 def test_the_history_says_why_a_noisy_alert_has_not_fired(installation: Installation, page: Page) -> None:
@@ -311,7 +310,7 @@ def test_the_history_says_why_a_noisy_alert_has_not_fired(installation: Installa
     page.route("**/history/counts?*", lambda route: route.fulfill(json=route.fetch().json() | older))
     page.goto(f"{installation.url}/#/history")
     expect(page.get_by_text("Alerts that fired 0 times began before")).to_be_visible()
-    page.unroute_all(behavior="ignoreErrors")
+    page.unroute_all(behavior="wait")
 
 
 def test_the_link_of_a_pager_leads_on_to_the_alerts_that_only_the_channel_gets(
@@ -366,7 +365,7 @@ def test_without_a_history_the_alert_of_a_link_is_still_acknowledged_in_its_gap(
     assert acknowledged_teams(installation, "unrecorded") == ["a"]
     page.get_by_role("button", name="Take back").press("Enter")
     expect(page.locator(".notes")).to_have_count(0)
-    page.unroute_all(behavior="ignoreErrors")
+    page.unroute_all(behavior="wait")
 
 
 def test_a_link_whose_host_has_recovered_acknowledges_it_and_the_other_hosts_with_one_tap(
