@@ -24,7 +24,7 @@ import * as user from "./common/user.js";
  * @property {(topic: string) => unknown} [refresh] called when the node says that something has changed
  * @property {(event: KeyboardEvent) => void} [press] called for keys that no field takes
  * @property {() => void} [showTimes] called when the user has changed the time zone; without it, the view opens again
- * @property {() => void} [showRules] called when the user may do more or less; without it, the view opens again
+ * @property {() => void} [showRules] called for new rules or a new name; without it, new rules open the view again
  */
 /** @typedef {{ open: (container: HTMLElement, address: Address) => Promise<View> }} Module */
 
@@ -253,13 +253,12 @@ addEventListener("keydown", press);
 user.follow(async () => {
   frame.showUser();
   await opening;
-  if (shownRules !== user.rulesAsText()) {
-    shownRules = user.rulesAsText();
-    if (shownView?.showRules) {
-      shownView.showRules();
-    } else {
-      route();
-    }
+  const areRulesNew = shownRules !== user.rulesAsText();
+  shownRules = user.rulesAsText();
+  if (shownView?.showRules) {
+    shownView.showRules();
+  } else if (areRulesNew) {
+    route();
   }
 });
 watch(async (topic) => {

@@ -13,6 +13,7 @@ from tests.support.waiting import eventually
 
 from .conftest import Visitor
 from .installation import Installation
+from .slow_answers import hold
 
 HOUR = timedelta(hours=1)
 
@@ -116,7 +117,47 @@ def test_a_form_whose_answer_was_lost_makes_no_second_silence(installation: Inst
     expect(ada.locator("form .problem:visible")).to_contain_text("may not have been made")
     button(ada, "Silence").click()
     expect(ada.locator("form .problem:visible")).to_contain_text("This is silenced already. By ada until")
-    assert len(holding(installation, "lost")) == 1
+    (twin,) = holding(installation, "lost")
+    installation[1].api.add_silence(twin | {"comment": "Corrected"})
+    button(ada, "Silence").click()
+    expect(ada.locator("#notices")).to_contain_text("Silenced until")
+    assert len(holding(installation, "lost")) == 2
+
+
+def test_one_undo_brings_back_all_silences_with_the_same_matchers(
+    installation: Installation, ada: Page
+) -> None:
+    for length_h in (1, 1, 48):
+        installation.post_silence(silence(matcher("case", "equal"), ends_in_s=length_h * 3600))
+    ada.goto(f"{installation.url}/#/silences?search=equal")
+    ada.get_by_label("Select all 3").check()
+    for name in ("End 3 selected…", "End 3", "Undo"):
+        button(ada, name).click()
+    expect(button(ada, "active 3")).to_be_visible()
+    eventually(lambda: sorted(hours(installation, "equal")) == [1, 1, 48], "all three are back")
+
+
+def test_no_other_silence_passes_for_the_successor_of_an_ended_one(
+    installation: Installation, ada: Page
+) -> None:
+    first, _ = made(installation, "db1"), made(installation, "db1")
+    ada.goto(f"{installation.url}/#/silences/{first}/edit")
+    ada.get_by_label("Why").fill("Mine")
+    installation.api.add_silence(silence(matcher("case", "web7")))
+    installation.api.expire_silence(first)
+    expect(ada.locator(".overtaken")).to_contain_text("It was ended meanwhile")
+
+
+def test_a_name_that_is_changed_in_the_header_is_that_of_the_open_form(
+    installation: Installation, ada: Page
+) -> None:
+    ada.add_init_script("localStorage.setItem('defaultCreator', 'adda')")
+    ada.goto(f"{installation.url}/#/silences/new?filter=case%3Drenamed")
+    expect(ada.get_by_label("Your name")).to_have_value("adda")
+    button(ada, "Your name: adda").click()
+    ada.get_by_role("dialog").get_by_role("textbox").fill("ada")
+    button(ada, "Change the name").click()
+    expect(ada.locator("form.silence").get_by_label("Your name")).to_have_value("ada")
 
 
 def test_two_taps_add_two_hours_even_before_the_first_is_answered(
@@ -148,11 +189,7 @@ def test_a_phone_that_wakes_is_not_live_until_it_has_caught_up_and_overwrites_no
     expect(bob.locator("#notices")).to_contain_text("Silenced until")
 
     # The network is back, and all is answered but the question about the silence.
-    held: list[Route] = []
-    ada.route(
-        "**/api/v2/silence/*",
-        lambda route: held.append(route) if route.request.method == "GET" else route.continue_(),
-    )
+    release = hold(ada, "**/api/v2/silence/*")
     ada.unroute("**/api/v2/events")
     with ada.expect_response("**/api/v2/cluster*") as answer:
         ada.clock.fast_forward(30 * 60_000)
@@ -163,7 +200,7 @@ def test_a_phone_that_wakes_is_not_live_until_it_has_caught_up_and_overwrites_no
     expect(ada.locator("#freshness")).to_have_text("Out of date")
     assert hours(installation, "sleep") == [24]
 
-    ada.unroute_all()
+    release()
     ada.clock.resume()
     expect(ada.locator("#notices")).to_contain_text(re.compile("It was changed meanwhile.*It now ends"))
     expect(ada.locator("#freshness")).to_have_text("Live")

@@ -107,6 +107,10 @@ def test_a_word_typed_in_a_group_narrows_its_buttons_and_its_address_and_nothing
         expect(phone.locator("#notices")).to_have_text(REFUSAL)
     release()
     expect(phone.locator(".alerts tbody")).to_have_count(4)
+    field.fill("sqll")
+    expect(phone.locator(".about")).to_contain_text("No alert matches your filter")
+    expect(phone.locator(".about").locator(".acknowledge, .silencing")).to_have_count(0)
+    field.fill("sql")
     phone.get_by_role("button", name="Acknowledge 4 alerts").click()
     expect(phone.locator("#notices")).to_contain_text("Acknowledged 4 alerts")
     eventually(

@@ -167,6 +167,20 @@ def test_those_that_cover_nothing_end_together_unless_a_colleague_has_changed_th
     expect_active(installation, case, "abcde")
 
 
+def test_a_silence_that_gets_an_alert_during_the_question_is_spared_and_the_refusal_stays(
+    installation: Installation, page: Page, case: str
+) -> None:
+    open_five(page, installation, case)
+    page.get_by_label("Select all 5").check()
+    page.get_by_role("button", name="End 5 selected…").click()
+    installation.post_alerts([alert(case, host="b")])
+    page.get_by_role("dialog").get_by_role("button", name="End 5").click()
+    expect(page.locator("#notices p")).to_contain_text(["Expired", re.compile('host="b".*not ended')])
+    expect_active(installation, case, "b")
+    page.get_by_role("button", name="Close").click()
+    expect(page.locator("#notices p")).to_contain_text("Expired")
+
+
 def test_back_and_a_copied_address_keep_the_state_of_the_list(
     installation: Installation, page: Page, case: str
 ) -> None:

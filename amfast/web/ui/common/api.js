@@ -386,7 +386,7 @@ export function ownVersion(id) {
  * Make a silence, or change the one with its id. Gives the id that it has then.
  *
  * @param {Partial<Silence>} silence a recurring silence needs no times
- * @param {Version[]} [seen] with this, the node also refuses a new silence that doubles any other than these
+ * @param {Version[]} [seen] with this, the node also refuses a new silence that doubles another, unless that is among these
  * @returns {Promise<string>}
  */
 export async function setSilence(silence, seen) {

@@ -14,8 +14,22 @@ const SHOWN_MS = 12_000;
  */
 export function notice(text, ...actions) {
   const element = h("p", { class: actions.length > 1 && "choice" }, text, actions.map(buttonFor));
-  document.getElementById("notices")?.replaceChildren(element);
+  put(element);
   setTimeout(() => element.remove(), SHOWN_MS);
+}
+
+/**
+ * A notice takes the place of the one before, but of a failure only if it says the same.
+ *
+ * @param {HTMLElement} element
+ */
+function put(element) {
+  for (const older of document.querySelectorAll("#notices > p")) {
+    if (!older.matches(".failure") || older.textContent === element.textContent) {
+      older.remove();
+    }
+  }
+  document.getElementById("notices")?.prepend(element);
 }
 
 /** @param {Action} action */
@@ -43,7 +57,7 @@ export function noticeFailure(error, ...actions) {
   const buttons = [...actions, { label: "Close", act() {} }].map(buttonFor);
   const text = `That did not work. ${error instanceof Error ? error.message : ""}`;
   const element = h("p", { class: "failure", role: "alert" }, text, buttons);
-  document.getElementById("notices")?.replaceChildren(element);
+  put(element);
 }
 
 /**

@@ -308,7 +308,10 @@ async function factsOf({ worst: alerts, silencedBy, inhibitedBy, ...group }) {
  * @param {Element} [linked] tells of the alert of the link, if that is not among these
  */
 function about(facts, address, linked) {
-  const { group, worst, allowed, selection, more, isOfOthers } = facts;
+  const { group, worst, selection, more, isOfOthers } = facts;
+  // After a slip in the search, a click that is meant for a few alerts would take the whole group.
+  const isUnmatched = isOfOthers && !facts.linked;
+  const allowed = { ...facts.allowed, ...(isUnmatched && { silence: false, acknowledge: false, takeBack: false }) };
   const { active } = group.alerts;
   const { commonLabels: labels, commonAnnotations: annotations } = group;
   const count = sumOf(group.alerts);

@@ -23,7 +23,7 @@ const TWO_DAYS_MS = 2 * 86_400_000;
  * @param {Pick<Silence, "matchers" | "createdBy" | "comment">} fields
  * @param {{ times?: { startsAt: string, endsAt: string }, repeats?: Texts }} when
  * @param {Silence} [original] the silence that is changed. One that has ended is only the pattern of another
- * @param {Silence[]} [seen] the silences on which the person has based this
+ * @param {api.Version[]} [seen] the silences on which the person has based this
  */
 export async function save(fields, { times, repeats }, original, seen) {
   const old = original?.status?.state === "expired" ? undefined : original;

@@ -47,7 +47,7 @@ export async function open(container, address) {
    * What the person knows: the node refuses to overwrite or to double anything else. A new silence may double any,
    * unless the form has been sent before.
    *
-   * @type {api.Silence[] | undefined}
+   * @type {api.Version[] | undefined}
    */
   let seen = original && (old ? parts : [original]);
   let isSending = false;
@@ -219,11 +219,12 @@ export async function open(container, address) {
    */
   async function showTwins(formMatchers) {
     const twins = await twinsOf({ matchers: formMatchers.map(toSilence) });
-    seen = [...(original ? [original] : []), ...twins];
-    const links = twins.map(({ id, createdBy, endsAt }) => [
-      h("a", { href: `#/silences/${id}` }, `By ${createdBy} until ${formatTime(new Date(endsAt))}`),
-      ". ",
-    ]);
+    seen = [...parts, ...twins.map(({ id }) => ({ id }))];
+    const links = twins.map(({ id, createdBy, status, startsAt, endsAt }) => {
+      const from = status?.state === "pending" ? ` from ${formatTime(new Date(startsAt))}` : "";
+      const text = `By ${createdBy}${from} until ${formatTime(new Date(endsAt))}`;
+      return [h("a", { href: `#/silences/${id}` }, text), ". "];
+    });
     problem.hidden = false;
     problem.replaceChildren("This is silenced already. ", ...links.flat(), "To add yours, send the form again.");
   }
@@ -344,7 +345,7 @@ export async function open(container, address) {
       parts = []; // The form is left, and must not take this for a colleague's change.
       meanwhile.clear();
       // The name of a colleague whose silence is edited must not go on this person's next acknowledgement.
-      if (!author.disabled && author.value !== original?.createdBy) {
+      if (!author.disabled && ![author.defaultValue, original?.createdBy].includes(author.value)) {
         user.rememberName(author.value);
       }
       if (location.hash === formHash) {
@@ -367,6 +368,8 @@ export async function open(container, address) {
       }
       if (error instanceof api.Unreached) {
         seen ??= []; // The silence may have been made all the same.
+      } else if (!old && isOvertaken(error)) {
+        seen = undefined; // A new silence overwrites nothing and may be urgent, so it is refused only once.
       }
       send.disabled = false;
     }

@@ -10,7 +10,7 @@ import * as user from "../common/user.js";
 import { inBurst } from "../frame/live.js";
 import { isAcknowledgement } from "./acknowledgements.js";
 import { endParts, follow, setParts } from "./changing.js";
-import { explained, nameOf } from "./meanwhile.js";
+import { explained, nameOf, written } from "./meanwhile.js";
 import { listedOnce } from "./recurring.js";
 
 /** @typedef {import("../common/api.js").Silence} Silence */
@@ -183,6 +183,7 @@ export async function endAll(taps) {
   const undo = {
     label: "Undo",
     async act() {
+      const restore = restoring();
       const undone = await eachOf(results, ({ parts, ended }) => explained(ended, () => restore(parts, ended)));
       if (undone.failure) {
         throw new Error(undone.failure);
@@ -220,14 +221,26 @@ async function eachOf(items, act) {
 }
 
 /**
- * The node moves a start in the past to the present, and knows the author by the id.
- *
- * @param {Silence[]} parts
- * @param {Silence[]} ended
+ * Gives a function that brings silences back. The node moves a start in the past to the present, and knows the author
+ * by the id. Those with the same matchers go in turn and name each other, or the node would refuse them as twins.
  */
-async function restore(parts, ended) {
-  const [{ id }] = await setParts(parts, ended);
-  follow(parts[0].id, id);
+function restoring() {
+  /** @type {Map<string, Promise<api.Version[]>>} */
+  const restoredByMatchers = new Map();
+  return (/** @type {Silence[]} */ parts, /** @type {Silence[]} */ ended) => {
+    const key = written(parts[0]).join();
+    const earlier = restoredByMatchers.get(key) ?? Promise.resolve([]);
+    const restored = earlier.then(async (twins) => {
+      const [{ id }] = await setParts(parts, ended, twins);
+      follow(parts[0].id, id);
+      return [{ id }, ...twins];
+    });
+    restoredByMatchers.set(
+      key,
+      restored.catch(() => earlier),
+    );
+    return restored;
+  };
 }
 
 /** @param {Silence} running */

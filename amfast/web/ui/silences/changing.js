@@ -11,12 +11,13 @@ import * as api from "../common/api.js";
  *
  * @param {Silence[]} changed
  * @param {api.Version[]} seen in the same order
+ * @param {api.Version[]} [twins] which they are meant to double
  * @returns {Promise<Silence[]>}
  */
-export function setParts(changed, seen) {
+export function setParts(changed, seen, twins = []) {
   return eachPart(seen, async (index, versions) => ({
     ...changed[index],
-    ...api.ownVersion(await api.setSilence(changed[index], versions)),
+    ...api.ownVersion(await api.setSilence(changed[index], [...versions, ...twins])),
   }));
 }
 

@@ -107,7 +107,7 @@ function isNextWindow({ annotations, status }) {
 }
 
 /** @param {Pick<Silence, "matchers">} silence */
-function written({ matchers }) {
+export function written({ matchers }) {
   return matchers.map(fromSilence).map(writeMatcher).sort();
 }
 
@@ -125,20 +125,34 @@ function successorOf(seen, past, silences) {
     return windows.find(({ status }) => status?.state === seen.status?.state);
   }
   const others = silences.filter(({ id }) => id !== past.id);
+  if (hasEnded(seen)) {
+    const twins = others.filter((other) => isTwin(past, other));
+    const inTime = twins.filter(({ status, startsAt }) => status?.state === "active" || startsAt <= seen.startsAt);
+    return inTime.sort((first, second) => second.endsAt.localeCompare(first.endsAt))[0];
+  }
+  const edits = past.updatedAt === seen.updatedAt ? [] : others.filter((other) => isEditOf(past, other));
+  if (edits.length !== 1) {
+    return undefined;
+  }
+  return hasEnded(edits[0]) ? successorOf(seen, edits[0], others) : edits[0];
+}
+
+/**
+ * To go on from a stranger's silence would overwrite it. So one with another value in a matcher does not count: a
+ * script that goes from host to host makes just that.
+ *
+ * @param {Silence} past
+ * @param {Silence} other
+ */
+function isEditOf(past, other) {
   const isAtOnce = (/** @type {string | undefined} */ time) =>
     Math.abs(Date.parse(time ?? "") - Date.parse(past.updatedAt ?? "")) < SAME_REQUEST_MS;
-  const names = past.matchers.map(({ name }) => name);
-  const replacement = others.find(
-    (other) =>
-      !hasEnded(seen) &&
-      past.updatedAt !== seen.updatedAt &&
-      (isAtOnce(other.startsAt) || (isAtOnce(other.updatedAt) && !hasEnded(other))) &&
-      other.matchers.some(({ name }) => names.includes(name)),
+  const [fewer, more] = [written(past), written(other)].sort((first, second) => first.length - second.length);
+  return (
+    (isAtOnce(other.startsAt) || (isAtOnce(other.updatedAt) && !hasEnded(other))) &&
+    fewer.every((matcher) => more.includes(matcher)) &&
+    (other.createdBy === past.createdBy || other.comment === past.comment)
   );
-  if (replacement) {
-    return hasEnded(replacement) ? successorOf(seen, replacement, others) : replacement;
-  }
-  return others.find((other) => isTwin(past, other));
 }
 
 /**

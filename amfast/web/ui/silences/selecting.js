@@ -3,6 +3,7 @@
  */
 
 import { choose } from "../alerts/fold_actions.js";
+import * as api from "../common/api.js";
 import { h } from "../common/dom.js";
 import { withCommas } from "../common/labels.js";
 import { notice, noticeFailure } from "../common/notices.js";
@@ -80,9 +81,26 @@ export function selecting(region, onEnded) {
     const rows = listed.filter(({ key }) => selected.has(key));
     if (await choose(`End ${counted(rows)}?`, details(rows, doubt), [`End ${withCommas(rows.length)}`])) {
       notice(`Ending ${counted(rows)}…`);
-      await endAll(rows.map(({ parts }) => parts));
+      await endAsAsked(rows);
       await onEnded().catch(() => {}); // The header says so, and the notice has to keep its Undo.
     }
+  }
+}
+
+/**
+ * One that covered nothing in the question stays if it has got an alert since, which would page.
+ *
+ * @param {Row[]} rows
+ */
+async function endAsAsked(rows) {
+  const covered = await api.silenced();
+  const spared = rows.filter(({ parts, count }) => count === 0 && parts.some(({ id = "" }) => covered[id]));
+  if (spared.length > 0) {
+    const which = spared.length > 1 ? `${counted(spared)} cover` : `${nameOf(spared[0].parts)} covers`;
+    noticeFailure(new Error(`${which} firing alerts by now, and ${spared.length > 1 ? "are" : "is"} not ended.`));
+  }
+  if (spared.length < rows.length) {
+    await endAll(rows.filter((row) => !spared.includes(row)).map(({ parts }) => parts));
   }
 }
 
