@@ -69,7 +69,7 @@ class ClusterHistory:
         trailer = {"coverage": covered.as_json()}
         if self._name:
             trailer["cluster"] = coverage(self._name, counts, unasked)
-        merge = partial(merged, question, list(counts.values()), covered.since_ns)
+        merge = partial(merged, question, list(counts.values()), covered.since_ns, now_ns)
         return await self._history.in_thread(merge) | trailer
 
     async def _ask(self, requests: dict[str, bytes]) -> Replies:

@@ -20,6 +20,7 @@ from amfast.history.extent import GAPS_MAX, Extent
 from amfast.history.extent_table import read_extent
 from amfast.history.query import LAST_NS, Counting, HistoryQuery
 from amfast.history.reading import AlertsRow, Reader
+from amfast.history.retries import Retries
 from amfast.history.rows import HistoryEntry, fields_of, group_id_in
 from amfast.model.entry_kinds import FLUSH_NS, NOTIFICATIONS, OF_FLUSHES, OVER, TRAITS
 from amfast.model.span import Span
@@ -69,25 +70,30 @@ class HistoryCounts(Struct, frozen=True):
     groups: list[list[int]]
     """Each group of the question has here how many of its alerts began to fire in each step."""
     failing: dict[str, bytes]
-    """Each group with a failed attempt has here a bit for each step in which it had one, the lowest first."""
+    """Each group has here a bit for each step in which it failed or was retried, the lowest first."""
 
 
 def count(reader: Reader, question: Counting, keep_from_ns: int) -> HistoryCounts:
     """Count in this node's database. Raises TooMuch, and what the reader raises."""
     chosen = ChosenAlerts(reader, HistoryQuery(question.matchers, question.receiver, words=question.words))
-    began_ns = read_extent(reader).since_ns
+    extent = read_extent(reader)
+    began_ns = extent.since_ns
     since_ns = max(question.since_ns, keep_from_ns, min(_first_ns(reader), began_ns))
     tally = _Tally(question, _Alertnames(reader), _InGroups(reader, question.groups))
     work = 0
-    reunions = _Reunions()
+    reunions, retries = _Reunions(), Retries(extent)
     with_old_starts = []
-    for row in reader.between(since_ns, question.until_ns):
+    # The retries in the first steps are those of earlier failures.
+    for row in reader.between(max(since_ns - FLUSH_NS, keep_from_ns), question.until_ns):
         if work + len(tally.failing) * _WORK_A_FAILING_GROUP > WORK_MAX:
-            since_ns = row.until_ns + 1
+            since_ns = max(since_ns, row.until_ns + 1)
             break
         for entry in reversed(row.entries()):
             reunions.note(entry)
             work += 1 + len(entry.alerts) // _ALERTS_PER_WORK_UNIT
+            retried_ns = retries.take(entry)
+            if entry.kind == "failed" and entry.at_ns >= keep_from_ns:
+                tally.add_failing(entry, Span(max(entry.at_ns, since_ns), retried_ns), chosen)
             is_asked = entry.kind in _SERIES and since_ns <= entry.at_ns < question.until_ns
             if is_asked and not entry.details.endswith(OVER) and (news := _news(entry, question.catching_up)):
                 if news.kind == "fired" and min(news.others) < news.at_ns - _MISSED_AFTER_NS:
@@ -267,18 +273,22 @@ class _Tally:
         self.series = {name: [0] * length for name, length in _lengths(question).items()}
         self.failing: dict[str, int] = {}
 
+    def add_failing(self, failure: HistoryEntry, tried: Span, chosen_alerts: ChosenAlerts) -> None:
+        """Mark the steps of the time in which a notification was tried, including that of its end."""
+        question = self._question
+        last_ns = min(tried.until_ns, question.until_ns - 1)
+        if tried.since_ns <= last_ns and _chosen_in(failure, chosen_alerts) is not None:
+            steps = (2 << question.step_at(last_ns)) - (1 << question.step_at(tried.since_ns))
+            group_id = group_id_in(failure.group)
+            self.failing[group_id] = self.failing.get(group_id, 0) | steps
+
     def add(self, entry: HistoryEntry, chosen_alerts: ChosenAlerts) -> None:
         question = self._question
-        if entry.group and chosen_alerts.is_of_groups and not chosen_alerts.takes_group_json(entry.group):
-            return
-        chosen = chosen_alerts.matching if entry.group else chosen_alerts.all
-        is_notification = entry.kind in NOTIFICATIONS
-        alerts = among(chosen, entry.alerts)
-        if chosen is not None and not alerts and not (is_notification and chosen.has_any(entry.others)):
+        if (alerts := _chosen_in(entry, chosen_alerts)) is None:
             return
         step = question.step_at(entry.at_ns)
         name = _SERIES[entry.kind]
-        number = 1 if is_notification else max(len(alerts), 1)
+        number = 1 if entry.kind in NOTIFICATIONS else max(len(alerts), 1)
         self.series[name][step] += number
         if name in _IN_PARTS:
             self.series[_IN_PARTS[name]][step + bisect_right(question.turns_ns, entry.at_ns)] += number
@@ -289,9 +299,16 @@ class _Tally:
         elif entry.kind == "notified":
             self.series[_SENT][step] += _FROM_LOG not in entry.details
             self.names.add_notification(alerts)
-        elif entry.kind == "failed":
-            group_id = group_id_in(entry.group)
-            self.failing[group_id] = self.failing.get(group_id, 0) | 1 << step
+
+
+def _chosen_in(entry: HistoryEntry, chosen_alerts: ChosenAlerts) -> Sequence[int] | None:
+    """Return the alerts of an entry that count, or None if the entry does not."""
+    if entry.group and chosen_alerts.is_of_groups and not chosen_alerts.takes_group_json(entry.group):
+        return None
+    chosen = chosen_alerts.matching if entry.group else chosen_alerts.all
+    alerts = among(chosen, entry.alerts)
+    is_chosen = chosen is None or alerts or (entry.kind in NOTIFICATIONS and chosen.has_any(entry.others))
+    return alerts if is_chosen else None
 
 
 def _worst(noises: Iterable[Noise]) -> list[Noise]:
@@ -315,7 +332,9 @@ def counts_in(question: Counting, reply: bytes) -> HistoryCounts:
     return counts
 
 
-def merged(question: Counting, counts: Sequence[HistoryCounts], covered_ns: int = 0) -> dict[str, object]:
+def merged(
+    question: Counting, counts: Sequence[HistoryCounts], covered_ns: int = 0, now_ns: int = LAST_NS
+) -> dict[str, object]:
     """Return the JSON for a cluster. Only failures are recorded by one node; of all else, the highest number counts.
 
     A record is whole only from ``covered_ns`` on, although it may have older notifications of peers.
@@ -333,7 +352,7 @@ def merged(question: Counting, counts: Sequence[HistoryCounts], covered_ns: int 
         "until": format_ms(Time(question.until_ns)),
         "knownSince": format_ms(Time(min(question.until_ns, known_ns))),
         **{name: _series(name, question, counts) for name in SERIES},
-        "failedGroups": _failed_groups(question, counts),
+        "failedGroups": _failed_groups(question, counts, now_ns),
         "noisiest": [asdict(noise) for noise in _worst(noises.values())],
         "groups": {
             group_id: list(map(max, zip(*(node_counts.groups[index] for node_counts in counts), strict=True)))
@@ -342,17 +361,19 @@ def merged(question: Counting, counts: Sequence[HistoryCounts], covered_ns: int 
     }
 
 
-def _failed_groups(question: Counting, counts: Sequence[HistoryCounts]) -> dict[str, object]:
+def _failed_groups(question: Counting, counts: Sequence[HistoryCounts], now_ns: int) -> dict[str, object]:
     """Count a group once, however often and at however many nodes its notifications were tried."""
     by_group: dict[str, int] = {}
     for node_counts in counts:
         for group_id, steps in node_counts.failing.items():
             by_group[group_id] = by_group.get(group_id, 0) | int.from_bytes(steps, "little")
-    alike = Counter(by_group.values())
+    # Retries that still go on have no end yet.
+    begun = (1 << min(max(question.step_at(now_ns) + 1, 0), question.steps)) - 1
+    alike = Counter(steps & begun for steps in by_group.values() if steps & begun)
     in_steps = [
         sum(groups for steps, groups in alike.items() if steps >> step & 1) for step in range(question.steps)
     ]
-    return {"total": len(by_group), "steps": in_steps}
+    return {"total": alike.total(), "steps": in_steps}
 
 
 def _series(name: str, question: Counting, counts: Sequence[HistoryCounts]) -> list[int]:

@@ -5,25 +5,31 @@ the place of its latest entry. Each node leaves out of its selection what a late
 (``stretches.py``). Then all nodes are asked for their stretches of the topics that remain, however far these go back.
 """
 
+from array import array
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from copy import replace
 from dataclasses import dataclass, field
+from heapq import nsmallest
 from typing import Final
 
 from msgspec import Struct
 
+from amfast._ext.containers.hash_table import HashTable
+from amfast.history.chosen_alerts import among
 from amfast.history.query import Cursor, Position
-from amfast.history.rows import fields_of, group_id_in
+from amfast.history.rows import HistoryEntry, fields_of, group_id_in
 from amfast.history.selection import AskedEntries, Selected, position_of
-from amfast.history.stretches import JOINED, ROUND_NS, OpenStretch
+from amfast.history.stretches import JOINED, ROUND_NS, STARTING, OpenStretch
 from amfast.model.timestamp import Time, format_ms
-from amfast.model.wire import Natural
+from amfast.model.wire import Int64, Natural
 
 EARLIER_MAX: Final = 300_000
 """A node reads so many entries before those of a page. A run that has not begun by then may be older than it says."""
 _ALERTS_AN_ENTRY: Final = 10
 """So many alerts that begin are as much work as an entry."""
+_COMPARED: Final = 100
+"""Nodes name at least so many alerts of a stretch. Of more, the node with the most gives the number."""
 
 
 class Stretch(Struct, frozen=True):
@@ -36,6 +42,32 @@ class Stretch(Struct, frozen=True):
     count: Natural
     own_count: Natural
     has_beginning: bool
+    firing: list[Int64]
+    resolved: list[Int64]
+    """These two have the lowest hashes of the alerts of its failures."""
+    totals: tuple[Natural, Natural]
+    """How many firing and resolved alerts there are in all."""
+
+
+class _FailedAlerts:
+    """Collects the alerts of the failures of some stretches, each in the state that its latest one gives it."""
+
+    def __init__(self, matching: HashTable | None) -> None:
+        self._matching = matching
+        self._by_stretch: dict[int, tuple[HashTable, array[int], array[int]]] = {}
+
+    def watch(self, stretch: OpenStretch) -> None:
+        self._by_stretch[id(stretch)] = HashTable(), array("q"), array("q")
+
+    def add(self, stretch: OpenStretch, entry: HistoryEntry) -> None:
+        if entry.kind == "failed" and id(stretch) in self._by_stretch:
+            seen, firing, resolved = self._by_stretch[id(stretch)]
+            firing.extend(filter(seen.add, among(self._matching, entry.alerts)))
+            resolved.extend(filter(seen.add, among(self._matching, entry.others)))
+
+    def of(self, stretch: OpenStretch) -> tuple[Sequence[int], Sequence[int]]:
+        """Return the firing alerts and the resolved ones."""
+        return self._by_stretch[id(stretch)][1:]
 
 
 def follow(
@@ -48,6 +80,7 @@ def follow(
     stretches = asked.stretches()
     followed: list[OpenStretch] = []
     earliest: dict[str, OpenStretch] = {}
+    failed = _FailedAlerts(asked.chosen.matching)
     work = unread_ns = 0
 
     def is_known(stretch: OpenStretch, reached_ns: int) -> bool:
@@ -59,33 +92,47 @@ def follow(
         for entry in entries:
             is_earlier = entry.at_ns < page_since_ns
             work += is_earlier
-            if entry.kind == "fired":
+            if entry.kind in STARTING:
                 stretches.take(entry, is_asked=False)
                 work += is_earlier * len(entry.alerts) // _ALERTS_AN_ENTRY
             elif entry.kind in JOINED and group_id_in(entry.group) in groups:
                 since_ns = asked.question.since_ns if entry.kind == "notified" else keep_from_ns
                 stretch, topic, is_continued = stretches.take(entry, is_asked=asked.has(entry, since_ns))
-                if stretch is None or is_continued or topic not in topics:
+                if stretch is None or topic not in topics:
                     continue
                 # Beyond a gap of this node, the stretch of another one may lead on.
                 later = earliest.get(topic)
-                if not is_earlier or (later is not None and not later.has_beginning):
+                if not is_continued and (not is_earlier or (later is not None and not later.has_beginning)):
                     earliest[topic] = stretch
                     followed.append(stretch)
+                    failed.watch(stretch)
+                failed.add(stretch, entry)
         are_known = (is_known(stretch, unread_ns) for stretch in earliest.values())
         if (unread_ns < page_since_ns and all(are_known)) or work > EARLIER_MAX:
             break
     for stretch in earliest.values():
         stretches.has_begun(stretch, max(unread_ns, keep_from_ns))
-    return [sent for stretch in followed if (sent := _sent(stretch, node)).floor_ns <= asked.before.at_ns]
+    named = max(asked.question.alerts, _COMPARED)
+    replies = (_sent(stretch, failed, named, node) for stretch in followed)
+    return [sent for sent in replies if sent.floor_ns <= asked.before.at_ns]
 
 
-def _sent(stretch: OpenStretch, node: str) -> Stretch:
+def _sent(stretch: OpenStretch, failed: _FailedAlerts, named: int, node: str) -> Stretch:
     last = position_of(stretch.last, fields_of(stretch.last), node)
+    firing, resolved = failed.of(stretch)
     since_ns = stretch.first.at_ns
     floor_ns = max(stretch.floor_ns, since_ns - ROUND_NS)
     return Stretch(
-        stretch.topic, str(last), since_ns, floor_ns, stretch.count, stretch.own_count, stretch.has_beginning
+        stretch.topic,
+        str(last),
+        since_ns,
+        floor_ns,
+        stretch.count,
+        stretch.own_count,
+        stretch.has_beginning,
+        nsmallest(named, firing),
+        nsmallest(named, resolved),
+        (len(firing), len(resolved)),
     )
 
 
@@ -97,6 +144,9 @@ class _Run:
     """Since then, some node has a record of each moment."""
     counts: Counter[str] = field(default_factory=Counter)
     own_counts: Counter[str] = field(default_factory=Counter)
+    states: dict[int, int] = field(default_factory=dict)
+    """The alerts of its failures that the nodes have named, with 1 for each that fires."""
+    totals: tuple[int, int] = (0, 0)
     is_shown: bool = False
 
     def add(self, node: str, stretch: Stretch) -> None:
@@ -104,6 +154,19 @@ class _Run:
         self.first = min(self.first, stretch, key=lambda candidate: candidate.since_ns)
         self.counts[node] += stretch.count
         self.own_counts[node] += stretch.own_count
+        self.states = dict.fromkeys(stretch.firing, 1) | dict.fromkeys(stretch.resolved, 0) | self.states
+        self.totals = max(self.totals, stretch.totals, key=sum)
+
+    def with_all_alerts(self, entry: Selected) -> Selected:
+        """Add to the latest failure the alerts that only earlier ones had, as their pages were missed too."""
+        if not self.states:
+            return entry
+        states = self.states | dict(zip(entry.alerts, entry.states, strict=True))
+        named = sum(states.values()), len(states) - sum(states.values())
+        firing, resolved = max(named, self.totals, key=sum)
+        alerts = sorted(states)
+        fields = entry.fields | {"firing": firing, "resolved": resolved}
+        return replace(entry, fields=fields, alerts=alerts, states=[states[alert] for alert in alerts])
 
     def as_json(self) -> dict[str, object]:
         return {
@@ -152,7 +215,7 @@ class Runs:
         run.is_shown = True
         if run.first.since_ns == position.at_ns and len(+run.own_counts) <= 1:
             return entry
-        return replace(entry, fields=entry.fields | {"run": run.as_json()})
+        return run.with_all_alerts(replace(entry, fields=entry.fields | {"run": run.as_json()}))
 
 
 def with_whole_acknowledgements(entries: Sequence[Selected]) -> list[Selected | None]:

@@ -21,7 +21,7 @@ from amfast.history.query import LAST_NS, Cursor, HistoryQuery, Position
 from amfast.history.reading import EntriesRow, Reader
 from amfast.history.rows import HistoryEntry, fields_of
 from amfast.history.sent_annotations import SENT, only_of
-from amfast.history.stretches import JOINED, PAUSE_NS, Stretches
+from amfast.history.stretches import JOINED, PAUSE_NS, STARTING, Stretches
 from amfast.model.entry_kinds import (
     AROUND_ALERTS,
     BY_ALERT,
@@ -84,7 +84,7 @@ class AskedEntries:
         self.before = question.before if isinstance(question.before, Position) else Position(LAST_NS + 1, 0)
         self.is_joined = question.is_joined and not set(question.kinds or JOINED).isdisjoint(JOINED)
         # What divides a stretch is of other kinds than the stretch.
-        kinds = [*question.kinds, "fired", "notified", "failed"] if self.is_joined else question.kinds
+        kinds = [*question.kinds, *STARTING, *NOTIFICATIONS] if self.is_joined else question.kinds
         self._kinds = [f"\t{kind}\t".encode() for kind in kinds] if question.kinds else []
         self.chosen = ChosenAlerts(reader, question)
 

@@ -1,11 +1,11 @@
 """Finds the entries of one node's database that say the same again: retries of a failure, and repeats of a message.
 
 Such entries in a row are a *stretch*. Going back in time, one ends at a notification that went otherwise, at the start
-of all its alerts, or at a gap of the record. ``runs.py`` puts the stretches of all nodes together.
+or a mute of all its alerts, after a long pause, or at a gap of the record. ``runs.py`` puts the stretches of all nodes
+together.
 """
 
 import re
-from array import array
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import lru_cache
@@ -15,17 +15,22 @@ from typing import Final, NamedTuple
 
 from amfast._ext.containers.hash_table import HashTable
 from amfast.history.chosen_alerts import among
+from amfast.history.earliest_times import EarliestTimes
 from amfast.history.extent import Extent
 from amfast.history.rows import HistoryEntry, group_id_in, parse_details, receiver_in
 from amfast.history.sent_annotations import SENT
-from amfast.model.entry_kinds import REPEAT_REASON
+from amfast.model.entry_kinds import FLUSH_NS, OF_FLUSHES, REPEAT_REASON
 from amfast.model.timestamp import NS
 
 JOINED: Final = ("failed", "notified", "notice", "reloaded")
+STARTING: Final = ("fired", *OF_FLUSHES)
+"""What is sent of an alert after such an entry is a new beginning."""
 PAUSE_NS: Final = 25 * 3600 * NS
 """Entries that are further apart are not joined. So a page has to know only this much of the pages before it."""
 ROUND_NS: Final = 120 * NS
 """All nodes take their turn at one flush, or at one rollout of a configuration, within this time."""
+_FAILURES_APART_NS: Final = FLUSH_NS + ROUND_NS
+"""A first attempt that fails so long after the last failure belongs to another outage."""
 _OPEN_MAX: Final = 20_000
 """The stretches of so many addressees are remembered."""
 _LONG_WORD: Final = re.compile(r"[\w.:-]{4,}")
@@ -54,7 +59,7 @@ def _unless_numbered(word: re.Match[str]) -> str:
 
 
 @lru_cache(1000)
-def _gist(kind: str, details: str) -> _Gist:
+def _parsed_gist(kind: str, details: str) -> _Gist:
     fields = parse_details(details)
     integration = fields.get("integration", {})
     channel = f"{fields.get('receiver', {}).get('name')}/{integration.get('name')}/{integration.get('index')}"
@@ -67,6 +72,10 @@ def _gist(kind: str, details: str) -> _Gist:
     attempts = fields.get("attempts", 1) if kind == "failed" else 1
     is_news = not is_repeat if is_success else not attempts
     return _Gist(channel, digest, is_success, is_news, is_own, attempts, fields.get("triesAgain", False))
+
+
+def _gist(entry: HistoryEntry) -> _Gist:
+    return _parsed_gist(entry.kind, entry.details.partition(_ANNOTATIONS)[0])
 
 
 @dataclass(slots=True)
@@ -87,6 +96,13 @@ class OpenStretch:
     """Whether the record shows that it has begun with ``first``."""
 
 
+def _pause_ns(stretch: OpenStretch) -> int:
+    """Return how long before a stretch nothing must have happened for it to have begun."""
+    gist = _gist(stretch.first)
+    is_recorded = stretch.floor_ns <= stretch.first.at_ns - _FAILURES_APART_NS
+    return _FAILURES_APART_NS if is_recorded and not gist.is_success and gist.attempts == 1 else PAUSE_NS
+
+
 type Taken = tuple[OpenStretch | None, str, bool]
 """The stretch of an entry, its topic, and whether a later entry stands for it."""
 _ALONE: Final[Taken] = None, "", False
@@ -100,17 +116,16 @@ class Stretches:
         self._matching = matching
         self._open: dict[str, dict[str, OpenStretch]] = {}
         """They are filed by addressee and topic."""
-        self._starts = HashTable()
-        """Each alert has the index of its earliest start so far."""
-        self._starts_ns = array("q", [0])
+        self._starts = EarliestTimes()
+        """When each alert began or was muted, and when a time interval muted each group."""
 
     def take(self, entry: HistoryEntry, *, is_asked: bool) -> Taken:
         """Take the next entry. One that is not asked for is in no stretch, but may end one."""
-        if entry.kind == "fired" and self._open:
+        if entry.kind in STARTING and self._open:
             self._note_starts(entry)
         if entry.kind not in JOINED:
             return _ALONE
-        gist = _gist(entry.kind, entry.details.partition(_ANNOTATIONS)[0])
+        gist = _gist(entry)
         # A fallback has the id of the group whose receiver has failed.
         addressee = f"{group_id_in(entry.group)} {receiver_in(entry.group)}{gist.channel}"
         topic = f"{addressee} {gist.digest}"
@@ -141,10 +156,11 @@ class Stretches:
         self._open.setdefault(addressee, {})[topic] = stretch
         return stretch, topic, is_continued
 
-    def _note_starts(self, fired: HistoryEntry) -> None:
-        for alert in among(self._matching, fired.alerts):
-            self._starts.put(alert, len(self._starts_ns))
-        self._starts_ns.append(fired.at_ns)
+    def _note_starts(self, entry: HistoryEntry) -> None:
+        if entry.kind == "muted":  # The other groups of its alerts go on.
+            self._starts.note([hash(group_id_in(entry.group))], entry.at_ns)
+        else:
+            self._starts.note(among(self._matching, entry.alerts), entry.at_ns)
 
     def _divide(self, by_topic: dict[str, OpenStretch], entry: HistoryEntry, topic: str, gist: _Gist) -> None:
         """End the stretches of an entry's addressee that cannot reach back beyond it."""
@@ -158,17 +174,19 @@ class Stretches:
         """Return whether a stretch is known to have begun after a time, to which the entries were given."""
         first = stretch.first
         if not stretch.has_beginning:
-            if first.kind == "reloaded" or reached_ns < first.at_ns - PAUSE_NS:
+            if first.kind == "reloaded" or reached_ns < first.at_ns - _pause_ns(stretch):
                 self._end(stretch, 0)
             elif began_ns := self._began_ns(first):
                 self._end(stretch, began_ns)
         return stretch.has_beginning
 
     def _began_ns(self, entry: HistoryEntry) -> int:
-        """Return when the first of an entry's alerts began, or 0 while the start of one is still to come."""
+        """Return when the first of an entry's alerts began or was muted, or 0 while that is to come for one."""
+        if 0 < (muted_ns := self._starts.of(hash(group_id_in(entry.group)))) < entry.at_ns:
+            return muted_ns
         began_ns = 0
         for alert in self._alerts_of(entry):
-            start_ns = self._starts_ns[self._starts.number_of(alert)]
+            start_ns = self._starts.of(alert)
             if not 0 < start_ns <= entry.at_ns:
                 return 0
             began_ns = min(began_ns or start_ns, start_ns)

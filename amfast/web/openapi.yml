@@ -1301,7 +1301,7 @@ components:
         failed: *steps
         failedGroups:
           type: object
-          description: How many groups had a failed attempt, in the whole time and in each step. `failed` counts each entry of each node.
+          description: How many groups had a failed attempt or were being retried, in the whole time and in each step. `failed` counts each entry of each node.
           required: [total, steps]
           properties: {total: *integer, steps: *steps}
         muted: *steps
@@ -1369,7 +1369,7 @@ components:
         attempts: *integer
         run:
           type: object
-          description: With `join`, the entries that this one stands for. They never span a gap of the history.
+          description: With `join`, the entries that this one stands for. They never span a gap of the history. A failure has the alerts of all of them.
           required: [since, mayBeOlder, count, nodes]
           properties:
             since: {type: string, format: date-time, description: "The time of the first. That of a failure may be before the period."}

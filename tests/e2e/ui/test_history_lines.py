@@ -5,10 +5,10 @@ import re
 from typing import Any
 
 import pytest
-from playwright.sync_api import Page, expect
+from playwright.sync_api import Page, Route, expect
 
 from amfast.programs.tool.__main__ import main
-from tests.e2e.api import alert, call, ended
+from tests.e2e.api import alert, call, ended, in_seconds
 from tests.support.sink import Answer
 from tests.support.waiting import eventually
 
@@ -131,6 +131,24 @@ def test_what_is_typed_is_what_the_entries_the_chart_and_the_address_mean(
     expect(lines).to_be_hidden()
     field.fill("@receiver=nobody")
     expect(page.get_by_role("alert")).to_contain_text("names no receiver. There are people.")
-    with page.expect_request(re.compile(r"history\?.*receiver=people")):
+    expect(page.get_by_text("The history has no such entry")).to_be_visible()
+    with page.expect_request(re.compile(r"history\?.*receiver=.*PEOPLE")):
         field.fill("db7 @receiver=PEOPLE")
     expect(lines).to_have_count(1)
+
+
+def test_a_gap_is_shown_however_many_events_of_nodes_have_followed(
+    troubled: Installation, page: Page
+) -> None:
+    gap = {"id": "1", "at": in_seconds(-60), "event": "damaged", "node": "am-1", "alerts": []}
+    gap |= {"sentence": "The history of am-1 has a gap."}
+
+    def answer(route: Route) -> None:
+        """The gap lies beyond the page of a query that also asks for reloads."""
+        is_of_gaps = "event=damaged" in route.request.url and "event=reloaded" not in route.request.url
+        route.fulfill(json={"entries": [gap] if is_of_gaps else [], "next": None})
+
+    page.route("**/history?*", answer)
+    page.goto(f"{troubled.url}/#/history?show=failed")
+    expect(page.locator(".entries > .gap")).to_contain_text(["am-1 has a gap"])
+    expect(page.locator(".time-line .gap")).to_have_count(1)

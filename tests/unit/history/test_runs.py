@@ -130,6 +130,43 @@ def test_words_and_a_receiver_select_the_same_for_the_chart_as_for_the_entries(n
     assert nodes.request("GET", "/history/counts?receiver=(")[0] == 400
 
 
+@pytest.fixture(params=[1, 2], ids=["alone", "cluster"])
+def failing(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Nodes]:
+    """The pager has been down for 7 minutes, with a flush every 5."""
+    config = CONFIG.replace("group_interval: 1m", "group_interval: 5m").replace("3m", "1h")
+    with Nodes(config, request.param, "page chat").with_histories(tmp_path) as nodes:
+        nodes.receivers["page"].mode = "fails"
+        nodes.post(DOWN)
+        nodes.pass_s(420)
+        yield nodes
+
+
+def test_an_outage_names_the_alerts_that_have_left_it(failing: Nodes) -> None:
+    failing.post(DOWN | {"instance": "db2"})
+    failing.pass_s(300)
+    failing.silence("instance=db1", for_s=7200)
+    failing.pass_s(600)
+    for query, instances in {"": ["db1", "db2"], "search=db1": ["db1"]}.items():
+        (outage,) = entries(failing, f"join=true&event=failed&{query}")
+        assert sorted(alert["labels"]["instance"] for alert in outage["alerts"]) == instances
+        assert outage["firing"] == len(instances)
+    (outage,) = entries(failing, "join=true&event=failed&alerts=1")
+    assert (outage["firing"], len(outage["alerts"])) == (2, 1)
+
+
+def test_the_chart_has_each_step_of_the_retries_and_a_silence_ends_them(failing: Nodes) -> None:
+    assert failing.get("history/counts?since=5m&steps=5")["failedGroups"] == {"total": 1, "steps": [1] * 5}
+    failing.pass_s(30)
+    failing.silence("instance=db1", for_s=600)
+    failing.pass_s(270)
+    assert failing.get("history/counts?since=8m&steps=8")["failedGroups"]["steps"] == [1] * 4 + [0] * 4
+    failing.pass_s(900)
+    later, earlier = entries(failing, "join=true&event=failed", 1)
+    (silenced,) = entries(failing, "event=silenced")
+    assert earlier["at"] < silenced["at"] < later["run"]["since"]
+    assert not later["run"]["mayBeOlder"]
+
+
 START_NS = 1_700_000_000 * NS
 SMS = GroupInfo(GROUP.key, GROUP.labels, "sms", name=GROUP.name)
 
@@ -183,6 +220,31 @@ def test_only_a_success_or_a_new_firing_divides_the_attempts_that_failed_alike(
 ) -> None:
     found = outages(tmp_path, [failure(1), failure(2), between, failure(8), failure(9)])
     assert [entry["run"]["count"] if "run" in entry else entry["attempts"] for entry in found] == attempts
+
+
+@pytest.mark.parametrize(
+    ("kind", "group", "alerts", "lines"),
+    [
+        ("silenced", None, (1, 2), 2),
+        ("inhibited", None, (1, 2), 2),
+        ("silenced", None, (1,), 1),
+        ("muted", GROUP, (1, 2), 2),
+        ("muted", GroupInfo("other", GROUP.labels, "sms", name=("other", "sms")), (1, 2), 1),
+    ],
+)
+def test_a_mute_of_all_its_alerts_ends_an_outage(
+    tmp_path: Path, kind: str, group: GroupInfo | None, alerts: tuple[int, ...], lines: int
+) -> None:
+    mute = EventRow(at_ns(5), kind, group, details_from({"by": {}}), alerts)
+    assert len(outages(tmp_path, [failure(1), failure(2), mute, failure(8), failure(9)])) == lines
+
+
+@pytest.mark.parametrize(("minute", "attempts", "lines"), [(61, 1, 1), (300, 1, 2), (300, 900, 1)])
+def test_hours_without_an_attempt_end_an_outage(
+    tmp_path: Path, minute: int, attempts: int, lines: int
+) -> None:
+    events = [failure(1, attempts=1, triesAgain=attempts > 1), failure(minute, attempts=attempts)]
+    assert len(outages(tmp_path, events)) == lines
 
 
 def test_each_notification_that_never_arrived_keeps_its_entry(tmp_path: Path) -> None:

@@ -23,7 +23,7 @@ import { formatTime } from "../common/times.js";
 const MINUTE = 60_000;
 /** The text, the number of steps and the length of one. @type {Record<string, [string, number, number]>} */
 const RANGES = { hour: ["Hour", 60, MINUTE], day: ["Day", 48, 30 * MINUTE], week: ["Week", 56, 180 * MINUTE] };
-const OF_NODES = ["started", "stopped", "reloaded", "lost", "joined", "damaged"];
+const OF_NODES = ["started", "stopped", "reloaded", "lost", "joined"];
 /** @type {Record<string, [string, string[]]>} */
 const KINDS = {
   all: ["All", []],
@@ -32,7 +32,7 @@ const KINDS = {
   notices: ["Notices", ["notice"]],
   failed: ["Failed", ["failed"]],
   muted: ["Muted", ["silenced", "inhibited", "muted", "silence"]],
-  nodes: ["Nodes", OF_NODES],
+  nodes: ["Nodes", [...OF_NODES, "damaged"]],
 };
 const [PAGE, MOST, MARKS, NAMED, NOISIEST] = [50, 1000, 300, 3, 10];
 /** A large history takes the nodes a while, so the web UI waits this many times as long before it asks again. */
@@ -152,9 +152,10 @@ export async function open(container, address) {
     const whole = between(until - steps * stepMs, until);
     // Without an end, the list has the latest entries even if the browser's clock is behind.
     const part = query.step ? between(query.step, query.step + stepMs) : { since: whole.since };
-    const [counts, ofNodes, listing] = await Promise.all([
+    const [counts, ofNodes, ofGaps, listing] = await Promise.all([
       api.historyCounts({ ...whole, steps }, selection),
       api.history({ ...whole, event: OF_NODES, limit: MARKS, alerts: 1 }),
+      api.history({ ...whole, event: ["damaged"], limit: MOST, alerts: 1 }),
       api.history({ ...part, event: KINDS[query.show][1], limit, alerts: NAMED, join: "true" }, selection),
     ]).finally(() => {
       nextMs = nowMs() + Math.min(PATIENCE * (nowMs() - beganMs), MINUTE);
@@ -165,13 +166,13 @@ export async function open(container, address) {
     const unasked = [counts, listing].flatMap(({ cluster }) => cluster?.unasked ?? []);
     showUnasked(gaps, [...new Map(unasked.map((member) => [member.node, member])).values()]);
     const gapsOf = (/** @type {typeof listing} */ { lacks = [] }, /** @type {string} */ since, untilMs = Infinity) =>
-      gapsWithin(lacks, ofNodes.entries, Date.parse(since), untilMs).filter(({ kind }) => kind !== "beginning");
-    const unrecorded = gapsOf(ofNodes, whole.since);
+      gapsWithin(lacks, ofGaps.entries, Date.parse(since), untilMs).filter(({ kind }) => kind !== "beginning");
+    const unrecorded = gapsOf(ofGaps, whole.since);
     const oldest = (listing.next !== null && listing.entries.at(-1)?.at) || part.since;
     const listedGaps = gapsOf(listing, oldest, query.step ? query.step + stepMs : Infinity).filter(
       ({ kind }) => kind === "gap" || ["all", "failed", "nodes"].includes(query.show),
     );
-    const marks = ofNodes.entries.filter((entry) => !isGap(entry)).map(markOf);
+    const marks = ofNodes.entries.map(markOf);
     const choose = (/** @type {number} */ step) =>
       location.assign(addressOf({ ...query, step: step === query.step ? 0 : step }));
     show(
@@ -186,6 +187,9 @@ export async function open(container, address) {
       unrecorded.length > 0 && "The history has gaps, which are shaded. Choose one to list it with its reason.",
       listing.isCut && "The node is short of memory, so it lists fewer events and alerts.",
       ofNodes.next && `Only the latest ${marks.length} events of nodes are marked.`,
+      ofGaps.next && "Only the latest gaps of single nodes are shown.",
+      counts.failedGroups.steps[(query.step - until) / stepMs + steps] > 0 &&
+        "Retries are listed only where they begin and end, which may be outside the chosen time.",
     ]
       .filter(Boolean)
       .join(" ");

@@ -5,11 +5,12 @@
 import { meaningOf, suggestions } from "../alerts/search_terms.js";
 import { completing } from "../common/completion.js";
 import { h } from "../common/dom.js";
-import { readListSearch, writeMatcher, writeWords } from "../common/matchers.js";
+import { literal, readListSearch, readSearch, writeMatcher, writeWords } from "../common/matchers.js";
 
 /** @typedef {Pick<import("../common/address.js").Address, "matchers" | "words" | "terms" | "receiver">} Search */
 
 const NO_STATE = "The history has no @state. Choose a kind of event, such as Muted.";
+const FORMER = "The history is searched for a receiver that had such a name.";
 
 /** @param {string} term */
 const isState = (term) => /^@state\b/i.test(term);
@@ -36,14 +37,29 @@ export function searchField({ matchers, words, terms }, onTyping) {
 }
 
 /**
- * What to ask the node for, and what is wrong with the terms that hide nothing.
+ * What to ask the node for, and what is wrong with the terms.
  *
  * @param {Search} search
  */
 export async function selectionOf({ matchers, words, terms, receiver }) {
   const meaning = await meaningOf(terms.filter((term) => !isState(term)));
+  const named = terms.flatMap((term) => readSearch(term).matchers).filter(({ name }) => /^@receiver$/i.test(name));
+  const wanted = named.filter(({ op }) => !op.startsWith("!"));
+  const isFormer = wanted.length > 0 && meaning.problems.some((problem) => problem.includes("names no receiver"));
+  // The node also knows the receivers that were renamed or removed, but its expressions cannot exclude a name.
+  const isForNode = isFormer || (wanted.length > 0 && wanted.length === named.length);
+  const pattern = isForNode ? wanted.map(patternOf).join("|") : meaning.receiver;
   return {
-    selection: { matchers, words, receiver: meaning.receiver ?? receiver },
-    problems: terms.some(isState) ? [NO_STATE, ...meaning.problems] : meaning.problems,
+    selection: { matchers, words, receiver: pattern ?? receiver },
+    problems: [...(terms.some(isState) ? [NO_STATE] : []), ...meaning.problems, ...(isFormer ? [FORMER] : [])],
   };
+}
+
+/**
+ * As in the list, letter case does not count, and an expression may match any part of a name.
+ *
+ * @param {{ op: string, value: string }} term
+ */
+function patternOf({ op, value }) {
+  return `(?i:${op === "=" ? literal(value) : `.*(?:${value}).*`})`;
 }
