@@ -94,7 +94,7 @@ def test_no_declared_value_travels_by_position():
         RecordedChange,
         Sighting,
     )
-    assert len(questions) == 9
+    assert len(questions) == 10
     for kind in (*declared, *of_history):
         described = repr(inspect.type_info(kind))
         assert described.startswith("StructType")
