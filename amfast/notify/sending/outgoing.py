@@ -418,6 +418,8 @@ class Outgoing(OutgoingState):
         self._settle(Fate.LEFT_WITH_SOME)
         fresh = await refresh(self.due)
         wait.refreshed_us = self._context.clock.monotonic_us()
+        if fresh is None or not fresh.sent_alerts:
+            self._report.record_if_failed_meanwhile(self.due)
         if fresh is None:
             return False
         self._notification = renewed_notification(self.notification, self.due, fresh)

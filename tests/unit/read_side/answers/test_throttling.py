@@ -229,3 +229,17 @@ def test_the_history_has_the_failure_of_a_service_that_took_nothing_for_two_minu
         service.every_s = 0
         nodes.pass_s(45)
         assert {"429" in entry["error"] for entry in recorded(nodes, "failed")} == {True}
+
+
+@pytest.mark.parametrize(("silenced_at_s", "failure_count"), [(180, 1), (20, 0)])
+def test_a_silence_does_not_hide_from_the_history_that_a_throttled_page_had_failed(
+    monkeypatch, tmp_path, silenced_at_s, failure_count
+):
+    pause_s = str(silenced_at_s + 30)
+    Service(monkeypatch, Answer(429, b"slow down", {"retry-after": pause_s}), every_s=math.inf)
+    with Nodes(CONFIG.replace("40s", "5m") % SLACK, 1, "chat").with_histories(tmp_path) as nodes:
+        storm(nodes, 1)
+        nodes.pass_s(silenced_at_s)
+        nodes.silence("i=0", for_s=9000)
+        nodes.pass_s(400)
+        assert [entry["firing"] for entry in recorded(nodes, "failed")] == [1] * failure_count
