@@ -207,10 +207,12 @@ class RecurringEdits:
 
     def unskip(self, recurring_id: str, user: str, day: dt.date) -> WindowChange:
         """Bring the skipped window of a day back. Raises SilenceNotFound, SilenceRefused."""
-        _, exceptions, window = self._planned_on(self._advanced(recurring_id), day)
+        recurring = self._advanced(recurring_id)
+        _, exceptions, window = self._planned_on(recurring, day)
         if exceptions.get(day, window) is not None:
             raise SilenceRefused(f"the window of {day} is not skipped")
-        return self._give_times(self._advanced(recurring_id), user, window)
+        self._refuse_second_single(recurring.id, day)
+        return self._give_times(recurring, user, window)
 
     def move(self, recurring_id: str, user: str, moved: Window) -> WindowChange:
         """Give the window of a day other times, even if it is skipped. Raises SilenceNotFound, SilenceRefused."""

@@ -102,7 +102,7 @@ def carried_over(exceptions: Exceptions, source: Silence, target: Silence) -> Ex
     skipped: dict[date, Window | None] = {}
     moved: dict[date, Window | None] = {}
     for day, window in sorted(exceptions.items()):
-        days = _same_night(old.on(day), new) or [day]
+        days = _same_night(day, old, new) or [day]
         skipped |= dict.fromkeys(days)
         if window is not None:
             # Two moved windows may lie in one long window of the new schedule, and neither may get lost.
@@ -113,19 +113,21 @@ def carried_over(exceptions: Exceptions, source: Silence, target: Silence) -> Ex
     return skipped | moved
 
 
-def _same_night(former: Window | None, schedule: Schedule) -> list[date]:
-    """The days of the windows that lie within one of another schedule, or else of the nearest, if any is near."""
-    if former is None:
+def _same_night(day: date, old: Schedule, new: Schedule) -> list[date]:
+    """The days of the new windows that lie within the old one of a day, or else of the nearest, if any is near."""
+    if (former := old.on(day)) is None:
         return []
-    day, start_ns, end_ns = former
+    _, start_ns, end_ns = former
     # Even if the night now lies behind the last day, the exception must not pass to the night before it.
-    later = replace(schedule, until=day + timedelta(weeks=2)).windows(start_ns - _NEAR_NS)
+    later = replace(new, until=day + timedelta(weeks=2)).windows(start_ns - _NEAR_NS)
     overlaps_ns = {
         window: min(window.ends_at_ns, end_ns) - max(window.starts_at_ns, start_ns)
         for window in takewhile(lambda window: window.starts_at_ns < end_ns + _NEAR_NS, later)
     }
     within = [each for each in overlaps_ns if start_ns <= each.starts_at_ns and each.ends_at_ns <= end_ns]
-    nearest = sorted(overlaps_ns, key=lambda window: (-overlaps_ns[window], window.day != day))[:1]
+    # A day that is added beside the old one is further work, and not the same night at another time.
+    near = (each for each, ns in overlaps_ns.items() if ns > 0 or old.on(each.day) or not new.on(day))
+    nearest = sorted(near, key=lambda window: (-overlaps_ns[window], window.day != day))[:1]
     return [window.day for window in within or nearest]
 
 

@@ -9,7 +9,7 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from amfast.model.schedule import Window, parse_schedule
-from amfast.model.silence import EXCEPTIONS, REPEAT, UNTIL, MatcherSpec, Silence
+from amfast.model.silence import EXCEPTIONS, REPEAT, UNTIL, MatcherSpec, Silence, SilenceRefused
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.notify.reading.other_time import as_of
 from amfast.oncall.recurring_edits import RecurringEdits
@@ -109,6 +109,13 @@ def test_a_skip_stays_with_its_night_when_the_times_cross_midnight(
         assert [each for each in days(nodes) if each >= planned[0]][:3] == planned[:3]
 
 
+def test_a_skip_does_not_pass_to_the_evening_of_a_day_that_is_added(nodes: Nodes) -> None:
+    post(nodes, wish(TUESDAYS))
+    change(nodes, "skip", "01-19")
+    reschedule(nodes, "mon,tue 22:00-23:00 UTC")
+    assert (days(nodes)[:3], days(nodes, "skipped")) == (["18", "25", "26"], ["19"])
+
+
 def test_a_moved_window_stands_for_the_same_night_when_the_times_cross_midnight(nodes: Nodes) -> None:
     post(nodes, wish("daily 23:00-01:00 UTC"))
     change(nodes, "move", "01-16", "01-17T03:00", "01-17T04:00")
@@ -128,6 +135,7 @@ def test_a_window_that_has_become_a_silence_of_its_own_is_not_moved_a_second_tim
     (single,) = (each for each in coming(nodes) if each["startsAt"][8:10] == "27")
     status, answer = change(nodes, "move", "01-19", "01-28T09:00", "01-28T10:00")
     assert (status, single["id"] in str(answer), len(coming(nodes))) == (400, True, 2)
+    assert change(nodes, "unskip", "01-19")[0] == 400
     nodes.expire(single["id"])
     assert change(nodes, "move", "01-19", "01-28T09:00", "01-28T10:00")[0] == 200
 
@@ -298,8 +306,8 @@ class Expected:
         self.job = "backup"
         self.skipped: set[date] = set()
         self.moved: dict[date, Window] = {}
-        self.singles: set[tuple[int, int]] = set()
-        """The times of moved windows that have left the recurring silence."""
+        self.singles: set[Window] = set()
+        """The moved windows that have left the recurring silence."""
 
     def choose_schedule(self, rng: random.Random) -> None:
         """Its windows lie between midnight and noon in UTC, and people make their changes in the evening."""
@@ -327,7 +335,7 @@ class Expected:
         return sorted([*usual, *self.moved.values()], key=lambda window: window[1:])
 
     def all_times(self) -> set[tuple[int, int]]:
-        return {window[1:] for window in self.windows()} | self.singles
+        return {window[1:] for window in (*self.windows(), *self.singles)}
 
     def skip(self, day: date) -> None:
         self.moved.pop(day, None)
@@ -335,10 +343,19 @@ class Expected:
 
     def pass_to(self, now_ns: int) -> None:
         self.now_ns = now_ns
-        self.singles = {times for times in self.singles if times[0] > now_ns}
+        self.singles = {window for window in self.singles if window.starts_at_ns > now_ns}
         for window in list(self.moved.values()):
             if window.starts_at_ns <= now_ns:
                 self.skip(window.day)
+
+
+def _unskip(edits: RecurringEdits, expected: Expected, recurring_id: str, day: date) -> None:
+    if day in {single.day for single in expected.singles}:
+        with pytest.raises(SilenceRefused, match="has become the silence"):
+            edits.unskip(recurring_id, "", day)
+    else:
+        edits.unskip(recurring_id, "", day)
+        expected.skipped.remove(day)
 
 
 def _edit_at_random(rng: random.Random, member: Member, expected: Expected, recurring_id: str) -> str:
@@ -352,9 +369,7 @@ def _edit_at_random(rng: random.Random, member: Member, expected: Expected, recu
     elif deed == "unskip" and (
         skipped := [each for each in expected.usual() if each.day in expected.skipped]
     ):
-        day = rng.choice(skipped).day
-        edits.unskip(recurring_id, "", day)
-        expected.skipped.remove(day)
+        _unskip(edits, expected, recurring_id, rng.choice(skipped).day)
     elif deed == "move":
         start_ns = window.starts_at_ns // (DAY_S * NS) * DAY_S * NS + rng.randint(1, 6) * HOUR_NS
         start_ns += rng.randint(-2, 2) * DAY_S * NS + rng.randrange(1, 3600) * NS
@@ -393,7 +408,7 @@ def _note_singles(member: Member, expected: Expected) -> None:
         if REPEAT not in single.annotations
     }
     for moved in [moved for moved in expected.moved.values() if moved[1:] in singles]:
-        expected.singles.add(moved[1:])
+        expected.singles.add(moved)
         expected.skip(moved.day)
 
 
