@@ -319,7 +319,8 @@ class Silences:
             self.check(created, None)
         self._check_limits(record, is_new=True)
         if old is not None:
-            self.expire(old.id, user)
+            # The web UI knows a successor by its being made at the very time of this end.
+            self._end(old, now_ns, user)
         self._change(record, user)
         if self._recording.to_recorder is not None:
             self._recording.to_recorder(SilenceCreated(created))
@@ -343,7 +344,18 @@ class Silences:
         silence = self.get(silence_id)
         if silence is None:
             return False
-        now_ns = self._clock.now_ns()
+        self._end(silence, self._clock.now_ns(), user, is_automatic=is_automatic, is_replaced=is_replaced)
+        return True
+
+    def _end(
+        self,
+        silence: Silence,
+        now_ns: int,
+        user: str,
+        *,
+        is_automatic: bool = False,
+        is_replaced: bool = False,
+    ) -> None:
         if silence.state(now_ns) != "expired":
             ended = replace(
                 silence.keeping_deadline() if is_replaced else silence,
@@ -353,7 +365,6 @@ class Silences:
             )
             automatic_ns = ended.updated_at_ns if is_automatic else 0
             self._change(self._record(ended), user, automatic_ns=automatic_ns)
-        return True
 
     def _record(self, silence: Silence) -> SilenceRecord:
         """What is stored of a silence that was created or changed here."""

@@ -143,9 +143,20 @@ def test_no_other_silence_passes_for_the_successor_of_an_ended_one(
     first, _ = made(installation, "db1"), made(installation, "db1")
     ada.goto(f"{installation.url}/#/silences/{first}/edit")
     ada.get_by_label("Why").fill("Mine")
-    installation.api.add_silence(silence(matcher("case", "web7")))
+    installation.post_silence(silence(matcher("case", "web7")))
     installation.api.expire_silence(first)
     expect(ada.locator(".overtaken")).to_contain_text("It was ended meanwhile")
+
+
+def test_a_silence_whose_expression_is_narrowed_is_shown_as_replaced(
+    installation: Installation, ada: Page
+) -> None:
+    wide = silence(matcher("narrowed", "db1|db2") | {"isRegex": True})
+    first = installation.post_silence(wide)
+    ada.goto(f"{installation.url}/#/silences/{first}/edit")
+    ada.get_by_label("Why").fill("Mine")
+    installation.api.add_silence(wide | {"id": first, "matchers": [matcher("narrowed", "db1")]})
+    expect(ada.locator(".overtaken")).to_contain_text(re.compile('replaced meanwhile.*covers narrowed="db1"'))
 
 
 def test_a_name_that_is_changed_in_the_header_is_that_of_the_open_form(

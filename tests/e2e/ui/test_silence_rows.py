@@ -88,6 +88,23 @@ def test_a_resting_mouse_ends_its_row_and_four_clicks_end_four(
     expect_order(page, "ne")
 
 
+def test_a_resting_mouse_ends_nothing_after_another_row_was_pushed_under_it(
+    installation: Installation, page: Page, case: str
+) -> None:
+    page.set_viewport_size(LAPTOP)
+    page.add_init_script("let ticks = 0; performance.now = () => ++ticks * 1000")
+    rows = open_five(page, installation, case)
+    second, third = (middle(rows.nth(number), "Expire") for number in (1, 2))
+    page.mouse.move(*third)
+    rows.first.evaluate("(row, px) => { row.style.marginTop = px + 'px' }", third[1] - second[1])
+    for _ in range(2):
+        expect_active(installation, case, "abcde")
+        page.mouse.down()
+        page.mouse.up()
+        expect(page.locator("#notices")).to_contain_text(re.compile("the rows have just moved|Expired"))
+    expect_active(installation, case, "acde")
+
+
 def test_a_finger_extends_one_silence_twice(installation: Installation, phone: Page, case: str) -> None:
     rows = open_five(phone, installation, case)
     place, below = middle(rows.first, "+1 h"), middle(rows.nth(1), "Expire")

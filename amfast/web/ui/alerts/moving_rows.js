@@ -76,9 +76,9 @@ function noteChange() {
 
 /** @param {MouseEvent} event */
 function refuseIfMoved(event) {
-  const row = /** @type {Element} */ (event.target).closest("button, input, label")?.closest(ROW);
-  if (!row || event.detail === 0) {
-    return; // A key goes to the row that has the focus, wherever that is.
+  const row = clickedRow(event);
+  if (!row) {
+    return;
   }
   const hasMoved = changes.some(({ atMs, places }, index) => {
     const y = changes.slice(index).reduce((pageY, { scrolled }) => pageY - scrolled, event.pageY);
@@ -89,10 +89,52 @@ function refuseIfMoved(event) {
     return isOther && wasAimedBefore && performance.now() - atMs < REACTION_MS;
   });
   if (hasMoved) {
-    event.preventDefault();
-    event.stopPropagation();
-    notice("Nothing was changed, because the rows have just moved. Tap again.");
+    refuse(event);
   }
+}
+
+/**
+ * A key goes to the row that has the focus, wherever that is, and so does not count.
+ *
+ * @param {MouseEvent} event
+ */
+function clickedRow({ target, detail }) {
+  return detail === 0 ? null : /** @type {Element} */ (target).closest("button, input, label")?.closest(ROW);
+}
+
+/** @param {MouseEvent} event */
+function refuse(event) {
+  event.preventDefault();
+  event.stopPropagation();
+  notice("Nothing was changed, because the rows have just moved. Tap again.");
+}
+
+/**
+ * Refuse the first click of a mouse that has come to rest on another row. Held rows keep their order, but a longer
+ * comment or a warning above them still pushes them down.
+ *
+ * @param {HTMLElement} region
+ */
+function guardRestingMouse(region) {
+  /** @type {string | null | undefined} */
+  let restedOn;
+  const forget = () => {
+    restedOn = undefined;
+  };
+  region.addEventListener("pointermove", ({ pointerType, target }) => {
+    const row = pointerType === "mouse" ? /** @type {Element} */ (target).closest(ROW) : null;
+    restedOn = row?.getAttribute("data-key");
+  });
+  region.addEventListener("wheel", forget, { passive: true });
+  region.addEventListener("pointerleave", forget);
+  const refuseOther = (/** @type {MouseEvent} */ event) => {
+    const row = clickedRow(event);
+    if (restedOn && row && row.getAttribute("data-key") !== restedOn) {
+      forget();
+      refuse(event);
+    }
+  };
+  region.addEventListener("click", refuseOther, true);
 }
 
 /**
@@ -117,6 +159,7 @@ export function held(region, paint) {
     pointedAt = /** @type {Element} */ (target).closest("ul") ?? /** @type {Element} */ (target);
   };
   guard(region);
+  guardRestingMouse(region);
   region.addEventListener("pointerover", (event) => {
     clearTimeout(timer);
     point(event);

@@ -138,8 +138,8 @@ function successorOf(seen, past, silences) {
 }
 
 /**
- * To go on from a stranger's silence would overwrite it. So one with another value in a matcher does not count: a
- * script that goes from host to host makes just that.
+ * To go on from a stranger's silence would overwrite it. So one with another value in a matcher counts only if it was
+ * made in the very millisecond of the end: a script that goes from host to host needs two requests for that.
  *
  * @param {Silence} past
  * @param {Silence} other
@@ -150,7 +150,7 @@ function isEditOf(past, other) {
   const [fewer, more] = [written(past), written(other)].sort((first, second) => first.length - second.length);
   return (
     (isAtOnce(other.startsAt) || (isAtOnce(other.updatedAt) && !hasEnded(other))) &&
-    fewer.every((matcher) => more.includes(matcher)) &&
+    (fewer.every((matcher) => more.includes(matcher)) || [other.startsAt, other.updatedAt].includes(past.endsAt)) &&
     (other.createdBy === past.createdBy || other.comment === past.comment)
   );
 }
