@@ -230,10 +230,18 @@ def test_the_log_lines_that_the_manual_quotes_are_in_the_source() -> None:
     assert [line for line in lines if line not in source] == []
 
 
-def test_the_summaries_have_the_figures_of_the_last_measurement(tmp_path: Path) -> None:
-    pages = ["README.md", "docs/performance.md"]
-    (tmp_path / "docs").mkdir()
-    for page in pages:
-        (tmp_path / page).write_text("<!-- bench/summary.py -->\n<!-- end -->")
+def test_the_readmes_have_the_figures_of_the_last_measurement(tmp_path: Path) -> None:
+    files = ["README.md", "README.zh-CN.md", "docs/img/headline.svg"]
+    (tmp_path / "docs" / "img").mkdir(parents=True)
+    for name in files[:2]:
+        emptied = re.sub(r"(?s)(\.py -->\n).*?(<!-- end -->)", r"\1\2", (ROOT / name).read_text())
+        (tmp_path / name).write_text(emptied)
     subprocess.run([sys.executable, ROOT / "bench" / "summary.py", tmp_path], check=True)
-    assert [page for page in pages if (tmp_path / page).read_text() not in (ROOT / page).read_text()] == []
+    assert [name for name in files if (tmp_path / name).read_text() != (ROOT / name).read_text()] == []
+
+
+def test_both_readmes_lead_to_the_same_pages() -> None:
+    english, chinese = (
+        set(LINK.findall((ROOT / name).read_text())) for name in ("README.md", "README.zh-CN.md")
+    )
+    assert english - chinese == {"README.zh-CN.md"}
