@@ -1,5 +1,6 @@
 """The figures that the READMEs quote. This measures nothing, and reads docs/reference/measurements.md."""
 
+import math
 import re
 from typing import NamedTuple
 
@@ -17,12 +18,9 @@ class Figure(NamedTuple):
     more_is_better: bool = False
 
     @property
-    def lead(self) -> float:
-        """How many times better amfast is. It is below 1 where amfast is worse, and 0 for a count of faults."""
-        ours, theirs = value(self.amfast), value(self.alertmanager)
-        if not (ours and theirs):
-            return 0
-        return ours / theirs if self.more_is_better else theirs / ours
+    def ratio(self) -> float:
+        """The figure of amfast, divided by that of Alertmanager."""
+        return value(self.amfast) / (value(self.alertmanager) or math.inf)
 
 
 def _without_range(cell: str) -> str:
@@ -55,18 +53,19 @@ def _pages_missed_in_floods() -> list[str]:
     return sums
 
 
-def _weakest(name: str, unit: str) -> list[str]:
-    """Of the rows of ``wide.py`` that match an expression and have a unit, the cells with the lowest ratio."""
-    compared = [
-        cells[:2]
+def _weakest(name: str, unit: str) -> str:
+    """Of the rows of ``wide.py`` that match an expression and have a unit, the one with the lowest ratio."""
+    leads = {
+        title: value(cells[1]) / value(cells[0])
         for title, cells in rows(blocks()["wide"]).items()
         if re.fullmatch(name, title) and cells[1].endswith(unit)
-    ]
-    return min(compared, key=lambda cells: value(cells[1]) / value(cells[0]))
+    }
+    return min(leads, key=leads.get)
 
 
 def figures() -> dict[str, Figure]:
     """In the order of the README's table, from the gains to the losses."""
+    service, command = _weakest(r"\w+", " µs"), _weakest("`.*", " ms")
     return {
         "new": Figure(
             "new alerts a second, on one core",
@@ -75,26 +74,29 @@ def figures() -> dict[str, Figure]:
             more_is_better=True,
         ),
         "repeated": Figure(
-            "alerts a second that Prometheus repeats, on one core",
+            "alerts a second that Prometheus resends",
             "单核每秒接收的 Prometheus 重发告警",
             *_alerts_a_second("an alert that is sent again, in batches of 64"),
             more_is_better=True,
         ),
         "busy": Figure(
-            "CPU a minute with 20,000 alerts and 10 notifications a second",
-            "20,000 条告警、每秒 10 条通知时，每分钟的 CPU 时间",
+            "CPU a minute of a busy node: 20,000 alerts, 10 notifications a second",
+            "繁忙节点（20,000 条告警，每秒 10 条通知）每分钟的 CPU 时间",
             *_row("busy", "CPU time a minute"),
         ),
+        "busy_memory": Figure("memory of that node", "该节点的内存", *_row("busy", "memory at the end")),
         "outage": Figure(
-            "CPU of a node in a 3-minute outage of 30,000 alerts",
-            "30,000 条告警的三分钟故障中，单个节点的 CPU 时间",
+            "CPU of a node in an outage: 30,000 alerts fire and resolve",
+            "故障期间（30,000 条告警触发后恢复）单个节点的 CPU 时间",
             *_row("outage", "CPU of a node in all"),
         ),
         "duplicates": Figure(
-            "duplicate notifications in that outage", "该故障中的重复通知", *_row("outage", "duplicates")
+            "duplicate notifications of three nodes in that outage",
+            "该故障中三个节点发出的重复通知",
+            *_row("outage", "duplicates"),
         ),
         "small_outage": Figure(
-            "CPU of a node in such an outage of 1,000 alerts",
+            "CPU in an outage of 1,000 alerts",
             "1,000 条告警的同类故障中，单个节点的 CPU 时间",
             *_row("small_outage", "CPU of a node in all"),
         ),
@@ -104,7 +106,7 @@ def figures() -> dict[str, Figure]:
             *_row("alert_path", "a list of 10,000 alerts"),
         ),
         "spread": Figure(
-            "time until a silence is on all three nodes",
+            "time until all nodes have a silence",
             "静默同步到全部三个节点的时间",
             *_column("silence_spread", "median"),
         ),
@@ -114,29 +116,31 @@ def figures() -> dict[str, Figure]:
             *_column("gossip_udp", "CPU time a ping"),
         ),
         "flood": Figure(
-            "other pages missed while a runaway rule floods a node with 256 MiB",
-            "失控规则淹没 256 MiB 的节点时，漏发的其他告警",
+            "pages missed while a runaway rule floods a node limited to 256 MiB",
+            "失控规则淹没内存上限为 256 MiB 的节点时，漏发的其他告警",
             *_pages_missed_in_floods(),
         ),
         "notification": Figure(
-            "CPU to notify one alert, at amfast's weakest service",
-            "通知单条告警的 CPU 时间（amfast 最弱的服务）",
-            *_weakest(r"\w+", " µs"),
+            f"CPU to notify one alert, at worst (`{service}`)",
+            f"通知单条告警的 CPU 时间，最差情况（`{service}`）",
+            *_row("wide", service),
         ),
         "silence": Figure(
-            "CPU to make a silence, which amfast first writes to disk",
+            "CPU to make a silence, which amfast syncs to disk",
             "创建一条静默的 CPU 时间（amfast 先写入磁盘）",
             *_row("wide", "`POST /api/v2/silences`, a new one"),
         ),
         "idle": Figure("memory of an idle node", "空闲节点的内存", *_column("start", "memory")),
         "start": Figure("time to start", "启动时间", *_column("start", "ready after")),
         "tool": Figure(
-            "CPU of the command-line tool, at its weakest command",
-            "命令行工具的 CPU 时间（最弱的命令）",
-            *_weakest("`.*", " ms"),
+            f"CPU of the command-line tool, at worst ({command})",
+            f"命令行工具的 CPU 时间，最差情况（{command}）",
+            *_row("wide", command),
         ),
     }
 
 
-def times(lead: float) -> str:
-    return f"{lead:.0f}" if lead >= 10 else f"{lead:.1f}"
+def times(figure: Figure) -> str:
+    """How many times the larger figure is the smaller one."""
+    factor = max(figure.ratio, 1 / figure.ratio)
+    return f"{factor:.0f}" if factor >= 10 else f"{factor:.1f}"

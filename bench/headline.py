@@ -18,17 +18,15 @@ CHARTED = {
 
 def write_headlines(root: Path = ROOT) -> None:
     quoted = figures()
-    busy, outage, repeated, listing = (
-        times(quoted[key].lead) for key in ("busy", "outage", "repeated", "list")
-    )
+    busy, repeated, listing = (times(quoted[key]) for key in ("busy", "repeated", "list"))
     english = (
-        f"A busy node takes **{busy} times less CPU** than Alertmanager, and an outage {outage} times less. "
-        f"Alerts that Prometheus\nrepeats cost {repeated} times less, and lists {listing} times less.\n\n"
+        f"A node with 20,000 alerts takes **{busy} times less CPU** than Alertmanager. It takes in the alerts that\n"
+        f"Prometheus resends with {repeated} times less, and lists alerts for dashboards with {listing} times less.\n\n"
         f"![CPU time of amfast and Alertmanager]({CHART})\n"
     )
     chinese = (
-        f"繁忙节点的 **CPU 时间是 Alertmanager 的 1/{busy}**，故障期间是 1/{outage}；"
-        f"接收 Prometheus 重发的告警是 1/{repeated}，列出告警是 1/{listing}。\n\n"
+        f"有 20,000 条告警的节点，**CPU 时间仅为 Alertmanager 的 1/{busy}**；"
+        f"接收 Prometheus 重发的告警为 1/{repeated}，为仪表盘列出告警为 1/{listing}。\n\n"
         f"![amfast 与 Alertmanager 的 CPU 时间]({CHART})\n"
     )
     fill(root / "README.md", "headline", english)

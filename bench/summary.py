@@ -18,11 +18,14 @@ def table(*, is_chinese: bool) -> str:
 
 
 def _verdict(figure: Figure, *, is_chinese: bool) -> str:
-    if not figure.lead:
+    if not figure.ratio:
         return ""
-    if figure.lead >= 1:
-        return f"优 {times(figure.lead)} 倍" if is_chinese else f"{times(figure.lead)}× better"
-    return f"**差 {times(1 / figure.lead)} 倍**" if is_chinese else f"**{times(1 / figure.lead)}× worse**"
+    factor, is_more = times(figure), figure.ratio > 1
+    if is_chinese:
+        words = f"为其 {factor} 倍" if is_more else f"为其 1/{factor}"
+    else:
+        words = f"{factor}× more" if is_more else f"{factor}× less"
+    return words if is_more == figure.more_is_better else f"**{words}**"
 
 
 def write_summaries(root: Path = ROOT) -> None:
