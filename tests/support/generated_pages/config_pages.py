@@ -108,7 +108,8 @@ The guide shows [fallbacks and rate limits](../notifications.md), [escalation an
 [heartbeats](../monitoring.md#notice-a-dead-prometheus) and [access rules](../access.md#give-permissions-rbac).
 
 - Both files are read and reloaded together, also by `--config.auto-reload`. After an error in either, nothing changes.
-- A name that the first file lacks blocks no reload: what is set for it has no effect. The log has a warning,
+- Unlike in the first file, a key without a value is an error.
+- Settings for a receiver that the first file lacks have no effect, and block no reload. The log has a warning,
   the health check fails, and `amfast_config_unknown_receivers` counts such names.
 - All relative file names in it start from its own folder. `global.http_config` and `templates` of the first file apply.
 - `check-config` lists what would be lost by going back to Alertmanager. `receivers test` and `replay` take
