@@ -41,6 +41,7 @@ from amfast.mute.large_silences import SMALL_BYTES_MAX, LargeSilences, is_large,
 from amfast.mute.match_cache import MatchCache
 from amfast.mute.silence_kinds import SilenceKinds, may_have_kinds
 from amfast.mute.silence_size import check_size, size_when_new
+from amfast.mute.silence_updates import can_update, time_after
 from amfast.mute.stored_silences import (
     StoredSilences,
     decoded,
@@ -287,13 +288,13 @@ class Silences:
             raise SilenceNotFound(silence.id)
         if old is not None:
             silence = silence.as_edit_of(old, now_ns)
-        if old is not None and _can_update(old, silence, now_ns):
+        if old is not None and can_update(old, silence, now_ns):
             has_begun = old.state(now_ns) == "active"
             starts_at_ns = min(silence.starts_at_ns, now_ns) if has_begun else silence.starts_at_ns
             updated = replace(
                 silence,
                 starts_at_ns=starts_at_ns,
-                updated_at_ns=_after(old, now_ns),
+                updated_at_ns=time_after(old, now_ns),
                 unknown=old.unknown,
             )
             record = self._record(updated)
@@ -361,7 +362,7 @@ class Silences:
                 silence.keeping_deadline() if is_replaced else silence,
                 starts_at_ns=min(silence.starts_at_ns, now_ns),
                 ends_at_ns=now_ns,
-                updated_at_ns=_after(silence, now_ns),
+                updated_at_ns=time_after(silence, now_ns),
             )
             automatic_ns = ended.updated_at_ns if is_automatic else 0
             self._change(self._record(ended), user, automatic_ns=automatic_ns)
@@ -787,20 +788,3 @@ class Silences:
         yield "query_silences_skipped_total", "counter", skipped, self._verdicts.spared
         yield "query_errors_total", "counter", "Always 0: a look-up cannot fail.", 0
         yield "gc_errors_total", "counter", "Always 0: removing a silence cannot fail.", 0
-
-
-def _after(old: Silence, now_ns: int) -> int:
-    """The time of a change. It is later than that of the old state, or peers would never take the change over."""
-    if old.updated_at_ns - now_ns >= NS // 1000:
-        return old.updated_at_ns + NS // 1000  # A clock was ahead, and clients tell versions by milliseconds.
-    return max(now_ns, old.updated_at_ns + 1)
-
-
-def _can_update(old: Silence, new: Silence, now_ns: int) -> bool:
-    """Whether the change keeps what the old silence has already muted or let through."""
-    if old.matcher_sets != new.matcher_sets:
-        return False
-    state = old.state(now_ns)
-    if state == "active":
-        return new.starts_at_ns // NS == old.starts_at_ns // NS and new.ends_at_ns >= now_ns
-    return state == "pending" and new.starts_at_ns >= now_ns
