@@ -65,7 +65,10 @@ def _weakest(name: str, unit: str) -> str:
 
 def figures() -> dict[str, Figure]:
     """In the order of the README's table, from the gains to the losses."""
-    service, command = _weakest(r"\w+", " µs"), _weakest("`.*", " ms")
+    return _gains() | _losses()
+
+
+def _gains() -> dict[str, Figure]:
     return {
         "new": Figure(
             "new alerts a second, on one core",
@@ -120,6 +123,12 @@ def figures() -> dict[str, Figure]:
             "失控规则淹没内存上限为 256 MiB 的节点时，漏发的其他告警",
             *_pages_missed_in_floods(),
         ),
+    }
+
+
+def _losses() -> dict[str, Figure]:
+    service, command = _weakest(r"\w+", " µs"), _weakest("`.*", " ms")
+    return {
         "notification": Figure(
             f"CPU to notify one alert, at worst (`{service}`)",
             f"通知单条告警的 CPU 时间，最差情况（`{service}`）",
