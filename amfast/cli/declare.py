@@ -33,12 +33,14 @@ FILE: Final = click.Path(exists=True, dir_okay=False)
 def option(*names: str, since: str = "", has_effect: bool = True, **settings: Any) -> Any:  # noqa: ANN401 - the field's type
     """The field for a ``click.Option``, whose default is written as it is typed. Without one, the field is empty.
 
-    ``since`` is the first Alertmanager that has the flag, if that is later than 0.25.
+    ``since`` is the first Alertmanager that has the flag, if that is later than 0.25. A flag without effect is
+    accepted, and only the reference lists it: help, manual page and completion leave it out.
     """
     if since:
         settings["help"] += f" Alertmanager does not have this flag before {since}."
     if not has_effect:
         settings["help"] += " Without effect."
+        settings["hidden"] = True
     default = settings.get("default", () if settings.get("multiple") else "")
     settings["show_default"] = bool(default)
     if default and "type" in settings:

@@ -430,7 +430,8 @@ FLAGS: Final = {flag.name: flag for flag in parameters_of(Options)}
 """The flags in the order of the help, by the name of their field in :class:`Options`."""
 _ABOUT: Final = """\
 A Prometheus Alertmanager node. It takes alerts from Prometheus, groups and routes them, and notifies your receivers. It
-reads Alertmanager's flags and configuration, and can join an Alertmanager cluster.
+reads Alertmanager's flags and configuration, and can join an Alertmanager cluster. Flags that have no effect here are
+accepted, and not listed below.
 
 One node, with its web UI at http://localhost:9093:
 

@@ -16,6 +16,7 @@ from tempfile import TemporaryDirectory
 
 import pytest
 
+from amfast.cli.flags import FLAGS
 from tests.support.manual import ROOT
 from tests.support.programs import AMFAST, TOOL, Programs, environment
 from tests.support.sink import Sink
@@ -60,6 +61,8 @@ def public_names(programs, sink):
         name: set(re.findall(r"--(?:\[no-\])?([\w.-]*\w)", output(command, "--help", programs.folder)))
         for name, command in COMMANDS.items()
     }
+    # The help leaves out the flags without effect, which have to stay accepted all the same.
+    names["amfast"] |= {name[2:] for flag in FLAGS.values() for name in (*flag.opts, *flag.secondary_opts)}
     cluster = ProcessCluster(programs, ["amfast", "amfast"], config_text(sink.url()))
     cluster.start()
     cluster.post_alert(alert("fields"))

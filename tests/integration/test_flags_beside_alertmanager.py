@@ -1,4 +1,4 @@
-"""A rollback goes by the marks in ``amfast --help``, so real Alertmanagers have to bear them out."""
+"""A rollback goes by the marks of the flags, so real Alertmanagers have to bear them out."""
 
 import re
 import subprocess

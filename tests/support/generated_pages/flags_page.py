@@ -18,9 +18,9 @@ This starts a node without a cluster, which only this machine can reach:
 amfast --config.file=alertmanager.yml --web.listen-address=127.0.0.1:9093 --cluster.listen-address=
 ```
 
-`amfast --help` lists all flags. They are Alertmanager's and a few more, which say so. A switch is turned
-on by its name and off by `--no-` before it, as in `--no-storage.alerts`. Durations are written as `30s`, `15m` or
-`1h30m`. A flag without effect is accepted, and the node names it in a warning at the start.
+The flags are Alertmanager's and a few more, which say so. A switch is turned on by its name and off by `--no-` before
+it, as in `--no-storage.alerts`. Durations are written as `30s`, `15m` or `1h30m`. A flag without effect is accepted,
+and the node names it in a warning at the start. `amfast --help` leaves those out.
 """
 
 _SECTIONS: Final = (

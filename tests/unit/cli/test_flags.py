@@ -52,14 +52,25 @@ def test_every_field_is_named_after_its_flag():
 
 
 @pytest.mark.parametrize("width", [60, 80, 200])
-def test_the_help_names_every_flag_within_the_width(width, monkeypatch):
+def test_the_help_names_every_flag_with_an_effect_within_the_width(width, monkeypatch):
     monkeypatch.setenv("COLUMNS", str(width))
     with pytest.raises(TextAsked) as caught:
         parse(["--help"])
     text = caught.value.text
     for flag in FLAGS.values():
-        assert flag.opts[0] in text
+        assert flag.opts[0] in text or flag.help.endswith("Without effect.")
     assert max(len(line) for line in text.splitlines() if not line.lstrip().startswith("--")) <= width
+
+
+@pytest.mark.parametrize("argv", [["--help"], ["--help-long"], ["--help-man"], ["--completion-bash", "--"]])
+def test_no_text_offers_a_flag_without_effect(argv):
+    with pytest.raises(TextAsked) as caught:
+        parse(argv)
+    text = caught.value.text.replace("\\-", "-")
+    idle = [flag.opts[0] for flag in FLAGS.values() if flag.help.endswith("Without effect.")]
+    assert "--log.silences" in idle
+    assert "--log.level" in text
+    assert [name for name in idle if name in text] == []
 
 
 def test_the_default_options_pass_the_checks():
