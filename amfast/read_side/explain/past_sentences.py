@@ -157,8 +157,7 @@ def late_pages(about: Explanation) -> Iterator[str]:
     yield from _start_before_record(about, past)
     yield from _gap_before_page(about, past)
     for name, first in past.notified_first.items():
-        if _was_late(past, name[0], first) and (facts := _delays(about, past, name, first)):
-            yield f"Before {as_object(name)} was notified at {moment(first.at_ns or 0)}, {listed(facts[-LISTED_MAX:])}."
+        yield from _why_late(about, past, name, first, f" at {moment(first.at_ns or 0)}")
     yield from _delays_so_far(about, past)
     fallbacks = {
         as_fallback(group.fallback.receiver, group.receiver) for group in about.groups if group.fallback
@@ -170,7 +169,7 @@ def late_pages(about: Explanation) -> Iterator[str]:
             for integration in _integrations_named(about, name)
         )
         if is_former and name[0] not in fallbacks:
-            yield f"Under another configuration, {as_object(name)} was notified{notified_at(page)}."
+            yield f"Under an earlier configuration, {as_object(name)} was notified{notified_at(page)}."
 
 
 def _start_before_record(about: Explanation, past: LastFiring) -> Iterator[str]:
@@ -284,7 +283,7 @@ def _page(about: Explanation, past: LastFiring, name: tuple[str, str]) -> Iterat
     yield f"{as_subject(name)} was notified{notified_at(page, ' that it fired')}.{late}"
     latest = past.notified_last.get(name, page)
     if page.is_of_other_settings and (latest.at_ns or 0) >= changed_ns:
-        yield f"As it is now, {as_object(name)} was notified{notified_at(latest, ' that it fired')}."
+        yield f"With its present settings, {as_object(name)} was notified{notified_at(latest, ' that it fired')}."
     yield from _first_page(about, past, name, past.notified[name])
     named_error = _error_of_delay(past, name)
     if (error := past.errors_earlier.get(name, named_error)) != named_error:
@@ -345,7 +344,7 @@ def _earlier_page(
     later = [mute for mute in later if mute not in but]
     is_said = len(later) == 1 and lack is not None and not is_open and bool(past.mutes)
     if later and not is_said:
-        yield f"After {whom} was notified, {listed(later[:LISTED_MAX])}."
+        yield f"After the alert had reached {whom}, {listed(later[:LISTED_MAX])}."
     if (error := past.errors_earlier.get(name)) and error != _error_of_delay(past, name):
         yield f"{as_subject(name)} had failed earlier in its episode ({error})."
     elif is_open and (error := past.errors.get(name)):
@@ -373,22 +372,39 @@ def _first_page(
         # The record may begin within the episode, so this is not called the first.
         yield f"{as_subject(name)} was notified already{notified_at(first)}, before the alert ended and came back."
     notified_ns = first.at_ns or 0
-    if _was_late(past, name[0], first) and (delays := _delays(about, past, name, first)):
-        when = "" if first.at_ns == named.at_ns else " that time"
-        yield f"Before {whom} was notified{when}, {listed(delays[-LISTED_MAX:])}."
+    yield from _why_late(about, past, name, first, "" if first.at_ns == named.at_ns else " that time")
     if mutes := _mutes_found(past, name[0], notified_ns, (named.at_ns or 0) - NS):
-        yield f"Between these notifications of {whom}, {listed(mutes[:LISTED_MAX])}."
+        yield f"Between the two times that the alert reached {whom}, {listed(mutes[:LISTED_MAX])}."
 
 
-def _delays(
-    about: Explanation, past: LastFiring, name: tuple[str, str], first: LastNotification
-) -> list[str]:
-    """The mutes before the first notification of an episode, its lack of a route, its wait and its failure."""
+def _why_late(
+    about: Explanation, past: LastFiring, name: tuple[str, str], first: LastNotification, when: str
+) -> Iterator[str]:
+    """What has held up the first notification of an episode, if that was late."""
+    if not _was_late(past, name[0], first):
+        return
+    if past.arrived_ns < (first.at_ns or 0) and (lack := _lack_at_start(about, past, name[0])):
+        yield (
+            f"The alert reached {as_object(name)}{when} only after a change of the configuration: "
+            f"when the alert began, {lack}."
+        )
+    # The alert is the subject, or the "it" of a delay would be read as the integration.
+    if delays := _delays(past, name, first):
+        yield f"Before the alert reached {as_object(name)}{when}, {listed(delays[-LISTED_MAX:])}."
+
+
+def _lack_at_start(about: Explanation, past: LastFiring, receiver: str) -> str:
+    """Why a receiver that takes the alert now did not when it began; empty if it did, or that is not known."""
+    routes = [route for route in past.routes if route.receiver == receiver]
+    is_routed_now = any(group.receiver == receiver and group.integrations for group in about.groups)
+    if not (past.routes and is_routed_now) or any(route.has_integrations for route in routes):
+        return ""
+    return "that receiver had no integrations" if routes else "no route led it to that receiver"
+
+
+def _delays(past: LastFiring, name: tuple[str, str], first: LastNotification) -> list[str]:
+    """The mutes before the first notification of an episode, its wait and its failure."""
     delays = _mutes_found(past, name[0], 0, (first.at_ns or 0) - NS)
-    routed_then = {route.receiver for route in past.routes if route.has_integrations}
-    is_routed_now = any(group.receiver == name[0] and group.integrations for group in about.groups)
-    if past.routes and is_routed_now and name[0] not in routed_then and past.arrived_ns < (first.at_ns or 0):
-        delays.append("the configuration with which it began did not send it there")
     if first.waited_ns:
         delays.append(f"its group waited in line for {format_duration(first.waited_ns)}")
     if error := past.errors_before_page.get(name):

@@ -42,13 +42,15 @@ def test_a_new_destination_is_not_credited_with_the_page_of_the_one_before(nodes
     edit_while_it_fires(nodes, REPLACED)
     assert said(nodes, "filter=instance=a") == [
         "pager/webhook[0] has not been notified yet: changes of the group are sent every 5m, next at 08:06:00Z.",
-        "Under another configuration, pager/webhook[0] was notified at 08:01:00Z.",
+        "Under an earlier configuration, pager/webhook[0] was notified at 08:01:00Z.",
     ]
     nodes.pass_s(400)
     assert "pager/webhook[0] was notified at 08:06:00Z; this repeats" in text(nodes)
     nodes.post(PAGE, ends_in_s=0)
     nodes.pass_s(400)
-    assert "As it is now, pager/webhook[0] was notified at 08:06:00Z that it fired." in text(nodes)
+    assert "With its present settings, pager/webhook[0] was notified at 08:06:00Z that it fired." in text(
+        nodes
+    )
 
 
 def test_a_renamed_receiver_is_denied_neither_its_page_nor_its_resolution(nodes: Nodes) -> None:

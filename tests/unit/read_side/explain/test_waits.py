@@ -113,7 +113,7 @@ def test_a_page_after_the_peer_wait_is_blamed_neither_on_the_service_nor_on_its_
         nodes.post(PAGE, ends_in_s=40, only=last.index)
         nodes.pass_s(4000)
         assert "that it fired. It had ended by then." in text(nodes)
-        assert "Before page/webhook[0]" not in text(nodes)
+        assert "Before the alert reached page/webhook[0]" not in text(nodes)
 
 
 def test_an_alert_that_goes_to_nobody_is_said_to_have_expired(tmp_path: Path) -> None:

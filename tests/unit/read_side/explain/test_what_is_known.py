@@ -409,8 +409,9 @@ def test_a_late_page_names_the_failure_that_held_it_up(nodes: Nodes) -> None:
     nodes.pass_s(2400)
     nodes.receivers["pager"].mode = "well"
     nodes.pass_s(9000)
-    assert "Before pager/webhook[0] was notified, an attempt failed (unexpected status code 503)." in said(
-        nodes
+    assert (
+        "Before the alert reached pager/webhook[0], an attempt failed (unexpected status code 503)."
+        in said(nodes)
     )
 
 

@@ -236,7 +236,7 @@ def test_the_silence_that_made_a_page_late_is_named(nodes: Nodes) -> None:
     fire(nodes, PAGE, 8000)
     nodes.pass_s(9000)
     assert (
-        "Before pager/webhook[0] was notified, it was silenced by ops@example.org (node drain) from 08:00:30Z "
+        "Before the alert reached pager/webhook[0], it was silenced by ops@example.org (node drain) from 08:00:30Z "
         "until 10:00:30Z." in said(nodes)
     )
 
@@ -244,7 +244,9 @@ def test_the_silence_that_made_a_page_late_is_named(nodes: Nodes) -> None:
 def test_the_time_interval_that_made_a_page_late_is_named(nodes: Nodes) -> None:
     fire(nodes, {"alertname": "HostDown", "team": "day"}, 2000)
     nodes.pass_s(9000)
-    assert "Before pager/webhook[0] was notified, the time interval morning muted its route." in said(nodes)
+    assert "Before the alert reached pager/webhook[0], the time interval morning muted its route." in said(
+        nodes
+    )
 
 
 @pytest.mark.parametrize("later_s", [60, 7200, 40_000])
@@ -396,7 +398,7 @@ def test_a_silence_during_earlier_flapping_has_made_the_first_page_late(nodes: N
     fire(nodes, PAGE, 900)
     nodes.pass_s(9000)
     assert (
-        "Before pager/webhook[0] was notified, it was silenced by ops@example.org (node drain) from 08:00:30Z "
+        "Before the alert reached pager/webhook[0], it was silenced by ops@example.org (node drain) from 08:00:30Z "
         "until 08:17:10Z." in said(nodes)
     )
 
@@ -435,7 +437,7 @@ def test_an_alert_that_flaps_for_an_hour_has_its_first_page_and_the_silence_befo
         in said(nodes)
     )
     assert any(
-        sentence.startswith("Before pager/webhook[0] was notified that time, it was silenced")
+        sentence.startswith("Before the alert reached pager/webhook[0] that time, it was silenced")
         for sentence in said(nodes)
     )
 
@@ -510,7 +512,7 @@ def test_the_silence_under_which_a_paged_alert_goes_on_flapping_is_named(nodes: 
         fire(nodes, PAGE, 700)
     nodes.pass_s(9000)
     assert any(
-        sentence.startswith("After pager/webhook[0] was notified, it was silenced by ops")
+        sentence.startswith("After the alert had reached pager/webhook[0], it was silenced by ops")
         for sentence in said(nodes)
     )
 
@@ -522,7 +524,7 @@ def test_the_silence_between_two_pages_of_an_episode_is_named(nodes: Nodes) -> N
     fire(nodes, PAGE, 8000)
     nodes.pass_s(9000)
     assert any(
-        sentence.startswith("Between these notifications of pager/webhook[0], it was silenced")
+        sentence.startswith("Between the two times that the alert reached pager/webhook[0], it was silenced")
         for sentence in said(nodes)
     )
 
@@ -586,7 +588,7 @@ def test_the_silence_that_made_a_page_late_is_named_while_the_alert_fires(
     nodes.post(PAGE, ends_in_s=90_000)
     nodes.pass_s(asked_after_s)
     assert (
-        "Before pager/webhook[0] was notified at 09:01:00Z, it was silenced by ops@example.org (node drain) "
+        "Before the alert reached pager/webhook[0] at 09:01:00Z, it was silenced by ops@example.org (node drain) "
         "from 08:00:30Z until 09:00:30Z." in said(nodes)
     )
 
@@ -598,7 +600,7 @@ def test_the_failure_that_made_a_page_late_is_named_while_the_alert_fires(nodes:
     nodes.receivers["pager"].mode = "well"
     nodes.pass_s(900)
     assert any(
-        sentence.startswith("Before pager/webhook[0] was notified at")
+        sentence.startswith("Before the alert reached pager/webhook[0] at")
         and sentence.endswith("an attempt failed (unexpected status code 503).")
         for sentence in said(nodes)
     )
@@ -620,7 +622,7 @@ def test_a_silence_that_was_over_when_the_page_was_due_is_not_named(tmp_path: Pa
         fire(nodes, PAGE, 900)
         nodes.pass_s(9000)
         before = [sentence for sentence in said(nodes) if sentence.startswith("Before")]
-        assert [sentence.split()[1] for sentence in before] == ["chat/webhook[0]"]
+        assert [sentence.split()[4].rstrip(",") for sentence in before] == ["chat/webhook[0]"]
 
 
 def test_the_start_of_an_episode_is_said_once(nodes: Nodes) -> None:

@@ -59,7 +59,7 @@ def test_a_page_is_still_named_when_a_reload_has_routed_the_alert_elsewhere(node
     nodes.config = CONFIG.replace("[severity=page], receiver: pager", "[severity=page], receiver: chat")
     nodes.reload()
     nodes.pass_s(5)
-    assert "Under another configuration, pager/webhook[0] was notified at 08:01:00Z." in text(nodes)
+    assert "Under an earlier configuration, pager/webhook[0] was notified at 08:01:00Z." in text(nodes)
 
 
 def test_an_alert_that_only_the_hanging_attempt_of_a_peer_has_is_not_denied(tmp_path: Path) -> None:
@@ -94,7 +94,27 @@ def test_a_page_that_lacked_a_route_is_not_put_down_to_a_short_silence_alone(nod
     nodes.config = CONFIG
     nodes.reload()
     nodes.pass_s(60)
-    assert "and the configuration with which it began did not send it there." in text(nodes)
+    assert (
+        "The alert reached pager/webhook[0] at 10:00:30Z only after a change of the configuration: "
+        "when the alert began, no route led it to that receiver. "
+        "Before the alert reached pager/webhook[0] at 10:00:30Z, it was silenced by ops@example.org"
+    ) in text(nodes)
+
+
+def test_a_late_page_is_put_down_to_a_receiver_that_had_no_integrations(nodes: Nodes) -> None:
+    nodes.config = CONFIG.replace(', webhook_configs: [{url: "http://pager/"}]', "")
+    nodes.reload()
+    nodes.post(PAGE)
+    nodes.pass_s(7200)
+    nodes.config = CONFIG
+    nodes.reload()
+    nodes.pass_s(600)
+    nodes.post(PAGE, began_s=7800, ends_in_s=0)
+    nodes.pass_s(3600)
+    assert (
+        "The alert reached pager/webhook[0] only after a change of the configuration: "
+        "when the alert began, that receiver had no integrations."
+    ) in text(nodes)
 
 
 def test_a_resolution_that_a_reload_has_dropped_is_missed_afterwards(nodes: Nodes) -> None:
