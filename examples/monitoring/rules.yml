@@ -27,6 +27,12 @@ groups:
       description: >-
         This goes on until one is delivered, or the integration's configuration changes. amfast-tool cluster shows the
         error. Route this alert to another service, or it fails too.
+  - alert: AmfastNotificationLost
+    expr: sum by (job, integration) (increase(amfast_notifications_lost_total{job="alertmanager"}[15m])) > 0
+    labels: {severity: critical}
+    annotations:
+      summary: A notification through {{ $labels.integration }} never arrived, and its alerts have resolved
+      description: It is not tried again. amfast-tool cluster names the receiver, the group and the error.
   - alert: AmfastSafetyNetCatchesNothing
     expr: max by (job) (amfast_config_safety_net_holes{job="alertmanager"}) > 0
     for: 5m
@@ -155,9 +161,13 @@ groups:
       summary: '{{ $labels.instance }} sees only {{ $value }} nodes of its cluster'
       description: Nodes that do not see each other all notify. The port of the gossip needs UDP and TCP.
   - alert: AlertmanagerNotificationsFail
+    # The rate outlasts a failure, and counts what a 429 has only queued. So a node that counts its losses apart, as
+    # amfast does, is left out unless the integration is failing now.
     expr: >-
       sum by (job, instance, integration) (rate(alertmanager_notifications_failed_total{job="alertmanager"}[15m]))
       / sum by (job, instance, integration) (rate(alertmanager_notifications_total{job="alertmanager"}[15m])) > 0.01
+      unless on (job, instance, integration)
+      (amfast_notifications_lost_total unless on (job, instance, integration) amfast_integration_failing_seconds)
     for: 5m
     labels: {severity: critical}
     annotations:
@@ -167,7 +177,7 @@ groups:
         went wrong last.
   - alert: AlertmanagerRefusesAlerts
     expr: increase(alertmanager_alerts_invalid_total{job="alertmanager"}[15m]) > 0
-    for: 15m
+    for: 20m
     labels: {severity: warning}
     annotations:
       summary: '{{ $labels.instance }} is sent alerts that are invalid'
@@ -179,10 +189,11 @@ groups:
       summary: '{{ $labels.instance }} has more alerts of one name than it may keep'
       description: Nobody is told of the others. The limit is --alerts.per-alertname-limit, or the node's memory.
   - alert: AmfastRefusesFlood
-    # The series begins with the first refusal, which increase() alone would miss.
+    # The series begins with the first refusal, which increase() alone would miss. A failed scrape is no beginning.
     expr: >-
       increase(amfast_flood_refused_alerts_total{job="alertmanager"}[5m]) > 0
-      or (amfast_flood_refused_alerts_total{job="alertmanager"} unless amfast_flood_refused_alerts_total offset 5m)
+      or (amfast_flood_refused_alerts_total{job="alertmanager"}
+      unless amfast_flood_refused_alerts_total == last_over_time(amfast_flood_refused_alerts_total[1d] offset 5m))
     labels: {severity: critical}
     annotations:
       summary: '{{ $labels.instance }} is short of memory, and refuses new alerts of {{ $labels.flood }}'

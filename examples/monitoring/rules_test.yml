@@ -245,3 +245,77 @@ tests:
     - labels: 'ALERTS{alertname="PrometheusDropsAlerts", alertstate="firing", instance="a", job="prometheus", severity="critical"}'
       value: 1
   - {expr: ALERTS, eval_time: 25m, exp_samples: []}
+
+- name: faults of a minute alert nobody, then or later
+  interval: 1m
+  input_series:
+  - {series: 'alertmanager_notifications_total{job="alertmanager", instance="a", integration="slack"}', values: '0+1x40'}
+  - {series: 'alertmanager_notifications_failed_total{job="alertmanager", instance="a", integration="slack", reason="serverError"}', values: '0x4 1 2x34'}
+  - {series: 'amfast_integration_failing_seconds{job="alertmanager", instance="a", integration="slack", receiver="db", index="0"}', values: '_x5 30 stale'}
+  - {series: 'amfast_notifications_lost_total{job="alertmanager", instance="a", integration="slack"}', values: '0x40'}
+  - {series: 'up{job="alertmanager", instance="a"}', values: '1x40'}
+  - {series: 'up{job="alertmanager", instance="b"}', values: '1x4 0 1x34'}
+  - {series: 'alertmanager_cluster_members{job="alertmanager", instance="a"}', values: '2x4 1 2x34'}
+  - {series: 'alertmanager_config_last_reload_successful{job="alertmanager", instance="a"}', values: '1x4 0 1x34'}
+  - {series: 'alertmanager_alerts_invalid_total{job="alertmanager", instance="a", version="v2"}', values: '0x4 1 2 3x33'}
+  - {series: 'amfast_http_requests_refused_total{job="alertmanager", instance="a", code="401", permission="send"}', values: '0x4 1 2x34'}
+  - {series: 'amfast_nflog_disk_failing{job="alertmanager", instance="a"}', values: '0x4 1 0x34'}
+  - {series: 'amfast_config_missing_files{job="alertmanager", instance="a"}', values: '0x4 1 0x34'}
+  promql_expr_test:
+  - {expr: 'max_over_time(ALERTS{alertstate="firing"}[40m])', eval_time: 40m, exp_samples: []}
+
+- name: a reload and a member that are mended just before the wait is over alert nobody
+  interval: 1m
+  input_series:
+  - {series: 'up{job="alertmanager", instance="a"}', values: '1x40'}
+  - {series: 'up{job="alertmanager", instance="b"}', values: '1x40'}
+  - {series: 'alertmanager_cluster_members{job="alertmanager", instance="a"}', values: '2x4 1x12 2x22'}
+  - {series: 'alertmanager_config_last_reload_successful{job="alertmanager", instance="a"}', values: '1x4 0x7 1x27'}
+  promql_expr_test:
+  - {expr: 'max_over_time(ALERTS{alertstate="firing"}[40m])', eval_time: 40m, exp_samples: []}
+
+- name: a notification that a 429 has only queued is no failure
+  interval: 1m
+  input_series:
+  - {series: 'alertmanager_notifications_total{job="alertmanager", instance="a", integration="slack"}', values: '0+1x40'}
+  - {series: 'alertmanager_notifications_failed_total{job="alertmanager", instance="a", integration="slack", reason="rateLimited"}', values: '0+1x40'}
+  - {series: 'amfast_notifications_lost_total{job="alertmanager", instance="a", integration="slack"}', values: '0x40'}
+  promql_expr_test:
+  - {expr: 'max_over_time(ALERTS{alertstate="firing"}[40m])', eval_time: 40m, exp_samples: []}
+
+- name: a lasting failure alerts until it is over
+  interval: 1m
+  input_series:
+  - {series: 'alertmanager_notifications_total{job="alertmanager", instance="a", integration="slack"}', values: '0+1x40'}
+  - {series: 'alertmanager_notifications_failed_total{job="alertmanager", instance="a", integration="slack", reason="serverError"}', values: '0x4 1x4 2x4 3x25'}
+  - {series: 'amfast_integration_failing_seconds{job="alertmanager", instance="a", integration="slack", receiver="db", index="0"}', values: '0+60x19 stale'}
+  - {series: 'amfast_notifications_lost_total{job="alertmanager", instance="a", integration="slack"}', values: '0x40'}
+  promql_expr_test:
+  - expr: sum by (alertname) (ALERTS{alertstate="firing"})
+    eval_time: 11m
+    exp_samples:
+    - {labels: '{alertname="AlertmanagerNotificationsFail"}', value: 1}
+    - {labels: '{alertname="AmfastIntegrationFailing"}', value: 1}
+  - {expr: ALERTS, eval_time: 21m, exp_samples: []}
+
+- name: a notification that is lost for good alerts at once, although the service works again
+  interval: 1m
+  input_series:
+  - {series: 'alertmanager_notifications_total{job="alertmanager", instance="a", integration="slack"}', values: '0+1x40'}
+  - {series: 'alertmanager_notifications_failed_total{job="alertmanager", instance="a", integration="slack", reason="serverError"}', values: '0x4 1 2x34'}
+  - {series: 'amfast_integration_failing_seconds{job="alertmanager", instance="a", integration="slack", receiver="db", index="0"}', values: '_x5 30 stale'}
+  - {series: 'amfast_notifications_lost_total{job="alertmanager", instance="a", integration="slack"}', values: '0x5 1x34'}
+  promql_expr_test:
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 6m
+    exp_samples:
+    - labels: 'ALERTS{alertname="AmfastNotificationLost", alertstate="firing", integration="slack", job="alertmanager", severity="critical"}'
+      value: 1
+  - {expr: ALERTS, eval_time: 25m, exp_samples: []}
+
+- name: a scrape that fails does not bring back a flood that is over
+  interval: 1m
+  input_series:
+  - {series: 'amfast_flood_refused_alerts_total{job="alertmanager", instance="a", flood="Old"}', values: '900x19 stale 900x20'}
+  promql_expr_test:
+  - {expr: 'max_over_time(ALERTS[30m])', eval_time: 40m, exp_samples: []}

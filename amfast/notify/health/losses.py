@@ -39,7 +39,9 @@ def report_loss(context: DeliveryContext, case: Case) -> None:
     down_error = None if case.delay is None else case.delay.down_error
     cause = down_error or NotifyError(WAITED_FOR_PERMIT, retry=False)
     why = str(cause)
-    context.counts.of(key[2], flush.receiver).failures[cause.reason] += 1
+    counts = context.counts.of(key[2], flush.receiver)
+    counts.failures[cause.reason] += 1
+    counts.losses += 1
     attrs = {"receiver": flush.receiver, "integration": f"{key[2]}[{key[3]}]", "aggrGroup": flush.group_key}
     doubt = " as far as the node knows" if cause.may_have_arrived else ""
     text = f"A notification never arrived{doubt}, and its alerts have resolved"

@@ -22,6 +22,8 @@ class IntegrationCounts(Struct):
     failed_requests: int = 0
     failures: dict[str, int] = field(default_factory=lambda: dict.fromkeys(get_args(FailureReason), 0))
     """The notifications that were given up, by reason."""
+    losses: int = 0
+    """The failures that no later flush makes good."""
     latency: Histogram = field(default_factory=lambda: Histogram(LATENCY_BOUNDS_S))
 
 
@@ -78,6 +80,13 @@ class NotifyCounts:
             "Notifications given up, by cause.",
             [((*key, reason), count) for key, counts in shown for reason, count in counts.failures.items()],
             (*labels, "reason"),
+        )
+        yield Family(
+            "amfast_notifications_lost_total",
+            "counter",
+            "Notifications that never arrived and are not tried again, as their alerts have resolved.",
+            [(key, counts.losses) for key, counts in shown],
+            labels,
         )
         yield Family(
             f"{prefix}_latency_seconds",

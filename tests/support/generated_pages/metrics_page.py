@@ -40,7 +40,7 @@ Some labels exist only with a feature:
 
 | `--enable-feature=` | label | on |
 |---|---|---|
-| `receiver-name-in-metrics` | `receiver_name` | `alertmanager_notification*`, but for `…_suppressed_total` |
+| `receiver-name-in-metrics` | `receiver_name` | `alertmanager_notification*` but `…_suppressed_total`; `…_lost_total` |
 | `group-key-in-metrics` | `group_key` | `alertmanager_alerts` |
 | `alert-names-in-metrics` | `alertname` | `alertmanager_alerts_limited_total` |
 """

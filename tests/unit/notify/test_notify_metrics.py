@@ -30,6 +30,7 @@ def test_every_kind_has_its_series_from_the_start_and_its_failures_by_reason() -
             list(product(KINDS, REASONS)),
         ),
         "alertmanager_notifications_suppressed_total": (("reason",), []),
+        "amfast_notifications_lost_total": by_kind,
         "amfast_notices_total": (("integration", "result"), []),
         "amfast_flushes_total": (("way",), [("long",), ("short",)]),
         "amfast_decisions_total": (("by",), [("prediction",), ("rules",)]),

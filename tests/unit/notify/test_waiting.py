@@ -201,6 +201,7 @@ def test_what_fires_and_ends_within_a_long_outage_is_not_sent_and_the_history_sa
             await clock.sleep(700)
             assert groups(slack) == [20]
             assert never_arrived(cluster) == sorted(f"g{number}g" for number in range(20))
+            assert sum(node.metric("amfast_notifications_lost_total") for node in cluster.nodes) == 20
             for node in cluster.nodes:
                 assert node.metric("alertmanager_dispatcher_aggregation_groups") == 1
 
