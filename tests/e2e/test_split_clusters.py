@@ -1,7 +1,6 @@
 """A real Prometheus splits its alerts between two clusters with the configuration of docs/reference/sizing.md."""
 
 import json
-import os
 import re
 import subprocess
 from typing import TYPE_CHECKING
@@ -38,7 +37,7 @@ def listed(node: RestartableNode) -> dict[tuple[str, str], str]:
 
 
 def test_each_alert_reaches_one_cluster_together_with_what_inhibits_it(programs: Programs) -> None:
-    program = os.environ.get("AMFAST_PROMETHEUS") or real_program("prometheus", "prometheus")
+    program = real_program("prometheus", "prometheus")
     (block,) = (
         one for one in blocks(ROOT / "docs" / "reference" / "sizing.md") if one.file_name == "prometheus.yml"
     )

@@ -24,7 +24,12 @@ _LOG_TAIL_BYTES = 6000
 
 
 def real_program(name: str, debian_package: str) -> str:
-    """The path of a program we did not write; skips the test where it is not installed."""
+    """The path of a program we did not write; skips the test where it is not installed.
+
+    AMFAST_PROMETHEUS may name another Prometheus, whose promtool lies beside it.
+    """
+    if name in {"prometheus", "promtool"} and (named := os.environ.get("AMFAST_PROMETHEUS")):
+        return named if name == "prometheus" else str(Path(named).with_name(name))
     path = shutil.which(name)
     if path is None:
         pytest.skip(f"needs {name} (Debian package {debian_package})")

@@ -5,13 +5,14 @@ import os
 import pytest
 
 ALLOWED = (
-    "needs a newer Prometheus than",  # Neither Debian 12 nor conda-forge has one.
     "needs sockets of virtual machines",
     "needs IPv6 on the loopback",
     "needs a Go toolchain",  # It only renews recorded answers, which are tested without it.
 )
 if "AMFAST_ALERTMANAGER" not in os.environ:  # Debian's unstable suite may have none that runs here.
     ALLOWED += ("needs an Alertmanager with", "Debian's Alertmanager 0.25 has no", "needs amtool 0.34")
+if "AMFAST_PROMETHEUS" not in os.environ:  # Likewise.
+    ALLOWED += ("needs a newer Prometheus than",)
 
 
 def _judged(report):
