@@ -92,7 +92,7 @@ spec:
           httpGet: {path: /-/healthy, port: web}
           failureThreshold: 6
         resources:
-          # The kernel counts 70 MiB at rest. This request is enough for 10,000 alerts: see docs/reference/sizing.md.
+          # This request is enough for 10,000 alerts: see docs/reference/sizing.md.
           requests: {cpu: 50m, memory: 128Mi}
           limits: {memory: 256Mi}
         securityContext:

@@ -170,7 +170,7 @@ def test_the_payload_of_the_example_webhook_has_a_text_and_a_number(
 def test_the_guide_is_read_in_about_an_hour() -> None:
     """What does not fit belongs in the reference, or in the message that the program gives when it happens."""
     words = {page.name: len(page.read_text().split()) for page in (ROOT / "docs").glob("*.md")}
-    assert sum(words.values()) <= 15_600
+    assert sum(words.values()) <= 14_600
     assert {name: count for name, count in words.items() if count > 1_400} == {}
     assert len((ROOT / "README.md").read_text().split()) <= 900
 
