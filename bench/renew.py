@@ -13,7 +13,7 @@ from medians import of_runs
 from processes import say
 from summary import write_summaries
 
-ONLY_BY_NAME = ("default_timers", "memory", "storm")
+ONLY_BY_NAME = ("default_timers", "storm")
 """These take too long for every run."""
 REPEATED = ("outage", "small_outage", "default_timers", "capacity", "notify_path", "start")
 """These vary much and do not repeat their work themselves, so they run several times."""
