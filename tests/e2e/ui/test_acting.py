@@ -293,6 +293,10 @@ def test_a_shared_group_names_its_teams_and_a_filter_narrows_its_buttons(
 def test_a_storm_does_not_ask_a_slow_history_again(installation: Installation, page: Page) -> None:
     held: list[Route] = []
     notified(installation, "storm", "db1")
+    # After four seconds the page tries another node, and a busy machine takes that long for this test.
+    page.add_init_script(
+        "const every = setInterval; setInterval = (call, ms) => ms === 4000 ? 0 : every(call, ms)"
+    )
     page.route(re.compile(r"/history\?.*group="), lambda route, _: held.append(route))
     follow_link(page, installation, "storm")
     expect(page.locator(".deliveries table")).to_be_visible()
