@@ -91,16 +91,16 @@ def _gains() -> dict[str, Figure]:
         "outage": Figure(
             "CPU of a node in an outage: 30,000 alerts fire and resolve",
             "故障期间（30,000 条告警触发后恢复）单个节点的 CPU 时间",
-            *_row("outage", "CPU of a node in all"),
+            *_row("default_timers", "CPU of a node in all"),
         ),
         "duplicates": Figure(
             "duplicate notifications of three nodes in that outage",
             "该故障中三个节点发出的重复通知",
-            *_row("outage", "duplicates"),
+            *_row("default_timers", "duplicates"),
         ),
         "small_outage": Figure(
-            "CPU in an outage of 1,000 alerts",
-            "1,000 条告警的同类故障中，单个节点的 CPU 时间",
+            "CPU for 1,000 such alerts, with short timers",
+            "1,000 条告警的同类故障（缩短了定时器）中，单个节点的 CPU 时间",
             *_row("small_outage", "CPU of a node in all"),
         ),
         "list": Figure(
@@ -119,8 +119,8 @@ def _gains() -> dict[str, Figure]:
             *_column("gossip_udp", "CPU time a ping"),
         ),
         "flood": Figure(
-            "pages missed while a runaway rule floods a node limited to 256 MiB",
-            "失控规则淹没内存上限为 256 MiB 的节点时，漏发的其他告警",
+            "pages lost to OOM kills, with a runaway rule and a 256 MiB limit",
+            "内存上限 256 MiB、规则失控时，因 OOM 而漏发的其他告警",
             *_pages_missed_in_floods(),
         ),
     }
@@ -130,8 +130,8 @@ def _losses() -> dict[str, Figure]:
     service, command = _weakest(r"\w+", " µs"), _weakest("`.*", " ms")
     return {
         "notification": Figure(
-            f"CPU to notify one alert, at worst (`{service}`)",
-            f"通知单条告警的 CPU 时间，最差情况（`{service}`）",
+            f"CPU to notify one alert, weakest service (`{service}`)",
+            f"通知单条告警的 CPU 时间，表现最差的渠道（`{service}`）",
             *_row("wide", service),
         ),
         "silence": Figure(
@@ -142,8 +142,8 @@ def _losses() -> dict[str, Figure]:
         "idle": Figure("memory of an idle node", "空闲节点的内存", *_column("start", "memory")),
         "start": Figure("time to start", "启动时间", *_column("start", "ready after")),
         "tool": Figure(
-            f"CPU of the command-line tool, at worst ({command})",
-            f"命令行工具的 CPU 时间，最差情况（{command}）",
+            f"CPU of the command-line tool, weakest command ({command})",
+            f"命令行工具的 CPU 时间，表现最差的命令（{command}）",
             *_row("wide", command),
         ),
     }

@@ -10,8 +10,8 @@ from amfast.programs.svg import counts_chart
 
 CHART = "docs/img/headline.svg"
 CHARTED = {
-    "busy": "a minute with 20,000 alerts",
-    "outage": "an outage of 30,000 alerts",
+    "busy": "a busy minute, 20,000 alerts",
+    "outage": "30,000 alerts fire and resolve",
     "list": "a list of 10,000 alerts",
 }
 
@@ -20,13 +20,13 @@ def write_headlines(root: Path = ROOT) -> None:
     quoted = figures()
     busy, repeated, listing = (times(quoted[key]) for key in ("busy", "repeated", "list"))
     english = (
-        f"A node with 20,000 alerts takes **{busy} times less CPU** than Alertmanager. It takes in the alerts that\n"
-        f"Prometheus resends with {repeated} times less, and lists alerts for dashboards with {listing} times less.\n\n"
+        f"A busy node with 20,000 alerts takes **{busy} times less CPU** than Alertmanager. The alerts that\n"
+        f"Prometheus resends take {repeated} times less CPU, and lists for dashboards {listing} times less.\n\n"
         f"![CPU time of amfast and Alertmanager]({CHART})\n"
     )
     chinese = (
-        f"有 20,000 条告警的节点，**CPU 时间仅为 Alertmanager 的 1/{busy}**；"
-        f"接收 Prometheus 重发的告警为 1/{repeated}，为仪表盘列出告警为 1/{listing}。\n\n"
+        f"有 20,000 条告警的繁忙节点，**Alertmanager 所需的 CPU 时间是 amfast 的 {busy} 倍**；"
+        f"接收 Prometheus 重发的告警时是 {repeated} 倍，为仪表盘列出告警时是 {listing} 倍。\n\n"
         f"![amfast 与 Alertmanager 的 CPU 时间]({CHART})\n"
     )
     fill(root / "README.md", "headline", english)

@@ -21,11 +21,12 @@ def _verdict(figure: Figure, *, is_chinese: bool) -> str:
     if not figure.ratio:
         return ""
     factor, is_more = times(figure), figure.ratio > 1
+    is_better = is_more == figure.more_is_better
     if is_chinese:
-        words = f"为其 {factor} 倍" if is_more else f"为其 1/{factor}"
+        words = f"为其 {factor} 倍" if is_more else f"约为其 {100 * figure.ratio:.2g}%"
     else:
-        words = f"{factor}× more" if is_more else f"{factor}× less"
-    return words if is_more == figure.more_is_better else f"**{words}**"
+        words = f"{factor}× better" if is_better else f"{factor}× worse"
+    return words if is_better else f"**{words}**"
 
 
 def write_summaries(root: Path = ROOT) -> None:
