@@ -86,6 +86,11 @@ spec:
         ports:
         - {name: web, containerPort: 9093}
         - {name: gossip, containerPort: 9094}
+        # Without this, the liveness probe would kill a pod whose start takes a minute, as on a starved host, each time.
+        startupProbe:
+          httpGet: {path: /-/healthy, port: web}
+          periodSeconds: 5
+          failureThreshold: 120
         readinessProbe:
           httpGet: {path: /-/ready, port: web}
         livenessProbe:

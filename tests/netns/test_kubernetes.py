@@ -47,6 +47,6 @@ def test_three_pods_find_one_another_by_name_and_are_ready(
     while any(members(host) != set(pods) for host in pods.values()):
         assert time.monotonic() < deadline_s
         time.sleep(0.2)
-    for probe in ("readinessProbe", "livenessProbe"):
+    for probe in ("startupProbe", "readinessProbe", "livenessProbe"):
         for host in pods.values():
             assert ask(host, container[probe]["httpGet"]["path"])[0] == 200
