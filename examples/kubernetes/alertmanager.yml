@@ -89,12 +89,14 @@ spec:
         # Without this, the liveness probe would kill a pod whose start takes a minute, as on a starved host, each time.
         startupProbe:
           httpGet: {path: /-/healthy, port: web}
-          periodSeconds: 5
-          failureThreshold: 120
+          timeoutSeconds: 10
+          failureThreshold: 60
         readinessProbe:
           httpGet: {path: /-/ready, port: web}
         livenessProbe:
           httpGet: {path: /-/healthy, port: web}
+          # A node that is short of CPU still pages, and a restart would only add to its work.
+          timeoutSeconds: 10
           failureThreshold: 6
         resources:
           # This request is enough for 10,000 alerts: see docs/reference/sizing.md.
