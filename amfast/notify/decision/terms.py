@@ -114,13 +114,17 @@ def new_episodes(case: Case, alerts: Alerts, is_wanted: Callable[[Labels], bool]
         return NO_HASHES
     node = case.node
     later = only(alerts.without(earlier).still_firing(), frozenset(entry.firing))
+    times = zip(later.episodes_ns(0, len(later)), later.starts_ns(0, len(later)), strict=True)
+    # An object for each alert would hold the node up, where a script gives a large group starts in the future.
+    begun = later.at(
+        [
+            position
+            for position, (began_ns, starts_ns) in enumerate(times)
+            if node.restored.is_new_episode(began_ns, starts_ns, entry.timestamp_ns, node.started_ns)
+        ]
+    )
     return frozenset(
-        alert_hash
-        for alert_hash, began_ns, alert in zip(
-            later.hashes, later.episodes_ns(0, len(later)), later, strict=True
-        )
-        if node.restored.is_new_episode(began_ns, alert.starts_at.ns, entry.timestamp_ns, node.started_ns)
-        and is_wanted(alert.labels)
+        alert_hash for alert_hash, alert in zip(begun.hashes, begun, strict=True) if is_wanted(alert.labels)
     )
 
 

@@ -57,6 +57,19 @@ def test_a_late_alert_with_an_old_start_is_a_new_episode_only_to_a_fallback():
         assert new_episodes(team.stand_in.case(flush, alerts), alerts) == hashes("a")
 
 
+def test_alerts_that_start_in_the_future_are_no_new_episodes_and_need_no_objects(monkeypatch):
+    with team_with() as team:
+        group = OneGroup()
+        group.post(alert(i="a", starts=3000, ends=3600))
+        team.pass_s(10)
+        team.deliver("a")
+        monkeypatch.setattr(
+            "tests.support.flush_alerts.make_alert", lambda *_: pytest.fail("an object is made")
+        )
+        flush, alerts = team.flush()[0], group.snapshot(at(20).ns).alerts()
+        assert new_episodes(team.first.case(flush, alerts), alerts) == hashes("")
+
+
 def test_an_alert_that_is_news_again_beside_a_known_one_continues_the_incident_of_their_group():
     with team_with(fallback_resolves=False) as team:
         team.deliver("a b", to=team.stand_in)
