@@ -32,6 +32,8 @@ _PORTIONS: Final = 16
 """A row has at most so many portions, because each goes through the log's entries of its groups."""
 _REACHED_NS: Final = 300 * NS
 """A sender repeats an alert within this time, so an older one reaches a new node by then."""
+_STARTS_READ_MAX: Final = 10_000
+"""To read the starts of a larger group takes more memory than a flooded node has to spare."""
 
 
 class ProblemStage(IntEnum):
@@ -286,6 +288,8 @@ class Stories:
         if at_start := {
             hashed for hashed in later if began_ns[hashed] < integration.started_ns + _REACHED_NS
         }:
+            if len(group.rows) > _STARTS_READ_MAX:
+                return later - at_start
             if (group, since_ns) not in self._starts_ns:
                 self._starts_ns[group, since_ns] = yield from starts_after(
                     group, since_ns, self._clock.now_ns()

@@ -188,3 +188,13 @@ def test_an_alert_that_a_later_message_has_left_out_without_a_note_is_not_called
         nodes.pass_s(130)
         unmute()
         assert at_page(nodes) == {"unknown": 1}
+
+
+@pytest.mark.parametrize(("largest", "answer"), [(2, {"lacks": 1}), (1, {"unknown": 1})])
+def test_a_new_node_does_not_copy_a_large_group_to_learn_whether_its_alerts_are_new(
+    monkeypatch: pytest.MonkeyPatch, largest: int, answer: dict[str, int]
+) -> None:
+    monkeypatch.setattr("amfast.read_side.queries.problem_stories._STARTS_READ_MAX", largest)
+    with Nodes(CONFIG, 1, "page sms") as nodes:
+        nodes.post(DB1, DB2)
+        assert at_page(nodes) == answer
