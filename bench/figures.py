@@ -71,14 +71,14 @@ def figures() -> dict[str, Figure]:
 def _gains() -> dict[str, Figure]:
     return {
         "new": Figure(
-            "new alerts a second, on one core",
-            "单核每秒接收的新告警",
+            "new alerts taken in a second of CPU",
+            "每秒 CPU 时间可接收的新告警",
             *_alerts_a_second("a new alert, routed and grouped, of 10,000"),
             more_is_better=True,
         ),
         "repeated": Figure(
-            "alerts a second that Prometheus resends",
-            "单核每秒接收的 Prometheus 重发告警",
+            "resent alerts taken in a second of CPU",
+            "每秒 CPU 时间可接收的重发告警",
             *_alerts_a_second("an alert that is sent again, in batches of 64"),
             more_is_better=True,
         ),
