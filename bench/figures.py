@@ -39,8 +39,8 @@ def _column(block: str, head: str) -> list[str]:
 
 
 def _alerts_a_second(name: str) -> list[str]:
-    """Two digits are all that a time in microseconds has."""
-    return [f"{float(f'{1e6 / value(cell):.2g}'):,.0f}" for cell in _row("alert_path", name)]
+    """Three digits are all that a time in microseconds has."""
+    return [f"{float(f'{1e6 / value(cell):.3g}'):,.0f}" for cell in _row("alert_path", name)]
 
 
 def _pages_missed_in_floods() -> list[str]:
