@@ -89,17 +89,19 @@ def events_of(program: type[ReferenceAlertmanager], folder: Path) -> Recorded:
 def _day(
     node: ReferenceAlertmanager, config: str, wait_for: Callable[[Callable[[list[Event]], bool]], None]
 ) -> None:
-    silence = {
+    silence: dict[str, Any] = {
         "matchers": [
             {"name": "quiet", "value": "y|es", "isRegex": True, "isEqual": True},
             {"name": "a b", "value": 'x"\\', "isRegex": False, "isEqual": False},
         ],
-        "startsAt": _in(0),
+        "startsAt": _in(-5),
         "endsAt": _in(3600),
         "createdBy": "me",
         "comment": "first <b>",
     }
     silence["id"] = node.post_silence(silence)
+    # The node has moved the start to its present, and a change with another start would make a new silence.
+    silence["startsAt"] = node.silence(silence["id"])["startsAt"]
     node.post_silence({**silence, "comment": "second"})
     node.post_silence({**silence, "comment": "third", "matchers": silence["matchers"][:1]})
     critical, warning, quiet, plain, alone = alerts = [

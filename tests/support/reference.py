@@ -85,6 +85,9 @@ class ReferenceAlertmanager(NodeProcess):
         answer = json.loads(self._request("/api/v2/silences", json.dumps(silence).encode()))
         return str(answer["silenceID"])
 
+    def silence(self, silence_id: str) -> dict[str, Any]:
+        return dict(json.loads(self._request(f"/api/v2/silence/{silence_id}")))
+
     def expire_silence(self, silence_id: str) -> None:
         self._request(f"/api/v2/silence/{silence_id}", method="DELETE")
 
