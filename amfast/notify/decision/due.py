@@ -1,6 +1,7 @@
 """A message that is due, and Alertmanager's words for its reason."""
 
 from collections.abc import Sequence
+from itertools import filterfalse
 from operator import attrgetter
 from typing import Final
 
@@ -96,6 +97,5 @@ class Due(Struct, frozen=True):
         """The hashes of the firing alerts that the notification is sent for."""
         if self.reason not in (FIRST, MORE_FIRING):
             return frozenset()
-        firing, known = frozenset(self.firing), self.known_firing()
-        # A difference is a copy, even if it takes nothing away.
-        return firing.difference(known) if known else firing
+        # A difference would need a second set of all alerts.
+        return frozenset(filterfalse(frozenset(self.known_firing()).__contains__, self.firing))

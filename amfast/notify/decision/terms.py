@@ -113,9 +113,14 @@ def new_episodes(case: Case, alerts: Alerts, is_wanted: Callable[[Labels], bool]
     if len(earlier) == len(alerts):
         return NO_HASHES
     node = case.node
-    later = only(alerts.without(earlier).still_firing(), frozenset(entry.firing))
+    # A script may give a large group starts in the future. An object or a set for all of it would hold the node up.
+    later = alerts.without(earlier).still_firing()
+    episodes = enumerate(later.episodes_ns(0, len(later)))
+    later = later.at([position for position, began_ns in episodes if began_ns > entry.timestamp_ns])
+    if not later:
+        return NO_HASHES
+    later = only(later, frozenset(later.hashes).intersection(entry.firing))
     times = zip(later.episodes_ns(0, len(later)), later.starts_ns(0, len(later)), strict=True)
-    # An object for each alert would hold the node up, where a script gives a large group starts in the future.
     begun = later.at(
         [
             position
