@@ -21,6 +21,8 @@ PATIENCE_S = 600.0
 
 # The kernel's guards against other tenants of a processor protect nothing here, and are very slow to emulate.
 _KERNEL_ARGUMENTS = "root=/dev/vda console=ttyS0 quiet net.ifnames=0 mitigations=off no_timer_check"
+_PROCESSORS = 2
+"""One emulated processor is about a thirtieth of a real one, and three flooded pods would share it with a kubelet."""
 _VOLUME_BYTES = 1 << 30
 _POLL_S = 2.0
 
@@ -55,6 +57,7 @@ class Guest:
         )
         command = [
             *("qemu-system-x86_64", "-accel", "tcg", "-cpu", "Nehalem", "-m", "3000", "-nodefaults"),
+            *("-smp", str(_PROCESSORS)),
             *("-display", "none", "-serial", "stdio", "-device", "virtio-rng-pci"),
             *("-kernel", str(kernel), "-initrd", str(initrd), "-append", _KERNEL_ARGUMENTS),
             *(
