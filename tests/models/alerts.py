@@ -86,7 +86,8 @@ def after_report(known: Alert, new: Alert) -> Alert:
     """The stored alert after a new report of it."""
     if overlap(known, new):
         return merged(known, new)
-    if known.starts_at.ns < new.starts_at.ns == new.ends_at.ns:
+    fires_again = known.resolved_at(new.updated_at.ns) and not new.resolved_at(new.updated_at.ns)
+    if known.starts_at.ns < new.starts_at.ns == new.ends_at.ns and not fires_again:
         return replace(new, starts_at=known.starts_at)
     return new
 

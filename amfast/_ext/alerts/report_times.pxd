@@ -15,8 +15,11 @@ cdef inline bint overlap(Row* row, Report* reported) noexcept nogil:
     )
 
 
-cdef inline bint is_moment(Report* reported) noexcept nogil:
-    # Whether a report begins when it ends, as those of senders do that know only the end.
+cdef inline bint moves_only_end(Row* row, Report* reported, Instant* now) noexcept nogil:
+    # Whether a report leaves the row's start. Senders that know only the end give reports that begin when they end.
+    # An alert that fires again must not get its old start, with which its group would skip group_wait.
+    if not is_before(&row.starts, &reported.starts) or (has_ended(row, now) and is_before(now, &reported.ends)):
+        return False
     return not is_before(&reported.starts, &reported.ends) and not is_before(&reported.ends, &reported.starts)
 
 

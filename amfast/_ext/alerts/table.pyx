@@ -19,7 +19,7 @@ from amfast._ext.alerts.pool cimport SOURCE_ANCHOR as POOL_SOURCE_ANCHOR
 from amfast._ext.alerts.pool cimport TARGET_ANCHOR as POOL_TARGET_ANCHOR
 from amfast._ext.alerts.pool cimport Pair, Pool, free_pairs
 from amfast._ext.alerts.recent cimport is_unrepeated_news
-from amfast._ext.alerts.report_times cimport has_ended, is_moment, merge_times, overlap
+from amfast._ext.alerts.report_times cimport has_ended, merge_times, moves_only_end, overlap
 from amfast._ext.alerts.sorting cimport Fingerprinted, sort_into
 from amfast._ext.containers.sections cimport section_of, sections_fit, sections_free, sections_init, sections_used
 from amfast._ext.containers.slots cimport NOTHING, Slots, slots_add, slots_home, slots_next, slots_remove
@@ -290,7 +290,7 @@ cdef class Table:
         cdef bint may_merge = is_stored and not (self.watcher.is_copying or is_anew)
         if may_merge and overlap(row, reported):
             merge_times(row, reported, now, was_timeout)
-        elif may_merge and is_before(&row.starts, &reported.starts) and is_moment(reported):
+        elif may_merge and moves_only_end(row, reported, now):
             row.ends = reported.ends
         else:  # What inhibits an alert depends on when it began.
             row.rules_seen = 0 if is_before(&row.starts, &reported.starts) else row.rules_seen

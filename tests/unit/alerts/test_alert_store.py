@@ -106,6 +106,20 @@ def test_an_end_that_knows_no_start_leaves_the_known_one() -> None:
     run_virtual(main)
 
 
+def test_an_alert_that_fires_again_with_only_an_end_does_not_get_its_old_start() -> None:
+    """An old start would skip ``group_wait``, and the group's next alert would wait for ``group_interval``."""
+
+    async def main(clock: VirtualClock) -> None:
+        store = make_store(clock)
+        post(store, alert(a="1", starts=100, ends=100))
+        await clock.sleep(150)
+        post(store, alert(a="1", starts=400, ends=400))
+        (it,) = stored(store)
+        assert (it.starts_at, it.ends_at) == (at(400), at(400))
+
+    run_virtual(main)
+
+
 def test_resolved_alerts_are_collected() -> None:
     async def main(clock: VirtualClock) -> None:
         store = make_store(clock)
