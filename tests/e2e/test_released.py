@@ -29,7 +29,7 @@ from .settings import config_text, quiet_s
 NAMES = ROOT / "tests" / "vectors" / "public_names.json"
 COMMANDS = {"amfast": AMFAST, "amfast-load": (sys.executable, "-m", "amfast.programs.load")}
 REVISIONS = {"0.3.0": "948426e2", "0.4.0": "5dbea762", "0.7.0": "c960063b"}
-"""The examples of 0.5.0 and 0.6.0 have the configurations and tests of 0.7.0."""
+"""The examples of 0.5.0, 0.6.0 and 0.8.0 have the configurations and tests of 0.7.0."""
 
 
 def output(command, words, folder, status=0):

@@ -33,6 +33,7 @@ RUNS = Path(__file__).parents[3] / "vectors" / "watches"
 RUN_OF_0_5_0 = RUNS / "bcd3c153"
 RUN_OF_0_6_0 = RUNS / "b88c0602"
 RUN_OF_0_7_0 = RUNS / "c960063b"
+RUN_OF_0_8_0 = RUNS / "3ad3b6f5"
 SWITCH = CONFIG.replace("receiver: page}", "receiver: page, group_interval: 1m, repeat_interval: 4m}")
 
 
@@ -286,7 +287,7 @@ def test_a_run_of_0_5_0_is_reported_as_then_and_goes_on(tmp_path: Path) -> None:
         assert advises_the_move(verdict_of(gone_on, f"# A comment.\n{config}"))
 
 
-@pytest.mark.parametrize("run", [RUN_OF_0_6_0, RUN_OF_0_7_0], ids=["0.6.0", "0.7.0"])
+@pytest.mark.parametrize("run", [RUN_OF_0_6_0, RUN_OF_0_7_0, RUN_OF_0_8_0], ids=["0.6.0", "0.7.0", "0.8.0"])
 def test_a_run_of_a_later_release_is_reported_as_then_and_goes_on(run: Path, tmp_path: Path) -> None:
     path = Path(shutil.copy(run / "amfast-shadow.gz", tmp_path))
     config = (run / "alertmanager.yml").read_text()
