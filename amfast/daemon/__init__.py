@@ -11,7 +11,7 @@ answers last. If peers are silent, the start goes on after three seconds and tak
 notifications wait until each peer was tried, and the saved alerts are then compared with the log again
 (``restoring.py``).
 
-**A reload** builds all that can fail before it stops anything, and a group whose route has not changed keeps its timer.
+**A reload** builds all that can fail before it stops anything, and groups keep their timers if no file has changed.
 Before the swap, the lists that clients are reading are written to their end, and other answers begin again after it
 (``read_side/queries/open_lists.py``).
 

@@ -14,7 +14,6 @@ from amfast.config.integration_digests import service_digest
 from amfast.config.observability import EventRecorder as RecorderConfig
 from amfast.config.observability import Tracing as TracingConfig
 from amfast.config.types import Config, Receiver
-from amfast.daemon.config_changes import may_make_due
 from amfast.daemon.config_warnings import Findings, examine
 from amfast.daemon.former_groups import FormerGroups
 from amfast.daemon.log_audiences import audiences_of
@@ -121,6 +120,11 @@ class PreparedConfig(Struct, frozen=True):
     audiences: Audiences
     routed_receivers: int
     used_integrations: int
+
+    @property
+    def digest(self) -> tuple[int, str]:
+        """Changes with ``alertmanager.yml``, ``amfast.yml`` and the template files."""
+        return self.config.hash_of_both, self.templates.digest
 
 
 class Coordinator:
@@ -344,7 +348,7 @@ class Coordinator:
     async def start(self, config: Config, timers: Mapping[GroupName, int], timers_hash: int) -> None:
         """Put the first configuration in force, with what the last process saved: see :attr:`timers_hash`.
 
-        That process's configuration is not at hand to compare, so any change may have made a notification due.
+        Any change of the configuration since that process may have made a notification due.
         """
         await self.apply(config, timers)
         if timers and timers_hash != config.hash_of_both and self._parts.queries.dispatcher is not None:
@@ -366,7 +370,7 @@ class Coordinator:
         enforce_access = self._parts.prepare_access(config)
         await self._parts.trace(config.tracing)
         try:
-            await self._put_in_force(new, timers)
+            await self._put_in_force(new, timers, is_changed=old is None or old.digest != new.digest)
         except Exception:
             if old is not None:
                 await self._parts.trace(old.config.tracing)
@@ -378,8 +382,6 @@ class Coordinator:
         self._secret_files.forget_old()
         if old is not None and old.config.hash_of_both != config.hash_of_both:
             await self.follow_moves(began_ns)
-            if may_make_due(old.config, config) and self._parts.queries.dispatcher is not None:
-                await self._parts.queries.dispatcher.flush_all()
         self.timers_hash = config.hash_of_both
         self._warn(new, findings)
         self._note_contents(None if old is None else old.config, config)
@@ -459,7 +461,9 @@ class Coordinator:
             used_integrations=sum(len(pipeline.deliveries) for pipeline in pipelines.values()),
         )
 
-    async def _put_in_force(self, new: PreparedConfig, timers: Mapping[GroupName, int] | None = None) -> None:
+    async def _put_in_force(
+        self, new: PreparedConfig, timers: Mapping[GroupName, int] | None = None, *, is_changed: bool = False
+    ) -> None:
         """Give posted alerts to the new groups at once, and then, in steps, the stored ones."""
         parts = self._parts
         intervals = IntervalsByName(new.config.intervals)
@@ -513,7 +517,7 @@ class Coordinator:
         await parts.store.place_all(released_bytes)
         await dispatcher.routed()
         for leaving in self._leaving:
-            await dispatcher.succeed(leaving)
+            await dispatcher.succeed(leaving, is_changed=is_changed)
         while self._leaving:
             await self._leaving[-1].let_go()
             self._leaving.pop()

@@ -39,7 +39,8 @@ flush gives its task up while its message waits in line at a destination, and st
 group ends with its last alert.
 
 **A reload makes all groups anew.** If a route has not changed, its groups take over the timers of their predecessors,
-and make a flush again that was cut off or has failed. Over a restart the file of alerts keeps the timers.
+and make a flush again that was cut off or has failed. If any file has changed, the groups that are past their
+``group_wait`` flush at once and get a new phase, as in Alertmanager. The file of alerts keeps timers over a restart.
 
 An example on a single node, with a ``group_wait`` of 30 s and a ``group_interval`` of 300 s.
 

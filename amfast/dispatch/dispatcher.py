@@ -293,19 +293,21 @@ class Dispatcher:
             if due_ns is not None:
                 group.resume((due_ns - shift_ns) // 1000)
 
-    async def succeed(self, old: Dispatcher) -> None:
+    async def succeed(self, old: Dispatcher, *, is_changed: bool = False) -> None:
         """Before :meth:`run`: have the groups go on where those of a halted dispatcher stopped.
 
-        If alerts may be routed differently now, the groups flush at once, as they may have gained alerts.
+        If the configuration ``is_changed``, the groups that are past their ``group_wait`` flush now and count their
+        ``group_interval`` from now. With the old phase, their next change could be notified later than by Alertmanager.
         """
-        is_rerouted = self._root.ways() != old._root.ways()
         predecessors: LargeDict[GroupName, Group] = LargeDict()
         for group in old._groups:
             predecessors[group.identity] = group
             await self._clock.pause()
         for group in self._groups:
             if (predecessor := predecessors.get(group.identity)) is not None:
-                group.succeed(predecessor, at_once=is_rerouted)
+                group.succeed(predecessor, at_once=is_changed)
+                if is_changed and group.due_us is not None and not predecessor.is_in_group_wait():
+                    group.timer.set_phase(self._clock.monotonic_us())
                 if (was_firing := old._firing_at_halt.pop(predecessor, None)) is not None:
                     await group.catch_up(was_firing)
             await self._clock.pause()

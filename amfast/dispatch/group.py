@@ -211,7 +211,7 @@ class Group(GroupSchedule):
     def succeed(self, old: Group, *, at_once: bool = False) -> None:
         """Before the start: take over the timer of a halted group of the same name, if its route has not changed.
 
-        With ``at_once`` the group flushes now, unless it still waits for its first flush, and then keeps its phase.
+        With ``at_once`` the group flushes now, unless it still waits for its first flush.
         """
         if old._unusual is not USUAL_GROUP:
             self._unusual = replace(self._unusual, escalation=old.escalation, blips=old._unusual.blips)

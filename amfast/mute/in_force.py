@@ -36,15 +36,6 @@ class MutesInForce:
         return self._since
 
 
-def may_end_mutes(old: Config, new: Config) -> bool:
-    """Whether an inhibition rule or a time interval of the old configuration is gone or has changed."""
-    return (
-        not set(old.inhibit_rules) <= set(new.inhibit_rules)
-        or old.intervals != new.intervals
-        or list(_uses(old.route, "")) != list(_uses(new.route, ""))
-    )
-
-
 def _uses(route: RouteConfig, inherited: str) -> Iterator[tuple[str, tuple[str, ...], tuple[str, ...]]]:
     """Yield the receiver and the time intervals of each route that has any."""
     receiver = route.receiver or inherited

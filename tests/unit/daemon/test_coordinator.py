@@ -127,8 +127,9 @@ def test_templates_of_files_reach_url_payload_and_route_labels_and_a_reload_rene
         await clock.sleep(6)
         assert node.http.taken() == [("http://h/x-unknown", '"team x-unknown, 1"')]
         write(tmp_path, c='{{ define "words" }}new {{ .RouteLabels }}{{ end }}')
+        await clock.sleep(1)
         await node.reload(SENDING)
-        await clock.sleep(10)
+        await clock.sleep(1)
         assert node.http.taken() == [("http://h/x-unknown", '"new team=x-unknown, who=team x-unknown"')]
         await node.running.stop()
 
@@ -302,18 +303,23 @@ def test_a_reload_that_fails_at_any_step_leaves_the_old_configuration_in_force(
         )
         post(node.store, later, muted)
         await clock.sleep(3)
-        assert node.http.taken() == []
+        # Groups that have taken over their timers are due at once, and the old configuration inherits that flush.
+        is_flushed = STEPS.index(step) + after > STEPS.index("dispatcher.succeed")
+        resolution = [("http://h/old", '"resolved ending"')]
+        early = node.http.taken()
+        if step == "dispatcher.run" and after:  # The new configuration was active for that flush.
+            assert {url for url, _ in early} == {"http://h/new"}
+        else:
+            assert early == resolution * is_flushed
+            resolution *= not is_flushed
         await clock.sleep(1.5)
         assert node.http.taken() == [("http://h/old", '"firing waiting"')]
         await clock.sleep(20)
-        assert node.http.taken() == [
-            ("http://h/old", '"firing later"'),
-            ("http://h/old", '"resolved ending"'),
-        ]
+        assert node.http.taken() == [("http://h/old", '"firing later"'), *resolution]
         await node.reload(new)
         assert node.value("config_last_reload_successful") == 1
         await clock.sleep(20)
-        assert sorted(sent for sent in node.http.taken() if "firing" in sent[1]) == [
+        assert sorted(sent for sent in early + node.http.taken() if "firing" in sent[1]) == [
             ("http://h/new", f'"firing {a}"') for a in ("later", "muted", "told", "waiting")
         ]
         await node.running.stop()

@@ -51,6 +51,61 @@ def test_what_a_reload_makes_due_does_not_wait_for_group_interval(old, new, aler
             assert alertname in sent.group
 
 
+@pytest.mark.parametrize("size", [1, 3])
+def test_a_corrected_destination_is_notified_at_the_reload(size):
+    with Nodes(CONFIG, size, "page right") as nodes:
+        nodes.post({"alertname": "Switch"})
+        nodes.pass_s(50)
+        nodes.config = CONFIG.replace("http://page/'", "http://right/'")
+        nodes.reload()
+        for wait_s in (2, 600):
+            nodes.pass_s(wait_s)
+            assert len(nodes.notified) == 2
+
+
+@pytest.mark.parametrize("size", [1, 3])
+@pytest.mark.parametrize(
+    ("changed", "flushes_s"),
+    [("nothing", (301, 601)), ("config", (100, 400)), ("extra", (100, 400)), ("template", (100, 400))],
+)
+def test_a_reload_that_changes_any_file_flushes_and_begins_the_interval_anew(
+    changed, flushes_s, size, tmp_path
+):
+    template = tmp_path / "texts.tmpl"
+    template.write_text('{{ define "title" }}old{{ end }}')
+    with Nodes(f"{CONFIG}templates: [{template}]\n", size) as nodes:
+        began_s = nodes.now_s
+        nodes.post({"alertname": "Switch"})
+        nodes.pass_s(50)
+        nodes.post({"alertname": "Switch", "port": "2"})
+        nodes.until(began_s + 100)
+        if changed == "template":
+            template.write_text('{{ define "title" }}new{{ end }}')
+        elif changed != "nothing":
+            setattr(nodes, changed, getattr(nodes, changed) + "# A comment.")
+        nodes.reload()
+        nodes.until(began_s + flushes_s[0] + 2)
+        assert len(nodes.notified) == 2
+        nodes.post({"alertname": "Switch", "port": "3"})
+        nodes.until(began_s + flushes_s[1] - 2)
+        assert len(nodes.notified) == 2
+        for wait_s in (4, 600):
+            nodes.pass_s(wait_s)
+            assert len(nodes.notified) == 3
+
+
+def test_a_reload_with_other_files_neither_shortens_nor_prolongs_group_wait():
+    with Nodes(CONFIG.replace("group_wait: 1s", "group_wait: 30s"), 1) as nodes:
+        nodes.post({"alertname": "Switch"})
+        nodes.pass_s(20)
+        nodes.config += "# A comment."
+        nodes.reload()
+        nodes.pass_s(9)
+        assert not nodes.notified
+        nodes.pass_s(2)
+        assert len(nodes.notified) == 1
+
+
 def test_a_group_that_has_not_been_flushed_since_a_restart_is_flushed_at_the_reload_too():
     with Nodes(CONFIG, 1) as nodes:
         alerts = {"alertname": "Switch"}, {"alertname": "Host"}

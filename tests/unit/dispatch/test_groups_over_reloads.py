@@ -47,7 +47,7 @@ class Reloaded:
         await self.clock.sleep(slices_s)
         await self.store.place_all()
         if old is not None:
-            await self.dispatcher.succeed(old)
+            await self.dispatcher.succeed(old, is_changed=root.ways() != old.root.ways())
             await old.let_go()
         await self.dispatcher.run()
 
@@ -331,7 +331,7 @@ def test_an_alert_that_a_reload_sends_elsewhere_need_not_wait_for_the_interval_o
             (5, ["1"], [False]),
             (5, ["2"], [False]),
             (12, ["1", "2"], [False, False]),
-            (25, ["1", "2"], [False, False]),
+            (32, ["1", "2"], [False, False]),
         ]
         await node.dispatcher.stop()
 
