@@ -23,9 +23,9 @@ async def reload_with_posts(cluster: DeliveryCluster, monkeypatch, **alerts_by_s
     node = cluster.nodes[0]
 
     def posting_first(step, posted):
-        def method(*arguments):
+        def method(*arguments, **named):
             post(node.store, posted)
-            return step(*arguments)
+            return step(*arguments, **named)
 
         return method
 
