@@ -5,7 +5,7 @@ program finds the values in ``Config.extra`` and ``Receiver.extra``.
 """
 
 from dataclasses import dataclass, replace
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from amfast.config import unknown_keys
 from amfast.config.access import Access
@@ -33,6 +33,9 @@ from amfast.matching.matcher import Matcher, valid_label_name
 from amfast.model.labels import Labels, make_labels
 from amfast.model.own_alerts import EXPECT_LABEL, HEARTBEAT_MISSING
 from amfast.model.pace import Pace
+
+if TYPE_CHECKING:
+    from amfast.config.types import IntegrationConfig
 
 KNOWN: Final = "receivers of the first file"
 """The entry of ``ConfigWalk.notes`` with the receivers by name. It is missing if the first file has errors."""
@@ -150,7 +153,8 @@ class ReceiverExtra(Block):
         BOOL_OR_UNSET,
         None,
         "The resolution of a muted alert is sent once no alert of its group fires. Without the key, that holds for "
-        "PagerDuty, Opsgenie, VictorOps, incident.io and Jira, where an open incident swallows the next page.",
+        "webhooks, PagerDuty, Opsgenie, VictorOps, incident.io and Jira, where an open incident swallows the next "
+        "page.",
         lost="a resolution waits for the end of its mute",
     )
     dingtalk_configs: tuple[DingtalkConfig, ...] = key(
@@ -202,9 +206,11 @@ class ReceiverExtra(Block):
         for name, what in lacking.items():
             cursor.at_key(name, cursor.values[name]).warn(f"has no effect, as the receiver has {what}")
 
-    def resolves_while_muted(self, *, keeps_incidents: bool) -> bool:
+    def resolves_while_muted(self, integration: IntegrationConfig) -> bool:
         """Whether ``resolve_while_muted`` holds for an integration of the receiver."""
-        return keeps_incidents if self.resolve_while_muted is None else self.resolve_while_muted
+        if self.resolve_while_muted is None:
+            return integration.may_keep_incidents or bool(integration.kept_for_a_group)
+        return self.resolve_while_muted
 
     @property
     def robots(self) -> tuple[RobotConfig, ...]:

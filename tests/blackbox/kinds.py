@@ -36,8 +36,8 @@ PAUSING: Final = frozenset({*COSTLY, "slack", "rocketchat", "email", "webex"})
 """A refusal of these kinds is meant for all messages. The mock of mail refuses only connections."""
 CHATS: Final = frozenset({*COSTLY, "slack", "rocketchat", "mattermost", "webex"})
 """These kinds get notices."""
-WITH_INCIDENTS: Final = frozenset({"pagerduty", "opsgenie", "victorops", "incidentio", "jira"})
-"""These kinds keep an incident for each group, which is closed even while its alerts are muted."""
+WITH_INCIDENTS: Final = frozenset({"pagerduty", "opsgenie", "victorops", "incidentio", "jira", "webhook"})
+"""These kinds may keep an incident for each group, which is closed even while its alerts are muted."""
 REFUSING: Final = frozenset({"discord", "msteams", "rocketchat", "telegram"})
 """These only refuse what exceeds their rate, so only a backlog has to leave its reserve."""
 AT_ONCE: Final[Mapping[str, int]] = {"pushover": 2, "rocketchat": 2, "email": 100}

@@ -32,12 +32,17 @@ class Site(DeliveryCluster):
     """A cluster whose pager is down."""
 
     def __init__(
-        self, clock: VirtualClock, nodes: int = 1, interval: str = "5m", config: str = CONFIG
+        self,
+        clock: VirtualClock,
+        nodes: int = 1,
+        interval: str = "5m",
+        config: str = CONFIG,
+        extra: str = EXTRA,
     ) -> None:
         self.pager, self.sms, self.third = (Hook(lambda: clock.elapsed_s) for _ in range(3))
         self.pager.outage = DOWN
         services = {"pager": self.pager, "sms": self.sms, "third": self.third}
-        super().__init__(clock, config.replace("5m", interval), services, nodes, EXTRA)
+        super().__init__(clock, config.replace("5m", interval), services, nodes, extra)
 
     @property
     def reason(self) -> str:

@@ -18,7 +18,7 @@ from amfast.notify.sending.outgoing import Outgoing
 from amfast.receivers.mail.client import Mail
 from amfast.receivers.mail.errors import refusal
 from tests.support.every_kind import entry
-from tests.support.fallbacks import CONFIG, DOWN, REFUSED, ROBOTS, A, B, Everything, Site
+from tests.support.fallbacks import CONFIG, DOWN, EXTRA, REFUSED, ROBOTS, A, B, Everything, Site
 from tests.support.services.base import Rate, as_text
 from tests.support.small_cluster import Hook
 from tests.support.virtual import VirtualClock, run_virtual
@@ -271,8 +271,10 @@ def test_an_alert_that_is_muted_meanwhile_does_not_reach_the_fallback() -> None:
 
 
 def test_a_resolution_while_muted_reaches_the_fallback_after_the_mute() -> None:
+    extra = EXTRA.replace("{fallback:", "{resolve_while_muted: false, fallback:")
+
     async def main(clock: VirtualClock) -> None:
-        async with Site(clock, interval="1m") as site:
+        async with Site(clock, interval="1m", extra=extra) as site:
             site.post(A)
             await clock.sleep(130)
             site.pager.outage = None

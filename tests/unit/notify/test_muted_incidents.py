@@ -79,7 +79,9 @@ def test_the_next_outage_wakes_somebody_after_a_muted_alert_has_ended(how, count
     with nodes:
         page_and_mute(nodes, how, A)
         resolve(nodes, A)
-        assert (pager.open, [sent for sent in nodes.notified if sent.resolved]) == (set(), [])
+        assert not pager.open
+        # A time interval holds back the resolution of a webhook, which may wake somebody.
+        assert sum(bool(sent.resolved) for sent in nodes.notified) == ("time" not in how)
         nodes.post(B)
         nodes.pass_s(MUTED_S + 100)
         assert (pager.woken, pager.resolutions, len(pager.open)) == (2, 1, 1)
@@ -163,7 +165,7 @@ def test_the_key_turns_it_off(how):
 
 
 @pytest.mark.parametrize(
-    ("how", "pager", "webhook"), [("silence", "08:03:05", "09:00:35"), ("time", "10:01:05", "11:00:05")]
+    ("how", "pager", "webhook"), [("silence", "08:03:05", "08:03:05"), ("time", "10:01:05", "11:00:05")]
 )
 def test_explain_knows_when_each_integration_gets_the_resolution(how, pager, webhook):
     nodes, _ = paged()
@@ -187,7 +189,7 @@ receivers:
   webhook_configs: [{url: "http://a/"}]
   slack_configs: [{api_url: "http://a/"}]
 """
-WITH_INCIDENTS = {"pagerduty", "opsgenie", "victorops", "incidentio", "jira"}
+WITH_INCIDENTS = {"pagerduty", "opsgenie", "victorops", "incidentio", "jira", "webhook"}
 
 
 @pytest.mark.parametrize(
@@ -195,7 +197,7 @@ WITH_INCIDENTS = {"pagerduty", "opsgenie", "victorops", "incidentio", "jira"}
     [
         ("{}", WITH_INCIDENTS, False),
         ("{resolve_while_muted: false}", set(), False),
-        ("{resolve_while_muted: true}", {*WITH_INCIDENTS, "webhook", "slack"}, True),
+        ("{resolve_while_muted: true}", {*WITH_INCIDENTS, "slack"}, True),
     ],
 )
 def test_it_is_the_default_of_the_kinds_that_keep_an_incident(keys, kinds, is_lost):

@@ -16,6 +16,7 @@ inhibit_rules: [{source_matchers: [alertname=Outage], target_matchers: [alertnam
 time_intervals: [{name: quiet, time_intervals: [{times: [{start_time: "10:00", end_time: "10:30"}]}]}]
 """
 KEY = "receivers: {team: {resolve_while_muted: true}}"
+KEY_OFF = KEY.replace("true", "false")
 A, B = ({"alertname": "Down", "host": host} for host in "ab")
 QUIET_S = 2 * 3600
 BY_MUTE = pytest.mark.parametrize("how", ["silence", "inhibition"])
@@ -109,7 +110,10 @@ def test_a_node_that_is_cut_off_closes_nothing_under_a_mute_either(how):
         assert said(nodes) == [(1, 0)]
 
 
-@pytest.mark.parametrize(("extra", "time", "is_named"), [(KEY, "08:01:05", False), ("", "08:11:05", True)])
+@pytest.mark.parametrize(
+    ("extra", "time", "is_named"),
+    [(KEY, "08:01:05", False), (KEY_OFF, "08:11:05", True)],
+)
 def test_explain_has_the_time_of_the_resolution_and_names_the_key_that_would_bring_it_forward(
     extra, time, is_named
 ):

@@ -103,6 +103,8 @@ def test_taking_back_one_alert_pages_and_leaves_the_other_acknowledged_as_it_was
 
 
 def test_a_silence_beside_the_acknowledgement_holds_the_resolution_back(paged: Nodes) -> None:
+    paged.extra = "receivers: {page: {resolve_while_muted: false}}"
+    paged.reload()
     ack(paged)
     paged.silence('alertname="HostDown"', for_s=600)
     paged.post(DB1, DB2, ends_in_s=0)

@@ -14,7 +14,7 @@ from tests.support.nodes import Nodes
 def test_a_group_that_only_waits_for_the_end_of_a_silence_pages_as_a_new_one(
     next_outage_s, paged_s, is_restarted
 ):
-    with Nodes(ONLY_PAGER, 1, "pager lead sms", "") as nodes:
+    with Nodes(ONLY_PAGER, 1, "pager lead sms", "receivers: {pager: {resolve_while_muted: false}}") as nodes:
         nodes.post(A)
         nodes.until(70)
         nodes.silence("host=a", for_s=3600)

@@ -48,13 +48,17 @@ def test_a_resolution_under_a_mute_and_the_return_of_its_alert_are_different_on_
 
 
 @pytest.mark.parametrize("back_s", [930, 1800, 6000])
-@pytest.mark.parametrize("mute", ["inhibition", "time interval"])
+@pytest.mark.parametrize(
+    ("kind", "mute"), [("pagerduty", "inhibition"), ("pagerduty", "time interval"), ("webhook", "inhibition")]
+)
 def test_an_incident_that_is_closed_under_a_mute_and_the_next_one_are_different_on_purpose(
-    mute: str, back_s: int
+    kind: str, mute: str, back_s: int
 ) -> None:
-    config = CONFIG.replace(
-        'webhook_configs: [{url: "http://chat/"}]', "pagerduty_configs: [{routing_key: key}]"
-    )
+    config = CONFIG
+    if kind == "pagerduty":
+        config = config.replace(
+            'webhook_configs: [{url: "http://chat/"}]', "pagerduty_configs: [{routing_key: key}]"
+        )
     if mute == "time interval":
         config = config.replace("[{}]", "[{times: [{start_time: '08:05', end_time: '09:00'}]}]").replace(
             "receiver: page}", "receiver: page}, {mute_time_intervals: [always]}"
@@ -62,7 +66,7 @@ def test_an_incident_that_is_closed_under_a_mute_and_the_next_one_are_different_
     story = Story(config)
 
     def cluster_logs(what: str) -> None:
-        story.observed.take(["told", "chat/pagerduty[0]", what, START_NS + 130 * NS, [alert_hash(SLOW)]])
+        story.observed.take(["told", f"chat/{kind}[0]", what, START_NS + 130 * NS, [alert_hash(SLOW)]])
 
     story.fires(SLOW, 100)
     cluster_logs("firing")

@@ -23,12 +23,13 @@ HOST_B = {"alertname": "HostDown", "instance": "b", "rack": "8"}
 NOT_KNOWN = "It is not known whether anybody was notified that it fired: the history is switched off."
 NO_PAST = "It is not known whether one has fired before: the history is switched off."
 RACK = {"alertname": "RackDown", "rack": "7"}
+KEY_OFF = "receivers: {page: {resolve_while_muted: false}}"
 KEY_HINT = " With resolve_while_muted in amfast.yml, page would wait only until no alert of the group fires."
 
 
-def started(route: str = "", nodes: int = 1, **promises: float) -> Nodes:
+def started(route: str = "", nodes: int = 1, extra: str = "", **promises: float) -> Nodes:
     """Start nodes whose clock shows 08:00:30, with more keys in their root route."""
-    return Nodes(CONFIG.format(route=route), nodes, "page log", **promises)
+    return Nodes(CONFIG.format(route=route), nodes, "page log", extra, **promises)
 
 
 # Past and coming notifications
@@ -209,7 +210,7 @@ def test_of_two_silences_both_are_named_and_the_later_end_counts():
 
 
 def test_the_resolution_of_a_notified_alert_is_pending_until_the_silence_is_over():
-    with started() as nodes:
+    with started(extra=KEY_OFF) as nodes:
         nodes.post(HOST_A)
         nodes.pass_s(60)
         nodes.silence('instance="a"', for_s=3600)
@@ -236,7 +237,7 @@ def test_a_rule_without_a_name_is_known_by_its_matchers():
 
 
 def test_an_alert_that_resolves_while_it_is_inhibited_is_notified_later():
-    with started() as nodes:
+    with started(extra=KEY_OFF) as nodes:
         nodes.post(HOST_A)
         nodes.pass_s(60)
         nodes.post(RACK)
