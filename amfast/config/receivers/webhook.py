@@ -17,6 +17,7 @@ class WebhookConfig(HttpIntegration):
 
     kind: ClassVar[str] = "webhook"
     may_keep_incidents: ClassVar = True
+    default_timeout_s: ClassVar[float] = 130
     ONE_OF: ClassVar = (("url", "url_file"),)
 
     url: Secret | None = key(SECRET_TEMPLATE_URL, None, "Where to post.", excludes=("url_file",))
@@ -25,7 +26,7 @@ class WebhookConfig(HttpIntegration):
     timeout_ns: int = key(
         GO_DURATION,
         0,
-        "Time limit of one attempt; with 0, until the group's next flush.",
+        "Time limit of one request; with 0, 130s, and more for a slow server.",
         name="timeout",
         shown=True,
     )

@@ -15,9 +15,9 @@ from tests.unit.notify.destinations import KEYS, WEBHOOK, alerts, config
 
 NEVER_S = 1e6
 PAGER = f"pagerduty_configs: [{{{KEYS['pagerduty']}}}]"
-DEFAULTS_S = dict.fromkeys(KEYS, 60) | {"webhook": 300}
+DEFAULTS_S = dict.fromkeys(KEYS, 60)
 DEFAULTS_S |= dict.fromkeys(("pagerduty", "opsgenie", "victorops", "incidentio", "pushover"), 30)
-DEFAULTS_S |= dict.fromkeys(("msteams", "msteamsv2", "telegram"), 130)
+DEFAULTS_S |= dict.fromkeys(("msteams", "msteamsv2", "telegram", "webhook"), 130)
 
 
 class Agreeable(Hook):
@@ -87,6 +87,11 @@ def test_a_timeout_replaces_the_default_and_does_not_grow(timeout_s):
 def test_a_slow_server_is_counted_as_delivered_and_gets_its_later_messages_once(answer_s, attempts):
     made = requests(PAGER, lambda *_: answer_s, second_group_s=700)
     assert [is_answered for *_, is_answered in made] == [False] * (attempts - 1) + [True, True]
+
+
+@pytest.mark.parametrize("answer_s", [70, 125])
+def test_a_webhook_that_works_for_long_before_it_responds_is_called_once(answer_s):
+    assert requests(WEBHOOK, lambda *_: answer_s) == [(0, "http://chat/hook", True)]
 
 
 def test_a_quick_answer_to_another_group_does_not_keep_a_slow_message_from_arriving():

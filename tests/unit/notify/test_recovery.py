@@ -96,7 +96,7 @@ def test_a_new_critical_alert_is_tried_at_once_after_requests_have_hung(outage_s
     run_virtual(main)
 
 
-@pytest.mark.parametrize(("interval", "limit_s"), [("5s", 10), ("30s", 30), ("90s", 90), ("5m", 300)])
+@pytest.mark.parametrize(("interval", "limit_s"), [("5s", 10), ("30s", 30), ("90s", 90), ("2m", 120)])
 def test_a_slow_answer_may_take_until_the_next_flush(interval: str, limit_s: int) -> None:
     async def main(clock: VirtualClock) -> None:
         limits_s = []
