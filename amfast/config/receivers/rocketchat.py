@@ -80,6 +80,10 @@ class RocketchatConfig(HttpIntegration):
     def audience_keys(self) -> tuple[str, ...]:
         return "api_url", "channel"
 
+    def destination_keys(self) -> tuple[str, ...]:
+        """The server counts by the client's address, so all users of a node share one rate limit."""
+        return ("api_url",)
+
     def pace(self) -> Pace:
         """The rate is a setting of the server, and some roles have none. A refusal lasts up to a minute."""
         return Pace(is_announced=True, has_pauses=True, lends_reserve=True)

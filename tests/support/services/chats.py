@@ -82,6 +82,7 @@ class RocketchatService(Service):
     """``chat.postMessage`` for a user whose role does not bypass the rate limiter.
 
     - The server's source, its settings: 10 calls a minute. The minute begins with the first call after the last one.
+    - The server's source, ``objectForRateLimitMatch``: calls count by the client's address and the route, not by user.
     - The server's source, ``enforceRateLimit``: every answer to a user has the three headers ``X-RateLimit-``.
       ``Reset`` is the end of the minute, in milliseconds since 1970.
     - The server's source: ``Message_MaxAllowedSize``, 5,000, holds for ``text``. None was found for attachments.
@@ -95,15 +96,15 @@ class RocketchatService(Service):
         """``epoch_s`` is the date at which the service's clock shows 0."""
         super().__init__(now_s)
         self._epoch_s = epoch_s
-        self._periods: dict[str, tuple[float, int]] = {}
-        """For each user, this has the end of the present period and the number of calls in it."""
+        self._period = 0.0, 0
+        """The end of the present period and the number of calls in it. All nodes are behind one address."""
 
     def answer(self, call: Call) -> Reply:
         if len(call.body) > self.bytes_max:
             raise Refusal("size", as_text(413, "413 Request Entity Too Large"))
         if not (call.headers.get("x-auth-token") and call.headers.get("x-user-id")):
             raise Refusal("auth", as_json(401, {"status": "error", "message": "You must be logged in."}))
-        limits = self._count(call.headers["x-user-id"])
+        limits = self._count()
         message = call.json()
         if not message.get("channel"):
             raise Refusal("content", as_json(400, {"success": False, "error": "[invalid-channel]"}, limits))
@@ -116,15 +117,15 @@ class RocketchatService(Service):
         )
         return as_json(200, {"channel": message["channel"], "message": message, "success": True}, limits)
 
-    def _count(self, user: str) -> dict[str, str]:
+    def _count(self) -> dict[str, str]:
         """Count a call, and return the headers that say what is left. Raises Refusal if nothing was."""
         if not (self._has_clock and self.rates):
             return {}
         now_s, rate = self.now_s(), self.rates[0]
-        end_s, calls = self._periods.get(user, (now_s, 0))
+        end_s, calls = self._period
         if end_s <= now_s:
             end_s, calls = now_s + rate.per_s, 0
-        self._periods[user] = end_s, calls + 1
+        self._period = end_s, calls + 1
         limits = {
             "X-RateLimit-Limit": str(rate.count),
             "X-RateLimit-Remaining": str(max(rate.count - calls - 1, 0)),

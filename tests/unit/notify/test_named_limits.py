@@ -4,13 +4,14 @@ from email.utils import formatdate
 
 import pytest
 
-from tests.support.services.base import Rate, as_json, as_text
+from tests.support.services.base import Rate, Refusal, as_json, as_text
 from tests.support.services.chats import DiscordService, RocketchatService
 from tests.support.small_cluster import DeliveryCluster
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
 from tests.unit.notify.destinations import DISCORD, Chat, alerts, config, groups
 
 ROCKETCHAT = "rocketchat_configs: [{api_url: 'http://chat/', token: t0ken, token_id: 1d, channel: c}]"
+OTHER_USER = ROCKETCHAT.replace("t0ken", "other").replace("1d", "2d")
 
 
 @pytest.mark.parametrize("is_body_in_ms", [True, False])
@@ -76,6 +77,46 @@ def test_the_limit_of_rocket_chat_is_forgotten_when_its_answers_no_longer_name_o
             cluster.post(*alerts(25, 1))
             await clock.sleep(2)
             assert len(rocketchat.arrived) == 26
+
+    run_virtual(main)
+
+
+def test_users_of_one_rocket_chat_server_share_its_limit_and_its_queue() -> None:
+    async def main(clock: VirtualClock) -> None:
+        rocketchat = RocketchatService(lambda: clock.elapsed_s)
+        text = config(ROCKETCHAT, other=OTHER_USER)
+        async with DeliveryCluster(clock, text, {"chat": rocketchat}) as cluster:
+            cluster.post(*alerts(8), *alerts(8, 8, to="two"))
+            await clock.sleep(6)
+            cluster.post(*alerts(1, 99, severity="critical"))
+            await clock.sleep(60)
+            assert (groups(rocketchat).index(99) <= 10, len(groups(rocketchat)), rocketchat.refused) == (
+                True,
+                17,
+                [],
+            )
+
+    run_virtual(main)
+
+
+def test_a_revoked_token_of_rocket_chat_delays_no_other_user() -> None:
+    class Revoked(RocketchatService):
+        def answer(self, call):
+            if call.headers["x-user-id"] == "1d":
+                raise Refusal("auth", as_json(401, {"status": "error", "message": "You must be logged in."}))
+            return super().answer(call)
+
+    async def main(clock: VirtualClock) -> None:
+        rocketchat = Revoked(lambda: clock.elapsed_s)
+        text = config(ROCKETCHAT, other=OTHER_USER)
+        async with DeliveryCluster(clock, text, {"chat": rocketchat}) as cluster:
+            cluster.post(*alerts(1, 98, to="two"))
+            await clock.sleep(1)
+            cluster.post(*alerts(30))
+            await clock.sleep(6)
+            cluster.post(*alerts(1, 99, to="two"))
+            await clock.sleep(2)
+            assert groups(rocketchat) == [98, 99]
 
     run_virtual(main)
 
