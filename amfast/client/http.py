@@ -219,6 +219,7 @@ class NetworkClient:
             target = redirects.joined(url, location)
             if not config.follow_redirects:
                 return redirects.unfollowed(first_url, target, answer)
+            target = redirects.within_tls(url, target)
             is_foreign = is_foreign or left_domain(first_url, target)
             if not redirects.has_moved(answer.status, url, target):
                 if redirects.is_sign_in(first_url, target):

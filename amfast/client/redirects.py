@@ -42,6 +42,26 @@ def joined(url: str, location: str) -> str:
     return new.geturl()
 
 
+def within_tls(url: str, target: str) -> str:
+    """Return the address to request after a redirect, which never leads from https to http. Raises HttpError.
+
+    A server behind a TLS terminator names itself by http, and perhaps by a port that speaks no TLS. So on the same
+    host only the path and the query of such a target count.
+    """
+    old, new = urlsplit(url), urlsplit(target)
+    if (old.scheme, new.scheme) != ("https", "http"):
+        return target
+    if new.hostname == old.hostname and (new.path or "/", new.query) != (old.path or "/", old.query):
+        return new._replace(scheme="https", netloc=old.netloc).geturl()
+    server = "".join(filter(str.isprintable, new.netloc.rpartition("@")[2][:_ADDRESS_CHARS]))
+    raise HttpError(
+        f"redirected from https to http://{server}, which would send the request in clear text: "
+        "configure the final URL, or have the server redirect to https",
+        retry=False,
+        suspect="redirect",
+    )
+
+
 def has_moved(status: int, url: str, target: str) -> bool:
     """Return whether a message must be sent again to the target. Otherwise the target is a page to look at.
 

@@ -12,7 +12,7 @@ from http import HTTPStatus
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from math import inf
 from typing import Any, Final, NamedTuple, Protocol
-from urllib.parse import SplitResult, unquote, urlencode, urljoin, urlsplit
+from urllib.parse import SplitResult, unquote, urlencode, urlsplit
 
 from amfast import __version__
 from amfast.client.errors import why
@@ -290,7 +290,7 @@ class Api:
             is_get = answer.status in _GET_AFTER
             if not (self._transport.follows and answer.location and (is_get or answer.status in _SAME_AFTER)):
                 return answer
-            url = _split(urljoin(url.geturl(), answer.location))
+            url = _redirected(url, answer.location)
             if is_get:
                 method, body = "GET", None
         raise AmfastError(f"{_where(base)} redirected {REQUESTS_MAX} times")
@@ -382,6 +382,17 @@ def _with_query(path: str, query: Iterable[tuple[str, str]]) -> str:
 
 def _where(url: SplitResult) -> str:
     return f"{url.scheme}://{host_of(url)}"
+
+
+def _redirected(url: SplitResult, location: str) -> SplitResult:
+    """The address to request after a redirect. Raises AmfastError."""
+    from amfast.client.errors import HttpError  # noqa: PLC0415 - slow to load
+    from amfast.client.redirects import joined, within_tls  # noqa: PLC0415
+
+    try:
+        return _split(within_tls(url.geturl(), joined(url.geturl(), location)))
+    except HttpError as error:
+        raise AmfastError(f"cannot talk to {_where(url)}: {error}") from None
 
 
 def _split(url: str) -> SplitResult:

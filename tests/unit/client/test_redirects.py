@@ -1,9 +1,13 @@
 """A webhook whose server redirects: the message arrives once, or the attempt says where it has ended."""
 
+import ssl
+from pathlib import Path
+
 import pytest
 
 from amfast.client import redirects
 from amfast.client.answers import Answer
+from amfast.client.errors import HttpError
 from amfast.client.http import NetworkClient
 from amfast.config.http import HttpConfig
 from amfast.config.kinds import Secret
@@ -13,9 +17,12 @@ from amfast.model.notification import NotifyError
 from amfast.receivers.discord import Discord
 from amfast.receivers.webhook import Webhook
 from tests.support.alerts import alert
+from tests.support.certificates import Authority
 from tests.support.http import GivenHttp, at_once, notification, notify
+from tests.support.recording_server import Neighbourhood, RecordingServer
 from tests.support.templates import renderer
 from tests.unit.client.raw_server import reply, talk
+from tests.unit.client.test_receivers_http_config import Server, config, post
 
 HTML = "Content-Type: text/html"
 PAGE = reply(200, b"<!DOCTYPE html><p>Welcome", HTML)
@@ -27,10 +34,10 @@ def attempt(status: int, location: str, then: bytes) -> tuple[str, list[str]]:
     results = []
 
     async def use(client: NetworkClient, url: str) -> Answer:
-        config = WebhookConfig(url=Secret(f"{url}/hook/T0KEN"))
+        keys = WebhookConfig(url=Secret(f"{url}/hook/T0KEN"))
         made = notification(alert(alertname="X"))
         try:
-            await Webhook(config, 0, client, renderer(), at_once).notify(made)
+            await Webhook(keys, 0, client, renderer(), at_once).notify(made)
             results.append(f"warning: {made.trouble}".replace(url, "URL") if made.trouble else "delivered")
         except NotifyError as error:
             results.append(f"{'retry' if error.retry else 'failed'}: {error}".replace(url, "URL"))
@@ -148,3 +155,67 @@ def test_the_key_that_an_integration_sends_does_not_follow_to_another_host() -> 
     assert b"K3Y" in first
     assert b"K3Y" not in second
     assert b"a/b" in second
+
+
+@pytest.fixture
+def tls(tmp_path: Path) -> tuple[ssl.SSLContext, str]:
+    """The context of a server, and the ``tls_config`` that trusts it."""
+    authority = Authority(tmp_path)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(*authority.sign("server"))
+    return context, f"tls_config: {{ca_file: '{authority.file}'}}"
+
+
+def redirecting(status: int, location: str, context: ssl.SSLContext) -> list[Server]:
+    """A server with TLS that redirects ``/p``, and one without, whose port stands for ``{plain}``."""
+    plain = Server()
+
+    def answer(request: bytes) -> bytes:
+        if request.split()[1] == b"/p":
+            return reply(status, b"", f"Location: {location.format(plain=plain.port)}")
+        return reply(200, b'{"access_token": "T"}', "Content-Type: application/json")
+
+    return [Server(answer, context), plain]
+
+
+@pytest.mark.parametrize("status", redirects.REDIRECTS)
+@pytest.mark.parametrize(
+    "server",
+    ["http://127.0.0.1:{plain}", "HTTP://127.0.0.1", "http://127.0.0.1:443", "http://a:b@127.0.0.1:80"],
+)
+def test_a_redirect_to_http_on_the_same_host_stays_on_https_and_its_port(status, server, tls) -> None:
+    safe, plain = servers = redirecting(status, f"{server}/p/", tls[0])
+    how = config(f"authorization: {{credentials: T0KEN}}, {tls[1]}")
+    assert post(servers, how, "https://127.0.0.1:{0}/p").status == 200
+    assert safe.requests[1].startswith(b"POST /p/ ")
+    assert (safe.header("Authorization"), plain.requests) == (["Bearer T0KEN"], [])
+
+
+@pytest.mark.parametrize("status", redirects.REDIRECTS)
+@pytest.mark.parametrize("location", ["http://localhost:{plain}/new?key=K3Y", "http://127.0.0.1:{plain}/p"])
+def test_any_other_redirect_from_https_to_http_is_a_failure(status, location, tls) -> None:
+    safe, plain = servers = redirecting(status, location, tls[0])
+    with pytest.raises(HttpError, match=r"redirected from https to http://[\w.]+:\d+, which") as failure:
+        post(servers, config(tls[1]), "https://127.0.0.1:{0}/p")
+    assert (failure.value.retry, len(safe.requests), plain.requests) == (False, 1, [])
+
+
+def test_the_page_behind_a_redirect_is_fetched_with_tls(tls) -> None:
+    safe, plain = servers = redirecting(303, "http://127.0.0.1:{plain}/done", tls[0])
+    assert post(servers, config(tls[1]), "https://127.0.0.1:{0}/p").status == 200
+    assert (safe.requests[1].split()[:2], plain.requests) == ([b"GET", b"/done"], [])
+
+
+def test_a_request_for_a_token_does_not_leave_tls(tls) -> None:
+    plain = RecordingServer()
+    tokens = RecordingServer(tls=tls[0])
+    servers = Neighbourhood([plain, tokens])
+    tokens.token_replies = [(307, {"Location": f"http://localhost:{plain.port}/token"}, "")]
+    url = f"https://127.0.0.1:{tokens.tls_port}/token"
+    how = config(f"oauth2: {{client_id: me, client_secret: S3CRET, token_url: '{url}', {tls[1]}}}")
+    try:
+        with pytest.raises(HttpError, match="no token: redirected from https to http"):
+            post([Server()], how)
+    finally:
+        servers.close()
+    assert plain.seen == []

@@ -224,6 +224,27 @@ def test_redirects_are_followed_and_strangers_get_no_password(run: Run) -> None:
     assert seen[0]["line"].startswith("GET /api/v2/alerts?active=true")
 
 
+@pytest.mark.parametrize(("host", "is_followed"), [("127.0.0.1", True), ("localhost", False)])
+def test_a_redirect_does_not_leave_tls(run: Run, tmp_path: Path, host: str, *, is_followed: bool) -> None:
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(*Authority(tmp_path).sign("node"))
+    file = tmp_path / "http.yml"
+    file.write_text("{tls_config: {ca_file: authority.pem}, authorization: {credentials: abc}}")
+    safe, plain = Seen(), Seen()
+
+    def moved(request: BaseHTTPRequestHandler) -> Answer:
+        if request.path.startswith("/new"):
+            return safe(request)
+        return 301, {"Location": f"http://{host}:{plain_place.rpartition(':')[2]}/new{request.path}"}, b""
+
+    with serving(plain) as plain_place, serving(moved, context) as place:
+        url = f"--alertmanager.url=https://{place}"
+        status, _, error = run(f"--http.config.file={file}", url, "--no-version-check", "alert")
+    assert not plain
+    assert [one["authorization"] for one in safe] == ["Bearer abc"] * is_followed
+    assert (status == 0, "redirected from https to http" not in error) == (is_followed, is_followed)
+
+
 def test_a_server_that_redirects_for_ever_is_left(run: Run) -> None:
     with serving(lambda request: (302, {"Location": request.path}, b"")) as place:
         assert run(*at(place))[2].endswith(f"http://{place} redirected 10 times\n\n")

@@ -32,6 +32,7 @@ from amfast.web.message import RequestTarget, Response, WebRequest
 from amfast.web.traces import traced
 from tests.support.certificates import Authority
 from tests.support.traces import Collector
+from tests.unit.programs.tool.test_api import Seen, serving
 
 LOG = logging.getLogger("test")
 CALLER = {"traceparent": "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"}
@@ -137,6 +138,23 @@ def test_a_collector_is_trusted_by_tls_config_alone(tmp_path: Path) -> None:
     collector.close()
     gc.collect()
     assert (before, len(collector.requests)) == (2, 2)
+
+
+@pytest.mark.parametrize("status", [302, 307])
+def test_spans_do_not_follow_a_redirect_out_of_tls(collector: Collector, tmp_path: Path, status: int) -> None:
+    authority = Authority(tmp_path)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(*authority.sign("collector"))
+    asked, plain = [], Seen()
+
+    def moved(request: Any) -> tuple[int, dict[str, str], bytes]:
+        asked.append(request.rfile.read(int(request.headers["Content-Length"])))
+        return status, {"Location": f"http://{plain_place}/v1/traces"}, b""
+
+    with serving(plain) as plain_place, serving(moved, context) as place:
+        tls = TlsConfig(ca_file=str(authority.file))
+        send(config(collector, endpoint=place, insecure=False, tls_config=tls))
+    assert (len(asked), len(plain)) == (1, 0)
 
 
 def test_renewed_certificate_files_are_used_without_a_reload(tmp_path: Path) -> None:
