@@ -21,6 +21,7 @@ from amfast.client.errors import HttpError
 from amfast.client.redaction import without
 from amfast.config.http import JWT_GRANT, BasicAuth, HttpConfig, OAuth2
 from amfast.config.kinds import Secret
+from amfast.config.url import Url
 from amfast.model.notification import ANSWER_S
 from amfast.runtime.clock import Clock
 
@@ -202,13 +203,14 @@ class Tokens:
     ) -> tuple[str, int]:
         body = urlencode(sorted(form.items())).encode()
         try:
-            answer = await with_late_body(await self._post(config.token_url, headers, body, http))
+            answer = await with_late_body(await self._post(str(config.token_url), headers, body, http))
         except HttpError as error:
             raise HttpError(f"no token: {error}", retry=error.retry, suspect="oauth2") from None
         return token_of(answer, (*secrets, *_secret_parameters(config), *answer.secrets))
 
 
 def _secret_parameters(config: OAuth2) -> Iterator[str]:
+    yield from Url(config.token_url).secrets()
     for _, value in config.endpoint_params:
         if isinstance(value, Secret):
             yield from (value.reveal(), quote_plus(value.reveal()), *value.parts)

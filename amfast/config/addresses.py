@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from typing import ClassVar, Final
 
 from amfast.config.emit import Tree
-from amfast.config.kinds import SECRET_TEXT, Secret, secret_of, text_of
+from amfast.config.kinds import SECRET_TEXT, Secret, Text, secret_of, text_of
 from amfast.config.schema import JsonSchema, Kind, YamlCursor
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.url import Url, normal_url, proxy_problem, url_problem
@@ -17,7 +17,7 @@ _VARIABLE: Final = "^[$][{][A-Za-z_][A-Za-z0-9_]*[}]"
 
 
 class _Url(Kind["Url | None"]):
-    """A URL that may be shown, apart from a password in it."""
+    """A URL that may be shown, apart from its password and the values of its query."""
 
     def __init__(self, title: str, problem: Callable[[str], str | None], pattern: str) -> None:
         super().__init__(None)
@@ -42,6 +42,25 @@ class _Url(Kind["Url | None"]):
 
     def empty(self, value: Url | None) -> bool:
         return value is None
+
+
+class TextWithSecrets(str):
+    """The text of a URL that has a password or values in its query."""
+
+    __slots__ = ()
+
+
+class _UrlText(Text):
+    """A URL that Alertmanager loads as any text. It is masked as other URLs are, unless it is a template."""
+
+    is_text = False
+
+    def read(self, cursor: YamlCursor) -> str:
+        text = super().read(cursor)
+        return TextWithSecrets(text) if TEMPLATE_MARK not in text and Url(text).secrets() else text
+
+    def show(self, value: str) -> Tree:
+        return Url(str(value)).shown() if isinstance(value, TextWithSecrets) else value
 
 
 class _SecretUrl(Kind["Secret | None"]):
@@ -132,6 +151,8 @@ class _HostPort(Kind["HostPort | None"]):
 
 URL: Final = _Url("URL", url_problem, _HTTP)
 PROXY_URL: Final = _Url("proxy URL", proxy_problem, "")
+URL_TEXT: Final = _UrlText()
+URL_TEMPLATE: Final = _UrlText("template")
 SECRET_URL: Final = _SecretUrl(None)
 SECRET_TEMPLATE_URL: Final = _SecretTemplateUrl(None)
 HOST_PORT: Final = _HostPort(None)

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any, Final
 
-from amfast.config.addresses import PROXY_URL
+from amfast.config.addresses import PROXY_URL, URL_TEXT
 from amfast.config.containers import FREE_MAP, TEXTS, BlockOf, ListOf, MapOf, ValueBlockOf
 from amfast.config.headers import HEADERS, Headers
 from amfast.config.kinds import BOOL, FILE, PATH, SECRET, TEXT, Secret
@@ -70,7 +70,7 @@ class OAuth2(Block):
     audience: str = key(TEXT, "", "Audience named in the JWT; if unset, `token_url`.")
     claims: Mapping[str, Any] | None = key(FREE_MAP, None, "More claims of the JWT.")
     scopes: tuple[str, ...] = key(TEXTS, (), "What the token shall allow.")
-    token_url: str = key(TEXT, "", "Where the token is fetched.", required=True)
+    token_url: str = key(URL_TEXT, "", "Where the token is fetched.", required=True)
     endpoint_params: TokenParameters = key(
         TOKEN_PARAMETERS,
         (),

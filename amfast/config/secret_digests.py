@@ -12,6 +12,7 @@ import json
 from collections.abc import Iterator, Mapping
 from typing import Final
 
+from amfast.config.addresses import TextWithSecrets
 from amfast.config.empty_lists import empty_lists
 from amfast.config.file_names import FILE_NAMES, file_names_digest
 from amfast.config.kinds import Secret
@@ -34,8 +35,10 @@ def secrets_in(value: object, path: str = "") -> Iterator[tuple[str, Secret]]:
     match value:
         case Secret() if value.reveal():
             yield path, value
-        case Url() if value.password():
-            yield path, Secret(value.password())
+        case Url() if hidden := value.secrets():
+            yield path, Secret("&".join(hidden))
+        case TextWithSecrets():
+            yield from secrets_in(Url(value), path)
         case Block():
             for row in rows_of(type(value)):
                 if row.kind is not None:

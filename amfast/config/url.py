@@ -25,21 +25,34 @@ _PATH_AS_GIVEN: Final = r"(?:[A-Za-z0-9\-_.~!$&'()*+,;=:@\[\]/]|%[0-9a-fA-F]{2})
 _FRAGMENT_AS_GIVEN: Final = r"(?:[A-Za-z0-9\-_.~!$&'()*+,;=:@\[\]/?]|%[0-9a-fA-F]{2})*"
 _HOST_SAFE: Final = _PLAIN + "!$&'()*+,;=:[]<>\"%"
 _MASK: Final = "xxxxx"
+_QUERY_VALUE: Final = re.compile(r"(?:^|(?<=&))([^&=]*=|(?=[^&=]+(?:&|$)))([^&]+)")
+"""A name with its ``=``, and its value. A parameter without ``=`` is all value, as it may be a token."""
 
 
 @dataclass(frozen=True, slots=True, repr=False)
 class Url:
-    """A URL as it is printed. Only :meth:`reveal` shows its password."""
+    """A URL as it is printed. Only :meth:`reveal` shows its password and the values of its query."""
 
     _text: str
 
     def reveal(self) -> str:
-        """The URL with its password."""
+        """The URL with its secrets."""
         return self._text
 
     def password(self) -> str:
         """The password as it stands in the URL, or an empty text."""
         return self._login().partition(":")[2]
+
+    def secrets(self) -> list[str]:
+        """What :meth:`shown` masks, as it stands in the URL."""
+        values = [value for _, value in _QUERY_VALUE.findall(self._around_query()[1])]
+        return list(filter(None, [self.password(), *values]))
+
+    def _around_query(self) -> tuple[str, str, str]:
+        """The text up to the query, the query without its ``?``, and the rest."""
+        address, hash_sign, fragment = self._text.partition("#")
+        base, question, query = address.partition("?")
+        return base + question, query, hash_sign + fragment
 
     def _login(self) -> str:
         return re.split(r"[/?#]", self._without_scheme(), maxsplit=1)[0].rpartition("@")[0]
@@ -49,13 +62,13 @@ class Url:
         return self._text.split("://", 1)[-1]
 
     def shown(self) -> str:
-        """The URL with its password masked."""
-        rest = self._without_scheme()
-        user = self._login()
-        name, colon, _ = user.partition(":")
-        if not colon:
-            return self._text
-        return f"{self._text.removesuffix(rest)}{name}:{_MASK}{rest[len(user) :]}"
+        """The URL with its password and the values of its query masked."""
+        base, query, fragment = self._around_query()
+        login = self._login()
+        name, colon, _ = login.partition(":")
+        if colon:
+            base = base.replace(f"{login}@", f"{name}:{_MASK}@", 1)
+        return base + _QUERY_VALUE.sub(rf"\g<1>{_MASK}", query) + fragment
 
     def __repr__(self) -> str:
         return f"Url({self.shown()!r})"

@@ -8,6 +8,7 @@ from functools import cache, partial
 from typing import Any, ClassVar
 
 from amfast.client.redaction import parts_of, without
+from amfast.config.addresses import TextWithSecrets
 from amfast.config.files import NOT_UTF8, read_secret
 from amfast.config.headers import Header
 from amfast.config.kinds import Secret
@@ -158,7 +159,9 @@ def _secrets(value: Any) -> Iterator[str]:  # noqa: ANN401 - whatever a configur
         yield value.reveal()
         yield from value.parts
     elif isinstance(value, Url):
-        yield value.password()
+        yield from value.secrets()
+    elif isinstance(value, TextWithSecrets):
+        yield from Url(value).secrets()
     elif isinstance(value, tuple):
         for child in value:
             yield from _secrets(child)

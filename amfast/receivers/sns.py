@@ -56,7 +56,7 @@ class Sns(Pager[SnsConfig]):
 
     async def page(self, fallback: FallbackTexts) -> None:
         """Publish the message, and a simplified one if it is refused."""
-        url = fallback.texts.needed(self.config.api_url, "api_url") or await self._aws.address()
+        url = fallback.texts.needed(str(self.config.api_url), "api_url") or await self._aws.address()
         message = configured_message(self.config, fallback)
         try:
             await self._publish(url, message)

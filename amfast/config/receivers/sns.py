@@ -3,6 +3,7 @@
 from dataclasses import dataclass
 from typing import ClassVar, Final
 
+from amfast.config.addresses import URL_TEMPLATE
 from amfast.config.containers import MapOf, Pairs, ValueBlockOf
 from amfast.config.kinds import BOOL, SECRET, TEMPLATE, TEXT, Secret
 from amfast.config.receivers.common import HttpIntegration, default, with_http
@@ -43,7 +44,7 @@ class SnsConfig(HttpIntegration):
     default_timeout_s: ClassVar[float] = 60
     is_retried_on_429: ClassVar = True
 
-    api_url: str = key(TEMPLATE, "", "Where the API is; if unset, by region.")
+    api_url: str = key(URL_TEMPLATE, "", "Where the API is; if unset, by region.")
     sigv4: Sigv4 = key(ValueBlockOf(lambda: Sigv4), Sigv4(), "How requests are signed.", shown=True)
     topic_arn: str = key(TEMPLATE, "", "Topic to publish to.")
     phone_number: str = key(TEMPLATE, "", "Phone to send to.")

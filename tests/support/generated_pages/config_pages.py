@@ -79,6 +79,9 @@ mails fail. Before an Alertmanager reads the file, also as one member of a clust
 An error gives the place of a mistyped secret, and does not quote it. Put secrets in single quotes, because YAML reads
 `password: &abc` and `password: #abc` as empty, without an error.
 
+Where a URL of a service, a proxy or a token server is shown, its password and the values of its query are masked.
+Templates that are not typed as secrets, such as the links in a message, are shown as they are written.
+
 A value in OAuth 2's `endpoint_params` is a secret if it has `${NAME}`. It also is if its name contains `token`,
 `secret`, `pass`, `pwd`, `assertion`, `key`, `code`, `credential`, `jwt` or `ticket`, unless that ends with `_type`,
 `_use`, `_format` or `_method`.

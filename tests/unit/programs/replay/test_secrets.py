@@ -94,6 +94,22 @@ def test_any_other_secret_is_a_change(secret: str) -> None:
     assert ("team/wecom[0]" in verdict.hidden) == (secret == "hunter5")
 
 
+QUERIES = f"""{FIRST}- name: pager
+  pagerduty_configs:
+  - {{routing_key: k, url: 'http://gateway/?token=hunter6'}}
+  - routing_key: k
+    url: http://gateway/?token=hunter7
+    http_config: {{oauth2: {{client_id: me, token_url: 'http://tokens/?key=hunter8'}}}}
+"""
+
+
+@pytest.mark.parametrize("secret", ["nothing", "hunter6", "hunter7", "hunter8"])
+def test_a_value_in_a_query_is_compared_like_any_other_secret(secret: str) -> None:
+    assert "hunter" not in at_node(QUERIES)[0].original
+    verdict = judged(QUERIES.replace(secret, "other"), old=QUERIES)
+    assert verdict.outcome is (ReplayOutcome.UNCHANGED if secret == "nothing" else ReplayOutcome.CHANGES)
+
+
 def test_a_changed_secret_that_may_be_that_of_another_receiver_is_not_known() -> None:
     assert judged(FIRST.replace("hunter2", "other"), chosen="mail/").outcome is ReplayOutcome.UNKNOWN
 
