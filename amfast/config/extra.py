@@ -40,6 +40,7 @@ if TYPE_CHECKING:
 KNOWN: Final = "receivers of the first file"
 """The entry of ``ConfigWalk.notes`` with the receivers by name. It is missing if the first file has errors."""
 UNKNOWN: Final = "names that the first file lacks"
+ORPHANS: Final = "integrations of the names that the first file lacks"
 NOTIFIED: Final = "receivers that keys of amfast.yml notify"
 _FALLBACK_AFTER_NS: Final = 120 * 10**9
 
@@ -48,6 +49,7 @@ def _is_known(cursor: YamlCursor, name: str) -> bool:
     """Whether the first file has this receiver.
 
     If it has not, that is only a warning. The two files are often changed one after the other, and by different people.
+    A reload is rejected only if integrations in use would be lost (``extra_file.check_no_orphans``).
     """
     receivers = cursor.walk.notes.get(KNOWN)
     if receivers is None or name in receivers:
@@ -225,6 +227,12 @@ class _ByReceiver(MapOf[ReceiverExtra]):
         extras = [(entry, self._item.value(entry)) for entry in entries(cursor)]
         receivers = cursor.walk.notes.get(KNOWN, {})
         with_robots = {entry.key for entry, extra in extras if extra.robots}
+        cursor.walk.notes[ORPHANS] = [
+            (entry.key, robot)
+            for entry, extra in extras
+            if entry.key not in receivers
+            for robot in extra.robots
+        ]
         for entry, extra in extras:
             fallback = receivers.get(extra.fallback)
             if fallback is not None and not fallback.integrations and extra.fallback not in with_robots:

@@ -9,14 +9,14 @@ from typing import Any, Final
 from amfast.config.containers import BlockOf
 from amfast.config.cursor import Advice, LocatedTemplate, is_null
 from amfast.config.emit import Printed
-from amfast.config.extra import KNOWN, NOTIFIED, UNKNOWN, Extra, ReceiverExtra
+from amfast.config.extra import KNOWN, NOTIFIED, ORPHANS, UNKNOWN, Extra, ReceiverExtra
 from amfast.config.globals import inherit_global
 from amfast.config.lines import document, lines_of
 from amfast.config.nodes import Mapping, Node, Scalar, Sequence, content_digest
 from amfast.config.receivers.email import with_oauth2
 from amfast.config.schema import Block, ConfigWalk, Rows, YamlCursor, read_block, rows_of
 from amfast.config.tree import ReceiverKind, rows
-from amfast.config.types import Config, Receiver
+from amfast.config.types import Config, IntegrationConfig, Receiver
 from amfast.model.errors import ConfigError
 
 
@@ -59,6 +59,7 @@ class ExtraFile:
     content_digest: str
     notified: frozenset[str]
     unknown: frozenset[str]
+    orphans: tuple[tuple[str, IntegrationConfig], ...]
     warnings: tuple[str, ...]
     unsupported: tuple[str, ...]
     templates: tuple[LocatedTemplate, ...]
@@ -85,6 +86,7 @@ def read_extra(data: bytes, name: str, walk: ConfigWalk, first: Config | None) -
         content_digest=content_digest(root),
         notified=frozenset(walk.notes.get(NOTIFIED, ())),
         unknown=frozenset(walk.notes.get(UNKNOWN, ())),
+        orphans=tuple(walk.notes.get(ORPHANS, ())),
         warnings=tuple(lines_of(name, walk.warnings)),
         unsupported=tuple(lines_of(name, walk.unsupported)),
         templates=tuple(template.in_file(name) for template in walk.templates),
@@ -129,6 +131,7 @@ def joined(first: Config, file: ExtraFile) -> Config:
         extra_content_digest="" if file.is_empty else file.content_digest,
         notified_without_route=file.notified,
         unknown_receivers=file.unknown,
+        orphans=file.orphans,
         warnings=first.warnings + file.warnings,
         unsupported=first.unsupported + file.unsupported,
         located_templates=first.located_templates + file.templates,
@@ -143,6 +146,39 @@ def _receiver(receiver: Receiver, extra: ReceiverExtra | None, *, is_notified: b
     if extra.smtp_oauth2 is not None:
         receiver = replace(receiver, integrations=with_oauth2(receiver.integrations, extra.smtp_oauth2))
     return replace(receiver, extra=extra, integrations=(*receiver.integrations, *extra.robots))
+
+
+def check_no_orphans(old: Config, new: Config, first_name: str, extra_name: str) -> None:
+    """Raise ConfigError if a reload would leave integrations in use under a name that the first file lacks."""
+    if not new.orphans:
+        return
+    kept = [robot.audience() for _, robot in _robots_in_use(new)]
+    lost = [(name, robot.audience()) for name, robot in _robots_in_use(old) if robot.audience() not in kept]
+    names = dict.fromkeys(
+        name
+        for name, robot in new.orphans
+        for old_name, audience in lost
+        if name == old_name or robot.audience() == audience
+    )
+    if names:
+        raise ConfigError(
+            "\n".join(
+                f"{extra_name}: receivers.{name}: integrations that are in use would be lost, as {first_name} has no "
+                f"receiver named {name!r}. Rename the receiver in both files, or delete it from both to remove it"
+                for name in names
+            )
+        )
+
+
+def _robots_in_use(config: Config) -> Iterator[tuple[str, IntegrationConfig]]:
+    """The integrations of ``amfast.yml`` that a route or a fallback leads to, with the names of their receivers."""
+    used, routes = set(config.notified_without_route), [config.route]
+    for route in routes:
+        used.add(route.receiver)
+        routes += route.routes
+    for receiver in config.receivers:
+        if receiver.name in used:
+            yield from ((receiver.name, robot) for robot in receiver.extra.robots)
 
 
 def losses(config: Config) -> Iterator[str]:

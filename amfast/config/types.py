@@ -154,6 +154,8 @@ class Config:
     """The receivers that keys of ``amfast.yml`` notify. They are built even if no route names them."""
     unknown_receivers: frozenset[str] = frozenset()
     """The names in ``amfast.yml`` that no receiver has."""
+    orphans: tuple[tuple[str, IntegrationConfig], ...] = field(default=(), repr=False, compare=False)
+    """The integrations that ``amfast.yml`` has under such names, each with its name."""
 
     @property
     def original(self) -> str:

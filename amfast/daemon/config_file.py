@@ -4,6 +4,7 @@ import logging
 from pathlib import Path
 
 from amfast.cli.flags import Options
+from amfast.config.extra_file import check_no_orphans
 from amfast.config.types import Config
 from amfast.daemon.environment import Environment
 from amfast.daemon.file_watch import FileWatch
@@ -57,13 +58,16 @@ class ConfigFile:
         self._watch.reading()
         self._token_watch.reading()
         try:
-            config = self._latest = self._read(
+            config = self._read(
                 self._path, self._mode, template_problem, self._extra, self._expand_env, self._latest
             )
             self._check_supported(config)
+            if self._latest is not None:  # A start goes on, as the other receivers must still be notified.
+                check_no_orphans(self._latest, config, str(self._path), str(self._extra))
         except AmfastError as error:
             log_lines(_log, "Loading configuration file failed", error, **attrs)
             raise
+        self._latest = config
         tokens = () if config.extra.access is None else config.extra.access.tokens
         token_watch = FileWatch(*(Path(token.file) for _, token in tokens))
         token_watch.reading()

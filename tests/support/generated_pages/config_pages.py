@@ -112,8 +112,11 @@ The guide shows [fallbacks and rate limits](../notifications.md), [escalation an
 
 - Both files are read and reloaded together, also by `--config.auto-reload`. After an error in either, nothing changes.
 - Unlike in the first file, a key without a value is an error.
-- Settings for a receiver that the first file lacks have no effect, and block no reload. The log has a warning,
+- Settings for a receiver that the first file lacks have no effect. The log has a warning,
   the health check fails, and `amfast_config_unknown_receivers` counts such names.
+- A reload is rejected if it would leave integrations that are in use under such a name. So rename or delete a receiver
+  with integrations of `amfast.yml` in both files. `--config.auto-reload` tries again when the second file changes.
+  A start only warns, so that the other receivers are still notified.
 - All relative file names in it start from its own folder. `global.http_config` and `templates` of the first file apply.
 - `check-config` lists what would be lost by going back to Alertmanager. `receivers test` and `replay` take
   `--config.extra` too.
