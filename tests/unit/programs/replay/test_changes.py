@@ -85,18 +85,33 @@ def test_what_a_reload_sends_is_qualified_if_the_configuration_has_changed_in_th
         assert ("The configuration last changed at 2026-12-18 09:05:00." in out) == bool(entries), out
 
 
+def pending_until(end_s: int) -> list[object]:
+    """An alert joins a group whose next flush is at 630 s, after another alert's resolution was sent."""
+    entries = [change(0, "Disk", instance=name) for name in "ab"]
+    return [
+        *entries,
+        change(100, "Disk", "ended", instance="a"),
+        change(400, "Disk", instance="c"),
+        until(end_s),
+    ]
+
+
 def test_a_notification_that_is_due_anyway_is_no_change_because_it_lists_an_old_resolution_again(
     tool: Replay,
 ) -> None:
-    entries = [change(0, "Disk", instance=name) for name in "ab"]
-    entries += [change(100, "Disk", "ended", instance="a"), change(400, "Disk", instance="c"), until(410)]
     for new, expected in (
         (f"# A comment\n{CONFIG}", 0),
         (f"{CONFIG}inhibit_rules: [{{source_matchers: [a=b]}}]", 3),
     ):
-        status, out = tool(new, *entries)
+        status, out = tool(new, *pending_until(629))
         assert status == expected, out
         assert "the reload itself" not in out, out
+
+
+def test_a_pending_notification_that_the_reload_brings_forward_is_named(tool: Replay) -> None:
+    status, out = tool(f"{CONFIG}inhibit_rules: [{{source_matchers: [a=b]}}]", *pending_until(410))
+    assert status == 2, out
+    assert "the reload itself would send 1 notification, at once" in out, out
 
 
 def test_a_resolution_that_the_reload_drops_is_named(tool: Replay) -> None:
