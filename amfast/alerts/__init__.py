@@ -9,6 +9,10 @@ looks up since when an alert has fired, ``recent.py`` knows the changes that hav
 It parses everything else, and checks the whole body before it stores any of it. Only a post of more than 1 MiB is
 checked and stored read by read, while it arrives (``web/upload.py``).
 
+**A repeated resolution does not end a later report of firing**, because replicas of Prometheus may disagree. Each row
+keeps the latest end among its resolutions, which tells a repeat from a first resolution that is dated back
+(``_ext/alerts/report_times.pxd``).
+
 The table stores each label pair once, as the JSON that lists copy. It passes each report to
 ``_ext/sharing/reports.pyx``, whose log of changes the members pull.
 

@@ -17,7 +17,8 @@ An ordinary repeat is not logged. So where Prometheus sends to all nodes, repeat
 **Of two reports the later end holds, unless the alert was resolved or shortened after that end was reported**
 (``conflicts.py``). A single node that had received both would come to the same result. Records carry the ages of
 reports by monotonic time, so a wrong clock does not change their order. An alert that was only read from disk loses
-against nearly any report.
+against nearly any report. A resolution that Prometheus repeats counts from its first post (``report_times.pxd`` in
+``_ext/alerts/``).
 
 **A scan repairs what the log has missed.** It pulls all records of a member. A node scans each process that it meets,
 and at its own start its flushes wait for that, for a limited time. Every 15 s it also compares a digest of its firing

@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
-from math import inf
+from math import inf, isclose
 from typing import Final
 
 from tests.blackbox.plan import Alert, Silence
@@ -35,7 +35,12 @@ class Facts:
         """These are the posts of each group."""
         self.posts_by_alert: dict[Alert, list[Post]] = defaultdict(list)
         posts_by_alert = self.posts_by_alert
+        self.stale_repeats: dict[Alert, list[Post]] = defaultdict(list)
+        """These posts repeat a resolution after another replica has reported the alert as firing, and do not count."""
         for post in record.posts:
+            if _is_stale_repeat(post, posts_by_alert[post.alert]):
+                self.stale_repeats[post.alert].append(post)
+                continue
             self.posts[post.alert.group].append(post)
             posts_by_alert[post.alert].append(post)
         self.firing = {alert: _firing(posts) for alert, posts in posts_by_alert.items()}
@@ -173,6 +178,12 @@ class Facts:
             )
             if downtime.is_killed and is_at_risk:
                 yield Span(killed_s, min((post.at_s for post in posts if post.at_s > killed_s), default=inf))
+
+
+def _is_stale_repeat(post: Post, earlier: Sequence[Post]) -> bool:
+    if post.is_firing or post.is_of_script or not earlier or earlier[-1].ends_s <= post.at_s:
+        return False
+    return any(not other.is_firing and isclose(other.ends_s, post.ends_s) for other in earlier)
 
 
 def _firing(posts: Sequence[Post]) -> list[Span]:

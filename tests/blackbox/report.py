@@ -6,7 +6,7 @@ from math import inf
 from random import Random
 from typing import Final
 
-from tests.blackbox import edits, on_call, scenarios, situations, storms
+from tests.blackbox import edits, on_call, replicas, scenarios, situations, storms
 from tests.blackbox.plan import Acknowledgement, Alert, Downtime, Plan
 from tests.blackbox.play import play
 from tests.blackbox.record import Notice, Record, Request
@@ -14,7 +14,14 @@ from tests.blackbox.rules import Violation
 
 SCENARIOS: Final = {
     scenario.__name__: scenario
-    for scenario in (*scenarios.ALL, *situations.ALL, *storms.ALL, *on_call.ALL, *edits.ALL)
+    for scenario in (
+        *scenarios.ALL,
+        *situations.ALL,
+        *storms.ALL,
+        *on_call.ALL,
+        *edits.ALL,
+        replicas.replicas,
+    )
 }
 _LINES_MAX: Final = 24
 

@@ -16,6 +16,7 @@ from tests.blackbox.on_call_rules import acknowledged, early, handed, heard, mar
 from tests.blackbox.plan import Alert, Outlet
 from tests.blackbox.readers import readers
 from tests.blackbox.record import Notice, Record, Request
+from tests.blackbox.replicas import steady
 from tests.blackbox.spans import Span, covers, touches, without
 
 PROMPT_S: Final = 1.0
@@ -649,5 +650,6 @@ RULES: Final[Mapping[str, Rule]] = {
         promised,
         replaced,
         discreet,
+        steady,
     )
 }

@@ -12,7 +12,7 @@ from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.alert import Alert
 from amfast.model.json_text import encode_for_html
 from amfast.model.labels import Labels
-from amfast.model.timestamp import Time, format_ms
+from amfast.model.timestamp import NS, Time, format_ms
 from tests.models.intake import NameCheck, parse_alerts
 from tests.models.labels import compare_labels
 
@@ -46,6 +46,8 @@ class PlainTable:
         self._is_name = is_name
         self._limit = limit
         self.alerts: dict[tuple[tuple[str, str], ...], Alert] = {}
+        self._resolved_us: dict[tuple[tuple[str, str], ...], int] = {}
+        """The latest end among the resolutions of each alert."""
 
     def post(self, body: bytes, now: Time, resolve_timeout_ns: int) -> Verdict:
         """Store the alerts of a body. Raises RequestRefused, with nothing stored."""
@@ -58,6 +60,13 @@ class PlainTable:
                 verdict.dropped += 1
                 continue
             verdict.stored += 1
+            if known is None:
+                self._resolved_us.pop(key, None)
+            if alert.resolved_at(now.ns) and not alert.timeout:
+                ends_us, resolved_us = alert.ends_at.ns // 1000, self._resolved_us.get(key, 0)
+                if known and resolved_us and ends_us <= resolved_us and outlives_repeat(known, alert):
+                    continue
+                self._resolved_us[key] = max(ends_us, resolved_us)
             self.alerts[key] = after_report(known, alert) if known else alert
         return verdict
 
@@ -80,6 +89,13 @@ class PlainTable:
 
     def in_order(self) -> list[Alert]:
         return sorted(self.alerts.values(), key=lambda it: fingerprint(it.labels))
+
+
+def outlives_repeat(known: Alert, resolution: Alert) -> bool:
+    """Whether an alert fires on although a resolution is repeated, because both look like reports of Prometheus."""
+    now_ns = resolution.updated_at.ns
+    expires_soon = not known.timeout and known.ends_at.ns // NS - now_ns // NS < 21 * 60
+    return bool(resolution.generator_url) and expires_soon and not known.resolved_at(now_ns)
 
 
 def after_report(known: Alert, new: Alert) -> Alert:

@@ -21,6 +21,7 @@ from amfast._ext.messages.message cimport Text, reserve
 from amfast._ext.alerts.pool cimport FEW_PAIRS, Name, Pair, Pool, compare_bytes
 from amfast._ext.codec.protobuf cimport VARINT_BYTES_MAX, Reader, put_varint, read_nested, read_varint, reader_of
 from amfast._ext.containers.slots cimport NOTHING, Slots, slots_add, slots_home, slots_next, slots_resize
+from amfast._ext.alerts.report_times cimport saved_resolved_us
 from amfast._ext.alerts.table cimport (
     RESTORED, ROW_BYTES, STORED, TIMEOUT, Form, Row, StoredAlert, Table, notes_of, text_size,
 )
@@ -381,6 +382,7 @@ cdef bint _restore_row(Table table, _Slice pairs, Reader* reader, Lease* lease) 
         )
     if end_micros(&loaded.ends) <= micros(&loaded.updated):
         table.rows[id].episode.began_us = 0  # A resolution alone does not show that the alert has ever fired here.
+    table.rows[id].resolved_us = 0 if flags & FLAG_TIMEOUT else saved_resolved_us(&loaded, &lease.saved)
     is_lent = _lend(&loaded, lease)
     table.rows[id].starts, table.rows[id].ends, table.rows[id].updated = loaded.starts, loaded.ends, loaded.updated
     table._set_timeout(id, is_lent or flags & FLAG_TIMEOUT)

@@ -35,6 +35,7 @@ cdef struct Row:
     PyObject* silenced  # a tuple of silence ids that match, NULL for none
     PyObject* inhibited  # a tuple of fingerprints in hexadecimal, NULL for none
     Episode episode
+    int64_t resolved_us  # the latest end among its resolutions, or 0; see ``is_known_resolution``
     uint32_t labels_size
     uint32_t current_form  # the form with the current annotations and URL
     uint32_t forms  # the first of its forms
@@ -82,6 +83,10 @@ cdef inline size_t text_size(Pool pool, Row* row, Form* form) noexcept:
     for i in range(form.notes_size):
         size += pool.pairs[notes_of(form)[i]].json_size
     return size
+
+
+cdef inline bint has_generator_url(Pool pool, Form* form) noexcept:
+    return form.url != NOTHING and pool.pairs[form.url].value_size != 0
 
 
 cdef inline bint has_all(Row* row, list required_pairs) except -1:
@@ -184,7 +189,6 @@ cdef class Table:
     cdef int _resize_forms(self, uint32_t room) except -1
     cdef int _resize_order(self, size_t room) except -1
     cdef int _store(self, uint32_t id) except -1
-    cdef bint _has_generator_url(self, uint32_t form) noexcept
     cdef void _set_timeout(self, uint32_t id, bint is_timeout) noexcept
     cdef void _set_known(self, uint32_t id, bint is_known) noexcept
     cdef bint has_room(self, uint32_t id, uint32_t form, Instant* ends) except -1

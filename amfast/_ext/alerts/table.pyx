@@ -19,7 +19,7 @@ from amfast._ext.alerts.pool cimport SOURCE_ANCHOR as POOL_SOURCE_ANCHOR
 from amfast._ext.alerts.pool cimport TARGET_ANCHOR as POOL_TARGET_ANCHOR
 from amfast._ext.alerts.pool cimport Pair, Pool, free_pairs
 from amfast._ext.alerts.recent cimport is_unrepeated_news
-from amfast._ext.alerts.report_times cimport has_ended, merge_times, moves_only_end, overlap
+from amfast._ext.alerts.report_times cimport has_ended, is_stale, merge_times, moves_only_end, note_resolution, overlap
 from amfast._ext.alerts.sorting cimport Fingerprinted, sort_into
 from amfast._ext.containers.sections cimport section_of, sections_fit, sections_free, sections_init, sections_used
 from amfast._ext.containers.slots cimport NOTHING, Slots, slots_add, slots_home, slots_next, slots_remove
@@ -273,7 +273,7 @@ cdef class Table:
         cdef Instant ended = row.ends
         cdef int64_t repeat_s
         cdef StoredAlert held
-        if self.watcher.is_copying and not self.watcher.admit(id, reported):
+        if not self.watcher.admit(id, reported) if self.watcher.is_copying else is_stale(self, id, form, reported, now):
             self._drop_unless_current(id, form)
             return 0
         if self.parsed_bytes > self.ask_above_bytes and (not is_stored or form != row.current_form):
@@ -312,6 +312,7 @@ cdef class Table:
             self.turns += 1
         cdef Instant* old_end = &ended if is_stored else NULL
         self.watcher.reported(id, reported, old_end, form != row.current_form, now)
+        note_resolution(&self.rows[id], reported, now)
         self._set_form(id, form)
         self.router.take(self, id)
         if is_stored and not is_unset(&ended) and not is_before(now, &ended) and not has_ended(&self.rows[id], now):
@@ -329,13 +330,10 @@ cdef class Table:
         if self.keeps_posted:
             self.posted.append((not is_stored, self.fields(id)))
         if len(self.recent) < self.recent_max and not self.watcher.is_copying:
-            repeat_s = self.repeated_within_s if self._has_generator_url(row.current_form) else 0
+            repeat_s = self.repeated_within_s if has_generator_url(self.pool, &self.forms[row.current_form]) else 0
             if is_unrepeated_news(old_end, was_timeout, &row.ends, reported.is_timeout, now, repeat_s):
                 self.recent.append(self.look_at(id))
         return 0
-
-    cdef bint _has_generator_url(self, uint32_t form) noexcept:
-        return self.forms[form].url != NOTHING and self.pool.pairs[self.forms[form].url].value_size != 0
 
     cdef void _set_timeout(self, uint32_t id, bint is_timeout) noexcept:
         self.states[id] = (self.states[id] & ~<int>TIMEOUT) | (TIMEOUT if is_timeout else 0)
@@ -557,6 +555,7 @@ cdef class Table:
         for id in range(start, end):
             if self.states[id] & STORED:
                 self.watcher.moved(id)
+                self.rows[id].resolved_us = 0  # By a clock that was ahead, reports of firing were resolutions.
                 if self.rows[id].episode.began_us:
                     self.rows[id].episode.began_us += step_ns // 1000
                     self.rows[id].episode.until_us += step_ns // 1000

@@ -7,7 +7,8 @@ from libc.stdlib cimport free, malloc, realloc
 from libc.string cimport memset
 
 from amfast._ext.alerts.pool cimport Pair
-from amfast._ext.alerts.table cimport RESTORED, TIMEOUT, Form, Row, StoredAlert, notes_of
+from amfast._ext.alerts.report_times cimport is_known_resolution
+from amfast._ext.alerts.table cimport RESTORED, TIMEOUT, Form, Row, StoredAlert, has_generator_url, notes_of
 from amfast._ext.codec.instant cimport is_before, near_instant
 from amfast._ext.codec.protobuf cimport append
 from amfast._ext.codec.xxh64 cimport avalanche, xxh64
@@ -214,10 +215,15 @@ cdef class Reports(Watcher):
 
     cdef bint _note_posted(self, Entry* entry, Report* reported, Instant* ended, Instant* now) noexcept:
         """Update the times of an entry, and return whether the report begins, ends, shortens or prolongs the alert."""
-        cdef Instant* ends = &self.table.rows[entry.row].ends
+        cdef Row* row = &self.table.rows[entry.row]
+        cdef Instant* ends = &row.ends
         cdef bint has_fired = ended != NULL and is_before(now, ended)
         cdef bint is_news = ended == NULL or entry.reported_us == NEVER
         entry.flags = (entry.flags | POSTED) & ~OUTRUN
+        # A repeated resolution keeps its first time, or it would end a report of firing that only a peer has yet.
+        if not (has_fired or is_news) and entry.shortened_us != NEVER and is_known_resolution(row, reported):
+            if not is_before(now, ends) and has_generator_url(self.table.pool, &self.table.forms[row.current_form]):
+                return False
         # The report resolves the alert, or moves its end back.
         if not is_before(now, &reported.ends) or (has_fired and is_before(ends, ended)):
             is_news = is_news or has_fired or entry.shortened_us != entry.reported_us
