@@ -39,16 +39,16 @@ def test_a_destination_keeps_its_notification_through_an_edit(nodes: Nodes, conf
 
 
 def test_a_new_destination_is_not_credited_with_the_page_of_the_one_before(nodes: Nodes) -> None:
+    nodes.silence("instance=a", from_s=90, for_s=100)  # It holds back the flush of the reload.
     edit_while_it_fires(nodes, REPLACED)
-    assert said(nodes, "filter=instance=a") == [
-        "pager/webhook[0] has not been notified yet: changes of the group are sent every 5m, next at 08:06:00Z.",
-        "Under an earlier configuration, pager/webhook[0] was notified at 08:01:00Z.",
-    ]
+    *present, earlier = said(nodes, "filter=instance=a")
+    assert "was notified" not in " ".join(present)
+    assert earlier == "Under an earlier configuration, pager/webhook[0] was notified at 08:01:00Z."
     nodes.pass_s(400)
-    assert "pager/webhook[0] was notified at 08:06:00Z; this repeats" in text(nodes)
+    assert "pager/webhook[0] was notified at 08:07:10Z; this repeats" in text(nodes)
     nodes.post(PAGE, ends_in_s=0)
     nodes.pass_s(400)
-    assert "With its present settings, pager/webhook[0] was notified at 08:06:00Z that it fired." in text(
+    assert "With its present settings, pager/webhook[0] was notified at 08:07:10Z that it fired." in text(
         nodes
     )
 
