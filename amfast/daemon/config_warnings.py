@@ -73,7 +73,6 @@ class SafetyNets:
             *self._lone_escalations(),
             *self._hasty_escalations(),
             *self._restless_escalations(),
-            *self._halved_repeats(),
         ]
 
     def holes(self) -> list[str]:
@@ -263,21 +262,6 @@ class SafetyNets:
                     f"{route.options.receiver!r} is notified while a time interval mutes "
                     f"{pagers[0].options.receiver!r}, of alerts that nobody else has got: "
                     f"give the route {route.name} time intervals too"
-                )
-
-    def _halved_repeats(self) -> Iterator[str]:
-        """A repeat is due a moment after the next flush, so it has to wait for the one after that."""
-        # If the configuration speaks of no heartbeat, Prometheus may send the usual one all the same.
-        for route in self.heartbeat_routes or self._root.match(_WATCHDOG):
-            options = route.options
-            if (
-                options.repeat_interval_ns == options.group_interval_ns
-                and options.receiver in self._notifying
-            ):
-                yield (
-                    f"the route {route.name} repeats a heartbeat to {options.receiver!r} only every "
-                    f"{format_duration(2 * options.group_interval_ns)}, as its repeat_interval equals its "
-                    "group_interval: make repeat_interval shorter"
                 )
 
     def _find_heartbeat_routes(self) -> list[Route]:

@@ -27,6 +27,8 @@ TIMER_RESOLUTION_US: Final = 1000
 """A timer of the event loop may fire this much before its time."""
 MARGIN_US: Final = 2 * TIMER_RESOLUTION_US
 """A flush that must not begin before a wall time is set this much later."""
+ALL_REPORTED_US: Final = 150_000_000
+"""With its defaults, Prometheus has sent all its alerts to a node that has run for this long."""
 SPACINGS: Final = 30
 """An escalation may wait for this part of ``min_age``, for alerts that follow closely."""
 
@@ -298,6 +300,7 @@ class Flush(Struct, frozen=True):
     """How events name the group; None if nothing is recorded of this flush."""
     interval_us: int = 0
     """The ``group_interval`` of the route."""
+    group_wait_ns: int = 0
     shifts: tuple[Shift, ...] = ()
     """See :attr:`amfast.dispatch.route.Route.shifts`."""
     pager_of: Callable[[Labels], PagerTimers] | None = None

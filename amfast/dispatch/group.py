@@ -22,6 +22,7 @@ from amfast._ext.alerts.snapshot import Snapshot, SnapshotAlerts
 from amfast._ext.alerts.table import StoredAlert
 from amfast.dispatch.blips import NO_BLIPS, EndedGroups
 from amfast.dispatch.flush import (
+    ALL_REPORTED_US,
     MARGIN_US,
     NO_ESCALATION,
     STAGGER,
@@ -68,8 +69,6 @@ from amfast.runtime.tasks import attempt
 LATE_MAX_US: Final = 2 * SPACING_US
 """A flush that begins no later than this counts as on time, so that load does not decide in which flush a notification
 is repeated."""
-_ALL_REPORTED_US: Final = 150_000_000
-"""With its defaults, Prometheus has sent all its alerts to a node that has run for this long."""
 
 
 class GroupContext(Struct, frozen=True):
@@ -431,7 +430,7 @@ class Group(GroupSchedule):
         """Whether the flush that begins comes too early for the awaited alerts, which then stay awaited."""
         is_early = self._flushes == 1 or self.timer.was_asked_for(due_us)
         if self._awaited in (Awaited.ANY, Awaited.OLDER):
-            return is_early or due_us < self._shared.context.timing.not_before_us + _ALL_REPORTED_US
+            return is_early or due_us < self._shared.context.timing.not_before_us + ALL_REPORTED_US
         return is_early and self._awaited is Awaited.SUCCESSOR
 
     def _time_of_flush_ns(self, due_us: int) -> int:
@@ -644,6 +643,7 @@ class Group(GroupSchedule):
             number,
             info,
             self._shared.interval_us,
+            route.options.group_wait_ns,
             route.shifts,
             self._pager_of if self._shared.pipeline.min_age_ns else None,
         )

@@ -85,9 +85,9 @@ class DeliveryContext:
         facts = NodeFacts(
             self.restored,
             self.started_ns,
-            self.is_on_call,
             is_shared_copy,
             self.nflog.is_of_go_member,
+            self.nflog.is_of_peer,
             self.nflog.is_of_other_routes,
         )
         object.__setattr__(self, "facts", facts)

@@ -21,8 +21,8 @@ from amfast.model.labels import Labels
 from amfast.model.news import only
 from amfast.model.notification import Integration
 from amfast.model.pace import Destination
-from amfast.notify.decision.rules import begun_anew, has_muted_news
-from amfast.notify.decision.terms import listed_ago_ns
+from amfast.notify.decision.rules import has_muted_news, news_again
+from amfast.notify.decision.terms import listed_ago_ns, repeat_after_ns, timed_out
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.log.log_keys import IntegrationName
 from amfast.notify.log.record import NO_HASHES, latest, united
@@ -160,7 +160,10 @@ class Pipeline:
         """Say what is left to do with the alerts that have passed the stages."""
         context = self.context
         unusual = flush.unusual
-        end = None if departures is None else partial(departures.record, flush, context.recording)
+        end = None
+        if departures is not None:
+            sent_late = NO_HASHES if flush.is_escalation else timed_out(flush, alerts)
+            end = partial(departures.record, flush, context.recording, sent_late)
         if flush.number == 1:
             for delivery in self._all_deliveries:
                 context.outbox.inheritance.take_debts(delivery.key(flush), flush, alerts)
@@ -283,7 +286,7 @@ class Pipeline:
         """
         times = [await stage.next_change_ns(flush, alerts) for stage in self.stages]
         for case in (delivery.case(flush, alerts) for delivery in self.deliveries):
-            left_ns = flush.repeat_interval_ns - listed_ago_ns(case)
+            left_ns = repeat_after_ns(case) - listed_ago_ns(case)
             if case.record.entry is not None and left_ns >= 0:
                 times.append(flush.now_ns + left_ns + 1)
         return min((time for time in times if time is not None), default=None)
@@ -355,7 +358,7 @@ class Pipeline:
 
     def _background(self, flush: Flush, alerts: Alerts) -> Background:
         cases = [delivery.case(flush, alerts) for delivery in self.deliveries]
-        logged = frozenset[int]().union(*[frozenset(case.record.firing) - begun_anew(case) for case in cases])
+        logged = frozenset[int]().union(*[frozenset(case.record.firing) - news_again(case) for case in cases])
         recovered_ns = latest(
             *[case.record.recovered_ns(alerts.firing) for case in cases if case.role.send_resolved]
         )

@@ -70,18 +70,20 @@ class Departures:
                     continue
                 (episode_ns,), (starts_ns,) = alerts.episodes_ns(position, 1), alerts.starts_ns(position, 1)
                 cause = self._waits.cause_of(episode_ns, starts_ns, ends_ns, now_ns)
-                if cause and alert_hash in no_news:
+                is_new_episode = episode_ns > logged_ns
+                if cause and alert_hash in no_news and not is_new_episode:
                     self._by_cause[Hindrance.NO_NEWS].append(alert_hash)
                 may_have_passed = (
                     cause in (Hindrance.HELD_BACK, Hindrance.NOT_ESCALATED) and starts_ns < forgotten_ns
                 )
-                if cause and alert_hash in is_news_to_some and not may_have_passed:
+                is_news = alert_hash in (unknown if is_new_episode else is_news_to_some)
+                if cause and is_news and not may_have_passed:
                     self._by_cause[cause].append(alert_hash)
             if len(alerts) > STEP_ITEMS:
                 yield
 
-    def record(self, flush: Flush, recording: Recording) -> None:
-        """Make one entry for each cause, without the alerts that somebody has got in the meantime."""
+    def record(self, flush: Flush, recording: Recording, sent_late: frozenset[int]) -> None:
+        """Make one entry for each cause, without the alerts that the flush sends late or that a peer has sent."""
         if (
             not self._by_cause
             or recording.to_history is None
@@ -91,7 +93,7 @@ class Departures:
             return
         since = [now.hashes - before.hashes for before, now in zip(self._before, self._read(), strict=True)]
         for cause, hashes in self._by_cause.items():
-            if unannounced := frozenset(hashes).difference(*since):
+            if unannounced := frozenset(hashes).difference(sent_late, *since):
                 why = self._waits.with_setting(cause)
                 recording.to_history(Unannounced(flush.group_info, why, tuple(unannounced)))
 

@@ -10,7 +10,6 @@ from amfast._ext.alerts.table import StoredAlert
 from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
-from amfast.model.labels import Labels
 from amfast.model.news import without
 from amfast.model.notification import NotifyError
 from amfast.notify.log.log_keys import Key
@@ -37,9 +36,9 @@ class NodeFacts(Struct, frozen=True):
 
     restored: RestoredAlerts
     started_ns: int
-    is_on_call: Callable[[Labels], bool]
     is_shared_copy: Callable[[StoredAlert], bool] | None
     is_of_go_member: Callable[[EntryFields], bool]
+    is_of_peer: Callable[[EntryFields], bool]
     is_of_other_routes: Callable[[EntryFields], bool]
 
 

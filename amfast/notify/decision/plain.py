@@ -17,8 +17,8 @@ from amfast.dispatch.flush import USUAL
 from amfast.model.notification import ESCALATION_LABEL
 from amfast.notify.decision.case import Case
 from amfast.notify.decision.due import ALL_RESOLVED, FIRST, MORE_FIRING, REPEAT, SOME_RESOLVED, Due
-from amfast.notify.decision.rules import Decision, Why, begun_anew, has_muted_news, muted_alerts_stay_open
-from amfast.notify.decision.terms import listed_ago_ns
+from amfast.notify.decision.rules import Decision, Why, has_muted_news, muted_alerts_stay_open, news_again
+from amfast.notify.decision.terms import awaits_repeats_for_ns, listed_ago_ns, repeat_after_ns, timed_out
 from amfast.notify.log.record import NO_HASHES, NO_RECORD, Record
 
 
@@ -33,10 +33,10 @@ def predict(case: Case) -> Decision | None:
         return Decision(Why.MUTED, case)
     known = NO_HASHES if entry is None else frozenset(entry.firing)
     firing, resolved = alerts.firing, alerts.resolved
-    is_repeat_due = entry is not None and listed_ago_ns(case) > case.flush.repeat_interval_ns
+    is_repeat_due = entry is not None and listed_ago_ns(case) > repeat_after_ns(case)
     if not known.issuperset(firing):
         why, reason = Why.NEW, MORE_FIRING if known else FIRST
-    elif not firing and case.flush.muted and case.record.pending:
+    elif not firing and ((case.flush.muted and case.record.pending) or awaits_repeats_for_ns(case)):
         return None
     elif not firing and not known.isdisjoint(resolved):
         why, reason = Why.OVER, ALL_RESOLVED
@@ -62,14 +62,15 @@ def _is_plain(case: Case) -> bool:
         return False
     if case.stand_ins and any(partner.record is not NO_RECORD for partner in case.stand_ins):
         return False
-    if (role.only_changes and alerts.resolved) or (flush.muted_resolved and has_muted_news(case)):
+    may_choose_others = alerts.resolved and (role.only_changes or timed_out(flush, alerts))
+    if may_choose_others or (flush.muted_resolved and has_muted_news(case)):
         return False
     if case.node.restored.downtimes and case.node.restored.may_doubt(alerts):
         return False
     may_be_new_again = entry is not None and (
         entry.receiver_data or len(alerts.begun_before(entry.timestamp_ns + 1)) < len(alerts)
     )
-    return not (may_be_new_again and begun_anew(case))
+    return not (may_be_new_again and news_again(case))
 
 
 def _are_no_news(case: Case) -> bool:

@@ -318,6 +318,17 @@ def _hold_cut_off(case: Case) -> Case:
     return case.noting(record.with_pending(held & record.told)).without(held)
 
 
+def _owe_timed_out(case: Case) -> Case:
+    """An alert that ``resolve_timeout`` has ended between two flushes is owed, unless its episode was notified."""
+    if not (case.is_first_to_hear and (timed_out := terms.timed_out(case.flush, case.alerts))):
+        return case
+    record = case.record
+    told = timed_out & record.told
+    told -= terms.later_than(terms.episodes_ns(case.alerts, told), record.at_ns)
+    resolved = terms.ended_before(case.alerts, record.recovered_ns(timed_out))
+    return case.noting(record.owing(timed_out - told - resolved - record.owed))
+
+
 def _drop_unknown_to_escalation(case: Case) -> Case:
     """An escalation receiver gets no resolution of an alert that has escalated only to another of its integrations."""
     if not (case.alerts.resolved and case.flush.is_escalation):
@@ -399,57 +410,52 @@ def _drop_refused(case: Case) -> Case:
 # Which alerts of the last message are new again
 
 
-def begun_anew(case: Case) -> Hashes:
-    """A new episode is news. Alertmanager leaves it to the next repeat.
-
-    Without ``send_resolved`` that is an everyday case, so it stays so unless somebody is on call for the alert, or
-    Alertmanager's entry would lack it.
-    """
-    if case.role.send_resolved:
-        return terms.new_episodes(case, case.alerts)
-    if case.role.is_fallback or case.record.entry is None:
-        return NO_HASHES
-    on_call = terms.new_episodes(case, case.alerts, case.node.is_on_call)
-    return on_call | _back_after_late_page(case) | _back_among_copies(case)
-
-
-def _back_after_late_page(case: Case) -> Hashes:
-    """Alertmanager's entry may lack an alert that was over when it was announced."""
-    entry = case.record.entry
-    if entry is None or not entry.receiver_data or case.node.is_of_go_member(entry):
-        return NO_HASHES
-    return frozenset(case.alerts.firing).intersection(entry.firing) - surely_firing_in(entry)
-
-
-def _back_among_copies(case: Case) -> Hashes:
-    """Alertmanager has no copies from members. If only those have kept firing, it has cleared its entry."""
-    alerts, record = case.alerts, case.record
-    earlier = alerts.begun_before(record.at_ns + 1)
-    if len(earlier) == len(alerts) or (is_shared_copy := case.node.is_shared_copy) is None:
-        return NO_HASHES
-    firing, anew = frozenset(alerts.firing), frozenset(alerts.without(earlier).firing)
-    if anew == firing or anew.isdisjoint(record.firing):
-        return NO_HASHES
-    posted = firing.intersection(
-        alert_hash
-        for position, alert_hash in enumerate(alerts.hashes)
-        if not is_shared_copy(alerts.stored_at(position))
-    )
-    return posted.intersection(record.firing) if posted <= anew else NO_HASHES
+def news_again(case: Case) -> Hashes:
+    """The alerts that are new, although the entry has them as firing."""
+    return NO_HASHES.union(*[find(case) for find in NEWS_AGAIN])
 
 
 def _ended_since(case: Case) -> Hashes:
-    """An alert is news after an end that the entry does not show, such as a resolution that got no answer."""
-    if case.role.is_fallback and not case.role.send_resolved:
+    """An alert is new after an end that the entry does not show.
+
+    Examples are a resolution that was held back or got no response, and an alert that was over when it was sent.
+    """
+    record, entry = case.record, case.record.entry
+    if case.role.send_resolved or entry is None:
+        return record.unlogged_ends
+    if case.role.is_fallback:
         return terms.over_for_fallback(case)
-    return case.record.unlogged_ends if case.record.ended_ns else NO_HASHES
+    if not entry.receiver_data or case.node.is_of_go_member(entry):
+        return record.unlogged_ends
+    return record.unlogged_ends.union(frozenset(entry.firing) - surely_firing_in(entry))
+
+
+def _back_in_new_group(case: Case) -> Hashes:
+    """Without ``send_resolved``, Alertmanager clears the entry when its group ends, and so notifies every return.
+
+    The entry here has missed that end if its destination was out of the configuration then, or if only copies from
+    members, which Alertmanager would not have, have kept the group alive.
+    """
+    alerts, record = case.alerts, case.record
+    if case.role.send_resolved or case.role.is_fallback:
+        return NO_HASHES
+    if len(earlier := alerts.begun_before(record.at_ns + 1)) == len(alerts):
+        return NO_HASHES
+    if not (back := frozenset(alerts.without(earlier).firing).intersection(record.firing)):
+        return NO_HASHES
+    if steady := frozenset(alerts.at(earlier).firing):
+        posted = terms.posted(case)
+        return back & posted if steady.isdisjoint(posted) else NO_HASHES
+    waits = case.flush.group.waits()
+    if waits is None or waits.flushed_ns is not None:
+        return NO_HASHES
+    # An alert without ``startsAt`` also has a later start if it is only new to this node.
+    return back - terms.later_than(terms.episodes_ns(alerts, back), record.at_ns)
 
 
 def _resolved_at_fallback(case: Case) -> Hashes:
-    """An alert is news after the fallback has got its resolution, and stays so while it waits."""
-    if not (case.stand_ins and terms.corrects_fallback(case)):
-        return NO_HASHES
-    return case.record.owed.union(terms.to_correct(case, case.alerts.firing))
+    """An alert is new after the fallback has got its resolution."""
+    return frozenset(terms.to_correct(case, case.alerts.firing)) if case.stand_ins else NO_HASHES
 
 
 # Whether the message is sent
@@ -486,14 +492,13 @@ def _draft(case: Case) -> _DraftMessage:
             case, shown, resolved, NO_HASHES, unattended, returned, reminders, is_repeat_due=False
         )
     known = frozenset(entry.firing)
-    for find in NEWS_AGAIN:
-        if again := find(case):
-            returned |= again.intersection(known, shown.firing)
+    if again := news_again(case) | case.record.owed:
+        returned |= again.intersection(known, shown.firing)
     if flush.unusual.acknowledged is not None:
         # The entry is written after the answer, and an acknowledgement may have ended since its message was made.
         made_before_ns = entry.timestamp_ns - min(all_listed_ns(entry), acknowledged_ns(entry))
         reminders = terms.reminders(flush, flush.now_ns - case.age_ns - made_before_ns)
-    is_repeat_due = terms.listed_ago_ns(case) > (0 if reminders else flush.repeat_interval_ns)
+    is_repeat_due = terms.listed_ago_ns(case) > (0 if reminders else terms.repeat_after_ns(case))
     known = known - returned if returned else known
     return _DraftMessage(case, shown, resolved, known, unattended, returned, reminders, is_repeat_due)
 
@@ -524,7 +529,7 @@ def _is_over(draft: _DraftMessage) -> bool:
 
 
 def _only_seems_over(draft: _DraftMessage) -> bool:
-    """The message would close the group's incident only because the node has put an alert or a resolution off.
+    """The message would close the group's incident only because the node lacks an alert, or has put one off.
 
     Say pod a was paged, and the cold start holds pod b. If a ends now, the message lacks b and reads "resolved".
     Alertmanager's would have b. So the resolution waits, and goes along with b, or when b has ended too.
@@ -534,6 +539,8 @@ def _only_seems_over(draft: _DraftMessage) -> bool:
     flush, record = draft.case.flush, draft.case.record
     unusual = flush.unusual
     if unusual.maybe_inhibited or unusual.has_refused or not unusual.cut_off.isdisjoint(record.pending):
+        return True
+    if terms.awaits_repeats_for_ns(draft.case):
         return True
     ended = record.told.intersection(draft.resolved)
     muted_firing = len(flush.muted) - len(flush.muted_resolved)
@@ -606,7 +613,13 @@ def _without_message(draft: _DraftMessage, why: Why) -> Case:
             return case
         return replace(case, flush_again_us=min(case.flush_again_us or FLUSH_AGAIN_US, FLUSH_AGAIN_US))
     if why is Why.NOT_OVER:
-        record = record.with_pending(record.told.intersection(draft.resolved))
+        # Alertmanager has sent this resolution, and so pages again if one of its alerts returns.
+        held = record.told.intersection(draft.resolved)
+        record = record.with_pending(held).with_ends(
+            held.intersection(record.firing) - record.unlogged_ends, record.at_ns + READING_STEP_NS
+        )
+        if (left_ns := terms.awaits_repeats_for_ns(case)) and case.flush_again_us is None:
+            case = replace(case, flush_again_us=left_ns // 1000 + MARGIN_US)
     if record.left_out:
         record = replace(record, left_out=NO_HASHES)
     has_unsent_ends = draft.resolved and not (
@@ -651,6 +664,9 @@ def _owe_new_alerts(record: Record, due: Due) -> Record:
     if record.owed.issuperset(due.firing):
         return record  # Every retry asks, and a set of the alerts of a large group takes megabytes.
     new = due.newly_firing()
+    if corrected := due.case.record.unlogged_ends:
+        # A message that only corrects an unconfirmed resolution is no page: that firing was notified.
+        new -= corrected.intersection(due.alerts.at(due.alerts.begun_before(due.case.record.at_ns)).hashes)
     if record.owed or due.missed:
         new = new.difference(record.owed, due.missed)
     if (entry := record.entry) is due.entry or entry is None:
@@ -741,6 +757,7 @@ CHOICE: Final[Sequence[Callable[[Case], Case]]] = (
     _hold_maybe_inhibited,
     _hold_unconfirmed,
     _hold_cut_off,
+    _owe_timed_out,
     _drop_unknown_to_escalation,
     _drop_old_resolutions,
     drop_named,
@@ -749,8 +766,9 @@ CHOICE: Final[Sequence[Callable[[Case], Case]]] = (
 )
 
 NEWS_AGAIN: Final[Sequence[Callable[[Case], Hashes]]] = (
-    begun_anew,
+    terms.new_episodes,
     _ended_since,
+    _back_in_new_group,
     _resolved_at_fallback,
 )
 

@@ -1,11 +1,11 @@
 """The terms in which the rules speak of alerts, such as *relapse* and *new episode*."""
 
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Collection, Iterable
 
-from amfast.dispatch.flush import Acknowledged, Flush
+from amfast._ext.alerts.table import StoredAlert
+from amfast.dispatch.flush import ALL_REPORTED_US, Acknowledged, Flush
 from amfast.model.alert import NEVER_NS
 from amfast.model.flush_alerts import Alerts
-from amfast.model.labels import Labels
 from amfast.model.news import only
 from amfast.model.unconfirmed import RESOLVED_WITHIN_NS
 from amfast.notify.decision.case import Case
@@ -89,6 +89,19 @@ def listed_ago_ns(case: Case) -> int:
     return case.age_ns + entry.timestamp_ns - all_listed_ns(entry)
 
 
+def repeat_after_ns(case: Case) -> int:
+    """The age of the last message beyond which a flush repeats it.
+
+    An entry is written after its flush, so it is not quite a ``group_interval`` old at the next one. That flush has to
+    repeat if ``repeat_interval`` is no longer. The margin is small for a peer's entry, or members that flush at
+    different times would all repeat.
+    """
+    repeat_ns, interval_ns = case.flush.repeat_interval_ns, case.flush.interval_us * 1000
+    if repeat_ns > interval_ns or (entry := case.record.entry) is None:
+        return repeat_ns
+    return min(repeat_ns, interval_ns - interval_ns // (10 if case.node.is_of_peer(entry) else 2))
+
+
 def covers(partial: Partial, flush: Flush, alerts: Alerts) -> bool:
     """Whether some alerts are neither a change nor a repeat to those who have got a mail."""
     acknowledged = NO_HASHES if flush.unusual.acknowledged is None else flush.unusual.acknowledged.hashes
@@ -101,7 +114,7 @@ def covers(partial: Partial, flush: Flush, alerts: Alerts) -> bool:
     return firing.issubset(partial.firing) and set(partial.resolved).issuperset(alerts.resolved)
 
 
-def new_episodes(case: Case, alerts: Alerts, is_wanted: Callable[[Labels], bool] = bool) -> Hashes:
+def new_episodes(case: Case, alerts: Alerts | None = None) -> Hashes:
     """The alerts of a new episode that the entry still has as firing, because no resolution was sent.
 
     A node that senders reach late takes old alerts for new episodes, so their starts have to be later too. Only a
@@ -109,6 +122,7 @@ def new_episodes(case: Case, alerts: Alerts, is_wanted: Callable[[Labels], bool]
     """
     if (entry := case.record.entry) is None:
         return NO_HASHES
+    alerts = case.alerts if alerts is None else alerts
     earlier = [] if case.role.is_fallback else alerts.begun_before(entry.timestamp_ns + 1)
     if len(earlier) == len(alerts):
         return NO_HASHES
@@ -120,17 +134,57 @@ def new_episodes(case: Case, alerts: Alerts, is_wanted: Callable[[Labels], bool]
     if not later:
         return NO_HASHES
     later = only(later, frozenset(later.hashes).intersection(entry.firing))
-    times = zip(later.episodes_ns(0, len(later)), later.starts_ns(0, len(later)), strict=True)
-    begun = later.at(
+    times = zip(later.hashes, later.episodes_ns(0, len(later)), later.starts_ns(0, len(later)), strict=True)
+    return frozenset(
+        alert_hash
+        for alert_hash, began_ns, starts_ns in times
+        if node.restored.is_new_episode(began_ns, starts_ns, entry.timestamp_ns, node.started_ns)
+    )
+
+
+def posted(case: Case) -> Hashes:
+    """The alerts that a sender posts to this node, unlike the copies from members."""
+    alerts, is_shared_copy = case.alerts, case.node.is_shared_copy
+    return frozenset(
+        alert_hash
+        for position, alert_hash in enumerate(alerts.hashes)
+        if is_shared_copy is None or not is_shared_copy(alerts.stored_at(position))
+    )
+
+
+def timed_out(flush: Flush, alerts: Alerts) -> Hashes:
+    """The alerts that began since the last flush, fired for ``group_wait``, and ended by ``resolve_timeout``."""
+    if not alerts.resolved:
+        return NO_HASHES
+    flushed_ns, count = flush.now_ns - flush.interval_us * 1000, len(alerts)
+    times = zip(alerts.starts_ns(0, count), alerts.episodes_ns(0, count), alerts.ends_ns(0), strict=True)
+    return frozenset(
         [
-            position
-            for position, (began_ns, starts_ns) in enumerate(times)
-            if node.restored.is_new_episode(began_ns, starts_ns, entry.timestamp_ns, node.started_ns)
+            alerts.hashes[position]
+            for position, (starts_ns, began_ns, ends_ns) in enumerate(times)
+            if ends_ns
+            and (starts_ns > flushed_ns or began_ns > flushed_ns)
+            and ends_ns - starts_ns >= flush.group_wait_ns
+            and _is_timeout(alerts.stored_at(position))
         ]
     )
-    return frozenset(
-        alert_hash for alert_hash, alert in zip(begun.hashes, begun, strict=True) if is_wanted(alert.labels)
-    )
+
+
+def _is_timeout(stored: StoredAlert) -> bool:
+    # Most resolutions arrive after their end, which is cheaper to see than the flag.
+    return stored.ends_at_ns >= stored.updated_at_ns and stored.fields()[-1]
+
+
+def awaits_repeats_for_ns(case: Case) -> int:
+    """For how long the node still expects an alert that the entry has as firing and the group lacks; 0 if none.
+
+    A new process gets the log at once, and the alerts only as Prometheus repeats them.
+    """
+    entry, node = case.record.entry, case.node
+    left_ns = node.started_ns + ALL_REPORTED_US * 1000 - case.now_ns
+    if left_ns <= 0 or entry is None or not (entry.timestamp_ns < node.started_ns or node.is_of_peer(entry)):
+        return 0
+    return left_ns if frozenset(entry.firing).difference(case.alerts.hashes, case.flush.muted) else 0
 
 
 def relapses(case: Case) -> Hashes:

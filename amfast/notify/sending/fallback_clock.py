@@ -17,7 +17,7 @@ from amfast.dispatch.flush import STAGGER, Flush
 from amfast.model.duration import format_duration
 from amfast.model.flush_alerts import Alerts
 from amfast.model.timestamp import NS
-from amfast.notify.decision.rules import begun_anew
+from amfast.notify.decision.rules import news_again
 from amfast.notify.decision.terms import relapses
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.failure_log import (
@@ -146,7 +146,7 @@ class FallbackClock:
         if earlier is None or not earlier.is_unanswered or waited_us < unanswered_us:
             return None
         case = delivery.case(flush, watched.alerts)
-        known = frozenset(case.record.firing) - begun_anew(case)
+        known = frozenset(case.record.firing) - news_again(case)
         newly_firing = frozenset(watched.alerts.firing).difference(known, flush.unusual.maybe_inhibited)
         if nflog.has_peer_delivered(key, watched.entry) or not (undelivered := newly_firing | relapses(case)):
             return None

@@ -101,15 +101,6 @@ FAULTY = [
         "the pager's group_interval of 30m",
         False,
     ),
-    (f"{TO_PAGE}, {EQUAL}", "", "only every 2m", False),
-    (f"{TO_PAGE}, routes: [{{matchers: [severity=none], {EQUAL}}}]", EXPECT, "only every 2m", False),
-    (f"{TO_PAGE}, routes: [{{matchers: [job=pulse], {EQUAL}}}]", EXPECT, "only every 2m", False),
-    (
-        f"{TO_PAGE}, routes: [{{matchers: ['alertname=~\"Watch.*\"', a=b], {EQUAL}}}]",
-        "",
-        "only every 2m",
-        False,
-    ),
 ]
 SOUND = [
     *[
@@ -141,8 +132,8 @@ SOUND = [
         "receiver: nobody, routes: [{matchers: [created_by=ada], receiver: page}]",
         "silences: {remind_before: 1h}",
     ),
-    (f"{TO_PAGE}, routes: [{{matchers: [team=db], {EQUAL}}}]", EXPECT),
-    (f"{TO_PAGE}, {EQUAL}, routes: [{{matchers: [alertname=Watchdog], receiver: nobody}}]", ""),
+    (f"{TO_PAGE}, {EQUAL}", ""),
+    (f"{TO_PAGE}, routes: [{{matchers: [job=pulse], {EQUAL}}}]", EXPECT),
     (
         f"{TO_PAGE}, routes: [{{matchers: [alertname=Watchdog], group_interval: 1m, repeat_interval: 50s}}]",
         "",
@@ -190,16 +181,16 @@ def test_a_sound_configuration_passes_the_strict_check_and_starts_quietly(check_
 
 def test_members_with_the_same_warning_share_one_finding_which_a_reload_ends():
     with Nodes(
-        config_with(f"receiver: nobody, routes: [{{matchers: [job=pulse], {TO_PAGE}, {EQUAL}}}]"),
+        config_with(f"receiver: nobody, routes: [{{matchers: [job=pulse], {TO_PAGE}}}]"),
         2,
-        extra=EXPECT,
+        extra=f"{EXPECT}\nreceivers: {{lead: {{min_age: 5m}}}}",
     ) as nodes:
         health = nodes.get("cluster")
         findings = [
             (finding["kind"], finding["members"]) for finding in health["problems"] + health["warnings"]
         ]
         assert findings == [("safetyNet", ["node0", "node1"]), ("setting", ["node0", "node1"])]
-        nodes.config = config_with(TO_PAGE)
+        nodes.config, nodes.extra = config_with(TO_PAGE), EXPECT
         nodes.reload()
         health = nodes.get("cluster")
         assert (health["health"], health["warnings"]) == ("ok", [])

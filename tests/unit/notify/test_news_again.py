@@ -27,21 +27,14 @@ def begin_next_episode(team: Team) -> None:
 # New episodes
 
 
-@pytest.mark.parametrize(
-    ("send_resolved", "is_on_call", "to_pager", "to_fallback"),
-    [(True, False, 2, 2), (False, False, 1, 1), (False, True, 2, 1)],
-)
-def test_a_new_episode_whose_last_was_never_resolved_pages_with_resolutions_or_if_somebody_is_on_call(
-    send_resolved, is_on_call, to_pager, to_fallback
-):
-    with team_with(
-        send_resolved=send_resolved, fallback_resolves=send_resolved, is_on_call=lambda _labels: is_on_call
-    ) as team:
+@pytest.mark.parametrize("send_resolved", [True, False])
+def test_a_new_episode_whose_last_was_never_resolved_pages_again(send_resolved):
+    with team_with(send_resolved=send_resolved, fallback_resolves=send_resolved) as team:
         for is_due in (True, False):
             team.deliver("a")
             team.deliver("a", to=team.stand_in, is_fallback_due=is_due)
             begin_next_episode(team)
-        assert (team.pager.messages, team.sms.messages) == (["a"] * to_pager, ["a"] * to_fallback)
+        assert (team.pager.messages, team.sms.messages) == (["a", "a"], ["a", "a"])
         assert not team.pager.notifications[-1].known_firing
 
 

@@ -119,7 +119,7 @@ def test_short_alerts_in_a_row_keep_the_incident_of_an_escalation_receiver_open_
             if not number:
                 resolve(nodes, A)
                 nodes.pass_s(60)
-                assert "in which another alert still fires" in " ".join(
+                assert "where another alert may still fire" in " ".join(
                     nodes.explain("pod=a")[1][0]["sentences"]
                 )
             nodes.pass_s(240)
