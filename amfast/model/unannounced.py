@@ -20,7 +20,7 @@ class Hindrance(StrEnum):
     NOT_ESCALATED = "not_escalated"
     """Its episode was long enough, but was partly muted, or had to keep its distance from another escalation."""
     NO_NEWS = "no_news"
-    """An integration without ``send_resolved`` still had an earlier firing as open."""
+    """An integration without ``send_resolved`` had got an earlier firing of the same episode."""
     NAMED_AS_OVER = "named_as_over"
     """It was over for a ``group_interval`` and still waited for a channel's rate, so a notice has named it."""
 

@@ -322,8 +322,8 @@ class DryNode:
 
         def post(changes: Iterable[AlertChange]) -> None:
             """Post, and wait for the next change. A task that sleeps again and again would cost twice as much."""
-            if bodies := [_body(change) for change in changes]:
-                self.app.store.post(json.dumps(bodies).encode(), FAR_NS)
+            if bodies := [_body(change, self._config.global_.resolve_timeout_ns) for change in changes]:
+                self.app.store.post(json.dumps(bodies).encode(), resolve_timeout_ns=0)
                 if self.now_ns < past.begin_ns + NS:  # These alerts have fired before the replay began.
                     self.app.store.episodes.assume_starts()
             with suppress(StopIteration):
@@ -432,13 +432,20 @@ async def _at_once[T](work: Callable[[], T], /) -> T:
     return work()
 
 
-def _body(change: AlertChange) -> dict[str, object]:
-    """A firing alert is given an end that never comes. Its real end is posted at its time."""
+def _body(change: AlertChange, resolve_timeout_ns: int) -> dict[str, object]:
+    """A firing alert is given an end that never comes. Its real end is posted at its time.
+
+    An expiry that ``resolve_timeout`` can have caused is posted without an end, so that the node takes it for one.
+    """
     ends_ns = change.at_ns + FAR_NS if change.ends_ns is None else change.ends_ns
-    return {
+    body: dict[str, object] = {
         "labels": change.labels,
         "annotations": change.annotations,
         "generatorURL": change.generator_url,
         "startsAt": format_nano(Time(min(change.starts_ns, ends_ns))),
-        "endsAt": format_nano(Time(ends_ns)),
     }
+    has_expired = change.ends_ns is not None and not change.is_resolution
+    # The history rounds both times to milliseconds.
+    if not (has_expired and ends_ns - change.starts_ns > resolve_timeout_ns - NS):
+        body["endsAt"] = format_nano(Time(ends_ns))
+    return body

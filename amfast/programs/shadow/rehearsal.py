@@ -8,10 +8,12 @@ from operator import attrgetter
 from typing import Final, NamedTuple
 
 from amfast.config.types import Config, IntegrationConfig
+from amfast.model.alert import LEASE_NS
 from amfast.model.errors import AmfastError
 from amfast.model.labels import Labels
 from amfast.model.notification import Notification, NotifyError
 from amfast.model.own_alerts import is_own_alert
+from amfast.model.timestamp import NS
 from amfast.programs.configtest import pace
 from amfast.programs.configtest.messages import Messages
 from amfast.programs.replay.node import DryNode
@@ -69,7 +71,7 @@ class Rehearsal:
         self._config = config
         self._messages = messages
         self._on_progress = on_progress
-        changes = sorted(_changes(observed), key=attrgetter("at_ns"))
+        changes = sorted(_changes(observed, config.global_.resolve_timeout_ns), key=attrgetter("at_ns"))
         self._past = Past(observed.begin_ns, observed.end_ns, changes, tuple(observed.silences.values()))
         self.rates: dict[str, str] = {}
         """After a play, the rates that a node keeps for each integration, in words."""
@@ -157,7 +159,7 @@ class Rehearsal:
                 flaws[text].count += 1
 
 
-def _changes(observed: Observed) -> Iterator[AlertChange]:
+def _changes(observed: Observed, resolve_timeout_ns: int) -> Iterator[AlertChange]:
     """An end is played as late as it may have been, so that amfast sees each alert for as long as the cluster has."""
     for firing in observed.firings:
         if is_own_alert(firing.labels):
@@ -175,4 +177,6 @@ def _changes(observed: Observed) -> Iterator[AlertChange]:
         )
         yield begun
         if (ended_ns := firing.ended.until_ns) != NEVER_NS:
-            yield replace(begun, at_ns=max(ended_ns, at_ns), ends_ns=ended_ns)
+            # A poll does not show how an alert has ended, but one that was posted without an end has likely expired.
+            had_no_end = abs(firing.life_ns - min(resolve_timeout_ns, LEASE_NS)) < NS // 100
+            yield replace(begun, at_ns=max(ended_ns, at_ns), ends_ns=ended_ns, is_resolution=not had_no_end)

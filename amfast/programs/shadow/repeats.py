@@ -6,7 +6,7 @@ one at the end of the run. The timers are the cluster's, so that a mistake in th
 """
 
 from collections.abc import Iterator, Sequence
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from amfast.dispatch.route import Route
 from amfast.model.labels import Labels
@@ -14,6 +14,9 @@ from amfast.model.own_alerts import is_own_alert
 from amfast.model.span import Span
 from amfast.programs.shadow.observed import Observed, Told
 from amfast.programs.shadow.rehearsal import Rehearsed
+
+EVERY_FLUSH: Final = "Every flush repeats if `repeat_interval` equals `group_interval`."
+"""The line of docs/differences.md that explains additional repeats."""
 
 
 class Repeats(NamedTuple):
@@ -24,6 +27,8 @@ class Repeats(NamedTuple):
     cluster: int
     amfast: int
     are_missing: bool
+    is_at_every_flush: bool
+    """Whether ``repeat_interval`` equals ``group_interval``, with which Alertmanager repeats half as often."""
 
 
 def compare_repeats(
@@ -54,4 +59,4 @@ def compare_repeats(
         shortest_ns, longest_ns = max(repeat_ns, interval_ns // members), repeat_ns + interval_ns
         if by_cluster:
             are_missing = (by_amfast + 1) * longest_ns < by_cluster * shortest_ns
-            yield Repeats(whom, firing.labels, by_cluster, by_amfast, are_missing)
+            yield Repeats(whom, firing.labels, by_cluster, by_amfast, are_missing, repeat_ns == interval_ns)

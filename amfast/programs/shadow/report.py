@@ -12,7 +12,7 @@ from amfast.model.timestamp import NS, Time, format_ms
 from amfast.programs.shadow.advice import lacking
 from amfast.programs.shadow.files import TriedFile
 from amfast.programs.shadow.observed import WITHOUT_GOSSIP, Observed
-from amfast.programs.shadow.repeats import Repeats
+from amfast.programs.shadow.repeats import EVERY_FLUSH, Repeats
 from amfast.programs.shadow.rules import NewsOutcome
 from amfast.programs.shadow.verdict import NewsFinding, ShadowVerdict
 
@@ -146,6 +146,8 @@ def _counts(verdict: ShadowVerdict) -> Iterator[str]:
     if repeats := verdict.repeats:
         by_cluster, by_amfast = sum(each.cluster for each in repeats), sum(each.amfast for each in repeats)
         yield f"The cluster has sent {_many(by_cluster, 'repeat')}, and amfast {by_amfast} for the same alerts."
+        if any(each.is_at_every_flush and each.amfast > each.cluster + 1 for each in repeats):
+            yield f'    On purpose, see {DIFFERENCES}: "{EVERY_FLUSH}"'
 
 
 def _circumstances(verdict: ShadowVerdict) -> Iterator[str]:
@@ -297,7 +299,7 @@ def as_json(verdict: ShadowVerdict) -> object:
                 "amfast": amfast,
                 "missing": are_missing,
             }
-            for whom, labels, cluster, amfast, are_missing in verdict.repeats
+            for whom, labels, cluster, amfast, are_missing, _ in verdict.repeats
         ],
         "messages": verdict.messages,
         "flaws": [

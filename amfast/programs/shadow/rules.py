@@ -315,6 +315,17 @@ def _resolved_under_mute(case: NewsCase) -> Judgement | None:
     return None
 
 
+def _timed_out(case: NewsCase) -> Judgement | None:
+    """Only amfast paged, and after the alert's end. In a rehearsal, it does so only for ``resolve_timeout``."""
+    if case.what is not Told.FIRING or case.is_amfast_behind or case.amfast_ns < case.firing.ended.until_ns:
+        return None
+    return Judgement(
+        NewsOutcome.ON_PURPOSE,
+        "resolve_timeout ended it between two flushes, and amfast still sends it as firing",
+        "An alert that `resolve_timeout` ends between two flushes is still sent as firing.",
+    )
+
+
 def _flapped(case: NewsCase) -> Judgement | None:
     """The alert ended and soon fired again.
 
@@ -336,11 +347,11 @@ def _relapse(case: NewsCase) -> Judgement | None:
         return None
     gap_ns = 0 if previous is None else previous.next_arrival_ns - previous.ended.until_ns
     is_still_told = not case.is_amfast_behind and (case.whom, Told.BEFORE) in firing.told
-    if is_still_told and previous is not None and previous.mute_now and gap_ns >= QUIET_S * NS:
+    if is_still_told and gap_ns >= QUIET_S * NS:
         return Judgement(
             NewsOutcome.ON_PURPOSE,
-            "it came back after it had ended under a mute",
-            "Suppose that an alert resolves while it is muted, and fires again",
+            "it fired again as a new episode, while the cluster's last message still had it as firing",
+            "An alert that fires again after five minutes or more is always notified again.",
         )
     if is_still_told or (previous is not None and not all(case.sends_resolved)):
         return _not_known("the last message may still have had its earlier firing")
@@ -398,6 +409,7 @@ RULES: Final[Sequence[Callable[[NewsCase], Judgement | None]]] = (
     _muted_in_cluster,
     _closed_under_mute,
     _resolved_under_mute,
+    _timed_out,
     _flapped,
     _relapse,
     _cluster_failed,

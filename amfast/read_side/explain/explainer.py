@@ -625,9 +625,7 @@ class _Explainer:
         if is_unrecorded and about.is_over and is_of_earlier_firing(about, last) and has_unasked(about):
             doubt = about.doubt  # The member that could not be asked may have a later entry.
         # A page in the log counts as a record, unless it is left over from an earlier episode.
-        is_unrecorded &= not (last and last.fires) or (
-            integration.send_resolved and is_of_earlier_episode(about, name, last)
-        )
+        is_unrecorded &= not (last and last.fires) or (is_of_earlier_episode(about, name, last))
         named_ns = _named_ns(about, integration, group_key) if about.is_over and is_unrecorded else 0
         if is_unrecorded and not named_ns:
             lists_all = integration.send_resolved and not integration.only_changes

@@ -103,7 +103,7 @@ def _notifications(about: Explanation) -> Iterator[str]:
     else:
         unconfirmed = [_unconfirmed(*group.unconfirmed) for group in about.groups if group.unconfirmed]
         unconfirmed += [
-            f"Its resolution waits, as it would close at {group.receiver} a group in which another alert still fires."
+            f"Its resolution waits, as it would close at {group.receiver} a group where another alert may still fire."
             for group in about.groups
             if group.is_kept_open
         ]
@@ -692,10 +692,11 @@ def _with_its_group(about: Explanation, group: ExplainedGroup, due_ns: int) -> s
         for integration in group.integrations
         if not integration.send_resolved and integration.last is not None and integration.last.fires
     ]
-    if not still_firing:
+    episode_ends_ns = 0 if about.firing_ns is None else about.firing_ns[1] + QUIET_S * NS
+    if not still_firing or episode_ends_ns <= about.now_ns:
         return f"{sent}."
     no_news = f"may reach {listed(still_firing)} only with the next change or repeat of its group"
-    why = "without send_resolved, the node still takes it for notified"
+    why = f"without send_resolved, the node still takes it for notified until {moment(episode_ends_ns)}"
     if len(still_firing) == len(group.integrations):
         return f"One {no_news}: {why}."
     return f"{sent}, but {no_news}: {why}."

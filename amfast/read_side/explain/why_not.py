@@ -148,9 +148,11 @@ def _of_former_integrations(
 def was_no_news(
     about: Explanation, past: LastFiring, group: ExplainedGroup, integration: ExplainedIntegration
 ) -> bool:
-    """Whether the log shows that an integration without resolutions still has an earlier firing as open."""
+    """Whether the log shows that an integration without resolutions has got an earlier firing of the episode."""
     last = integration.last
     if integration.send_resolved or last is None or not last.fires or about.firing_ns is None:
+        return False
+    if (past.episode_began_ns or about.episode_began_ns or 0) >= (last.at_ns or about.firing_ns[0]):
         return False
     if last.at_ns is None:
         is_earlier = bool(past.routes) and not integration.doubt

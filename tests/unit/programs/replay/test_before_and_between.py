@@ -50,3 +50,18 @@ def test_a_replay_of_the_whole_retention_lacks_nothing(
     coverage = {"since": at(begins_s), "gaps": [], "unasked": [], "complete": False}
     _, out = tool(OTHER_ROUTE, until(0), change(200, "Other"), until(86400), coverage=coverage)
     assert ("missing from this replay" in out) == is_missing
+
+
+@pytest.mark.parametrize("ended_by", ["expiry", "sender"])
+def test_a_replay_pages_for_an_alert_that_resolve_timeout_has_ended_between_two_flushes(
+    tool: Replay, ended_by: str
+) -> None:
+    config = f"global: {{resolve_timeout: 3m}}{CONFIG}".replace("hunter2'", "hunter2', send_resolved: false")
+    ended = change(200, "Disk", "ended", instance="b")
+    ended["alerts"][0] |= {"startsAt": at(20), "endedBy": ended_by}
+    story = change(0, "Disk"), change(20, "Disk", instance="b"), ended, until(900)
+    dropped = config.replace(
+        "routes: []", "routes: [{matchers: [instance=b], mute_time_intervals: [morning]}]"
+    )
+    _, out = tool(dropped, *story, old=config)
+    assert ("would no longer be notified" in out) == (ended_by == "expiry"), out

@@ -47,6 +47,45 @@ def test_a_resolution_under_a_mute_and_the_return_of_its_alert_are_different_on_
     assert verdict.outcome == "unchanged"
 
 
+def test_a_new_episode_that_the_cluster_leaves_to_its_next_repeat_is_different_on_purpose() -> None:
+    config = CONFIG.replace('{url: "http://chat/"}', '{url: "http://chat/", send_resolved: false}')
+    story, other = Story(config), DISK | {"instance": "b"}
+    for labels in DISK, other:
+        story.fires(labels, 100)
+        story.tells(labels, 130)
+    story.ends(other, 600)
+    story.fires(other, 1200)
+    story.tells(other, 130, "before")
+    assert_is_on_purpose(story.verdict(config))
+
+
+@pytest.mark.parametrize(("resolve_timeout", "is_paged"), [("4m", True), ("3m", False)])
+def test_a_page_for_an_alert_that_resolve_timeout_ends_between_two_flushes_is_different_on_purpose(
+    resolve_timeout: str, is_paged: bool
+) -> None:
+    """Each alert of a story is listed with an end that lies four minutes ahead."""
+    config = f"global: {{resolve_timeout: {resolve_timeout}}}{CONFIG}"
+    story, once = Story(config), DISK | {"instance": "b"}
+    story.fires(DISK, 100)
+    story.tells(DISK, 130)
+    story.fires(once, 140)
+    story.ends(once, 390)
+    story.tells(once, 430, "resolved")
+    assert_is_on_purpose(story.verdict(config), is_paged)
+
+
+def test_more_repeats_at_equal_intervals_are_reported_as_on_purpose() -> None:
+    config = CONFIG.replace("group_interval: 5m", "group_interval: 5m\n  repeat_interval: 5m")
+    story = Story(config)
+    story.fires(DISK, 100)
+    story.tells(DISK, 130)
+    for at_s in range(730, 3600, 600):
+        story.observed.take(["repeated", "chat/webhook[0]", START_NS + at_s * NS, alert_hash(DISK)])
+    verdict = story.verdict(config)
+    assert verdict.outcome == "unchanged"
+    assert any("On purpose" in line and "Every flush repeats" in line for line in in_words(verdict))
+
+
 @pytest.mark.parametrize("back_s", [930, 1800, 6000])
 @pytest.mark.parametrize(
     ("kind", "mute"), [("pagerduty", "inhibition"), ("pagerduty", "time interval"), ("webhook", "inhibition")]

@@ -96,13 +96,37 @@ def test_the_time_of_a_fallback_is_no_wait_in_line(tmp_path: Path) -> None:
 def test_no_time_is_promised_for_the_return_of_an_alert_that_would_be_no_news(nodes: Nodes) -> None:
     chat = {"alertname": "HostDown", "instance": "a"}
     nodes.post(chat | {"instance": "b"})
-    fire(nodes, chat, 100)
-    nodes.pass_s(3600)
+    fire(nodes, chat, 1760)
+    nodes.pass_s(100)
+    nodes.loop.at(nodes.loop.now_us, nodes.nodes[0].process.spawn, nodes.nodes[0].app.store.collect_garbage())
+    nodes.pass_s(1)
     assert "One may reach chat/webhook[0] only with the next change or repeat of its group" in text(nodes)
     assert "One would be sent" not in text(nodes)
     nodes.post(chat)
     nodes.pass_s(900)
     assert len(nodes.notified) == 1
+
+
+def test_the_next_flush_is_promised_for_the_return_of_an_alert_whose_episode_has_ended(nodes: Nodes) -> None:
+    chat = {"alertname": "HostDown", "instance": "a"}
+    nodes.post(chat | {"instance": "b"})
+    fire(nodes, chat, 100)
+    nodes.pass_s(3600)
+    assert "One would be sent to chat at" in text(nodes)
+    nodes.post(chat)
+    nodes.pass_s(300)
+    assert len(nodes.notified) == 2
+
+
+def test_a_short_new_episode_without_resolutions_is_put_down_to_the_group_interval(nodes: Nodes) -> None:
+    chat = {"alertname": "HostDown", "instance": "a"}
+    nodes.post(chat | {"instance": "b"})
+    fire(nodes, chat, 100)
+    nodes.pass_s(1200)
+    fire(nodes, chat, 100)
+    nodes.pass_s(600)
+    assert "changes of its group are sent every 5m" in text(nodes)
+    assert "still took the alert for notified" not in text(nodes)
 
 
 @pytest.mark.usefixtures("without_sharing")

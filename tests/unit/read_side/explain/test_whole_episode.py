@@ -254,7 +254,7 @@ def test_a_relapse_is_no_news_to_an_integration_without_resolutions(nodes: Nodes
     alert = {"alertname": "HostDown", "instance": "a"}
     nodes.post(alert | {"instance": "other"}, ends_in_s=9000)
     fire(nodes, alert, 600)
-    nodes.pass_s(1500)
+    nodes.pass_s(200)
     nodes.post(alert)
     nodes.pass_s(900)
     no_news = "without send_resolved, the node still took the alert for notified"
