@@ -11,6 +11,7 @@ A run has four steps, and only the second touches a node:
    ``episodes.py`` when an alert was acknowledged or old enough to escalate, and ``notice_truth.py`` how the alerts
    stood when a channel got a notice, whose words ``notice_reader.py`` reads.
 4. Each function of ``rules.py``, ``on_call_rules.py`` and ``notice_rules.py`` holds the record to one sentence.
+   ``every_outage.py`` has some scenarios together with their rules.
 
 An example: a warning is posted at 100 s, and ``group_wait`` is 10 s. From 110 s a channel is owed the news that it
 fires. If the channel is up and its period has room, the rule ``prompt`` wants the message by 111 s. If not, ``flows``

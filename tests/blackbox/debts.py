@@ -6,6 +6,7 @@ from math import inf
 from typing import Final, Literal
 
 from tests.blackbox.destination import Destination
+from tests.blackbox.episodes import GAP_S
 from tests.blackbox.facts import NEWS_S, REPOSTED_S
 from tests.blackbox.flushes import flushes
 from tests.blackbox.plan import Alert
@@ -104,7 +105,7 @@ class _Account:
         ):
             since_s, is_exact = repeated_s, False
         if destination.believes_firing(alert, span.begin_s) and not (
-            pages_again or self._is_forgotten(span.begin_s)
+            pages_again or self._is_forgotten(span.begin_s) or self._begins_episode(alert, span.begin_s)
         ):
             return
         yield from self._owed("firing", alert, span, since_s, is_exact)
@@ -168,6 +169,12 @@ class _Account:
             )
             gathered_s = max(gathered_s, (max(calls_s) if is_only_one else aged_s) + gap_s + NEWS_S)
         return max(gathered_s, facts.latest_flush_s(around(destination.unmuted(alert), aged_s).begin_s))
+
+    def _begins_episode(self, alert: Alert, at_s: float) -> bool:
+        """Return whether an episode surely begins at a time, so that no earlier message counts for it."""
+        is_begin = any(episode.begin_s == at_s for episode in self._destination.episodes[alert].possible)
+        # A node that has just started cannot tell a new episode from one that is only new to it.
+        return is_begin and not touches(self._facts.unsteady, at_s - GAP_S, at_s)
 
     def _is_forgotten(self, at_s: float) -> bool:
         """Return whether the whole group was resolved for so long that its return is news without ``send_resolved``."""

@@ -70,7 +70,12 @@ def alertmanager_yml(setup: Setup, reloads: int = 0) -> str:
         if span is not None
     ]
     return json.dumps(
-        {"route": route, "receivers": [*receivers, {"name": "nobody"}], "time_intervals": intervals}
+        {
+            "global": {"resolve_timeout": f"{setup.resolve_timeout_s}s"},
+            "route": route,
+            "receivers": [*receivers, {"name": "nobody"}],
+            "time_intervals": intervals,
+        }
     )
 
 

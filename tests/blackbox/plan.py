@@ -109,6 +109,8 @@ class Setup:
     """A time interval mutes all routes for these whole minutes."""
     routes: tuple[Route, ...] = ()
     """A setup that gets edited has these in the place of a route for each receiver."""
+    resolve_timeout_s: int = 300
+    shares_alerts: bool = True
 
     @property
     def turn_s(self) -> float:
@@ -156,12 +158,13 @@ class Source:
     """An alert with the times in which it fires, and its sender.
 
     A *prometheus* posts it to all nodes, at each change and every minute. So does a *balancer*, but to one node each
-    time. A *script* posts each change once, to the first node that takes it, beginning with ``node``.
+    time. A *script* posts each change once, to the first node that takes it, beginning with ``node``. A *cron*
+    job does so too, but gives no end and posts no resolution.
     """
 
     alert: Alert
     fires: tuple[Span, ...]
-    sender: Literal["prometheus", "balancer", "script"] = "prometheus"
+    sender: Literal["prometheus", "balancer", "script", "cron"] = "prometheus"
     node: int = 0
     backdated_s: float = 0.0
     """When it first fires, its ``startsAt`` is so old already."""
@@ -232,6 +235,8 @@ class Downtime:
     is_killed: bool = False
     is_replaced: bool = False
     """It comes back with an empty disk."""
+    loses_alerts: bool = False
+    """It comes back with only the files that Alertmanager writes."""
 
 
 @dataclass(frozen=True)

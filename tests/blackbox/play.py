@@ -48,6 +48,7 @@ _RESEND_S: Final = 60
 _RESOLVED_RESENDS: Final = 3
 _TRANSIT_S: Final = 0.001
 """An alert that began at the very moment of its arrival would look like one that was posted without times."""
+_POSTING_ONCE: Final = ("script", "cron")
 _VALID_S: Final = {"prometheus": 4 * _RESEND_S, "balancer": 4 * _RESEND_S, "script": 8 * 3600}
 
 
@@ -87,6 +88,8 @@ class _NodeWithMocks(ContractNode):
 
     def options(self) -> Options:
         options = replace(super().options(), alerts_per_alertname_limit=self._setup.alerts_of_a_name_max)
+        if not self._setup.shares_alerts:
+            options = replace(options, cluster_share_alerts=False)
         return options if self._setup.nodes > 1 else replace(options, cluster_listen_address="")
 
     def ask(self, call: people.ApiCall, then: Callable[[int, bytes], None]) -> None:
@@ -205,18 +208,20 @@ class _Stage:
         now_s = self._loop.time()
         nodes = self._serving(first)[: None if sender == "prometheus" else 1]
         if not nodes:
-            if sender == "script":
+            if sender in _POSTING_ONCE:
                 self._at(now_s + 1, self._post, sender, first, reports)
             return
         indexes = tuple(node.index for node in nodes)
+        valid_s = _VALID_S.get(sender, self._plan.setup.resolve_timeout_s)
         posts = [
             Post(
                 now_s,
                 alert,
                 starts_s,
-                min(ends_s, now_s) if ends_s < inf else now_s + _VALID_S[sender],
+                min(ends_s, now_s) if ends_s < inf else now_s + valid_s,
                 indexes,
-                is_of_script=sender == "script",
+                is_of_script=sender in _POSTING_ONCE,
+                is_timeout=sender == "cron",
             )
             for alert, starts_s, ends_s in reports
         ]
@@ -313,6 +318,8 @@ class _Stage:
         def start_later() -> None:
             if downtime.is_replaced:
                 node.machine.lose("everything")
+            if downtime.loses_alerts:
+                del node.machine.names["alerts"]
             self._at(max(downtime.span.end_s, self._loop.time()), node.start)
 
         if downtime.is_killed:
@@ -338,14 +345,14 @@ def _reports(source: Source, end_s: float) -> Iterator[tuple[float, _Report]]:
             at_s = from_s
             while at_s < min(until_s, end_s):
                 yield at_s, _Report(source.alert, starts_s, ends_s)
-                at_s += inf if source.sender == "script" else _RESEND_S
+                at_s += inf if source.sender in _POSTING_ONCE else _RESEND_S
 
 
 def _as_json(post: Post) -> dict[str, object]:
     return {
         "labels": post.alert.labels,
         "startsAt": format_nano(Time(_wall_ns(post.starts_s))),
-        "endsAt": format_nano(Time(_wall_ns(post.ends_s))),
+        **({} if post.is_timeout else {"endsAt": format_nano(Time(_wall_ns(post.ends_s)))}),
         "generatorURL": "" if post.is_of_script else "http://prometheus/graph",
     }
 

@@ -30,6 +30,8 @@ class Post:
     ends_s: float
     nodes: tuple[int, ...]
     is_of_script: bool = False
+    is_timeout: bool = False
+    """Whether the report has no end, so that ``resolve_timeout`` gives it one."""
 
     @property
     def is_firing(self) -> bool:

@@ -6,7 +6,7 @@ from math import inf
 from random import Random
 from typing import Final
 
-from tests.blackbox import edits, on_call, replicas, scenarios, situations, storms
+from tests.blackbox import edits, every_outage, on_call, replicas, scenarios, situations, storms
 from tests.blackbox.plan import Acknowledgement, Alert, Downtime, Plan
 from tests.blackbox.play import play
 from tests.blackbox.record import Notice, Record, Request
@@ -21,6 +21,7 @@ SCENARIOS: Final = {
         *on_call.ALL,
         *edits.ALL,
         replicas.replicas,
+        *every_outage.ALL,
     )
 }
 _LINES_MAX: Final = 24

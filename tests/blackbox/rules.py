@@ -9,6 +9,7 @@ from tests.blackbox.complaint import Complaint
 from tests.blackbox.debts import ORDER, Debt, News, debts_of
 from tests.blackbox.destination import PATIENCE_S, Destination
 from tests.blackbox.edit_rules import EDIT_RULES
+from tests.blackbox.every_outage import expired, kept_open, rhythmic, settled
 from tests.blackbox.facts import ALWAYS, NEWS_S, Facts
 from tests.blackbox.kinds import AT_ONCE, COSTLY, PAUSING, REFUSING, WITH_INCIDENTS, Period
 from tests.blackbox.notice_rules import counted, discreet, named, noticed, promised, replaced
@@ -638,6 +639,10 @@ RULES: Final[Mapping[str, Rule]] = {
         spared,
         needless,
         limited,
+        expired,
+        rhythmic,
+        kept_open,
+        settled,
         heard,
         acknowledged,
         early,

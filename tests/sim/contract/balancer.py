@@ -11,13 +11,14 @@ from amfast.model.timestamp import NS, Time, format_nano
 from amfast.programs.virtual.loop import ProcessClock, VirtualProcess, WallClock
 from tests.sim.checkers import Violations
 from tests.sim.clock import MILLION
-from tests.sim.contract.node import RESOLVE_TIMEOUT_NS, ContractNode
+from tests.sim.contract.node import ContractNode
 from tests.sim.contract.world import ContractWorld
 
 GC_S = 60.0
 """Behind the balancer, nodes remove resolved alerts at this interval, so that old copies meet nodes without them."""
 
 _WEEK_S = 7 * 86_400
+RESOLVE_TIMEOUT_NS = 300 * NS
 _LATE_S = 0.9 * RESOLVE_TIMEOUT_NS / NS
 """A script repeats its alert only this long after the last time, when the nodes have already asked for it."""
 _STATE_S_MEAN = 200.0

@@ -22,7 +22,6 @@ from tests.sim.contract.receiver import Client, SimReceiver
 from tests.sim.disk import LossyDisk, LossyFiles
 from tests.sim.node import PORT, name_of
 
-RESOLVE_TIMEOUT_NS = 300 * 10**9
 _UPTIME_US_MAX = 10**12
 
 
@@ -149,7 +148,7 @@ class ContractNode:
     def post(self, body: bytes) -> None:
         """Store the alerts of a request body, if the node serves."""
         if self.process is not None and self.serving:
-            self.process.run(self.app.store.post, body, RESOLVE_TIMEOUT_NS)
+            self.process.run(self.app.store.post, body, self.app._coordinator.resolve_timeout_ns)
 
     def _read_config(
         self,
