@@ -382,6 +382,13 @@ class Options:
         "with those that have the same configuration, unless the web server has a sign-in and anybody can join the "
         "cluster. Nodes that all have this flag share in any case. Alertmanager does not have this flag.",
     )
+    cluster_per_node_destinations: bool = switch(
+        "--cluster.per-node-destinations",
+        default=False,
+        help="Declare that destinations which differ between the members reach the same people, as through a relay on "
+        "each host. A notification then counts by receiver and position, as in Alertmanager. By default, each member "
+        "notifies a destination that only it has. Alertmanager does not have this flag.",
+    )
     cluster_answer_peers: bool = switch(
         "--cluster.answer-peers",
         default=True,

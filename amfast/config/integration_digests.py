@@ -9,7 +9,7 @@ from functools import cache
 from typing import Any, Final
 
 from amfast.config.files import read_secret
-from amfast.config.kinds import JoinedName, Secret
+from amfast.config.kinds import HTML_TEMPLATE, TEMPLATE, JoinedName, Secret
 from amfast.config.receivers.common import block_of, header_values, value_of
 from amfast.config.remembered import remembered
 from amfast.config.schema import rows_of
@@ -35,15 +35,27 @@ def settings_digest(config: IntegrationConfig) -> str:
 
 @remembered
 def audience_digest(config: IntegrationConfig, receiver_name: str) -> bytes:
-    """Changes only with what decides who reads the messages, as the file has it.
+    """The :func:`digest_of_audience` as the file has it, for programs that lack the node's other files."""
+    return digest_of_audience(config.kind, config.audience(), receiver_name)
+
+
+def digest_of_audience(kind: str, values: Mapping[str, object], receiver_name: str) -> bytes:
+    """Changes only with what decides who reads the messages.
 
     The notification log stores it, so a later version has to give the same. The name of the receiver counts only if a
     template may choose the readers by it.
     """
-    audience = _as_written(config.audience())
-    texts = list(_texts_in(audience))
-    name = receiver_name if any(map(_MAY_READ_RECEIVER.search, texts)) else ""
-    return _hashed([config.kind, audience, name])[:_AUDIENCE_BYTES]
+    audience = _as_written(values)
+    name = receiver_name if any(map(_MAY_READ_RECEIVER.search, _texts_in(audience))) else ""
+    return _hashed([kind, audience, name])[:_AUDIENCE_BYTES]
+
+
+@remembered
+def wording_digest(config: IntegrationConfig) -> str:
+    """Changes with the templates of the message, which may mention people. None of them is a secret."""
+    rows = rows_of(block_of(config.kind))
+    keys = [row.field for row in rows if row.kind in (TEMPLATE, HTML_TEMPLATE)]
+    return _digest([getattr(config, key) for key in keys if key not in config.audience_keys()])
 
 
 @remembered

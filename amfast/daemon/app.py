@@ -15,7 +15,7 @@ import sys
 import time
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from copy import replace
-from functools import partial
+from functools import cached_property, partial
 from pathlib import Path
 from typing import Final
 
@@ -48,6 +48,8 @@ from amfast.daemon.own_alerts import Watchers
 from amfast.daemon.peer_silences import PeerSilences
 from amfast.daemon.restoring import Restoring
 from amfast.daemon.retest import Retests
+from amfast.daemon.secret_files import SecretFiles, destination_paths
+from amfast.daemon.used_values import Sources
 from amfast.daemon.web_access import WebAccess
 from amfast.dispatch.flush import STAGGER
 from amfast.dispatch.group import Group
@@ -230,14 +232,13 @@ class App:
         log.info("Starting Alertmanager", extra={"attrs": {"version": f"(version={API_VERSION})"}})
         if flags := options.without_effect:
             log.warning("These flags have no effect", extra={"attrs": {"flags": " ".join(flags)}})
-        config = self._config_file.load()
-        self._web.check_start(config)  # No port is open before this has passed.
+        config = await self._first_config()
         if self._peer is not None:
             await self._peer.start()
         if self._recorder is not None:
             await self._recorder.start(config.event_recorder)
             self._record(Started(API_VERSION, f"({_build_info().runtime})"))
-        self._open_folder(config)
+        self._open_folder()
         self._answers.begin_recording()
         self._counts.duplicates = self._answers.watch_duplicates(
             options.cluster_peer_timeout_s, self._last_peer_wait_s
@@ -300,8 +301,22 @@ class App:
         health_check.serve(self._tasks, self._store.clock_was_set)
         self._tasks.keep(partial(health_check.missing_files.watch, coordinator.applied))
 
-    def _open_folder(self, config: Config) -> None:
-        self._nflog.audiences = audiences_of(config)
+    @cached_property
+    def _secret_files(self) -> SecretFiles:
+        return SecretFiles(self._environment.run)
+
+    async def _first_config(self) -> Config:
+        """Read the configuration. The log needs its destinations before any entry comes from a file or a peer."""
+        config = self._config_file.load()
+        self._web.check_start(config)  # No port is open before this has passed.
+        await self._secret_files.read_destinations(destination_paths(config))
+        templates = self._config_file.load_templates(config)
+        sources = Sources(templates.definitions_for, self._secret_files.destinations)
+        is_per_node = self._options.cluster_per_node_destinations
+        self._nflog.audiences = audiences_of(config, sources, is_per_node=is_per_node)
+        return config
+
+    def _open_folder(self) -> None:
         was_collecting = gc.isenabled()
         # What is read now stays in memory. To look through it for cycles again and again costs more than to read it.
         gc.disable()
@@ -519,7 +534,13 @@ class App:
         )
 
     def _build_coordinator(self, lasting: LastingParts) -> Coordinator:
-        coordinator = Coordinator(replace(lasting, prepare_access=self._web.prepare))
+        lasting = replace(
+            lasting,
+            prepare_access=self._web.prepare,
+            secret_files=self._secret_files,
+            has_per_node_destinations=self._options.cluster_per_node_destinations,
+        )
+        coordinator = Coordinator(lasting)
         coordinator.applied.listen(self._mail_tokens.forget_all)
         return coordinator
 

@@ -2,8 +2,9 @@
 
 import asyncio
 import logging
-from collections.abc import Awaitable, Callable, Generator, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Generator, Iterable, Iterator, Mapping, Sequence
 from functools import partial
+from typing import Final
 
 from msgspec import Struct
 
@@ -16,9 +17,10 @@ from amfast.config.observability import Tracing as TracingConfig
 from amfast.config.types import Config, Receiver
 from amfast.daemon.config_warnings import Findings, examine
 from amfast.daemon.former_groups import FormerGroups
-from amfast.daemon.log_audiences import audiences_of
+from amfast.daemon.log_audiences import RouteLabels, audiences_of, route_labels_of
 from amfast.daemon.pipelines import PipelineBuilder
-from amfast.daemon.secret_files import SecretFiles
+from amfast.daemon.secret_files import SecretFiles, destination_paths
+from amfast.daemon.used_values import Sources, is_plain
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.flush import Flush
 from amfast.dispatch.group import Group
@@ -67,6 +69,9 @@ from amfast.runtime.work_queue import WorkQueue
 from amfast.template import data as seen
 from amfast.template.rendering import Renderer, brief
 
+FILES_INTERVAL_S: Final = 5.0
+"""The node looks this often whether a file holds another destination."""
+
 
 async def _at_once[T](work: Callable[[], T], /) -> T:
     return work()
@@ -103,6 +108,9 @@ class LastingParts(Struct, frozen=True):
     """See :attr:`amfast.dispatch.group.GroupContext.on_flushed`."""
     group_costs: GroupCosts | None = None
     message_turns: MessageTurns | None = None
+    secret_files: SecretFiles | None = None
+    """With None, as in a replay, a destination in a file counts by the file's name."""
+    has_per_node_destinations: bool = False
 
 
 class PreparedConfig(Struct, frozen=True):
@@ -118,13 +126,15 @@ class PreparedConfig(Struct, frozen=True):
     known: Mapping[str, Sequence[TrackedIntegration]]
     """The integrations of each receiver, with the state of sending through them."""
     audiences: Audiences
+    route_labels: RouteLabels
+    destination_files: Mapping[str, str] | None
     routed_receivers: int
     used_integrations: int
 
     @property
-    def digest(self) -> tuple[int, str]:
-        """Changes with ``alertmanager.yml``, ``amfast.yml`` and the template files."""
-        return self.config.hash_of_both, self.templates.digest
+    def digest(self) -> object:
+        """Changes with ``alertmanager.yml``, ``amfast.yml``, the template files and the files of destinations."""
+        return self.config.hash_of_both, self.templates.digest, self.destination_files
 
 
 class Coordinator:
@@ -148,7 +158,7 @@ class Coordinator:
         self._leaving: list[Dispatcher] = []
         """Halted dispatchers whose groups the present one has not taken over yet, the latest last."""
         self._former = FormerGroups(parts.store, parts.context, parts.clock, parts.log)
-        self._secret_files = SecretFiles(parts.run)
+        self._secret_files = parts.secret_files or SecretFiles(parts.run)
         self._typos = Typos()
         self.health_watch = HealthWatch(parts.context.nflog, parts.context.clock)
         self._succeeded = False
@@ -274,6 +284,36 @@ class Coordinator:
             await self._parts.clock.pause()
         return 0.0 if self._parts.context.outbox.sending else UNTIL_WOKEN
 
+    def watch_destination_files(self, tasks: Tasks) -> None:
+        """A file is read for each notification, so a new destination in it counts without a reload."""
+        tasks.watch(Rounds(self._parts.clock, FILES_INTERVAL_S, self.applied), self._follow_destination_files)
+
+    async def _follow_destination_files(self) -> float:
+        if self._in_force is None or not (files := self._in_force.destination_files):
+            return UNTIL_WOKEN
+        await self._secret_files.read_destinations(files)
+        if files != self._contents(files):
+            await self._tasks.finish(self._renew_destinations(files))
+        return 0.0
+
+    async def _renew_destinations(self, outdated: Mapping[str, str]) -> None:
+        async with self._lock:
+            if (
+                (old := self._in_force) is not None
+                and old.destination_files is outdated
+                and not self._is_halted
+            ):
+                new = await self._prepared(old.config, old.templates)
+                self._parts.log.info("A file holds another destination")
+                try:
+                    await self._put_in_force(new, is_changed=True)
+                finally:
+                    self._parts.queries.lists.is_allowed.set()
+                self.applied.send()
+
+    def _contents(self, paths: Iterable[str]) -> Mapping[str, str]:
+        return {path: self._secret_files.destinations.get(path, "") for path in paths}
+
     async def reload(self, user: str = "") -> None:
         """Read the configuration again and put it in force. Raises AmfastError; then the old one stays.
 
@@ -348,10 +388,11 @@ class Coordinator:
     async def start(self, config: Config, timers: Mapping[GroupName, int], timers_hash: int) -> None:
         """Put the first configuration in force, with what the last process saved: see :attr:`timers_hash`.
 
-        Any change of the configuration since that process may have made a notification due.
+        Any change of the configuration or of a destination since that process may have made a notification due.
         """
+        is_changed = timers_hash != config.hash_of_both or bool(self.nflog.newly_parked)
         await self.apply(config, timers)
-        if timers and timers_hash != config.hash_of_both and self._parts.queries.dispatcher is not None:
+        if timers and is_changed and self._parts.queries.dispatcher is not None:
             await self._parts.queries.dispatcher.flush_all()
 
     async def apply(self, config: Config, timers: Mapping[GroupName, int] | None = None) -> None:
@@ -365,7 +406,7 @@ class Coordinator:
         await self._secret_files.read_new(config)
         templates = await self._parts.run(partial(self._parts.load_templates, config))
         templates.turns = self._parts.message_turns
-        new = self._prepare(config, templates, *await self._parts.run(partial(self._build_indexes, config)))
+        new = await self._prepared(config, templates)
         findings = await self._parts.run(partial(examine, config, new.root))
         enforce_access = self._parts.prepare_access(config)
         await self._parts.trace(config.tracing)
@@ -397,19 +438,31 @@ class Coordinator:
             extra_ns if old and old.extra_content_digest == new.extra_content_digest else now_ns,
         )
 
-    def _build_indexes(self, config: Config) -> tuple[Audiences, Route, RouteCache, Inhibitor]:
-        """Build the audiences, the routes and the indexes of matchers.
+    def _build_audiences(
+        self, config: Config, templates: Renderer, files: Mapping[str, str] | None
+    ) -> tuple[Audiences, RouteLabels]:
+        old = self._in_force
+        if old is not None and (
+            old.config is config and old.templates is templates and old.destination_files == files
+        ):
+            same = old.audiences
+            return Audiences(same.listed.values(), same.routing, same.by_position), old.route_labels
+        labels = route_labels_of(config, None if old is None else old.route_labels)
+        sources, is_per_node = (
+            Sources(templates.definitions_for, files),
+            self._parts.has_per_node_destinations,
+        )
+        return audiences_of(config, sources, labels, is_per_node=is_per_node), labels
 
-        This runs in a thread, as there may be mebibytes of matchers.
-        """
+    def _build_indexes(self, config: Config) -> tuple[Route, RouteCache, Inhibitor]:
+        """Build the routes and the indexes of matchers. This runs in a thread, as there may be mebibytes of them."""
         old = self._in_force
         if old is not None and old.config is config:
-            audiences = Audiences(old.audiences.listed.values(), old.audiences.routing)
-            return audiences, old.root, old.route_cache, old.inhibitor
-        audiences, root = audiences_of(config), build_routes(config.route)
+            return old.root, old.route_cache, old.inhibitor
+        root = build_routes(config.route)
         if old is not None and old.config.inhibit_rules == config.inhibit_rules:
             # It remembers the inhibitions that have ended, which do not count towards an escalation.
-            return audiences, root, RouteCache(root), old.inhibitor
+            return root, RouteCache(root), old.inhibitor
         inhibitor = Inhibitor(
             config.inhibit_rules,
             self._parts.clock,
@@ -418,17 +471,14 @@ class Coordinator:
             self._parts.store.unconfirmed,
         )
         inhibitor.is_memory_short = self._parts.store.admission.is_short
-        return audiences, root, RouteCache(root), inhibitor
+        return root, RouteCache(root), inhibitor
 
-    def _prepare(
-        self,
-        config: Config,
-        templates: Renderer,
-        audiences: Audiences,
-        root: Route,
-        route_cache: RouteCache,
-        inhibitor: Inhibitor,
-    ) -> PreparedConfig:
+    async def _prepared(self, config: Config, templates: Renderer) -> PreparedConfig:
+        files = None if self._parts.secret_files is None else self._contents(destination_paths(config))
+        audiences, route_labels = await self._parts.run(
+            partial(self._build_audiences, config, templates, files)
+        )
+        root, route_cache, inhibitor = await self._parts.run(partial(self._build_indexes, config))
         stages = self._parts.stages(config, inhibitor)
         previous = {} if self._in_force is None else self._in_force.known
         by_receiver = {
@@ -457,6 +507,8 @@ class Coordinator:
             builder,
             by_receiver,
             audiences,
+            route_labels,
+            files,
             routed_receivers=len({route.options.receiver for route in root.walk()}),
             used_integrations=sum(len(pipeline.deliveries) for pipeline in pipelines.values()),
         )
@@ -526,12 +578,14 @@ class Coordinator:
         await dispatcher.record_all()
         if timers:
             dispatcher.resume(timers)
-        await self._former.follow(
-            new.audiences, dispatcher, new.builder.for_former_groups, parts.not_before_us
-        )
+        await self._follow_former_groups(new, dispatcher)
         parts.context.outbox.on_flushing_again()
         await dispatcher.run()
         await parts.queries.let_go()
+
+    async def _follow_former_groups(self, new: PreparedConfig, dispatcher: Dispatcher) -> None:
+        pipeline_for, not_before_us = new.builder.for_former_groups, self._parts.not_before_us
+        await self._former.follow(new.audiences, new.route_labels, dispatcher, pipeline_for, not_before_us)
 
     def _follow_receivers(self, previous: PreparedConfig | None, new: PreparedConfig) -> None:
         """Have the log, the counts and the outbox, which outlast reloads, follow the receivers of a configuration."""
@@ -543,6 +597,11 @@ class Coordinator:
             follow_configuration(self.nflog, receiver_name, integrations, earlier)
             if previous is not None:
                 note_changes(integrations, earlier, context.clock.now_ns())
+        # The settings of an integration do not show that a file, a template or a route label has changed.
+        for slot, at_ns in new.audiences.changed_ns.items():
+            for name, config, attempts in named_integrations(slot[1], new.known.get(slot[1], ())):
+                if name == slot[1:] and not is_plain(config):
+                    attempts.changed_ns = max(attempts.changed_ns, at_ns)
         context.counts.show(
             (integration.kind, receiver.name)
             for receiver in new.config.receivers

@@ -9,10 +9,11 @@ from amfast._ext.alerts.grouping import GroupRows
 from amfast._ext.alerts.table import StoredAlert
 from amfast.alerts.store import AlertStore
 from amfast.config.types import DEFAULT_GROUP_INTERVAL_NS, DEFAULT_REPEAT_INTERVAL_NS
-from amfast.dispatch.flush import DetachedGroup, Flush, finished
+from amfast.dispatch.flush import DetachedGroup, Flush, RenderLabels, finished
 from amfast.dispatch.snapshots import RouteSnapshots
 from amfast.events import GroupInfo
 from amfast.model.flush_alerts import Alerts
+from amfast.model.labels import Labels
 from amfast.model.notification import Integration, Notification, NotifyError
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.log.log_keys import Key
@@ -22,6 +23,7 @@ from amfast.notify.reading.peer_notifications import group_labels_in
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget
 from amfast.notify.view.stages import Stage
 from amfast.runtime.clock import Clock
+from amfast.runtime.slices import in_steps
 
 _INTERVAL_US: Final = DEFAULT_GROUP_INTERVAL_NS // 1000
 """A former group has no route. Its flush may take this long, and one that was refused is made again after as long."""
@@ -64,7 +66,9 @@ class FormerGroup(DetachedGroup):
             self._firing = next((each for each in self.rows.stored() if each.ends_at_ns > now_ns), None)
         return self._firing is None and self.is_complete and self._clock.monotonic_us() >= self._due_us
 
-    async def flush(self, pipeline: Pipeline, receiver: str) -> None:
+    async def flush(
+        self, pipeline: Pipeline, receiver: str, route_labels: Labels, render: RenderLabels
+    ) -> None:
         """Flush the group to the one integration of a pipeline, which belongs to ``receiver``."""
         nflog, now_us = pipeline.context.nflog, self._clock.monotonic_us()
         record = nflog.record_of(self.key)
@@ -85,10 +89,15 @@ class FormerGroup(DetachedGroup):
             number=self._flushes,
             group_info=GroupInfo(group_key, labels, receiver, name=(group_key, ())),
             interval_us=_INTERVAL_US,
+            route_labels=route_labels,
         )
         try:
             async with asyncio.timeout(_INTERVAL_US / 1e6):
-                await finished(await pipeline(*await self._with_alerts(flush)))
+                flush, alerts = await self._with_alerts(flush)
+                if route_labels and alerts:
+                    rendered, _ = await in_steps(render(flush, alerts), self._clock.pause)
+                    flush = replace(flush, route_labels=rendered)
+                await finished(await pipeline(flush, alerts))
             self._due_us = self._clock.monotonic_us() + _HELD_US
         except TimeoutError:
             pass  # The service is down, and the next flush goes on trying.

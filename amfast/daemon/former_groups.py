@@ -24,12 +24,21 @@ from amfast._ext.containers.hash_table import HashTable
 from amfast.alerts.store import AlertStore
 from amfast.config.receivers.common import block_of
 from amfast.daemon.former_flush import FormerGroup
+from amfast.daemon.log_audiences import RouteLabels
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.model.labels import Labels
 from amfast.model.stranded import Stranded
 from amfast.model.timestamp import NS
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.log.audiences import Audiences, decoded, is_of_record, unparked
+from amfast.notify.log.audiences import (
+    Audiences,
+    Listed,
+    at_position,
+    decoded,
+    is_of_record,
+    route_in,
+    unparked,
+)
 from amfast.notify.log.log_keys import IntegrationName, Key, log_key
 from amfast.notify.log.record import Hashes, Record
 from amfast.notify.pipeline import Pipeline
@@ -68,6 +77,7 @@ class FormerGroups:
         self._tasks = Tasks(clock)
         self._rounds = Rounds(clock, ROUND_S)
         self._audiences = Audiences()
+        self._route_labels: RouteLabels = {}
         self._dispatcher: Dispatcher
         self._pipeline_for: PipelineFor
         self._groups: dict[Key, FormerGroup] = {}
@@ -79,10 +89,16 @@ class FormerGroups:
         self._nflog.peer_watchers.append(self._on_peer_entry)
 
     async def follow(
-        self, audiences: Audiences, dispatcher: Dispatcher, pipeline_for: PipelineFor, not_before_us: int
+        self,
+        audiences: Audiences,
+        route_labels: RouteLabels,
+        dispatcher: Dispatcher,
+        pipeline_for: PipelineFor,
+        not_before_us: int,
     ) -> None:
         """Begin, after :meth:`halt`, with another configuration whose groups have their alerts and do not flush yet."""
         self._audiences, self._dispatcher, self._pipeline_for = audiences, dispatcher, pipeline_for
+        self._route_labels = route_labels
         await self._find_suspects()
         await self._leave_to_heirs()
         self._stranded = dict.fromkeys(filter(self._is_stranded, self._suspects))
@@ -153,7 +169,7 @@ class FormerGroups:
             self._suspect(entry[:4])
 
     def _suspect(self, key: Key) -> None:
-        if is_of_record(key) and self._audiences.stamp_of(key[1:]):
+        if is_of_record(key) and self._audiences.stamp_of(key):
             self._suspects.setdefault(key, self._clock.monotonic_us() + _SOUGHT_US)
             self._rounds.wake()
 
@@ -167,8 +183,8 @@ class FormerGroups:
         by_group = defaultdict(list)
         for keys in batches(key for key in parked if key in self._suspects):
             for key in keys:
-                heir = audiences.listed.get(audiences.heir(key[1:]))
-                if heir is not None and heir.stamp.send_resolved and audiences.sender_for(key[1:]) is None:
+                heir = audiences.listed.get(audiences.slot(at_position(key)))
+                if heir is not None and heir.stamp.send_resolved and audiences.sender_for(key) is None:
                     by_group[_group_of((key[0], *heir.name))].append((key, (key[0], *heir.name)))
             await self._clock.pause()
         for groups in batches(self._dispatcher.groups() if by_group else ()):
@@ -183,8 +199,8 @@ class FormerGroups:
             await self._clock.pause()
 
     def _is_stranded(self, key: Key) -> bool:
-        was_to_close = _keeps_incidents(key) and decoded(self._audiences.stamp_of(key[1:])).send_resolved
-        return was_to_close and self._audiences.sender_for(key[1:]) is None
+        was_to_close = _keeps_incidents(key) and decoded(self._audiences.stamp_of(key)).send_resolved
+        return was_to_close and self._audiences.sender_for(key) is None
 
     async def _examine(self) -> None:
         """Make the groups for those suspects whose alerts go elsewhere now.
@@ -194,7 +210,7 @@ class FormerGroups:
         sought: dict[Key, None] = {}
         for keys in batches(list(self._suspects)):
             for key in keys:
-                sender = self._audiences.sender_for(key[1:])
+                sender = self._audiences.sender_for(key)
                 # Those that are stranded hold their alerts, in case their audience is put back.
                 may_close = sender.stamp.send_resolved if sender else key in self._stranded
                 if may_close and _open_in(self._nflog.record_of(key)):
@@ -296,7 +312,7 @@ class FormerGroups:
         if not told <= group.told:
             self._suspect(key)
             return
-        if (sender := self._audiences.sender_for(key[1:])) is None:
+        if (sender := self._audiences.sender_for(key)) is None:
             return
         if group.kept_until_ns < now_ns + _KEPT_NS // 2 and not group.was_refused:
             group.kept_until_ns = now_ns + _KEPT_NS
@@ -309,11 +325,16 @@ class FormerGroups:
         elif not self._shares_open_incident(key, pipeline):
             self._flushing += 1
             group.is_flushing = True
-            self._tasks.begin(self._flush(group, pipeline, notified_and_owner(sender.name[0])[0]))
+            self._tasks.begin(self._flush(group, pipeline, sender))
 
-    async def _flush(self, group: FormerGroup, pipeline: Pipeline, receiver: str) -> None:
+    async def _flush(self, group: FormerGroup, pipeline: Pipeline, sender: Listed) -> None:
+        receiver, owner = notified_and_owner(sender.name[0])
+        # A parked record is sent with the labels that choose its audience, whichever route has them now.
+        is_own = group.key[1:] == sender.name
+        route = sender.only_route or (route_in(group.key[0]) if is_own else b"")
+        labels = self._route_labels.get((owner, route), [{}])[0]
         try:
-            await group.flush(pipeline, receiver)
+            await group.flush(pipeline, receiver, labels, self._dispatcher.render_labels)
         finally:
             self._flushing -= 1
 
@@ -322,8 +343,8 @@ class FormerGroups:
         if not unparked(key[1])[1]:
             return False
         at_ns = self._nflog.record_of(key).at_ns
-        others = ((key[0], *name) for name in self._audiences.with_audience_of(key[1:]))
-        former = set(others).difference(self._audiences.beside(key))
+        others = ((key[0], *each.name) for each in self._audiences.with_audience_of(key))
+        former = set(others).difference(self._audiences.beside(key), [at_position(key)])
         return any(0 < at_ns <= self._nflog.record_of(other).at_ns for other in former)
 
     def _shares_open_incident(self, key: Key, pipeline: Pipeline) -> bool:
@@ -338,11 +359,12 @@ class FormerGroups:
 
     def _hears_elsewhere(self, group: FormerGroup) -> bool:
         """Whether a channel hears of the alerts in their new groups. It has no incident and wants one resolution."""
-        names = self._audiences.with_audience_of(group.key[1:])
+        alike = self._audiences.with_audience_of(group.key)
         for stored in group.rows.stored()[:STEP_ITEMS]:
             hashed = alert_hash(stored.labels)
             for group_key, receiver in self._groups_of(stored.labels):
-                keys = [log_key(group_key, *name) for name in names if name[0] == receiver]
+                listed = {log_key(group_key, *each.name) for each in alike if each.name[0] == receiver}
+                keys = [key for key in listed if self._audiences.sender_for(key) in alike]
                 for record in map(self._nflog.record_of, keys):
                     if hashed in record.told_or_owed or record.recovered_ns([hashed]):
                         return True

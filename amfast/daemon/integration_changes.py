@@ -101,7 +101,8 @@ class IntegrationChanges:
         for slot, config, attempts in self._integrations():
             if is_own or slot in times_ns:
                 settings = _short_digest(config)
-                attempts.changed_ns = times_ns[slot].get(settings, self._clock.now_ns())
+                saved_ns = times_ns[slot].get(settings, self._clock.now_ns())
+                attempts.changed_ns = max(saved_ns, attempts.changed_ns)
                 attempts.has_moved = (
                     settings not in times_ns[slot] and (slot.partition(" ")[0], settings) in in_receivers
                 )

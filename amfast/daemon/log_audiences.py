@@ -2,68 +2,131 @@
 
 import hashlib
 from collections import Counter, defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final
 
-from amfast.config.integration_digests import audience_digest, credentials_digest
-from amfast.config.types import Config, Receiver
+from amfast.config.integration_digests import (
+    audience_digest,
+    credentials_digest,
+    digest_of_audience,
+    wording_digest,
+)
+from amfast.config.types import Config, IntegrationConfig, Receiver
+from amfast.daemon.used_values import Sources, is_plain
 from amfast.dispatch.route import route_outlines
+from amfast.model.labels import Labels
 from amfast.notify.log.audiences import (
+    LINEAGE_BYTES,
     RECEIVER_BYTES,
     ROUTING_BYTES,
-    SHARERS_BYTES,
     Audiences,
     Duty,
     Listed,
     Stamp,
     route_in,
 )
+from amfast.notify.log.log_keys import IntegrationName
 from amfast.notify.sending.fallback import logged_as_fallback
 
+type RouteLabels = Mapping[tuple[str, bytes], Sequence[Labels]]
+"""The labels of routes by their receiver and key. Sibling routes with the same matchers have one key."""
 
-def audiences_of(config: Config) -> Audiences:
-    """All integrations, also those that no route leads to. Those of a fallback are listed once more as such."""
+_AS_WRITTEN: Final = Sources()
+
+
+def route_labels_of(config: Config, earlier: RouteLabels | None = None) -> RouteLabels:
+    """Routes that a reload has removed keep their ``earlier`` labels, which the resolutions of their groups need."""
+    present: dict[tuple[str, bytes], list[Labels]] = defaultdict(list)
+    for outline in route_outlines(config.route):
+        present[outline.receiver, _route_of(outline.key)].append(outline.labels)
+    return {route: labels for route, labels in {**(earlier or {}), **present}.items() if any(labels)}
+
+
+def audiences_of(
+    config: Config,
+    sources: Sources = _AS_WRITTEN,
+    route_labels: RouteLabels | None = None,
+    *,
+    is_per_node: bool = False,
+) -> Audiences:
+    """All integrations, also those that no route leads to. Those of a fallback are listed once more as such.
+
+    An integration whose file was never readable is left out, and its entries stay at its position until that changes.
+    """
     outlines = list(route_outlines(config.route))
     routes: dict[str, set[bytes]] = defaultdict(set)
     for outline in outlines:
-        routes[outline.receiver].add(route_in(f"{outline.key}:{{".encode()))
+        routes[outline.receiver].add(_route_of(outline.key))
+    labelled: dict[str, dict[bytes, Sequence[Labels]]] = defaultdict(dict)
+    for (name, route), labels in (route_labels_of(config) if route_labels is None else route_labels).items():
+        labelled[name][route] = labels
     receivers = {receiver.name: receiver for receiver in config.receivers}
     listed: list[Listed] = []
+    by_position: set[IntegrationName] = set()
     for name, receiver in receivers.items():
-        duty = Duty.ESCALATION if receiver.extra.min_age_ns else Duty.FIRST
-        listed += _listed(receiver, name, duty, frozenset(routes[name]))
+        roles = [(receiver, name, Duty.ESCALATION if receiver.extra.min_age_ns else Duty.FIRST)]
         if (fallback := receivers.get(receiver.extra.fallback)) is not None:
-            logged_as = logged_as_fallback(fallback.name, name)
-            listed += _listed(fallback, logged_as, Duty.FALLBACK, frozenset(routes[name]))
-    return Audiences(
-        _with_sharers(listed), _digest(ascii([tuple(outline) for outline in outlines]), ROUTING_BYTES)
-    )
+            roles.append((fallback, logged_as_fallback(fallback.name, name), Duty.FALLBACK))
+        for notified, logged_as, duty in roles:
+            usual = dict(_stamps(notified, logged_as, duty, sources, [{}]))
+            by_position.update(each for each, stamp in usual.items() if is_per_node or stamp is None)
+            listed += [Listed(each, stamp, frozenset(routes[name])) for each, stamp in usual.items() if stamp]
+            for route, labels in () if all(map(is_plain, notified.integrations)) else labelled[name].items():
+                listed += [
+                    Listed(each, stamp, frozenset(), route)
+                    for each, stamp in _stamps(notified, logged_as, duty, sources, labels)
+                    if stamp and stamp != usual[each]
+                ]
+    routing = _digest(ascii([outline[:4] for outline in outlines]), ROUTING_BYTES)
+    return Audiences(_with_lineage(listed), routing, by_position)
 
 
-def _listed(receiver: Receiver, logged_as: str, duty: Duty, routes: frozenset[bytes]) -> Iterator[Listed]:
-    audiences = [audience_digest(config, receiver.name) for config in receiver.integrations]
+def _stamps(
+    receiver: Receiver, logged_as: str, duty: Duty, sources: Sources, labels: Sequence[Labels]
+) -> Iterator[tuple[IntegrationName, Stamp | None]]:
+    """The ``lineage`` of these stamps is only that of the message's templates."""
+    audiences = [_audience(config, receiver.name, sources, labels) for config in receiver.integrations]
     of_audience = Counter(audiences)
     name_digest = _digest(logged_as, RECEIVER_BYTES)
     of_kind: Counter[str] = Counter()
     alike: Counter[bytes] = Counter()
     for config, audience in zip(receiver.integrations, audiences, strict=True):
-        credentials = credentials_digest(config)
+        credentials, wording = credentials_digest(config), wording_digest(config).encode()
         variant = _digest(f"{credentials.hex()} {alike[audience + credentials]}", len(credentials))
         stamp = Stamp(
-            audience, variant, name_digest, of_audience[audience] == 1, config.send_resolved, duty, b""
+            audience, variant, name_digest, of_audience[audience] == 1, config.send_resolved, duty, wording
         )
-        yield Listed((logged_as, config.kind, of_kind[config.kind]), stamp, routes)
+        yield (logged_as, config.kind, of_kind[config.kind]), stamp if audience else None
         of_kind[config.kind] += 1
         alike[audience + credentials] += 1
 
 
-def _with_sharers(listed: list[Listed]) -> Iterator[Listed]:
+def _audience(config: IntegrationConfig, receiver: str, sources: Sources, labels: Sequence[Labels]) -> bytes:
+    if is_plain(config):
+        return audience_digest(config, receiver)
+    if sources.lacks_file(config):
+        return b""
+    first, *others = sorted(
+        {digest_of_audience(config.kind, sources.audience(config, each), receiver) for each in labels}
+    )
+    return _digest(ascii([first, *others]), len(first)) if others else first
+
+
+def _with_lineage(listed: list[Listed]) -> Iterator[Listed]:
     """The digests of names are combined by exclusive or, so that each can take its own out again."""
     names: dict[tuple[bytes, bytes, int], int] = defaultdict(int)
-    for _, stamp, _ in listed:
-        names[stamp.audience, stamp.variant, stamp.duty] ^= int.from_bytes(stamp.receiver)
-    for name, stamp, routes in listed:
+    stamps = (each.stamp for each in listed)
+    for alike, receiver in {((each.audience, each.variant, each.duty), each.receiver) for each in stamps}:
+        names[alike] ^= int.from_bytes(receiver)
+    for each in listed:
+        stamp = each.stamp
         others = names[stamp.audience, stamp.variant, stamp.duty] ^ int.from_bytes(stamp.receiver)
-        yield Listed(name, stamp._replace(sharers=others.to_bytes(RECEIVER_BYTES)[:SHARERS_BYTES]), routes)
+        lineage = _digest(f"{others} {stamp.lineage.hex()}", LINEAGE_BYTES)
+        yield each._replace(stamp=stamp._replace(lineage=lineage))
+
+
+def _route_of(route_key: str) -> bytes:
+    return route_in(f"{route_key}:{{".encode())
 
 
 def _digest(text: str, size: int) -> bytes:

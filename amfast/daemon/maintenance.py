@@ -61,6 +61,7 @@ class Maintenance:
         tasks.keep(partial(self._reload_when_asked, coordinator))
         tasks.every(options.data_maintenance_interval_s, coordinator.renew_outages)
         coordinator.watch_hanging(tasks, WATCH_INTERVAL_S)
+        coordinator.watch_destination_files(tasks)
         tasks.every(WATCH_INTERVAL_S, self._poll)
         if options.config_auto_reload:
             tasks.every(WATCH_INTERVAL_S, self._watch_config)

@@ -183,6 +183,7 @@ class RouteOutline(NamedTuple):
     receiver: str
     group_by: tuple[str, ...]
     goes_on: bool
+    labels: Labels
 
 
 def route_outlines(
@@ -191,9 +192,8 @@ def route_outlines(
     """The routes of a configuration, parents first. That is much cheaper than :func:`build_routes`."""
     options = _inherit(config, inherited)
     key = above + format_matchers(config.matchers)
-    yield RouteOutline(
-        key, options.receiver, ALL_LABELS if options.group_by_all else options.group_by, config.continue_
-    )
+    group_by = ALL_LABELS if options.group_by_all else options.group_by
+    yield RouteOutline(key, options.receiver, group_by, config.continue_, options.labels)
     for child in config.routes:
         yield from route_outlines(child, options, f"{key}/")
 

@@ -40,7 +40,10 @@ _ADVICE: Final = {
     DuplicateCause.MEMBERS: (
         "members keep losing sight of each other; see whether they restart, and open the gossip port for TCP and UDP"
     ),
-    DuplicateCause.CONFIGURATIONS: "the configurations differ; give all members the same files, and reload each",
+    DuplicateCause.CONFIGURATIONS: (
+        "the configurations or destinations differ; give all members the same files and reload each, or set "
+        "--cluster.per-node-destinations at all members if their destinations reach the same people"
+    ),
     DuplicateCause.COLLISION: (
         "members send at the same moment; give all the same --cluster.peer-timeout, "
         "and see whether the first one lacks CPU"

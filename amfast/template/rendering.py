@@ -120,6 +120,14 @@ class Renderer:
         except TemplateError:
             return ""  # Its rendering reports the error.
 
+    def definitions_for(self, text: str) -> dict[str, str]:
+        """Return the user's templates that a text calls, by name and without comments. Any thread may ask."""
+        try:
+            trees = self._templates.reached(text) if self.digest else {}
+        except TemplateError:
+            return {}  # Its rendering reports the error.
+        return {name: str(tree.root) for name, tree in trees.items() if tree.parse_name}
+
     def problem(self, text: str, *, is_html: bool = False) -> str | None:
         """Return why a text can never be rendered: it is malformed, or uses an unknown template or field."""
         if TEMPLATE_MARK not in text:

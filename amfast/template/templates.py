@@ -131,6 +131,19 @@ class Templates:
                 seen.add(name)
                 names.extend(called(definitions[name].tree.root))
 
+    def reached(self, text: str) -> dict[str, Tree]:
+        """Return the templates that a text calls, directly or through others. Raises TemplateError.
+
+        This touches no cache, so another thread may render meanwhile.
+        """
+        names = [name for tree in parse("", text, self._functions).values() for name in called(tree.root)]
+        trees: dict[str, Tree] = {}
+        while names:
+            if (name := names.pop()) in self._definitions and name not in trees:
+                trees[name] = self._definitions[name].tree
+                names.extend(called(trees[name].root))
+        return trees
+
     def mistake(self, text: str) -> str | None:
         """Return what the text asks of the data of a notification although it is never there, or None."""
         main, definitions, *_ = self._texts.get(text) or self._prepared(text)

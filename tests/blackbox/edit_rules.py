@@ -20,13 +20,7 @@ def informed(reader: Reader) -> Iterator[Complaint]:
     """A destination hears of what fires by its group's next flush, and again after each repeat_interval."""
     facts = reader.facts
     for (group, alert), by_node in reader.routed.items():
-        steady = [
-            span
-            for node, spans in by_node.items()
-            for span in without(
-                spans, [*facts.absences[node], *_told(facts, reader.as_if_renamed(node), alert)]
-            )
-        ]
+        steady = [span for node, spans in by_node.items() for span in without(spans, facts.absences[node])]
         told = _told(facts, reader.threads.get(group, []), alert)
         for gap in without(within(facts.audible(alert), steady), told):
             if gap.length_s > _patience_s(facts):

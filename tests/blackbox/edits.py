@@ -25,6 +25,7 @@ from tests.blackbox.spans import Span
 
 _KINDS: Final = ("email", "incidentio", "opsgenie", "pagerduty", "slack", "victorops", "webhook", "webhook")
 _GROUP_BY: Final = (("alertname",), ("alertname", "severity"), ("team",), ("instance",))
+_NAMING: Final = " for.{{ .Receiver }}."
 _QUIET_S: Final = 450
 """After the last alert has ended, every resolution is due within this time."""
 
@@ -32,7 +33,8 @@ _QUIET_S: Final = 450
 def edits(random: Random) -> Plan:
     """Routes and receivers are edited during an outage, by reload or restart, beside silences and kills."""
     receivers = tuple(
-        Receiver(team, team, _outlets(random, team), password="first") for team in ("ops", "db")
+        Receiver(team, team, _outlets(random, team), wording=_NAMING, password="first")
+        for team in ("ops", "db")
     )
     setup = Setup(
         random.choice((1, 3)),
@@ -45,7 +47,7 @@ def edits(random: Random) -> Plan:
     for number in range(random.randint(1, 3)):
         changes = random.sample(_CHANGES, random.choice((1, 1, 2)))
         if {_rename, _tune} <= set(changes):
-            # Another name together with another password may be another team behind the same gateway.
+            # Another name together with another text or password is another receiver.
             changes.pop()
         for change in changes:
             setup = change(setup, random, f"{change.__name__.replace('_', '')}{number}")
@@ -186,7 +188,7 @@ def _hand_over(setup: Setup, random: Random, name: str) -> Setup:
 
 def _tune(setup: Setup, random: Random, name: str) -> Setup:
     """Timeouts, templates and passwords change."""
-    return _with_receiver(setup, timeout_s=random.randint(5, 20), wording=name, password=name)
+    return _with_receiver(setup, timeout_s=random.randint(5, 20), wording=f"{_NAMING} {name}", password=name)
 
 
 def _rematch(setup: Setup, random: Random, name: str) -> Setup:

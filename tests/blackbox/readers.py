@@ -1,6 +1,7 @@
 """What a destination got while the configuration was edited, and what each node's files meant for it."""
 
 from collections import defaultdict
+from collections.abc import Iterator
 from typing import NamedTuple
 
 from tests.blackbox.facts import Facts
@@ -28,9 +29,10 @@ class SetupSpan(NamedTuple):
 
 
 class Reader:
-    """A destination, in whichever receivers it stands.
+    """A destination in one receiver, under whichever names that has.
 
-    A gateway chooses by the receiver's name whom it tells, so a webhook is another reader in each receiver.
+    A gateway may choose by the receiver's name whom it calls, and a text may mention people. So a destination is
+    another reader in each receiver.
     """
 
     def __init__(self, facts: Facts, setup_spans: list[SetupSpan], outlet: Outlet, lineage: str) -> None:
@@ -38,11 +40,8 @@ class Reader:
         self.outlet = outlet
         self._lineage = lineage
         self._setup_spans = setup_spans
-        self.messages = [
-            request
-            for request in facts.record.requests
-            if request.outcome == "accepted" and self._is(request.outlet, request.receiver)
-        ]
+        there = [one for one in facts.record.requests if one.outcome == "accepted" and one.outlet == outlet]
+        self.messages = list(self._own(there))
         self.listed: dict[int, list[Span]] = defaultdict(list)
         """In these times the file of each node has the destination."""
         self.routed: dict[tuple[Group, Alert], dict[int, list[Span]]] = defaultdict(lambda: defaultdict(list))
@@ -74,20 +73,24 @@ class Reader:
             if other == group
         }
 
-    def as_if_renamed(self, node: int) -> list[Request]:
-        """Return a webhook's messages from receivers that a node's file lacked, which it takes for a new name."""
-        return [
-            request
-            for request in self.facts.record.requests
-            if self._lineage
-            and request.outlet == self.outlet
-            and request.outcome == "accepted"
-            and not self._is(request.outlet, request.receiver)
-            and all(one.name != request.receiver for one in self._setup(node, request.at_s).receivers)
-        ]
+    def _own(self, requests: list[Request]) -> Iterator[Request]:
+        """A service that keeps incidents has one for a group's key, which any of its receivers may close."""
+        is_shared = len({_lineage(request.receiver) for request in requests if request.firing}) > 1
+        opened = set()
+        for request in requests:
+            if request.firing or not request.incident or self.outlet.server.kind == "webhook":
+                is_own = _lineage(request.receiver) == self._lineage
+            else:
+                is_own = request.incident in opened
+            if is_own:
+                yield request
+                if request.firing:
+                    opened.add(request.incident)
+                elif is_shared:
+                    opened.discard(request.incident)
 
     def _is(self, outlet: Outlet, receiver: str) -> bool:
-        return (outlet, _lineage(outlet, receiver)) == (self.outlet, self._lineage)
+        return (outlet, _lineage(receiver)) == (self.outlet, self._lineage)
 
     def _group_at_sender(self, message: Request) -> Group:
         return _routing(self._setup(message.node, message.at_s), (message.firing or message.resolved)[0])[1]
@@ -107,7 +110,7 @@ def readers(facts: Facts) -> list[Reader]:
                 begin_s, setup = edit.at_s, edit.setup
         setup_spans.append(SetupSpan(node, Span(begin_s, facts.record.end_s), setup))
     found = {
-        (outlet, _lineage(outlet, receiver.name)): None
+        (outlet, _lineage(receiver.name)): None
         for setup_span in setup_spans
         for receiver in setup_span.setup.receivers
         for outlet in receiver.outlets
@@ -115,8 +118,8 @@ def readers(facts: Facts) -> list[Reader]:
     return [Reader(facts, setup_spans, outlet, lineage) for outlet, lineage in found]
 
 
-def _lineage(outlet: Outlet, receiver: str) -> str:
-    return receiver.partition(RENAMED)[0] if outlet.server.kind == "webhook" else ""
+def _lineage(receiver: str) -> str:
+    return receiver.partition(RENAMED)[0]
 
 
 def _routing(setup: Setup, alert: Alert) -> tuple[str, Group]:

@@ -55,7 +55,7 @@ class Request:
     incident: str = ""
     """The service merges the messages that have this key. A chat has none."""
     receiver: str = ""
-    """This is known only of a webhook."""
+    """This is known of a webhook, and of a message whose text has ``for.{{ .Receiver }}.``."""
 
     @property
     def is_in_doubt(self) -> bool:

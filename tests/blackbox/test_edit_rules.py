@@ -41,6 +41,7 @@ def test_a_destination_that_is_inserted_hears_of_what_fires_at_the_next_flush(
     story.hears(610, "resolved")
     assert story.broken() == {"informed"}
     story.record.requests.append(Request(at_s, 0, OTHER, (story.alert,), (), "accepted"))
+    story.record.requests[-1].receiver = "ops"
     assert story.broken() == rules
 
 
@@ -72,13 +73,13 @@ def test_a_second_resolution_is_a_duplicate() -> None:
     assert story.broken() == {"single"}
 
 
-@pytest.mark.parametrize(("kind", "rules"), [("pagerduty", set()), ("webhook", {"informed"})])
-def test_a_webhook_is_another_destination_in_another_receiver(kind: str, rules: set[str]) -> None:
+@pytest.mark.parametrize("kind", ["pagerduty", "webhook"])
+def test_a_destination_is_notified_again_in_another_receiver(kind: str) -> None:
     story = EditedStory(kind)
     routed = (*story.record.setup.routed, Receiver("night", "ops", (story.outlet,)))
     story.edit(routed=routed, routes=(Route("night", "ops"),))
     story.hears(610, "resolved")
-    assert story.broken() == rules
+    assert story.broken() == {"informed"}
 
 
 @pytest.mark.parametrize(

@@ -37,6 +37,7 @@ _MOCKS: Final[Mapping[str, Callable[..., Service]]] = {
     "webhook": WebhookService,
 }
 _NAMED: Final = re.compile(r"(firing|resolved)\.([a-z]+\d+n\d+)")
+_RECEIVER: Final = re.compile(r'(?:\bfor\.|"receiver":")([a-z0-9-]+)[."]')
 _CHANNEL: Final = re.compile(r'"(?:channel|routing_key)":"([^"]*)"')
 _INCIDENT_KEYS: Final = {
     "incidentio": "groupKey",
@@ -110,6 +111,7 @@ class Outside:
         """Take a mail. Raises NotifyError."""
         outage = self._outage(server)
         with self._recorded(node, server, _NAMED.findall(text)) as request:
+            request.receiver = _receiver_in(text)
             if outage is not None:
                 await self._fail(outage, request)
                 raise NotifyError("the mail server is not available", retry=True)
@@ -160,6 +162,7 @@ class Outside:
         )
         outlet = self._outlet(server, {alert.team for alert in (*firing, *resolved)}, body)
         request = Request(self._loop.time(), node, outlet, firing, resolved)
+        request.receiver = _receiver_in(body)
         if said:
             self._record.requests.append(request)
         elif notice_reader.is_notice(body):
@@ -186,6 +189,10 @@ def said_by_webhook(body: Mapping[str, Any]) -> Said:
         (alert["status"], alert["labels"]["instance"] + alert["labels"].get("disk", ""))
         for alert in body["alerts"]
     ]
+
+
+def _receiver_in(text: str) -> str:
+    return named[1] if (named := _RECEIVER.search(text)) else ""
 
 
 def _incident(server: Server, call: Call) -> str:

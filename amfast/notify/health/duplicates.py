@@ -2,6 +2,7 @@
 
 Of two entries of the log only the later one is sure to reach all members. So a duplicate is counted by the node whose
 entry it replaces, and the counts of the members add up: of three that send, the first and the second each count one.
+The entry of a member that has another destination at the same position is counted likewise.
 
 An attempt that gets no answer leaves no entry, although it may have arrived. Its node counts it, even a single one.
 """
@@ -16,6 +17,7 @@ from amfast.model.duplication import COPY_NS, DuplicateCause, Duplication
 from amfast.model.health_check import CLOCKS_APART_MAX_S
 from amfast.model.metric import Family
 from amfast.model.timestamp import NS
+from amfast.notify.log.audiences import at_position
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import COLLISION_NS, NotificationLog
 from amfast.notify.log.writer import writer_of
@@ -32,6 +34,8 @@ _OVER_US: Final = 1_800_000_000
 """They have ended if there was none for this long."""
 _UNANSWERED_IN_A_ROW: Final = 3
 """So many attempts at one message without an answer are no accident, however short the time."""
+_ROLLOUT_US: Final = 600_000_000
+"""For this long after a reload, other members may still have the old destinations."""
 _JUDGED_MAX: Final = 50
 _LATE_SHARE: Final = 0.75
 """A notification that takes this share of the peer timeout leaves its entry too little time to reach the peers."""
@@ -80,6 +84,7 @@ class Duplicates:
         self._latest: deque[_Duplicate] = deque(maxlen=_JUDGED_MAX)
         self._occasions_us: deque[int] = deque(maxlen=_OCCASIONS)
         self._warned_until_us = 0
+        self._rolled_out_us = 0
         nflog.peer_watchers.append(self._compare)
 
     def note_entry(self, key: Key, due_us: int, sent_us: int, repeat_interval_ns: int) -> None:
@@ -101,8 +106,11 @@ class Duplicates:
         self._count(duplicate, is_lasting=in_a_row >= _UNANSWERED_IN_A_ROW)
 
     def forget_sent(self) -> None:
-        """After a reload, a key may stand for another destination."""
+        """After a reload, a key may stand for another destination, and the members may have the same ones again."""
         self._sent.clear()
+        self._rolled_out_us = self._clock.monotonic_us() + _ROLLOUT_US
+        if self._latest and self._latest[-1].cause is DuplicateCause.CONFIGURATIONS:
+            self._warned_until_us = 0
 
     def going_on(self) -> tuple[Duplication, ...]:
         """Return the duplicates that are worth a warning, under their most frequent cause; at most one item."""
@@ -116,7 +124,7 @@ class Duplicates:
         return (Duplication(cause, alike[0].integration, max(each.took_us for each in alike) // 1000),)
 
     def _compare(self, entry: EntryFields) -> None:
-        if not self._sent or (fields := self._sent.pop(entry[:4], None)) is None:
+        if not self._sent or (fields := self._sent.pop(key := at_position(entry[:4]), None)) is None:
             return
         sent = _Sent(*fields)
         if sent.alerts_digest != hash((entry.firing, entry.resolved)) or not self._nflog.is_of_peer(entry):
@@ -126,11 +134,15 @@ class Duplicates:
         elapsed_ns, apart_ns = (now_us - sent.answered_us) * 1000, writer_of(entry).at_ns - sent.at_ns
         soon_ns = min(COPY_NS + self._last_peer_wait_s() * NS, sent.repeat_interval_ns // 2)
         if elapsed_ns < sent.repeat_interval_ns and min(elapsed_ns, abs(apart_ns)) < soon_ns:
-            name = f"{entry.receiver}/{entry.integration}[{entry.idx}]"
-            cause = self._cause(sent, elapsed_ns, apart_ns)
+            name = f"{key[1]}/{entry.integration}[{entry.idx}]"
+            is_elsewhere = key != entry[:4]
+            cause = DuplicateCause.CONFIGURATIONS if is_elsewhere else self._cause(sent, elapsed_ns, apart_ns)
             duplicate = _Duplicate(now_us, cause, name, sent.answered_us - sent.sent_us)
-            # A slow answer is no accident of timing: each one that is as slow has a duplicate.
-            self._count(duplicate, is_lasting=cause is DuplicateCause.SLOW_RECEIVER)
+            # Neither a slow answer nor another destination is an accident of timing, unless an edit is rolling out.
+            is_lasting = (
+                now_us >= self._rolled_out_us if is_elsewhere else cause is DuplicateCause.SLOW_RECEIVER
+            )
+            self._count(duplicate, is_lasting=is_lasting)
 
     def _cause(self, sent: _Sent, elapsed_ns: int, apart_ns: int) -> DuplicateCause:
         if sent.answered_us - sent.sent_us >= self._late_us:

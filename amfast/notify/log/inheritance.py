@@ -14,6 +14,7 @@ from msgspec import Struct, field
 
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
+from amfast.notify.log.audiences import at_position
 from amfast.notify.log.formats import handed_over_in, key_of_hand_over
 from amfast.notify.log.log_keys import IntegrationName, Key
 from amfast.notify.log.nflog import NotificationLog
@@ -47,10 +48,8 @@ class Inheritance:
         self.owed = {}
         self._heard = None
         self._reloaded_ns = self._clock.now_ns()
-        audiences = self._nflog.audiences
         for key in self._nflog.owing:
-            heir = key[1:] if audiences is None else audiences.heir(key[1:])
-            self.owed.setdefault(heir, set()).update(self._nflog.record_of(key).owed)
+            self.owed.setdefault(at_position(key)[1:], set()).update(self._nflog.record_of(key).owed)
 
     def take_debts(self, key: Key, flush: Flush, unmuted: Alerts) -> None:
         """Owe what a stopped node, or a group from before the reload, has owed for the alerts of a flush."""

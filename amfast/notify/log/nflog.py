@@ -19,7 +19,7 @@ from amfast.memory.estimates import ENTRY_BYTES, HASH_BYTES
 from amfast.memory.log_room import LogRoom, is_finished
 from amfast.model.metric import Family, Histogram, single
 from amfast.notify.log import formats
-from amfast.notify.log.audiences import Audiences, unparked
+from amfast.notify.log.audiences import Audiences, at_position, unparked
 from amfast.notify.log.formats import hidden, revealed
 from amfast.notify.log.log_keys import ALL_GROUPS, RATE, IntegrationName, Key
 from amfast.notify.log.receiver_data import texts_in
@@ -188,9 +188,11 @@ class NotificationLog:
             kept_ns = min(kept_ns, self._retention_ns)
         expires_ns = now_ns + kept_ns
         if (signed := self._own_fields.get(key[1:])) is None:
-            signed = self._own_fields[key[1:]] = self._signed(key[1:])
+            signed = self._signed(key)
+            if self.audiences is None or self.audiences.slot(key)[1:] not in self.audiences.by_route:
+                self._own_fields[key[1:]] = signed
         if timestamp_ns != now_ns:
-            signed = self._signed(key[1:], now_ns)
+            signed = self._signed(key, now_ns)
         entry = EntryFields(
             *key,
             timestamp_ns,
@@ -211,8 +213,8 @@ class NotificationLog:
                 self.on_change(record)
         return now_ns
 
-    def _signed(self, name: IntegrationName, true_ns: int | None = None) -> bytes:
-        stamp = b"" if self.audiences is None else self.audiences.field_of(name)
+    def _signed(self, key: Key, true_ns: int | None = None) -> bytes:
+        stamp = b"" if self.audiences is None else self.audiences.field_of(key)
         return signature(self._writer, true_ns) + stamp if self._writer else stamp
 
     def prolong(self, key: Key, until_ns: int) -> None:
@@ -260,15 +262,13 @@ class NotificationLog:
         audiences.succeed(before, self._clock.now_ns())
 
         def moved(key: Key) -> Key:
-            return audiences.key_for(key, before.stamp_of(key[1:]))
+            return audiences.key_for(key, before.stamp_of(key))
 
         if audiences.listed == before.listed and self._has_followed:
             return moved
         self._has_followed = True
-        leaving = dict.fromkeys(
-            entry[:4] for entry in self.entries() if audiences.adopted(entry) is not entry
-        )
-        entries = [audiences.adopted(_shared_form(self._logged[key])) for key in leaving]
+        leaving = dict.fromkeys(entry[:4] for entry in self.entries() if audiences.filed(entry) is not entry)
+        entries = [audiences.filed(_shared_form(self._logged[key])) for key in leaving]
         notes = {
             key: (self._noted[key], self._next_flush_us.get(key))
             for key in self._noted
@@ -294,6 +294,21 @@ class NotificationLog:
     def _note_if_parked(self, old: Key, new: Key) -> None:
         if new[1] != old[1] and unparked(new[1])[1] and not unparked(old[1])[1]:
             self.newly_parked[new] = None
+
+    def _filed(self, entries: list[EntryFields]) -> list[EntryFields]:
+        """File entries from a file or a peer. At a start, those that move show which positions an edit has changed."""
+        if (audiences := self.audiences) is None:
+            return entries
+        filed = list(map(audiences.filed, entries))
+        for old, new in () if self._has_followed else zip(entries, filed, strict=True):
+            if (is_moved := old[:4] != new[:4]) or unparked(new.receiver)[1]:
+                self._note_if_parked(old[:4], new[:4])
+                slot = audiences.slot(at_position(old[:4]))
+                until_ns = self._clock.now_ns() if is_moved else old.timestamp_ns
+                audiences.changed_ns[slot] = max(until_ns, audiences.changed_ns.get(slot, 0))
+        if not audiences.changed_ns:
+            return filed
+        return [new for old, new in zip(entries, filed, strict=True) if not audiences.is_outdated(old)]
 
     # Records
 
@@ -361,7 +376,7 @@ class NotificationLog:
         """The notes that the file of alerts keeps."""
         stamps: dict[IntegrationName, bytes] = {}
         for key, record in self.records_with_notes():
-            stamp = b"" if self.audiences is None else self.audiences.stamp_of(key[1:])
+            stamp = b"" if self.audiences is None else self.audiences.stamp_of(key)
             for row in formats.rows_of(key, record):
                 if stamps.get(key[1:], b"") != stamp:
                     stamps[key[1:]] = stamp
@@ -474,10 +489,7 @@ class NotificationLog:
         unknown = without_known(data, self._logged, self.room.sieve() if self.room.refused else None)
         if not unknown:
             return 0
-        entries = decode_entries(unknown)
-        if self.audiences is not None:
-            entries = list(map(self.audiences.filed, entries))
-        return self._take(self.room.admitted(entries, self._logged.get))
+        return self._take(self.room.admitted(self._filed(decode_entries(unknown)), self._logged.get))
 
     def _take(self, entries: Iterable[EntryFields]) -> int:
         """Take over the entries that are newer than the stored ones; returns how many."""
@@ -511,11 +523,7 @@ class NotificationLog:
         """Take over a file's records as they stand, the last one of a key winning. Raises ValueError."""
         for portion in record_batches(data, STEP_BYTES, of_entries=True):
             entries = decode_entries(portion if len(portion) < 2 * STEP_BYTES else self._decodable(portion))
-            if self.audiences is not None:
-                saved, entries = entries, list(map(self.audiences.adopted, entries))
-                for old, new in zip(saved, entries, strict=True):
-                    self._note_if_parked(old[:4], new[:4])
-            for shared in self.room.admitted(entries, self._logged.get, are_saved=True):
+            for shared in self.room.admitted(self._filed(entries), self._logged.get, are_saved=True):
                 key = shared[:4]
                 self._store(key, revealed(shared), self._logged.get(key), shared)
 

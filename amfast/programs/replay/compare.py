@@ -10,7 +10,7 @@ from typing import Final, Literal, NamedTuple
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.config.types import Config, named
-from amfast.daemon.log_audiences import audiences_of
+from amfast.daemon.log_audiences import audiences_of, route_labels_of
 from amfast.dispatch.route import Route, build_routes
 from amfast.model.labels import Labels
 from amfast.model.own_alerts import EXPECT_LABEL
@@ -174,7 +174,7 @@ def _stranded(record: ReplayRecord, old: Config, new: Config, end_ns: int) -> Ma
         for whom, index, integration in named(receiver)
         if integration.send_resolved
     }
-    audiences = audiences_of(old), audiences_of(new)
+    audiences = audiences_of(old), audiences_of(new, route_labels=route_labels_of(new, route_labels_of(old)))
     stranded: dict[str, set[int]] = defaultdict(set)
     for (whom, group), alerts in open_alerts.items():
         if alerts and whom in resolving and not _keeps_sender(group, resolving[whom], *audiences):
@@ -183,8 +183,8 @@ def _stranded(record: ReplayRecord, old: Config, new: Config, end_ns: int) -> Ma
 
 
 def _keeps_sender(group: str, name: IntegrationName, old: Audiences, new: Audiences) -> bool:
-    filed = new.key_for(log_key(group, *name), old.stamp_of(name))
-    return new.sender_for(filed[1:]) is not None
+    filed = new.key_for(log_key(group, *name), old.stamp_of(log_key(group, *name)))
+    return new.sender_for(filed) is not None
 
 
 def _note_handovers(differences: Sequence[Difference], places: Mapping[Kind, Mapping[str, bytes]]) -> None:

@@ -2,7 +2,8 @@
 
 The rehearsal plays one file, and Alertmanager's log names integrations by their position. So both sides seem to agree
 where the cluster has skipped a new destination, or told an old one again. The configurations that the node has printed
-before and after the edit show that, as far as no secret hides who is who.
+before and after the edit show that, as far as no secret hides who is who. The node prints neither the contents of a
+``_file`` nor its template files, so a change of those is not seen.
 """
 
 from bisect import bisect_left
@@ -10,9 +11,15 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
-from amfast.config.integration_digests import audience_digest, settings_digest
+from amfast.config.integration_digests import (
+    audience_digest,
+    digest_of_audience,
+    settings_digest,
+    wording_digest,
+)
 from amfast.config.kinds import Secret
 from amfast.config.types import Config, named
+from amfast.daemon.used_values import Sources
 from amfast.dispatch.route import build_routes
 from amfast.model.labels import Labels
 from amfast.model.own_alerts import is_own_alert
@@ -45,8 +52,10 @@ class _Integration(NamedTuple):
     is_hidden: bool
     """Whether a secret is part of the audience, so that another destination may have the same ``audience``."""
     settings: str
-    is_webhook: bool
+    wording: str
     closes_old_groups: bool
+    used: bytes = b""
+    """The audience under the labels of one route."""
 
     @property
     def receiver(self) -> str:
@@ -65,22 +74,25 @@ class _Printed:
                     audience_digest(each, receiver.name),
                     any(isinstance(value, Secret) for value in each.audience().values()),
                     settings_digest(each),
-                    each.kind == "webhook",
+                    wording_digest(each),
                     each.send_resolved and (each.kind == "webhook" or bool(each.kept_for_a_group)),
                 )
                 for whom, _, each in named(receiver)
             ]
             for receiver in config.receivers
         }
+        self._configs = {whom: each for receiver in config.receivers for whom, _, each in named(receiver)}
         self.audiences = {each.audience for listed in self.receivers.values() for each in listed}
 
     def groups(self, labels: Labels) -> dict[str, list[_Integration]]:
         """The integrations that get an alert, by the key of its group."""
         groups: dict[str, list[_Integration]] = defaultdict(list)
         for route in self._root.match(labels):
-            groups[route.group_key(route.group_labels(route.group_values(labels)))] += self.receivers[
-                route.options.receiver
-            ]
+            key = route.group_key(route.group_labels(route.group_values(labels)))
+            for each in self.receivers[route.options.receiver]:
+                config = self._configs[each.whom]
+                values = Sources().audience(config, route.options.labels)
+                groups[key].append(each._replace(used=digest_of_audience(config.kind, values, each.receiver)))
         return groups
 
     def flush_within_ns(self, labels: Labels) -> int:
@@ -145,11 +157,10 @@ class _Change(NamedTuple):
             for key, old in self.before.groups(firing.labels).items():
                 if not (told := [each for each in old if _told_ns(firing, each) <= self.span.until_ns]):
                     continue
-                if key not in groups:
-                    for each in told:
+                for each in told:
+                    if not any(self._is_same_receiver(new, each) for new in groups.get(key, ())):
                         left_behind[key, each].append(firing)
-                    continue
-                for each in groups[key]:
+                for each in groups.get(key, ()):
                     if finding := self._in_lasting_group(firing, each, told, groups[key]):
                         yield firing, finding
         for (_, each), members in left_behind.items():
@@ -175,7 +186,7 @@ class _Change(NamedTuple):
         now: Sequence[_Integration],
     ) -> NewsFinding | None:
         """The cluster goes by the position of an integration, and amfast by its destination."""
-        formers = _formers(each, told, now)
+        formers = _formers(each, [old for old in told if self._is_same_receiver(each, old)], now)
         if formers is None:
             return _in_doubt(firing, each.whom, _HIDDEN)
         is_taken_as_told = any(old.whom == each.whom for old in told)
@@ -189,20 +200,20 @@ class _Change(NamedTuple):
             if is_muted or told_ns > self.span.since_ns or lasts_ns < flush_ns:
                 return _in_doubt(firing, each.whom, _UNSETTLED)
             return NewsFinding(each.whom, Told.FIRING, firing.labels, None, flush_ns, NEW_DESTINATION)
-        if not is_taken_as_told and told_ns != NEVER_NS and any(self._spares(each, old) for old in formers):
+        if not is_taken_as_told and told_ns != NEVER_NS and formers:
             if told_ns < self.span.since_ns:
                 return _in_doubt(firing, each.whom, _UNSETTLED)
             return NewsFinding(each.whom, Told.FIRING, firing.labels, told_ns, None, TOLD_AGAIN)
         # Equal settings are reason enough to name a difference, but not to vouch for the secret behind them.
         return _in_doubt(firing, each.whom, _HIDDEN) if formers and each.is_hidden else None
 
-    def _spares(self, each: _Integration, former: _Integration) -> bool:
-        """Amfast too tells a webhook again under another receiver, if its old receiver still has it."""
-        kept = self.after.receivers.get(former.receiver, ())
-        is_shared = former.receiver != each.receiver and any(
-            other.audience == each.audience for other in kept
+    def _is_same_receiver(self, each: _Integration, former: _Integration) -> bool:
+        """Whether an entry of amfast's log may pass from one integration to another, as after a rename."""
+        return each.receiver == former.receiver or (
+            former.receiver not in self.after.receivers
+            and each.receiver not in self.before.receivers
+            and each.wording == former.wording
         )
-        return not (each.is_webhook and is_shared)
 
 
 def _formers(
@@ -212,7 +223,7 @@ def _formers(
 
     Where a secret is the address, integrations are known by their other settings.
     """
-    before, after = ([other for other in side if other.audience == each.audience] for side in (told, now))
+    before, after = ([other for other in side if other.used == each.used] for side in (told, now))
     if not each.is_hidden:
         return before
     settings_before, settings_after = ([other.settings for other in side] for side in (before, after))

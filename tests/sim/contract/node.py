@@ -187,6 +187,7 @@ class ContractNode:
             cluster_peer_name=name_of(self.index),
             cluster_peer=tuple(f"{address_of(index)}:{PORT}" for index in peers),
             cluster_peer_timeout_s=promises.peer_timeout_s,
+            cluster_per_node_destinations=promises.has_per_node_destinations,
             cluster_settle_timeout_s=promises.settle_timeout_s,
             cluster_gossip_interval_s=timing.gossip_interval_us / MILLION,
             cluster_pushpull_interval_s=timing.push_pull_interval_us / MILLION,

@@ -56,6 +56,8 @@ class Promises:
     """This is ``--alerts.gc-interval``."""
     min_age_s: float = 0.0
     """This is the ``min_age`` of a second receiver of pages; 0 if there is none."""
+    has_per_node_destinations: bool = False
+    """This is ``--cluster.per-node-destinations``."""
 
     # Parts of the promises
 

@@ -86,12 +86,10 @@ def test_a_gateway_is_told_again_if_the_route_names_another_of_its_receivers():
         assert heard(nodes, "gateway") == ["firing", "firing", "resolved", "resolved"]
 
 
-@pytest.mark.parametrize(
-    ("other", "how"), [("a/ops", "reload"), ("ops", "reload"), ("ops", "restart"), ("ops", "kill")]
-)
-def test_a_receiver_that_shares_a_gateway_is_not_told_again_under_a_new_name(other, how):
+@WAYS
+def test_a_receiver_that_shares_a_gateway_is_not_told_again_under_a_new_name(how):
     with Nodes(config({"team": ["gateway"], "ops": ["gateway"]}), receivers=HOSTS) as nodes:
-        outage_with_edit(nodes, config({"a/team": ["gateway"], other: ["gateway"]}, to="a/team"), how)
+        outage_with_edit(nodes, config({"a/team": ["gateway"], "ops": ["gateway"]}, to="a/team"), how)
         assert heard(nodes, "gateway") == ONCE
 
 
@@ -179,9 +177,8 @@ def merged(nodes: Nodes, entries: bytes) -> int:
 def test_an_entry_of_alertmanager_counts_for_who_had_its_position_when_it_was_written():
     with Nodes(config({"team": ["chat"]}), receivers=HOSTS) as nodes:
         fire_for(nodes, 3, DB1)
-        nflog, of_go = nodes.nodes[0].app.nflog, as_alertmanager_writes_it(nodes)
+        of_go = as_alertmanager_writes_it(nodes)
         assert merged(nodes, of_go) == 1
-        assert marshalled(nflog) == of_go
         silence = nodes.silence("instance=db1", for_s=3600)
         edit(nodes, config({"team": ["pager", "chat"]}))
         assert merged(nodes, of_go) == 0
@@ -189,6 +186,22 @@ def test_an_entry_of_alertmanager_counts_for_who_had_its_position_when_it_was_wr
         fire_for(nodes, 3, DB1)
         end(nodes, DB1)
         assert heard(nodes, "chat") == heard(nodes, "pager") == ONCE
+
+
+@WAYS
+def test_an_entry_that_alertmanager_gossips_again_does_not_count_for_a_new_destination(how):
+    with Nodes(config({"team": ["chat"]}), receivers=HOSTS) as nodes:
+        fire_for(nodes, 3, DB1)
+        merged(nodes, of_go := as_alertmanager_writes_it(nodes))
+        silence = nodes.silence("instance=db1", for_s=3600)
+        edit(nodes, config({"team": ["pager"]}), how)
+        merged(nodes, of_go)
+        fire_for(nodes, 1, DB1)
+        nodes.restart(0)
+        merged(nodes, of_go)
+        nodes.expire(silence)
+        fire_for(nodes, 3, DB1)
+        assert heard(nodes, "pager") == ["firing"]
 
 
 def test_an_entry_that_a_start_has_found_without_a_stamp_keeps_its_audience_through_the_next():

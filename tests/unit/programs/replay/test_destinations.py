@@ -64,7 +64,7 @@ ops/webhook[0] (was team/webhook[0]): 1 notification, 1 with this file
 """)
 
 
-def test_a_route_that_gets_another_receiver_with_the_same_pager_does_not_page(tool: Replay) -> None:
+def test_a_route_that_gets_another_receiver_with_the_same_pager_loses_no_resolution(tool: Replay) -> None:
     receivers = ", ".join(f"{{name: {name}, pagerduty_configs: [{{routing_key: k}}]}}" for name in "ab")
     old, new = (f"route: {{receiver: {name}}}\nreceivers: [{receivers}]" for name in "ab")
     status, out = tool(new, *STORY, change(600, "Disk", "ended"), until(610), old=old)
@@ -77,11 +77,25 @@ def test_a_route_that_gets_another_receiver_with_the_same_pager_does_not_page(to
     assert "never" not in out
 
 
+def test_a_route_that_gets_another_receiver_with_the_same_pager_pages_what_fires(tool: Replay) -> None:
+    receivers = ", ".join(f"{{name: {name}, pagerduty_configs: [{{routing_key: k}}]}}" for name in "ab")
+    old, new = (f"route: {{receiver: {name}}}\nreceivers: [{receivers}]" for name in "ab")
+    assert "1 alert notified again" in tool(new, *STORY, old=old)[1]
+
+
+def test_a_new_key_in_a_route_label_gets_what_fires(tool: Replay) -> None:
+    receivers = """receivers: [{name: a, pagerduty_configs: [{routing_key: '{{ routeLabels "key" }}'}]}]"""
+    old, new = (f"route: {{receiver: a, labels: {{key: {key}}}}}\n{receivers}" for key in ("old", "new"))
+    out = tool(new, *STORY, old=old)[1]
+    assert "the reload itself would send 1 notification" in out
+    assert "1 alert would never be resolved there" in out
+
+
 def test_a_new_address_gets_what_fires_and_the_old_one_no_resolution(tool: Replay) -> None:
     status, out = tool(config(PAGER), *STORY, old=config(CHAT))
     assert status == 2
     assert out.endswith(f"""  url changes
-  the reload itself would send 1 notification, after 1s
+  the reload itself would send 1 notification, at once
     1 alert notified for the first time
       {DISK}
   the present destination leaves the file, so 1 alert would never be resolved there

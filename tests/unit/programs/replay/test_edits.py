@@ -44,9 +44,11 @@ def heard_with_edit(before, after, end_s: int) -> dict[str, list[str]]:
     return heard
 
 
-def test_a_channel_is_not_told_again_when_its_route_gets_a_receiver_that_has_it_too():
-    once = ["firing", "resolved"]
-    assert heard_with_edit(config("chat"), config("both"), 1800) == {"pagerduty": once, "slack": once}
+def test_a_channel_is_notified_again_when_its_route_gets_a_receiver_that_has_it_too():
+    assert heard_with_edit(config("chat"), config("both"), 1800) == {
+        "pagerduty": ["firing", "resolved"],
+        "slack": ["firing", "firing", "resolved"],
+    }
 
 
 def test_with_new_matchers_both_incidents_are_closed_and_the_channel_hears_one_resolution():

@@ -119,3 +119,23 @@ def test_a_watched_amfast_is_not_said_to_skip_a_page() -> None:
     after = file_with(PAGER, CHAT)
     story = edited(file_with(CHAT), after, version="0.34.0+amfast")
     assert "onPurpose" not in {outcome for *_, outcome in lines(story.verdict(after))}
+
+
+def test_a_new_destination_in_a_route_label_is_on_purpose() -> None:
+    def labelled(channel: str) -> str:
+        return (
+            f"route: {{receiver: chat, group_by: [alertname], labels: {{to: {channel}}}}}\n"
+            "receivers: [{name: chat, slack_configs: [{api_url_file: a, channel: '{{ routeLabels \"to\" }}'}]}]"
+        )
+
+    assert_is_on_purpose(edited(labelled("day"), labelled("night")).verdict(labelled("night")))
+
+
+def test_both_sides_notify_another_receiver_with_the_same_destination() -> None:
+    def routed_to(name: str) -> str:
+        receivers = [f"{{name: {each}, slack_configs: [{{api_url_file: a}}]}}" for each in ("chat", "loud")]
+        return f"route: {{receiver: {name}, group_by: [alertname]}}\nreceivers: [{', '.join(receivers)}]"
+
+    story = edited(routed_to("chat"), routed_to("loud"))
+    logs(story, "loud/slack[0]", 1005)
+    assert ("loud/slack[0]", "firing", "onPurpose") not in lines(story.verdict(routed_to("loud")))
