@@ -591,7 +591,8 @@ def test_the_time_between_two_exports_is_missing() -> None:
 
 
 def resolved_s(*entries: object) -> list[int]:
-    found = replay(loads(CONFIG, ""), of_file(exported(*entries)))
+    config = loads(CONFIG, "", extra="receivers: {team: {resolve_while_muted: false}}")
+    found = replay(config, of_file(exported(*entries)))
     return [(one.at_ns - BEGIN_NS) // NS for one in found if one.resolved]
 
 

@@ -79,7 +79,7 @@ def test_a_pager_is_not_failing_for_a_resolution_that_the_peers_of_a_cut_off_nod
 
 
 def test_a_node_that_was_off_the_network_leaves_a_warning_if_nothing_was_delivered_since():
-    with Nodes(CONFIG, 2) as nodes:
+    with Nodes(CONFIG, 2, extra="receivers: {page: {resolve_while_muted: false}}") as nodes:
         heal, nodes.receivers["page"].cut_off = nodes.cut_off(1), {1}
         nodes.post(ALERT, ends_in_s=100, only=1)
         nodes.pass_s(200)
