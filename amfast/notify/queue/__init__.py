@@ -191,8 +191,8 @@ Attempts under way: a service that is slow or hangs
 ===================================================
 
 An attempt waits for its answer until the receiver's ``timeout``. Without one, it waits for the time of its kind
-(``receivers/default_timeout.py``), but at most until its group's next flush, and at least 10 s. Then it has failed. Until then it
-delays the messages of other groups only by the limits here and above.
+(``receivers/default_timeout.py``), but at most until its group's next flush, and at least 10 s. Then it has failed.
+Until then it delays the messages of other groups only by the limits here and above.
 
 **Some services take only a few requests at once** (``Pace.at_once``), and reject the others. An attempt stops counting
 among those after ``HUNG_US`` = 10 s without an answer, or a few that hang would hold up all messages.

@@ -17,7 +17,7 @@ from amfast.config.integration_digests import (
     settings_digest,
     wording_digest,
 )
-from amfast.config.kinds import Secret
+from amfast.config.secret_digests import secrets_in
 from amfast.config.types import Config, named
 from amfast.daemon.used_values import Sources
 from amfast.dispatch.route import build_routes
@@ -72,7 +72,7 @@ class _Printed:
                 _Integration(
                     whom,
                     audience_digest(each, receiver.name),
-                    any(isinstance(value, Secret) for value in each.audience().values()),
+                    any(secrets_in(tuple(each.audience().values()))),
                     settings_digest(each),
                     wording_digest(each),
                     each.send_resolved and (each.kind == "webhook" or bool(each.kept_for_a_group)),
