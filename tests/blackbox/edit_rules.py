@@ -10,7 +10,7 @@ from tests.blackbox.facts import NEWS_S, Facts
 from tests.blackbox.plan import Alert
 from tests.blackbox.readers import Group, Reader
 from tests.blackbox.record import Request
-from tests.blackbox.spans import Span, covers, touches, within, without
+from tests.blackbox.spans import Span, covers, joined, touches, within, without
 
 _RELEARNT_S: Final = 150.0
 """After a start, a node waits this long for the alerts of a group that no route makes any more."""
@@ -159,7 +159,7 @@ def _holding(reader: Reader, group: Group, alert: Alert) -> list[Span]:
     As with Alertmanager, a group that a route still makes may resolve beside a silenced alert, and page for it later.
     """
     facts = reader.facts
-    muted = within(facts.silenced[alert], reader.routed_times(group).get(alert, ()))
+    muted = within(facts.silenced[alert], joined(reader.incident_times(group, alert)))
     return without(facts.firing[alert], [*facts.doubtful[alert], *muted])
 
 

@@ -73,6 +73,15 @@ class Reader:
             if other == group
         }
 
+    def incident_times(self, group: Group, alert: Alert) -> Iterator[Span]:
+        """Yield the times in which an alert is routed to a group's incident, which only a webhook has per receiver."""
+        for _, span, setup in self._setup_spans:
+            name, routed_group = _routing(setup, alert)
+            is_there = any(each.name == name and self.outlet in each.outlets for each in setup.receivers)
+            is_apart = self.outlet.server.kind == "webhook" and _lineage(name) != self._lineage
+            if routed_group == group and is_there and not is_apart:
+                yield span
+
     def _own(self, requests: list[Request]) -> Iterator[Request]:
         """A service that keeps incidents has one for a group's key, which any of its receivers may close."""
         is_shared = len({_lineage(request.receiver) for request in requests if request.firing}) > 1
