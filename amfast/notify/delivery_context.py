@@ -81,11 +81,10 @@ class DeliveryContext:
         object.__setattr__(self, "started_ns", self.started_ns or self.clock.now_ns())
         object.__setattr__(self, "outbox", Outbox(self.clock, self.nflog, self.random, self.cluster_wait_s))
         object.__setattr__(self, "storms", Storms(self.clock, self.nflog, self.outbox, self.external_url))
-        is_shared_copy = None if self.run_out is None else self.run_out.copies.is_shared_copy
         facts = NodeFacts(
             self.restored,
             self.started_ns,
-            is_shared_copy,
+            (lambda _alerts: False) if self.run_out is None else self.run_out.are_copies,
             self.nflog.is_of_go_member,
             self.nflog.is_of_peer,
             self.nflog.is_of_other_routes,

@@ -16,7 +16,7 @@ from tests.support.deliveries import KEY, hashes
 from tests.support.flushes import flush_at
 
 NOW_NS = at(100_000).ns
-NODE = NodeFacts(NOTHING_RESTORED, at(0).ns, None, *[lambda _entry: False] * 3)
+NODE = NodeFacts(NOTHING_RESTORED, at(0).ns, *[lambda _: False] * 4)
 
 
 def alerts_of(text: str) -> PlainAlerts:

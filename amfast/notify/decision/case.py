@@ -6,7 +6,6 @@ from typing import NamedTuple
 
 from msgspec import Struct
 
-from amfast._ext.alerts.table import StoredAlert
 from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
@@ -36,7 +35,7 @@ class NodeFacts(Struct, frozen=True):
 
     restored: RestoredAlerts
     started_ns: int
-    is_shared_copy: Callable[[StoredAlert], bool] | None
+    are_copies: Callable[[Alerts], bool]
     is_of_go_member: Callable[[EntryFields], bool]
     is_of_peer: Callable[[EntryFields], bool]
     is_of_other_routes: Callable[[EntryFields], bool]

@@ -420,12 +420,10 @@ def _ended_since(case: Case) -> Hashes:
 
     Examples are a resolution that was held back or got no response, and an alert that was over when it was sent.
     """
-    record, entry = case.record, case.record.entry
-    if case.role.send_resolved or entry is None:
-        return record.unlogged_ends
-    if case.role.is_fallback:
+    record, entry, role = case.record, case.record.entry, case.role
+    if role.is_fallback and not role.send_resolved:
         return terms.over_for_fallback(case)
-    if not entry.receiver_data or case.node.is_of_go_member(entry):
+    if role.send_resolved or not (entry and entry.receiver_data) or case.node.is_of_go_member(entry):
         return record.unlogged_ends
     return record.unlogged_ends.union(frozenset(entry.firing) - surely_firing_in(entry))
 
@@ -441,16 +439,14 @@ def _back_in_new_group(case: Case) -> Hashes:
         return NO_HASHES
     if len(earlier := alerts.begun_before(record.at_ns + 1)) == len(alerts):
         return NO_HASHES
-    if not (back := frozenset(alerts.without(earlier).firing).intersection(record.firing)):
-        return NO_HASHES
-    if steady := frozenset(alerts.at(earlier).firing):
-        posted = terms.posted(case)
-        return back & posted if steady.isdisjoint(posted) else NO_HASHES
-    waits = case.flush.group.waits()
-    if waits is None or waits.flushed_ns is not None:
+    back = only(alerts.without(earlier).still_firing(), frozenset(record.firing))
+    if back and (steady := alerts.at(earlier).still_firing()):
+        is_new_group = case.node.are_copies(steady) and not case.node.are_copies(back)
+        return frozenset(back.hashes if is_new_group else ())
+    if (waits := case.flush.group.waits()) is None or waits.flushed_ns is not None:
         return NO_HASHES
     # An alert without ``startsAt`` also has a later start if it is only new to this node.
-    return back - terms.later_than(terms.episodes_ns(alerts, back), record.at_ns)
+    return frozenset(back.hashes) - terms.later_than(terms.episodes_ns(alerts, back.hashes), record.at_ns)
 
 
 def _resolved_at_fallback(case: Case) -> Hashes:
@@ -538,18 +534,15 @@ def _only_seems_over(draft: _DraftMessage) -> bool:
         return False
     flush, record = draft.case.flush, draft.case.record
     unusual = flush.unusual
-    if unusual.maybe_inhibited or unusual.has_refused or not unusual.cut_off.isdisjoint(record.pending):
-        return True
-    if terms.awaits_repeats_for_ns(draft.case):
+    lacks_alert = unusual.maybe_inhibited or unusual.has_refused or terms.awaits_repeats_for_ns(draft.case)
+    if lacks_alert or not unusual.cut_off.isdisjoint(record.pending):
         return True
     ended = record.told.intersection(draft.resolved)
     muted_firing = len(flush.muted) - len(flush.muted_resolved)
     if (young := unusual.young) is not None:
         # Short alerts may follow each other all day, and an escalation that joins an open incident rings nobody.
-        if (
-            flush.now_ns
-            < max(terms.ends_ns(draft.case.alerts, ended).values(), default=0) + young.held_max_ns
-        ):
+        ended_ns = max(terms.ends_ns(draft.case.alerts, ended).values(), default=0)
+        if flush.now_ns < ended_ns + young.held_max_ns:
             return True
         muted_firing -= young.held
     return muted_firing > 0 and terms.are_put_off(draft.case, ended)
@@ -595,10 +588,8 @@ def _due(draft: _DraftMessage, reason: str) -> Due:
         sent = sent.still_firing()
     elif case.flush.unusual.lingering:
         # The new entry keeps them all the same, or a resolution that is posted again would be sent again.
-        sent = (
-            without(sent, case.flush.unusual.lingering.intersection(sent.resolved, case.record.resolved))
-            or sent
-        )
+        notified = case.flush.unusual.lingering.intersection(sent.resolved, case.record.resolved)
+        sent = without(sent, notified) or sent
     firing = draft.shown.firing
     return Due(
         case, firing, draft.resolved, reason, sent, draft.is_repeat_due, draft.returned, draft.reminders
@@ -615,9 +606,8 @@ def _without_message(draft: _DraftMessage, why: Why) -> Case:
     if why is Why.NOT_OVER:
         # Alertmanager has sent this resolution, and so pages again if one of its alerts returns.
         held = record.told.intersection(draft.resolved)
-        record = record.with_pending(held).with_ends(
-            held.intersection(record.firing) - record.unlogged_ends, record.at_ns + READING_STEP_NS
-        )
+        ended = held.intersection(record.firing) - record.unlogged_ends
+        record = record.with_pending(held).with_ends(ended, record.at_ns + READING_STEP_NS)
         if (left_ns := terms.awaits_repeats_for_ns(case)) and case.flush_again_us is None:
             case = replace(case, flush_again_us=left_ns // 1000 + MARGIN_US)
     if record.left_out:

@@ -2,7 +2,6 @@
 
 from collections.abc import Collection, Iterable
 
-from amfast._ext.alerts.table import StoredAlert
 from amfast.dispatch.flush import ALL_REPORTED_US, Acknowledged, Flush
 from amfast.model.alert import NEVER_NS
 from amfast.model.flush_alerts import Alerts
@@ -142,37 +141,18 @@ def new_episodes(case: Case, alerts: Alerts | None = None) -> Hashes:
     )
 
 
-def posted(case: Case) -> Hashes:
-    """The alerts that a sender posts to this node, unlike the copies from members."""
-    alerts, is_shared_copy = case.alerts, case.node.is_shared_copy
-    return frozenset(
-        alert_hash
-        for position, alert_hash in enumerate(alerts.hashes)
-        if is_shared_copy is None or not is_shared_copy(alerts.stored_at(position))
-    )
-
-
 def timed_out(flush: Flush, alerts: Alerts) -> Hashes:
     """The alerts that began since the last flush, fired for ``group_wait``, and ended by ``resolve_timeout``."""
     if not alerts.resolved:
         return NO_HASHES
     flushed_ns, count = flush.now_ns - flush.interval_us * 1000, len(alerts)
     times = zip(alerts.starts_ns(0, count), alerts.episodes_ns(0, count), alerts.ends_ns(0), strict=True)
-    return frozenset(
-        [
-            alerts.hashes[position]
-            for position, (starts_ns, began_ns, ends_ns) in enumerate(times)
-            if ends_ns
-            and (starts_ns > flushed_ns or began_ns > flushed_ns)
-            and ends_ns - starts_ns >= flush.group_wait_ns
-            and _is_timeout(alerts.stored_at(position))
-        ]
+    short = (
+        (alerts.hashes[position], alerts.stored_at(position))
+        for position, (starts_ns, began_ns, ends_ns) in enumerate(times)
+        if ends_ns and ends_ns - starts_ns >= flush.group_wait_ns and max(starts_ns, began_ns) > flushed_ns
     )
-
-
-def _is_timeout(stored: StoredAlert) -> bool:
-    # Most resolutions arrive after their end, which is cheaper to see than the flag.
-    return stored.ends_at_ns >= stored.updated_at_ns and stored.fields()[-1]
+    return frozenset(alert_hash for alert_hash, stored in short if stored.is_timeout)
 
 
 def awaits_repeats_for_ns(case: Case) -> int:
@@ -240,20 +220,13 @@ def overlooked(case: Case) -> Hashes:
     return acknowledged.firing & case.record.omitted
 
 
-def corrects_fallback(case: Case) -> bool:
-    """Whether the integration gets no resolutions, and its fallback does.
+def to_correct(case: Case, firing: Iterable[int]) -> dict[int, int]:
+    """When the fallback got each of these alerts as resolved, unless the integration has got it as firing since.
 
-    "Resolved" is then the latest word that people have, so the integration gets the next relapse, once. If the fallback
-    got it instead, it would be owed the next resolution, and so on without end.
+    Without ``send_resolved``, that resolution is the latest word that people have, so the integration gets the next
+    relapse, once. If the fallback got it instead, it would be owed the next resolution, and so on without end.
     """
     if case.role.send_resolved or case.role.is_fallback:
-        return False
-    return any(stand_in.role.send_resolved for stand_in in case.stand_ins)
-
-
-def to_correct(case: Case, firing: Iterable[int]) -> dict[int, int]:
-    """When the fallback got each of these alerts as resolved, unless the integration has got it as firing since."""
-    if not corrects_fallback(case):
         return {}
     record = case.record
     sent_ns = latest(

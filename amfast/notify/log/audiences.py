@@ -17,6 +17,7 @@ import re
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator
 from enum import IntEnum
+from operator import attrgetter
 from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
@@ -31,6 +32,7 @@ _UNKNOWN_ROUTING: Final = bytes(ROUTING_BYTES)
 STAMP_BYTES: Final = 15
 _SUFFIXES: Final = (*SIDE_SUFFIXES, FAILING, TOLD)
 """The entries with these ends of their receivers go wherever their record goes."""
+_identity: Final = attrgetter("lineage", "variant", "duty")
 _PARKED: Final = re.compile(rf"\(to ([0-9a-f]{{{2 * STAMP_BYTES}}})\) ")
 
 
@@ -184,12 +186,7 @@ class Audiences:
         is_gone = stamp.receiver not in self._receivers
         for name, other, _, only_route in self._by_audience.get(stamp.audience, ()):
             # Under another name, other credentials may be those of another team behind the same gateway.
-            is_renamed = (stamp.lineage, stamp.variant, stamp.duty) == (
-                other.lineage,
-                other.variant,
-                other.duty,
-            )
-            counts = is_renamed if is_gone else stamp.counts_for(other)
+            counts = _identity(stamp) == _identity(other) if is_gone else stamp.counts_for(other)
             if counts and name[1] == key[2] and self.slot((key[0], *name))[0] == only_route:
                 yield name
 

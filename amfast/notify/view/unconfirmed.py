@@ -43,6 +43,10 @@ class RunOut(Struct, frozen=True):
     def may_concern(self, alerts: Alerts) -> bool:
         return alerts.has_texts and (bool(alerts.resolved) or self.rules().has_doubts)
 
+    def are_copies(self, alerts: Alerts) -> bool:
+        """Whether all these alerts come from members, and no sender posts one of them to this node."""
+        return all(self.copies.is_shared_copy(alerts.stored_at(position)) for position in range(len(alerts)))
+
     async def among(self, alerts: Alerts, clock: Clock) -> dict[int, ReportGap]:
         """By their hashes, the unconfirmed alerts that have run out, or whose inhibiting alert has.
 
