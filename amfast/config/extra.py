@@ -5,7 +5,7 @@ program finds the values in ``Config.extra`` and ``Receiver.extra``.
 """
 
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from amfast.config import unknown_keys
 from amfast.config.access import Access
@@ -26,6 +26,7 @@ from amfast.config.http import OAuth2
 from amfast.config.kinds import BOOL, BOOL_ON, BOOL_OR_UNSET, DURATION, TEXT, Text
 from amfast.config.matching import warn_of_names, warn_of_values
 from amfast.config.pace import PACE
+from amfast.config.receivers.common import block_of
 from amfast.config.receivers.inspection import inspect_integrations
 from amfast.config.receivers.robots import ROBOTS, DingtalkConfig, FeishuConfig, RobotConfig, WecomConfig
 from amfast.config.schema import Block, YamlCursor, key
@@ -33,9 +34,6 @@ from amfast.matching.matcher import Matcher, valid_label_name
 from amfast.model.labels import Labels, make_labels
 from amfast.model.own_alerts import EXPECT_LABEL, HEARTBEAT_MISSING
 from amfast.model.pace import Pace
-
-if TYPE_CHECKING:
-    from amfast.config.types import IntegrationConfig
 
 KNOWN: Final = "receivers of the first file"
 """The entry of ``ConfigWalk.notes`` with the receivers by name. It is missing if the first file has errors."""
@@ -208,10 +206,10 @@ class ReceiverExtra(Block):
         for name, what in lacking.items():
             cursor.at_key(name, cursor.values[name]).warn(f"has no effect, as the receiver has {what}")
 
-    def resolves_while_muted(self, integration: IntegrationConfig) -> bool:
-        """Whether ``resolve_while_muted`` holds for an integration of the receiver."""
+    def resolves_while_muted(self, kind: str) -> bool:
+        """Whether ``resolve_while_muted`` holds for the receiver's integrations of a kind."""
         if self.resolve_while_muted is None:
-            return integration.may_keep_incidents or bool(integration.kept_for_a_group)
+            return block_of(kind).may_keep_incidents or bool(block_of(kind).kept_for_a_group)
         return self.resolve_while_muted
 
     @property

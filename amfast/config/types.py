@@ -66,7 +66,6 @@ class IntegrationConfig(Protocol):
     kind: ClassVar[str]
     """``webhook``, ``email`` …"""
     is_chat: ClassVar[bool]
-    may_keep_incidents: ClassVar[bool]
     kept_for_a_group: ClassVar[str]
     default_timeout_s: ClassVar[float]
 

@@ -84,10 +84,10 @@ class Sources(Struct, frozen=True):
             definitions = self.definitions_for(each)
             read |= {("template", name): source for name, source in definitions.items()}
             for reference in _ANY_LABEL.finditer(" ".join([each, *definitions.values()])):
-                for name in labels.keys() & {reference["label"]} if reference["label"] else labels:
+                for name in [reference["label"]] if reference["label"] else labels:
                     if ("label", name) not in read:
-                        read["label", name] = labels[name]
-                        texts.append(labels[name])
+                        read["label", name] = labels.get(name, "")
+                        texts.append(read["label", name])
         return read
 
 

@@ -258,6 +258,8 @@ class Unusual(Struct, frozen=True):
     """The hashes of the alerts that have run out while their repeats could not get through. Their resolutions wait."""
     has_refused: bool = False
     """Whether alerts of the group fire that some node has refused for lack of memory. The group is then not over."""
+    timed_out: frozenset[int] = frozenset()
+    """The unmuted alerts that ``resolve_timeout`` has ended, perhaps before any flush saw them firing."""
     young: YoungAlerts | None = None
 
     # A fallback notes these, for the stages and its own deliveries.

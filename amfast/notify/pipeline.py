@@ -22,7 +22,7 @@ from amfast.model.news import only
 from amfast.model.notification import Integration
 from amfast.model.pace import Destination
 from amfast.notify.decision.rules import has_muted_news, news_again
-from amfast.notify.decision.terms import listed_ago_ns, repeat_after_ns, timed_out
+from amfast.notify.decision.terms import listed_ago_ns, repeat_after_ns
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.log.log_keys import IntegrationName
 from amfast.notify.log.record import NO_HASHES, latest, united
@@ -160,10 +160,7 @@ class Pipeline:
         """Say what is left to do with the alerts that have passed the stages."""
         context = self.context
         unusual = flush.unusual
-        end = None
-        if departures is not None:
-            sent_late = NO_HASHES if flush.is_escalation else timed_out(flush, alerts)
-            end = partial(departures.record, flush, context.recording, sent_late)
+        end = None if departures is None else partial(departures.record, flush, context.recording)
         if flush.number == 1:
             for delivery in self._all_deliveries:
                 context.outbox.inheritance.take_debts(delivery.key(flush), flush, alerts)

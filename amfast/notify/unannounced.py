@@ -82,7 +82,7 @@ class Departures:
             if len(alerts) > STEP_ITEMS:
                 yield
 
-    def record(self, flush: Flush, recording: Recording, sent_late: frozenset[int]) -> None:
+    def record(self, flush: Flush, recording: Recording) -> None:
         """Make one entry for each cause, without the alerts that the flush sends late or that a peer has sent."""
         if (
             not self._by_cause
@@ -93,7 +93,7 @@ class Departures:
             return
         since = [now.hashes - before.hashes for before, now in zip(self._before, self._read(), strict=True)]
         for cause, hashes in self._by_cause.items():
-            if unannounced := frozenset(hashes).difference(sent_late, *since):
+            if unannounced := frozenset(hashes).difference(flush.unusual.timed_out, *since):
                 why = self._waits.with_setting(cause)
                 recording.to_history(Unannounced(flush.group_info, why, tuple(unannounced)))
 

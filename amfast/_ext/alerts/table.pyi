@@ -179,10 +179,6 @@ class StoredAlert:
         """While the alert is restored, its end is so much later than the one that was saved, rounded up."""
 
     @property
-    def is_timeout(self) -> bool:
-        """Whether the end comes from ``resolve_timeout``, or from the lease of a restored alert."""
-
-    @property
     def is_restored(self) -> bool:
         """Whether the alert was read from disk and has not been received since."""
 

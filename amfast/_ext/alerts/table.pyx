@@ -775,10 +775,6 @@ cdef class StoredAlert:
         return self.table.rows[self.row].episode.began_us * 1000
 
     @property
-    def is_timeout(self):
-        return (self.table.states[self.row] & TIMEOUT) != 0
-
-    @property
     def is_restored(self):
         return (self.table.states[self.row] & RESTORED) != 0
 

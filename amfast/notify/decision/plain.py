@@ -18,7 +18,7 @@ from amfast.model.notification import ESCALATION_LABEL
 from amfast.notify.decision.case import Case
 from amfast.notify.decision.due import ALL_RESOLVED, FIRST, MORE_FIRING, REPEAT, SOME_RESOLVED, Due
 from amfast.notify.decision.rules import Decision, Why, has_muted_news, muted_alerts_stay_open, news_again
-from amfast.notify.decision.terms import awaits_repeats_for_ns, listed_ago_ns, repeat_after_ns, timed_out
+from amfast.notify.decision.terms import awaits_repeats_for_ns, listed_ago_ns, repeat_after_ns
 from amfast.notify.log.record import NO_HASHES, NO_RECORD, Record
 
 
@@ -62,8 +62,7 @@ def _is_plain(case: Case) -> bool:
         return False
     if case.stand_ins and any(partner.record is not NO_RECORD for partner in case.stand_ins):
         return False
-    may_choose_others = alerts.resolved and (role.only_changes or timed_out(flush, alerts))
-    if may_choose_others or (flush.muted_resolved and has_muted_news(case)):
+    if (role.only_changes and alerts.resolved) or (flush.muted_resolved and has_muted_news(case)):
         return False
     if case.node.restored.downtimes and case.node.restored.may_doubt(alerts):
         return False

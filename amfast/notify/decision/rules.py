@@ -319,10 +319,10 @@ def _hold_cut_off(case: Case) -> Case:
 
 
 def _owe_timed_out(case: Case) -> Case:
-    """An alert that ``resolve_timeout`` has ended between two flushes is owed, unless its episode was notified."""
-    if not (case.is_first_to_hear and (timed_out := terms.timed_out(case.flush, case.alerts))):
+    """An alert that ``resolve_timeout`` has ended is owed, unless its episode was notified (``view/timeouts.py``)."""
+    if case.role.is_fallback or not case.flush.unusual.timed_out:
         return case
-    record = case.record
+    record, timed_out = case.record, case.flush.unusual.timed_out.intersection(case.alerts.resolved)
     told = timed_out & record.told
     told -= terms.later_than(terms.episodes_ns(case.alerts, told), record.at_ns)
     resolved = terms.ended_before(case.alerts, record.recovered_ns(timed_out))

@@ -141,20 +141,6 @@ def new_episodes(case: Case, alerts: Alerts | None = None) -> Hashes:
     )
 
 
-def timed_out(flush: Flush, alerts: Alerts) -> Hashes:
-    """The alerts that began since the last flush, fired for ``group_wait``, and ended by ``resolve_timeout``."""
-    if not alerts.resolved:
-        return NO_HASHES
-    flushed_ns, count = flush.now_ns - flush.interval_us * 1000, len(alerts)
-    times = zip(alerts.starts_ns(0, count), alerts.episodes_ns(0, count), alerts.ends_ns(0), strict=True)
-    short = (
-        (alerts.hashes[position], alerts.stored_at(position))
-        for position, (starts_ns, began_ns, ends_ns) in enumerate(times)
-        if ends_ns and ends_ns - starts_ns >= flush.group_wait_ns and max(starts_ns, began_ns) > flushed_ns
-    )
-    return frozenset(alert_hash for alert_hash, stored in short if stored.is_timeout)
-
-
 def awaits_repeats_for_ns(case: Case) -> int:
     """For how long the node still expects an alert that the entry has as firing and the group lacks; 0 if none.
 

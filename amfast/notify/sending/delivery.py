@@ -93,7 +93,7 @@ class DeliveryTarget(NamedTuple):
         return self._replace(
             only_changes=settings.only_changes,
             storm_notices=settings.storm_notices and config.takes_notices(),
-            resolve_while_muted=settings.resolves_while_muted(config),
+            resolve_while_muted=settings.resolves_while_muted(config.kind),
         )
 
 

@@ -23,6 +23,7 @@ from amfast.notify.log.refusal_log import refused_until_ns
 from amfast.notify.view.cold_start import ColdStart
 from amfast.notify.view.min_age import MinAge
 from amfast.notify.view.stage import Muter, Muters, Stage
+from amfast.notify.view.timeouts import MarkTimeouts
 from amfast.runtime.slices import completed
 
 __all__ = ["STAGES", "Muters", "Stage", "build_stages"]
@@ -390,6 +391,7 @@ STAGES: Final[list[type[Stage]]] = [
     ActiveIntervals,
     MuteIntervals,
     SilenceStage,
+    MarkTimeouts,
     MinAge,
     AwaitInhibitors,
 ]

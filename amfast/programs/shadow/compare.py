@@ -209,7 +209,7 @@ class _Pairing:
             whom
             for receiver in config.receivers
             for whom, _, integration in named(receiver)
-            if receiver.extra.resolves_while_muted(integration)
+            if receiver.extra.resolves_while_muted(integration.kind)
         }
         self.closed_under_mute: set[tuple[WatchedFiring, str]] = set()
         """The firings whose incident only amfast has closed, each with its integration, as far as they are judged."""

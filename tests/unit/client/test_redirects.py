@@ -21,8 +21,8 @@ from tests.support.certificates import Authority
 from tests.support.http import GivenHttp, at_once, notification, notify
 from tests.support.recording_server import Neighbourhood, RecordingServer
 from tests.support.templates import renderer
+from tests.unit.client.posting import Server, config, post
 from tests.unit.client.raw_server import reply, talk
-from tests.unit.client.test_receivers_http_config import Server, config, post
 
 HTML = "Content-Type: text/html"
 PAGE = reply(200, b"<!DOCTYPE html><p>Welcome", HTML)

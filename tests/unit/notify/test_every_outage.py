@@ -127,14 +127,50 @@ def test_each_episode_of_such_an_alert_is_sent():
         assert said(nodes, "chat") == [(1, 0), (2, 0), (2, 0), (2, 0)]
 
 
-def test_such_an_alert_is_not_sent_while_it_is_silenced():
+def test_such_an_alert_is_sent_although_the_node_is_down_at_the_next_flush():
     with Nodes(BOTH, receivers="chat page") as nodes:
-        nodes.silence("instance=db2", for_s=400)
+        nodes.post(DB1)
+        nodes.pass_s(40)
+        post_once(nodes, DB2)
+        nodes.pass_s(270)
+        nodes.crash(0)
+        nodes.pass_s(40)
+        nodes.start(0)
+        nodes.pass_s(100)
+        assert said(nodes, "chat") == [(1, 0), (2, 0)]
+
+
+@pytest.mark.parametrize(("silenced_s", "is_sent"), [(400, False), (250, False), (150, True)])
+def test_such_an_alert_is_sent_only_if_a_silence_has_expired_before_its_end(silenced_s, is_sent):
+    with Nodes(BOTH, receivers="chat page") as nodes:
+        nodes.silence("instance=db2", for_s=silenced_s)
         nodes.post(DB1)
         nodes.pass_s(40)
         post_once(nodes, DB2)
         nodes.pass_s(1000)
-        assert said(nodes, "chat") == said(nodes, "page") == [(1, 0)]
+        assert said(nodes, "chat") == [(1, 0)] + [(2, 0)] * is_sent
+
+
+def test_such_an_alert_is_not_sent_if_it_was_inhibited_when_it_ended():
+    rule = {"source_matchers": ["alertname=Rack"], "target_matchers": ["instance=db2"]}
+    with Nodes(json.dumps(json.loads(BOTH) | {"inhibit_rules": [rule]}), receivers="chat page") as nodes:
+        nodes.post(DB1)
+        nodes.post({"alertname": "Rack"}, ends_in_s=250)
+        nodes.pass_s(40)
+        post_once(nodes, DB2)
+        nodes.pass_s(1000)
+        assert said(nodes, "chat") == [(1, 0)]
+
+
+def test_such_an_alert_is_not_sent_if_it_ended_in_a_mute_time_interval():
+    hours = {"name": "work", "time_intervals": [{"times": [{"start_time": "08:02", "end_time": "08:05"}]}]}
+    text = with_timeout(chat(group_interval="5m", mute_time_intervals=["work"]))
+    with Nodes(json.dumps(json.loads(text) | {"time_intervals": [hours]})) as nodes:
+        nodes.post(DB1)
+        nodes.pass_s(40)
+        post_once(nodes, DB2)
+        nodes.pass_s(1000)
+        assert said(nodes) == [(1, 0)]
 
 
 def test_an_alert_that_its_sender_resolves_between_two_flushes_is_not_sent_as_firing():

@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from amfast.config.integration_digests import audience_digest
 from amfast.config.load import loads
 from amfast.daemon.log_audiences import audiences_of
 from amfast.notify.log.audiences import Audiences
@@ -216,3 +217,10 @@ def test_the_log_of_the_last_release_repeats_only_what_went_to_a_file(tmp_path, 
         end(nodes, DB1)
         assert heard(nodes, "chat") == heard(nodes, "gateway") == ["resolved"]
         assert heard(nodes, "pager") == ONCE[is_per_node:]
+
+
+def test_what_0_8_0_logged_for_a_route_label_is_not_taken_for_a_message_without_that_label():
+    """It went by the text of the template. Its resolution would be sent to an address that lacks the label."""
+    used = loads(config(BY_LABEL, labels={"host": "pager"}), "")
+    as_written = audience_digest(used.receivers[1].integrations[0], "team")
+    assert as_written not in {each.stamp.audience for each in audiences_of(used).listed.values()}

@@ -30,9 +30,9 @@ from amfast.telemetry.tracing.exporters import make_exporter
 from amfast.telemetry.tracing.manager import TracingManager
 from amfast.web.message import RequestTarget, Response, WebRequest
 from amfast.web.traces import traced
+from tests.support.answering_server import Seen, serving
 from tests.support.certificates import Authority
 from tests.support.traces import Collector
-from tests.unit.programs.tool.test_api import Seen, serving
 
 LOG = logging.getLogger("test")
 CALLER = {"traceparent": "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"}
