@@ -125,7 +125,7 @@ def kept_open(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Comp
         if message.firing or facts.is_over_limit(message.group):
             continue
         moment = message.at_s - facts.setup.turn_s - NEWS_S, message.at_s
-        for alert in facts.members[message.group]:
+        for alert in (other for other in facts.members[message.group] if other not in message.resolved):
             is_repeated = not facts.posts_by_alert[alert][0].is_of_script
             is_open = destination.believes_firing(alert, message.at_s)
             if is_repeated and is_open and covers(destination.unmuted(alert), *moment):

@@ -513,7 +513,7 @@ def needless(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Compl
         for alert in facts.members[group]:
             changes_s += [*destination.episodes[alert].ends_s, *(span.end_s for span in facts.lent[alert])]
         for earlier, message in pairwise(messages):
-            if message.at_s - earlier.at_s >= setup.repeat_interval_s - NEWS_S:
+            if _is_repeat(destination, earlier, message):
                 continue
             if touches(facts.unsteady, earlier.at_s, message.at_s):
                 continue
@@ -543,6 +543,18 @@ def needless(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Compl
             if not (has_changed or has_recovery):
                 text = f"node {message.node} sent {group} again, although nothing has changed since {earlier.at_s:.1f}"
                 yield Complaint(message.at_s, (message.firing or message.resolved)[0], text)
+
+
+def _is_repeat(destination: Destination, earlier: Request, message: Request) -> bool:
+    """Return whether a repeat is due. Where every flush repeats, a reload or a delay may have moved one."""
+    setup, reloads_s = destination.facts.setup, destination.facts.record.reloads_s
+    if message.at_s - earlier.at_s >= setup.repeat_interval_s - NEWS_S:
+        return True
+    is_at_every_flush = setup.repeat_interval_s <= setup.group_interval_s
+    is_moved = touches(destination.troubled, earlier.at_s, earlier.at_s) or any(
+        earlier.at_s < reload_s <= message.at_s for reload_s in reloads_s
+    )
+    return is_at_every_flush and is_moved and message.at_s - earlier.at_s > setup.group_interval_s / 2
 
 
 def _is_new_end(destination: Destination, alert: Alert, at_s: float) -> bool:

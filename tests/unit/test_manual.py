@@ -146,7 +146,7 @@ def test_an_index_leads_to_every_page_of_its_folder(index: str, folder: str) -> 
 def test_the_guarantees_quote_the_values_of_the_formulas() -> None:
     text = (ROOT / "docs" / "concepts.md").read_text() + (REFERENCE / "delivery.md").read_text()
     usual = Promises(nodes=3)
-    names = ("notified_s", "skew_s", "ready_s", "learned_s", "reshared_s", "equal_s", "corrected_s")
+    names = ("notified_s", "skew_s", "ready_s", "reshared_s", "equal_s", "corrected_s")
     assert [name for name in names if f" {round(getattr(usual, name))} s" not in text] == []
 
 

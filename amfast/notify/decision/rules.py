@@ -415,15 +415,21 @@ def news_again(case: Case) -> Hashes:
     return NO_HASHES.union(*[find(case) for find in NEWS_AGAIN])
 
 
+def _begun_anew(case: Case) -> Hashes:
+    """A new episode is new to every integration. A fallback without ``send_resolved`` gets it only while it is due."""
+    if case.role.is_fallback and not case.role.send_resolved:
+        return terms.over_for_fallback(case)
+    return terms.new_episodes(case, case.alerts)
+
+
 def _ended_since(case: Case) -> Hashes:
     """An alert is new after an end that the entry does not show.
 
     Examples are a resolution that was held back or got no response, and an alert that was over when it was sent.
     """
-    record, entry, role = case.record, case.record.entry, case.role
-    if role.is_fallback and not role.send_resolved:
-        return terms.over_for_fallback(case)
-    if role.send_resolved or not (entry and entry.receiver_data) or case.node.is_of_go_member(entry):
+    record, entry = case.record, case.record.entry
+    keeps_late_pages = not (case.role.send_resolved or case.role.is_fallback)
+    if not (keeps_late_pages and entry and entry.receiver_data) or case.node.is_of_go_member(entry):
         return record.unlogged_ends
     return record.unlogged_ends.union(frozenset(entry.firing) - surely_firing_in(entry))
 
@@ -756,7 +762,7 @@ CHOICE: Final[Sequence[Callable[[Case], Case]]] = (
 )
 
 NEWS_AGAIN: Final[Sequence[Callable[[Case], Hashes]]] = (
-    terms.new_episodes,
+    _begun_anew,
     _ended_since,
     _back_in_new_group,
     _resolved_at_fallback,

@@ -113,7 +113,7 @@ def covers(partial: Partial, flush: Flush, alerts: Alerts) -> bool:
     return firing.issubset(partial.firing) and set(partial.resolved).issuperset(alerts.resolved)
 
 
-def new_episodes(case: Case, alerts: Alerts | None = None) -> Hashes:
+def new_episodes(case: Case, alerts: Alerts) -> Hashes:
     """The alerts of a new episode that the entry still has as firing, because no resolution was sent.
 
     A node that senders reach late takes old alerts for new episodes, so their starts have to be later too. Only a
@@ -121,7 +121,6 @@ def new_episodes(case: Case, alerts: Alerts | None = None) -> Hashes:
     """
     if (entry := case.record.entry) is None:
         return NO_HASHES
-    alerts = case.alerts if alerts is None else alerts
     earlier = [] if case.role.is_fallback else alerts.begun_before(entry.timestamp_ns + 1)
     if len(earlier) == len(alerts):
         return NO_HASHES

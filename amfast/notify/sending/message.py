@@ -133,7 +133,8 @@ def _still_known(first: Case) -> dict[int, Need]:
     ``first`` describes the original integration. Somebody already knows of these alerts, so they are less important if
     the message has to be shortened.
     """
-    paged = frozenset(first.alerts.firing).intersection(first.record.firing) - new_episodes(first)
+    paged = frozenset(first.alerts.firing).intersection(first.record.firing)
+    paged -= new_episodes(first, first.alerts)
     reminded = paged & reminders(first.flush, first.record.at_ns)
     return dict.fromkeys(paged, Need.PAGED) | dict.fromkeys(reminded, Need.REMINDED)
 

@@ -80,7 +80,7 @@ class MessageState(Enum):
     """The message waits in the queue, for the end of its back-off or for a permit, or has just been woken from there.
 
     It has a ``FlushWait``. The log notes its new alerts as *owed*, which means that they are sent even if they end
-    meanwhile. Only a message in this state can be woken.
+    meanwhile, unless the message only corrects a resolution. Only a message in this state can be woken.
     """
     ATTEMPTING = auto()
     """The message holds a permit, and its request may have left the node. So a later flush waits for the answer."""

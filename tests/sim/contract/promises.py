@@ -132,10 +132,7 @@ class Promises:
 
     @property
     def learned_s(self) -> float:
-        """The time from the start of a process until it has received all alerts.
-
-        Only a start delay of this length keeps it from notifying a whole group as resolved while it knows a part of it.
-        """
+        """The time from the start of a process until it has received all alerts."""
         return self.start_s + self.received_s
 
     @property

@@ -35,7 +35,7 @@ cluster_tcp_timeout_s=10.0 cluster_probe_timeout_s=0.5 cluster_probe_interval_s=
 cluster_settle_timeout_s=60.0
 cluster_reconnect_interval_s=10.0 cluster_reconnect_timeout_s=21600.0 cluster_tls_config= cluster_trust_network=False
 cluster_allow_insecure_public_advertise_address_discovery=False cluster_label= cluster_share_alerts=None
-cluster_answer_peers=True enable_feature= log_level=info
+cluster_per_node_destinations=False cluster_answer_peers=True enable_feature= log_level=info
 log_format=logfmt
 """
 

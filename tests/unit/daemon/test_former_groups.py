@@ -114,8 +114,8 @@ def test_a_group_that_keeps_only_a_silenced_alert_does_not_hold_the_incident_ope
         assert heard(nodes, "pager") == ONCE
 
 
-def test_a_silence_puts_the_resolution_of_a_webhook_off_as_in_any_group():
-    with Nodes(BEFORE, receivers="pager") as nodes:
+def test_without_resolve_while_muted_a_silence_puts_the_resolution_off_as_in_any_group():
+    with Nodes(BEFORE, receivers="pager", extra="receivers: {team: {resolve_while_muted: false}}") as nodes:
         fire_for(nodes, 3, DB1)
         nodes.silence("instance=db1", for_s=3600)
         edit(nodes, WIDER)

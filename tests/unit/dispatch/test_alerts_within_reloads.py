@@ -14,6 +14,7 @@ route: {receiver: pager, group_by: [i]}
 receivers: [{name: pager, webhook_configs: [{url: 'http://pager/'}]}]
 inhibit_rules: [{source_matchers: [i=source], target_matchers: [k=muted]}]
 """
+WAITS_FOR_MUTES = "receivers: {pager: {resolve_while_muted: false}}"
 STEPS = ["begin", "succeed", "run"]
 """Before these methods the old groups are halted, the new ones lack their timers, and the new ones have them."""
 
@@ -38,7 +39,7 @@ async def reload_with_posts(cluster: DeliveryCluster, monkeypatch, **alerts_by_s
 def test_a_group_that_only_owes_a_resolution_pages_a_new_alert_after_group_wait(step, monkeypatch) -> None:
     async def main(clock: VirtualClock) -> None:
         pager = Hook(lambda: clock.elapsed_s)
-        async with DeliveryCluster(clock, CONFIG, {"pager": pager}) as cluster:
+        async with DeliveryCluster(clock, CONFIG, {"pager": pager}, extra=WAITS_FOR_MUTES) as cluster:
             store = cluster.nodes[0].store
             post(store, alert(i="db", k="muted"))
             await clock.sleep(50)

@@ -34,7 +34,7 @@ def test_a_new_episode_whose_last_was_never_resolved_pages_again(send_resolved):
             team.deliver("a")
             team.deliver("a", to=team.stand_in, is_fallback_due=is_due)
             begin_next_episode(team)
-        assert (team.pager.messages, team.sms.messages) == (["a", "a"], ["a", "a"])
+        assert (team.pager.messages, team.sms.messages) == (["a", "a"], ["a"] * (1 + send_resolved))
         assert not team.pager.notifications[-1].known_firing
 
 

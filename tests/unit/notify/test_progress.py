@@ -60,7 +60,8 @@ class Observed(OneIntegration):
         if state in (MessageState.PREPARING, MessageState.QUEUED):
             assert outgoing._wait is not None
         if state is MessageState.QUEUED and not self.nflog.has_peer_delivered(due.key, due.entry):
-            assert due.newly_firing() <= self.nflog.record_of(due.key).owed
+            record = self.nflog.record_of(due.key)
+            assert due.newly_firing() <= record.owed | due.case.record.unlogged_ends
         if state is MessageState.ATTEMPTING:
             assert outgoing.ticket.began_us in queue.under_way_us
         if not self.context.outbox.sending:

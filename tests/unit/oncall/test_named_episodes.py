@@ -442,12 +442,8 @@ def test_the_resolution_is_sent_after_a_reload_has_renamed_the_group() -> None:
         assert after(nodes, 200) == [("", "1")]
 
 
-@pytest.mark.parametrize(
-    ("why", "pages"), [("acknowledged", [("12", "")]), ("escalates", [("12", "")]), ("", [])]
-)
-def test_without_resolutions_a_next_outage_pages_if_somebody_is_on_call_for_it(
-    why: str, pages: list[object]
-) -> None:
+@pytest.mark.parametrize("why", ["acknowledged", "escalates", ""])
+def test_without_resolutions_a_next_outage_pages_whether_or_not_somebody_is_on_call_for_it(why: str) -> None:
     config, extra = QUIET, ""
     if why == "escalates":
         config = config.replace("12h}", "12h, routes: [{receiver: page, continue: true}, {receiver: lead}]}")
@@ -463,7 +459,7 @@ def test_without_resolutions_a_next_outage_pages_if_somebody_is_on_call_for_it(
         nodes.post(DB1, ends_in_s=0)
         nodes.pass_s(1800)
         nodes.post(DB1)
-        assert after(nodes, 600) == pages
+        assert after(nodes, 600) == [("12", "")]
 
 
 @pytest.mark.parametrize("count", [1, 3])

@@ -84,10 +84,10 @@ def test_a_message_of_changes_is_not_promised_for_a_relapse_that_is_no_news(tmp_
     with Nodes(CONFIG, 1, "chat pager lead", extra).with_histories(tmp_path) as nodes:
         nodes.post(alert | {"instance": "b"})
         fire(nodes, alert, 600)
-        nodes.pass_s(1500)
+        nodes.pass_s(200)
         nodes.post(alert)
         nodes.post(alert | {"instance": "c"})
-        assert text(nodes).endswith("lists only what has changed in its group.")
+        assert "lists only what has changed in its group." in text(nodes)
 
 
 def test_a_peer_does_not_record_a_resolution_that_a_message_has_left_out(tmp_path: Path) -> None:

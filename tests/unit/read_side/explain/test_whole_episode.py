@@ -261,7 +261,7 @@ def test_a_relapse_is_no_news_to_an_integration_without_resolutions(nodes: Nodes
     assert f"of an earlier firing ({no_news})" in said(nodes, "filter=instance=a")[0]
     nodes.post(alert, ends_in_s=0, began_s=900)
     nodes.pass_s(later_s)
-    assert of_notifications(nodes, "filter=instance=a") == [f"{NOBODY}{no_news}."]
+    assert of_notifications(nodes, "filter=instance=a")[0].endswith(f"but not of its last firing: {no_news}.")
 
 
 def test_a_fallback_that_is_not_needed_any_more_has_no_next_attempt(
@@ -335,14 +335,13 @@ def test_a_failure_is_the_reason_of_a_relapse_rather_than_that_it_was_no_news(no
     alert = {"alertname": "HostDown", "instance": "a"}
     nodes.post(alert | {"instance": "other"})
     fire(nodes, alert, 600)
-    nodes.pass_s(1500)
+    nodes.pass_s(200)
     nodes.receivers["chat"].mode = "fails"
     nodes.post(alert | {"instance": "third"})
     fire(nodes, alert, 900)
     nodes.pass_s(60)
-    assert of_notifications(nodes, "filter=instance=a") == [
-        f"{NOBODY}chat/webhook[0] failed (unexpected status code 503)."
-    ]
+    (sentence,) = of_notifications(nodes, "filter=instance=a")
+    assert sentence.endswith("last firing: chat/webhook[0] failed (unexpected status code 503).")
 
 
 def test_a_silenced_blip_does_not_hide_the_outage_before_it(nodes: Nodes) -> None:
@@ -473,7 +472,7 @@ def test_a_short_silence_does_not_hide_that_a_relapse_was_no_news(nodes: Nodes) 
     alert = {"alertname": "HostDown", "instance": "a"}
     nodes.post(alert | {"instance": "other"})
     fire(nodes, alert, 600)
-    nodes.pass_s(1500)
+    nodes.pass_s(200)
     nodes.silence("instance=a", from_s=600, for_s=400)
     fire(nodes, alert, 3000)
     nodes.pass_s(60)
