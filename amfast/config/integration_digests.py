@@ -9,8 +9,8 @@ from functools import cache
 from typing import Any, Final
 
 from amfast.config.files import read_secret
-from amfast.config.kinds import HTML_TEMPLATE, TEMPLATE, JoinedName, Secret
-from amfast.config.receivers.common import block_of, header_values, value_of
+from amfast.config.kinds import JoinedName, Secret
+from amfast.config.receivers.common import block_of, header_values, holds_templates, value_of
 from amfast.config.remembered import remembered
 from amfast.config.schema import rows_of
 from amfast.config.template_marks import TEMPLATE_MARK
@@ -54,8 +54,8 @@ def digest_of_audience(kind: str, values: Mapping[str, object], receiver_name: s
 def wording_digest(config: IntegrationConfig) -> str:
     """Changes with the templates of the message, which may mention people. None of them is a secret."""
     rows = rows_of(block_of(config.kind))
-    keys = [row.field for row in rows if row.kind in (TEMPLATE, HTML_TEMPLATE)]
-    return _digest([getattr(config, key) for key in keys if key not in config.audience_keys()])
+    keys = [row.field for row in rows if holds_templates(row) and row.field not in config.audience_keys()]
+    return _digest([_plain(getattr(config, key)) for key in keys])
 
 
 @remembered

@@ -306,9 +306,11 @@ class Coordinator:
                 new = await self._prepared(old.config, old.templates)
                 self._parts.log.info("A file holds another destination")
                 try:
-                    await self._put_in_force(new, is_changed=True)
+                    await self._put_in_force(new)
                 finally:
                     self._parts.queries.lists.is_allowed.set()
+                # Alertmanager does not reload for such a file, so the groups keep their phase.
+                await self.dispatcher.flush_all()
                 self.applied.send()
 
     def _contents(self, paths: Iterable[str]) -> Mapping[str, str]:

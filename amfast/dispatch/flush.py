@@ -322,6 +322,11 @@ class Flush(Struct, frozen=True):
     """Whether a time interval has dropped the muted alerts."""
 
     @property
+    def is_first(self) -> bool:
+        """Whether no flush of the group has come before in this process, also under an earlier configuration."""
+        return (waits := self.group.waits()) is not None and waits.flushed_ns is None
+
+    @property
     def has_hours(self) -> bool:
         """Whether time intervals have a say on the route, or on a twin of it."""
         return bool(self.active_time_intervals or self.mute_time_intervals) or len(self.shifts) > 1

@@ -137,8 +137,12 @@ class IntegrationBlock(Block):
 def _may_name_audience(row: KeyRow) -> bool:
     if isinstance(row.default, bool) or _NO_AUDIENCE.search(row.field):
         return False
-    is_template = row.kind in (TEMPLATE, HTML_TEMPLATE) or isinstance(row.kind, ListOf | MapOf)
-    return not is_template or _AUDIENCE_WORD.search(row.field) is not None
+    return not holds_templates(row) or _AUDIENCE_WORD.search(row.field) is not None
+
+
+def holds_templates(row: KeyRow) -> bool:
+    """Whether a key is a template, or a list or a map, whose items may be."""
+    return row.kind in (TEMPLATE, HTML_TEMPLATE) or isinstance(row.kind, ListOf | MapOf)
 
 
 def value_of(block: object, path: str) -> object:

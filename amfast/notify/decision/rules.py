@@ -323,6 +323,8 @@ def _owe_timed_out(case: Case) -> Case:
     if case.role.is_fallback or not case.flush.unusual.timed_out:
         return case
     record, timed_out = case.record, case.flush.unusual.timed_out.intersection(case.alerts.resolved)
+    if record.entry is None and case.flush.is_first:
+        return case  # An edit has made the group or the destination after the alert's end.
     told = timed_out & record.told
     told -= terms.later_than(terms.episodes_ns(case.alerts, told), record.at_ns)
     resolved = terms.ended_before(case.alerts, record.recovered_ns(timed_out))
@@ -449,7 +451,7 @@ def _back_in_new_group(case: Case) -> Hashes:
     if back and (steady := alerts.at(earlier).still_firing()):
         is_new_group = case.node.are_copies(steady) and not case.node.are_copies(back)
         return frozenset(back.hashes if is_new_group else ())
-    if (waits := case.flush.group.waits()) is None or waits.flushed_ns is not None:
+    if not case.flush.is_first:
         return NO_HASHES
     # An alert without ``startsAt`` also has a later start if it is only new to this node.
     return frozenset(back.hashes) - terms.later_than(terms.episodes_ns(alerts, back.hashes), record.at_ns)

@@ -32,7 +32,8 @@ class MarkTimeouts(Stage):
     async def annotate(self, flush: Flush, alerts: Alerts) -> Flush:
         if self.is_idle(flush, alerts) or not (ended := alerts.at(_timed_out(flush, alerts))):
             return flush
-        muters, since_ns, now_ns = self._muters, flush.now_ns - flush.interval_us * 1000, flush.now_ns
+        muters, now_ns = self._muters, flush.now_ns
+        since_ns = min(ended.ends_ns(now_ns))
         inhibited = await muters.inhibitions.muted_spans(ended, since_ns, now_ns)
         silenced = await muters.silences.muted_spans(ended, since_ns, now_ns)
         quiet = muters.intervals.muted_spans(flush.shifts, since_ns, now_ns)
@@ -51,18 +52,20 @@ class MarkTimeouts(Stage):
 
 
 def _timed_out(flush: Flush, alerts: Alerts) -> list[int]:
-    """The positions of the alerts that timed out in the last interval, after firing for ``group_wait`` or more.
+    """The positions of the alerts that began after the last flush, fired for ``group_wait``, and have timed out.
 
-    One that has fired for longer than an interval has met a flush.
+    If that flush is not known, as after a restart, these are the alerts that fired for at most an interval and ended
+    within the last one.
     """
     interval_ns, count = flush.interval_us * 1000, len(alerts)
+    flushed_ns = (waits := flush.group.waits()) and waits.flushed_ns
     times = zip(alerts.starts_ns(0, count), alerts.episodes_ns(0, count), alerts.ends_ns(0), strict=True)
     short = [
         position
         for position, (starts_ns, episode_ns, ends_ns) in enumerate(times)
-        if ends_ns > flush.now_ns - interval_ns
-        and flush.group_wait_ns <= ends_ns - starts_ns
-        and (ends_ns - starts_ns <= interval_ns or ends_ns - episode_ns <= interval_ns)
+        if ends_ns > (flushed_ns or flush.now_ns - interval_ns)
+        and ends_ns - starts_ns >= flush.group_wait_ns
+        and max(starts_ns, episode_ns) >= (flushed_ns or ends_ns - interval_ns)
     ]
     # Most resolutions arrive after their end, which is cheaper to see than the last field, the flag of a timeout.
     return [

@@ -117,6 +117,29 @@ def test_such_an_alert_is_sent_although_the_node_reloads_or_restarts_after_its_e
         assert said(nodes, "chat") == [(1, 0), (2, 0)]
 
 
+@pytest.mark.parametrize("beside", [(), (DB1,)], ids=["alone", "beside another"])
+@pytest.mark.parametrize("edited", [{"matcher": "team=~db"}, {"host": "chat"}], ids=["route", "destination"])
+def test_an_edit_does_not_page_for_a_timed_out_alert_that_was_notified(beside, edited):
+    with Nodes(chat(group_interval="5m"), receivers="chat page") as nodes:
+        nodes.post(*beside)
+        post_once(nodes, DB2)
+        nodes.pass_s(400)
+        before = len(nodes.notified)
+        edit(nodes, chat(group_interval="5m", **edited))
+        nodes.pass_s(600)
+        assert [len(sent.firing) for sent in nodes.notified[before:]] == [1] * len(beside)
+
+
+def test_such_an_alert_is_sent_in_a_group_that_has_had_only_silenced_ones():
+    with Nodes(BOTH, receivers="chat page") as nodes:
+        nodes.silence("instance=db1", for_s=9000)
+        nodes.post(DB1)
+        nodes.pass_s(40)
+        post_once(nodes, DB2)
+        nodes.pass_s(300)
+        assert said(nodes, "chat") == [(1, 0)]
+
+
 def test_each_episode_of_such_an_alert_is_sent():
     with Nodes(BOTH, receivers="chat page") as nodes:
         nodes.post(DB1)

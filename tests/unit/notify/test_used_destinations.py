@@ -224,3 +224,29 @@ def test_what_0_8_0_logged_for_a_route_label_is_not_taken_for_a_message_without_
     used = loads(config(BY_LABEL, labels={"host": "pager"}), "")
     as_written = audience_digest(used.receivers[1].integrations[0], "team")
     assert as_written not in {each.stamp.audience for each in audiences_of(used).listed.values()}
+
+
+def test_a_new_value_in_a_file_moves_no_flush_of_another_receiver(tmp_path):
+    (tmp_path / "url").write_text("http://chat/")
+    receivers = {"team": ["pager"], "other": [{"url_file": str(tmp_path / "url")}]}
+    above = [{"receiver": "other", "matchers": ["team=web"]}]
+    with Nodes(config(receivers, above=above, group_interval="5m"), receivers=HOSTS) as nodes:
+        nodes.post(DB1)
+        nodes.pass_s(300)
+        (tmp_path / "url").write_text("http://gateway/")
+        nodes.pass_s(15)
+        nodes.post(DB2)
+        nodes.pass_s(16)
+        assert [len(sent.firing) for sent in nodes.notified] == [1, 2]
+
+
+def test_a_receiver_with_another_mention_in_its_fields_is_not_the_old_one_renamed():
+    def lineage(name: str, mention: str) -> bytes:
+        slack = {"api_url": "http://chat/", "fields": [{"title": "For", "value": mention}]}
+        text = json.dumps(
+            {"route": {"receiver": name}, "receivers": [{"name": name, "slack_configs": [slack]}]}
+        )
+        (listed,) = audiences_of(loads(text, "")).listed.values()
+        return listed.stamp.lineage
+
+    assert lineage("quiet", "nobody") == lineage("renamed", "nobody") != lineage("loud", "@oncall")
