@@ -58,7 +58,9 @@ def _timed_out(flush: Flush, alerts: Alerts) -> list[int]:
     within the last one.
     """
     interval_ns, count = flush.interval_us * 1000, len(alerts)
+    # A flush that came later than the last regular one may have been cut off by a reload before it decided anything.
     flushed_ns = (waits := flush.group.waits()) and waits.flushed_ns
+    flushed_ns = flushed_ns and min(flushed_ns, flush.now_ns - interval_ns)
     times = zip(alerts.starts_ns(0, count), alerts.episodes_ns(0, count), alerts.ends_ns(0), strict=True)
     short = [
         position

@@ -140,6 +140,18 @@ def test_such_an_alert_is_sent_in_a_group_that_has_had_only_silenced_ones():
         assert said(nodes, "chat") == [(1, 0)]
 
 
+def test_such_an_alert_is_sent_although_a_reload_cuts_off_the_flush_in_its_peer_wait():
+    with Nodes(BOTH, 2, receivers="chat page") as nodes:
+        nodes.receivers["chat"].cut_off.add(0)
+        nodes.post(DB1)
+        nodes.pass_s(55)
+        post_once(nodes, DB2)
+        nodes.pass_s(279)
+        nodes.reload()
+        nodes.pass_s(60)
+        assert said(nodes, "chat") == [(1, 0), (2, 0)]
+
+
 def test_each_episode_of_such_an_alert_is_sent():
     with Nodes(BOTH, receivers="chat page") as nodes:
         nodes.post(DB1)
