@@ -575,7 +575,7 @@ async def _(node: RunningNode, least_s: int) -> None:
     await node.start()
     for interval, timeout, seconds in (
         ("1h", "3s", 3),
-        ("10m", "0s", 600),
+        ("10m", "0s", 130),
         ("90s", "0s", 90),
         ("1s", "0s", least_s),
     ):

@@ -126,7 +126,7 @@ class _ModelledNode:
         return closing
 
     def _owed_by_former_group(self, key: tuple[str, str]) -> frozenset:
-        """The unmuted alerts that an entry has as firing, if all have ended and no route leads one to it any more."""
+        """The alerts that an entry has as firing, if all have ended and no route leads one to it any more."""
         if key not in self._flushed or not self._flushed[key][2].send_resolved:
             return frozenset()
         state, told = self._state, self._log[key].firing | self._log[key].pending
@@ -139,7 +139,7 @@ class _ModelledNode:
         }
         if key in present_keys or not all(state.alerts[one].is_resolved for one in told):
             return frozenset()
-        return frozenset(one for one in told if not state.is_muted(dict(one)))
+        return told
 
     def _flush(self, route: Route, group: tuple, alerts: set[frozenset]) -> list[tuple[str, str]]:
         state, notifications, has_failed = self._state, [], False
@@ -154,6 +154,9 @@ class _ModelledNode:
                 # An alert that was notified and ends while it is muted stays until its resolution is notified.
                 entry.pending = (entry.pending & alerts) | (entry.firing & muted)
             resolved = over - muted
+            if self._is_amfast and webhook.send_resolved and over == alerts and not route.is_muted:
+                # A silence or an inhibition does not keep the incident of a webhook open.
+                resolved |= over & (entry.firing | entry.pending)
             if self._is_amfast:
                 if ended := entry.unannounced & resolved:
                     entry.refused = ended | (entry.refused & resolved)

@@ -76,18 +76,23 @@ def expect_row(page: Page, receiver: str, *patterns: str) -> None:
     expect(cells_of(page, receiver)).to_have_text([re.compile(f"^{pattern}$") for pattern in patterns])
 
 
+def load_between_attempts(page: Page, receiver: str) -> None:
+    """While a retry is in flight, the node rightly says that it may have arrived."""
+
+    def is_between_attempts() -> bool:
+        page.reload()
+        cells = cells_of(page, receiver)
+        return "Not known" not in cells.first.inner_text() and "Failing" in cells.last.inner_text()
+
+    eventually(is_between_attempts, "the page is loaded between two attempts")
+
+
 def test_each_receiver_has_one_row_with_its_last_message_its_next_one_and_its_trouble(
     node: RestartableNode, page: Page
 ) -> None:
     page.set_viewport_size({"width": 1366, "height": 768})
     open_group(page, node, "all", "pager")
-
-    def is_between_attempts() -> bool:
-        """While a retry is under way, the node rightly says that it may have arrived."""
-        page.reload()
-        return "Not known" not in cells_of(page, "pager").first.inner_text()
-
-    eventually(is_between_attempts, "the page is loaded between two attempts")
+    load_between_attempts(page, "pager")
     expect_row(page, "pager", "None yet", "Overdue.*", f"Failing since {TIME} .*503.*")
     expect_row(page, "sms", "None recorded", f"By {TIME}", "Not tried yet")
     expect_row(page, "lead", "None yet", f"{TIME} unless acknowledged then", "Not tried yet")
@@ -156,10 +161,10 @@ def test_a_new_address_is_not_credited_with_the_message_to_the_one_before(
 ) -> None:
     open_group(page, node, "moved", "moved")
     expect(cells_of(page, "moved").first).to_have_text(re.compile(TIME))
-    node.config_file.write_text(node.config_file.read_text().replace("/before", "/after"))
+    node.config_file.write_text(node.config_file.read_text().replace("/before", "/down"))
     assert node.api.reload()[0] == 200
-    page.reload()
-    expect_row(page, "moved", "None yet", TIME, "Not tried yet")
+    load_between_attempts(page, "moved")
+    expect_row(page, "moved", "None yet", ".*", f"Failing since {TIME} .*503.*")
 
 
 def test_the_message_of_an_ended_alert_to_an_earlier_address_is_marked(

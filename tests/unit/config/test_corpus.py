@@ -40,6 +40,7 @@ OLDER = {
 """Where Alertmanager 0.25 has another verdict than 0.34, and why."""
 
 PRINTED_DIFFERENTLY = {
+    "URLs that are printed in another form": "amfast hides the values of a query, which may be tokens",
     "nulls in global": "amfast takes the default http_config for a null one, with which Alertmanager crashes",
     "Opsgenie with its own key beside the global file": "since 0.35 the global file is not inherited then",
     "Rocket.Chat with its own token beside the global file": "since 0.35 the global file is not inherited then",

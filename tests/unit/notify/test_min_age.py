@@ -545,7 +545,8 @@ def test_a_new_episode_that_began_under_a_silence_pages_and_escalates_after_a_re
             nodes.pass_s(100)
             nodes.restart(index)
         nodes.until(5000)
-        assert [len(got(nodes, name)) for name in ("pager", "lead")] == [2, 2]
+        for name in ("pager", "lead"):
+            assert [message[1:] for message in got(nodes, name)] == [(1, 0), (0, 1), (1, 0)]
 
 
 def test_acknowledging_does_not_call_a_fallback_that_had_an_earlier_episode():

@@ -104,12 +104,12 @@ def test_a_silence_that_came_an_hour_later_is_not_the_reason_of_a_missed_relapse
     alert = {"alertname": "HostDown", "instance": "a"}
     nodes.post(alert | {"instance": "b"}, ends_in_s=9000)
     fire(nodes, alert, 600)
-    nodes.pass_s(1500)
+    nodes.pass_s(200)
     nodes.silence("instance=a", from_s=3600, for_s=3600)
     fire(nodes, alert, 4200)
     nodes.pass_s(40_000)
-    assert "that it fired: without send_resolved" in text(nodes)
-    assert "besides, it was silenced by ops@example.org (node drain) from 09:35:3" in text(nodes)
+    assert "of its last firing: without send_resolved" in text(nodes)
+    assert "besides, it was silenced by ops@example.org (node drain) from 09:13:5" in text(nodes)
 
 
 @pytest.mark.parametrize("wait_s", [10, 4000])
