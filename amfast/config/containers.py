@@ -1,6 +1,7 @@
 """The kinds of values that hold others: lists, maps, blocks and free-form values."""
 
 from collections.abc import Callable, Iterable
+from enum import Enum, auto
 from types import MappingProxyType
 from typing import Any, Final
 
@@ -39,15 +40,26 @@ Pairs = tuple[tuple[str, str], ...]
 """A map of texts, in the order of the file."""
 
 
+class NullItem(Enum):
+    """What a null means in a list of blocks or ranges, as a dash with nothing after it. Alertmanager's lists differ."""
+
+    REJECTED = auto()
+    IGNORED = auto()
+    """Alertmanager accepts the null, and it has no effect there or causes a crash."""
+    WITHOUT_KEYS = auto()
+    SUNDAY = auto()
+
+
 class ListOf[T](Kind[tuple[T, ...]]):
     """A list of values of one kind."""
 
-    def __init__(self, item: Kind[T]) -> None:
+    def __init__(self, item: Kind[T], null: NullItem = NullItem.REJECTED) -> None:
         super().__init__(())
         self._item = item
+        self._null = null
 
     def read(self, cursor: YamlCursor) -> tuple[T, ...]:
-        return tuple(value for _, value in items(cursor, self._item))
+        return tuple(value for _, value in items(cursor, self._item, self._null))
 
     def show(self, value: tuple[T, ...]) -> Tree:
         return [self._item.show(element) for element in value]
@@ -57,7 +69,7 @@ class ListOf[T](Kind[tuple[T, ...]]):
 
     def json_schema(self) -> JsonSchema:
         item = self._item.json_schema()
-        if not self._item.null_is_absent:
+        if not self._item.null_is_absent or self._null is not NullItem.REJECTED:
             item = nullable(item)
         return {"type": "array", "items": item}
 
@@ -65,7 +77,9 @@ class ListOf[T](Kind[tuple[T, ...]]):
         return self._item.shapes()
 
 
-def items[T](cursor: YamlCursor, kind: Kind[T]) -> list[tuple[YamlCursor, T]]:
+def items[T](
+    cursor: YamlCursor, kind: Kind[T], null: NullItem = NullItem.REJECTED
+) -> list[tuple[YamlCursor, T]]:
     """The items of a list, each with its cursor."""
     if not isinstance(cursor.node, Sequence):
         single = isinstance(cursor.node, Scalar) and isinstance(kind, Text)
@@ -75,11 +89,30 @@ def items[T](cursor: YamlCursor, kind: Kind[T]) -> list[tuple[YamlCursor, T]]:
     elements = []
     for index, node in enumerate(cursor.node.items):
         entry = cursor.at_index(index, node)
-        if kind.null_is_absent and is_null(node):
-            entry.refuse(f"expected {kind.noun}, found nothing")
-        else:
+        if not (kind.null_is_absent and is_null(node)):
             elements.append((entry, kind.value(entry)))
+        elif meant := _meant_by_null(entry, null):
+            elements.append((entry, kind.read(cursor.at_index(index, meant))))
     return elements
+
+
+def _meant_by_null(entry: YamlCursor, null: NullItem) -> Node | None:
+    """Report an item that is null, and return the node that is read in its place."""
+    line, column = entry.node.line, entry.node.column
+    match null:
+        case NullItem.REJECTED:
+            entry.refuse("expected a mapping, found nothing")
+        case NullItem.IGNORED:
+            entry.warn("this item is empty and is ignored: remove it")
+        case NullItem.WITHOUT_KEYS:
+            entry.warn(
+                "this item is empty and counts as {}, with the default of every key: fill it in or remove it"
+            )
+            return Mapping([], line, column)
+        case NullItem.SUNDAY:
+            entry.warn("this item is empty and counts as sunday: fill it in or remove it")
+            return Scalar("sunday", plain=True, line=line, column=column)
+    return None
 
 
 class _NullableTexts(Kind["tuple[str, ...] | None"]):

@@ -1,11 +1,11 @@
 """Reads and prints ``time_intervals`` (docs/development/alertmanager/configuration.md, Time intervals)."""
 
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Final
 
-from amfast.config.containers import BlockOf, ListOf
+from amfast.config.containers import BlockOf, ListOf, NullItem
 from amfast.config.emit import Flow, FlowText, Tree
 from amfast.config.kinds import TEXT, text_of
 from amfast.config.schema import Block, BlockShape, JsonSchema, Kind, YamlCursor, key
@@ -34,13 +34,13 @@ _FEBRUARY: Final = 28
 """The days that every month has. They decide whether the order of positive and negative days is valid."""
 _HOUR: Final = 60
 _WEEK: Final = Range(0, 6)
+_YEAR: Final = Range(1, 12)
 
 
 class _RangeKind(Kind[Range]):
     """``begin:end`` or a single value. ``names`` stand for numbers, and are printed if ``prints_names``."""
 
     null_is_absent = True
-    noun = "a value"
 
     def __init__(
         self, title: str, names: Mapping[str, int], *, numbers: bool = True, prints_names: bool = False
@@ -94,13 +94,17 @@ class _WeekdayRange(_RangeKind):
         """A range may go around the end of the week."""
 
 
-def _within_the_week(ranges: Iterable[Range]) -> Iterator[Range]:
-    """Split the ranges that go around the end of the week."""
-    for days in ranges:
-        if days.first <= days.last:
-            yield days
+def _unwrapped(ranges: tuple[Range, ...] | None, cycle: Range) -> tuple[Range, ...] | None:
+    """Split the ranges that go around the end of the week or the year."""
+    if ranges is None:
+        return None
+    parts = []
+    for span in ranges:
+        if span.first <= span.last:
+            parts.append(span)
         else:
-            yield from (Range(days.first, _WEEK.last), Range(_WEEK.first, days.last))
+            parts += Range(span.first, cycle.last), Range(cycle.first, span.last)
+    return tuple(parts)
 
 
 class _MonthRange(_RangeKind):
@@ -110,6 +114,10 @@ class _MonthRange(_RangeKind):
         if months is not self.zero and not (months.first >= 1 and months.last <= len(_MONTHS)):
             cursor.warn("a month is 1 to 12: other numbers never match, and Alertmanager 0.35 refuses them")
         return months
+
+    def _problem(self, first: int, last: int) -> str | None:
+        """A range of months that exist may go around the end of the year."""
+        return None if last >= _YEAR.first and first <= _YEAR.last else super()._problem(first, last)
 
 
 class _DayRange(_RangeKind):
@@ -131,9 +139,9 @@ class _ListOrUnset[T](Kind["tuple[T, ...] | None"]):
     A null differs from an empty list. With ``flow`` it is printed in one line, and only if it is not empty.
     """
 
-    def __init__(self, item: Kind[T], *, flow: bool) -> None:
+    def __init__(self, item: Kind[T], null: NullItem = NullItem.IGNORED, *, flow: bool) -> None:
         super().__init__(None)
-        self._list = ListOf(item)
+        self._list = ListOf(item, null)
         self._flow = flow
 
     def read(self, cursor: YamlCursor) -> tuple[T, ...]:
@@ -203,8 +211,8 @@ def _minute(text: str) -> int:
     return int(hours) * _HOUR + int(minutes)
 
 
-def _ranges(item: Kind[Range]) -> _ListOrUnset[Range]:
-    return _ListOrUnset(item, flow=True)
+def _ranges(item: Kind[Range], null: NullItem = NullItem.IGNORED) -> _ListOrUnset[Range]:
+    return _ListOrUnset(item, null, flow=True)
 
 
 @dataclass(frozen=True, slots=True)
@@ -218,7 +226,7 @@ class IntervalBlock(Block):
         _ListOrUnset(BlockOf(lambda: ClockTimes), flow=False), None, "Times of day."
     )
     weekdays: tuple[Range, ...] | None = key(
-        _ranges(_WeekdayRange("weekday", _WEEKDAYS, numbers=False, prints_names=True)),
+        _ranges(_WeekdayRange("weekday", _WEEKDAYS, numbers=False, prints_names=True), NullItem.SUNDAY),
         None,
         "`monday`, `monday:friday`, or around the end of the week `friday:monday`.",
     )
@@ -228,7 +236,10 @@ class IntervalBlock(Block):
         "`5`, `1:5`, or from the end of the month `-3:-1`.",
     )
     months: tuple[Range, ...] | None = key(
-        _ranges(_MonthRange("month", _MONTHS)), None, "`january`, `1`, `january:march` or `1:3`."
+        _ranges(_MonthRange("month", _MONTHS)),
+        None,
+        "`january`, `1`, `january:march` or `1:3`. "
+        "Alertmanager 0.35 rejects a range around the end of the year, such as `november:february`.",
     )
     years: tuple[Range, ...] | None = key(_ranges(_RangeKind("year", {})), None, "`2024` or `2020:2022`.")
     location: Location | None = key(
@@ -240,12 +251,11 @@ class IntervalBlock(Block):
     def interval(self) -> TimeInterval:
         """The interval as the rest of the program uses it."""
         minutes = None if self.times is None else tuple(times.minutes() for times in self.times)
-        weekdays = None if self.weekdays is None else tuple(_within_the_week(self.weekdays))
         return TimeInterval(
             times=minutes,
-            weekdays=weekdays,
+            weekdays=_unwrapped(self.weekdays, _WEEK),
             days_of_month=self.days_of_month,
-            months=self.months,
+            months=_unwrapped(self.months, _YEAR),
             years=self.years,
             location=self.location,
         )
@@ -257,7 +267,7 @@ class NamedIntervals(Block):
 
     name: str = key(TEXT, "", "Name by which routes refer to it.", required=True, shown=True)
     time_intervals: tuple[IntervalBlock, ...] = key(
-        ListOf(BlockOf(lambda: IntervalBlock)), (), "The alternatives.", shown=True
+        ListOf(BlockOf(lambda: IntervalBlock), NullItem.WITHOUT_KEYS), (), "The alternatives.", shown=True
     )
 
 
@@ -277,4 +287,4 @@ class _Named(BlockOf[NamedIntervals]):
         return intervals
 
 
-INTERVALS: Final = ListOf(_Named(lambda: NamedIntervals))
+INTERVALS: Final = ListOf(_Named(lambda: NamedIntervals), NullItem.IGNORED)

@@ -47,13 +47,11 @@ class Kind[T]:
     """The type of a value, with how it is read and printed. ``zero`` is the value of an explicit null."""
 
     null_is_absent: ClassVar[bool] = False
-    """Whether an explicit null counts as a missing key. In a list, it is then an error."""
+    """Whether an explicit null counts as a missing key. In a list, ``ListOf`` then says what it means."""
     is_text: ClassVar[bool] = False
     """Whether a scalar is always taken as text, whatever it looks like."""
     is_secret: ClassVar[bool] = False
     """Whether ``--config.expand-env`` replaces variables in it."""
-    noun: ClassVar[str] = "a mapping"
-    """The word for a missing item, for the error about a null in a list."""
     title: str = ""
 
     def __init__(self, zero: T) -> None:

@@ -6,7 +6,7 @@ from functools import partial
 from typing import Any, Final
 
 from amfast.config import unknown_keys
-from amfast.config.containers import TEXT_MAP, BlockOf, ListOf, ValueBlockOf
+from amfast.config.containers import TEXT_MAP, BlockOf, ListOf, NullItem, ValueBlockOf
 from amfast.config.emit import Tree
 from amfast.config.globals import Global, as_used
 from amfast.config.inhibition import InhibitRuleBlock
@@ -132,7 +132,7 @@ def rows() -> Rows:
                 ListOf(ValueBlockOf(lambda: InhibitRuleBlock)),
                 "Which alerts hold back which others.",
             ),
-            KeyRow("receivers", "receivers", ListOf(ReceiverKind()), "The receivers."),
+            KeyRow("receivers", "receivers", ListOf(ReceiverKind(), NullItem.IGNORED), "The receivers."),
             KeyRow(
                 "templates",
                 "templates",

@@ -1,6 +1,7 @@
 """Finds the region, the endpoint and the credentials of an AWS service through botocore."""
 
 import asyncio
+import logging
 import os
 import ssl
 import weakref
@@ -16,6 +17,7 @@ from amfast.config.http import HttpConfig
 from amfast.config.receivers.sns import Sigv4
 from amfast.model.notification import NotifyError
 from amfast.receivers.payload import shown
+from amfast.receivers.requests import filled
 from amfast.receivers.signature import Signer, signed
 from amfast.runtime import extras
 from amfast.runtime.disk_threads import IN_THREAD
@@ -24,9 +26,14 @@ from amfast.runtime.tasks import outcome_of
 if TYPE_CHECKING:
     from botocore.awsrequest import AWSPreparedRequest
     from botocore.credentials import Credentials
+    from botocore.session import Session
+
+_log = logging.getLogger("amfast.dispatcher")
 
 _WAIT_S: Final = 60
 """A server that issues credentials may take this long."""
+_REJECTIONS: Final = ("AccessDenied", "ValidationError", "InvalidParameterValue", "PackedPolicyTooLarge")
+"""The errors of STS that a session name or tags can cause."""
 
 
 def check_can_sign() -> None:
@@ -109,6 +116,31 @@ def _send(http: HttpConfig, request: AWSPreparedRequest, **_event: object) -> ob
         return sender.send(request)
 
 
+def _assume_role(session: Session, credentials: Credentials, sigv4: Sigv4) -> object:
+    """Fetch the credentials of the role from STS.
+
+    Alertmanager 0.35 sends neither the session name nor the tags, so it pages although the role does not allow them.
+    """
+    from botocore.credentials import AssumeRoleCredentialFetcher  # noqa: PLC0415
+    from botocore.exceptions import ClientError  # noqa: PLC0415
+
+    def fetch(**optional: object) -> object:
+        arguments = filled(ExternalId=sigv4.external_id, **optional)
+        role = AssumeRoleCredentialFetcher(session.create_client, credentials, sigv4.role_arn, arguments)
+        return role.fetch_credentials()
+
+    tags = [{"Key": name, "Value": value} for name, value in sigv4.tags]
+    try:
+        return fetch(RoleSessionName=sigv4.session_name, Tags=tags)
+    except ClientError as error:
+        if not (sigv4.session_name or tags) or error.response["Error"].get("Code") not in _REJECTIONS:
+            raise
+        fetched = fetch()
+        attrs = {"role_arn": sigv4.role_arn, "err": shown(str(error))}
+        _log.warning("STS rejects sigv4.session_name or tags, so both were left out", extra={"attrs": attrs})
+        return fetched
+
+
 class _Library:
     """A botocore session with the configured settings. It finds the others itself, and renews expiring credentials."""
 
@@ -141,10 +173,7 @@ class _Library:
 
     @cached_property
     def _credentials(self) -> Credentials:
-        from botocore.credentials import (  # noqa: PLC0415
-            AssumeRoleCredentialFetcher,
-            DeferredRefreshableCredentials,
-        )
+        from botocore.credentials import DeferredRefreshableCredentials  # noqa: PLC0415
 
         sigv4 = self._sigv4
         session = self._session
@@ -155,9 +184,9 @@ class _Library:
             raise ValueError("there are no credentials, here or where its library looks for them")
         if not sigv4.role_arn:
             return credentials
-        role_arguments = {"ExternalId": sigv4.external_id} if sigv4.external_id else None
-        role = AssumeRoleCredentialFetcher(session.create_client, credentials, sigv4.role_arn, role_arguments)
-        return DeferredRefreshableCredentials(role.fetch_credentials, "assume-role")
+        return DeferredRefreshableCredentials(
+            partial(_assume_role, session, credentials, sigv4), "assume-role"
+        )
 
     @cached_property
     def address(self) -> str:

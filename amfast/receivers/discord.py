@@ -20,6 +20,7 @@ from amfast.receivers.simplified import Simplified, differences
 
 _TITLE: Final = default("discord.default.title")
 _MESSAGE: Final = default("discord.default.message")
+_COLOR: Final = default("discord.default.color")
 _CONTENT: Final = Limit(DiscordConfig.notice_bytes)
 _TITLE_CHARS: Final = 256
 _DESCRIPTION: Final = Limit(4096, note=markdown_note)
@@ -27,8 +28,16 @@ _URLS_REMEMBERED: Final = 1000
 _IN_SECONDS: Final = re.compile(r"/api/v(?:[89]|[1-9][0-9])/")
 _OF_DISCORD: Final = re.compile(r"https://(?:\w+\.)?discord(?:app)?\.com/")
 _MARKDOWN: Final = Markup(escaping(by_backslash=f"{MARKDOWN_MARKS}|[<>]"))
-_RED: Final = 0x992D22
-_GREEN: Final = 0x2ECC71
+_COLORS: Final = {
+    "red": 0x992D22,
+    "green": 0x2ECC71,
+    "grey": 0x95A5A6,
+    "yellow": 0xF1C40F,
+    "orange": 0xE67E22,
+    "blue": 0x3498DB,
+    "purple": 0x9B59B6,
+}
+_RGB: Final = re.compile(r"#[0-9a-f]{6}")
 
 
 class Discord(Chat[DiscordConfig]):
@@ -90,6 +99,18 @@ def message(config: DiscordConfig, fallback: FallbackTexts) -> dict[str, Any]:
     embed = {
         "title": title,
         "description": fallback.fitted(config.message, _DESCRIPTION, _MESSAGE, required=required),
-        "color": _RED if fallback.texts.is_firing else _GREEN,
+        "color": _color(config, fallback),
     }
     return {"content": content, "embeds": [embed]}
+
+
+def _color(config: DiscordConfig, fallback: FallbackTexts) -> int:
+    """The configured colour, or that of the status if it is blank or invalid."""
+    color = fallback.word(config.color or _COLOR).strip().lower()
+    if color in _COLORS:
+        return _COLORS[color]
+    if _RGB.fullmatch(color):
+        return int(color[1:], 16)
+    if color:
+        fallback.note(f"color is neither #RRGGBB nor one of {', '.join(_COLORS)}")
+    return _COLORS["red" if fallback.texts.is_firing else "green"]

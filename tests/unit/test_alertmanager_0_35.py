@@ -106,12 +106,6 @@ def test_a_reply_that_slack_refuses_begins_a_new_thread() -> None:
     assert "thread_ts" not in bodies(http)[1]
 
 
-@pytest.mark.parametrize("key", ["update_message", "post_updates_to_thread"])
-def test_following_up_a_slack_message_needs_the_api_as_the_receivers_own_url(key: str) -> None:
-    with pytest.raises(ConfigError, match=f"{key}: needs {POST_MESSAGE} as api_url"):
-        load("both", f"slack_api_url: {POST_MESSAGE}\n---\nslack_configs: [{{{key}: true}}]")
-
-
 TELEGRAM = "telegram_configs: [{bot_token: t0k3n-1, chat_id: 1, %s}]"
 
 
@@ -157,33 +151,36 @@ def test_rocket_chat_gets_the_message_text_outside_the_attachment() -> None:
     assert bodies(http)[0]["text"] == "firing"
 
 
+@pytest.mark.parametrize(
+    ("color", "sent", "trouble"),
+    [
+        ("", 0x992D22, ""),
+        (" Blue ", 0x3498DB, ""),
+        ("#00fF0{{ len .Alerts }}", 0x00FF01, ""),
+        ("{{ .CommonLabels.color }}", 0x992D22, ""),
+        ("#fff", 0x992D22, "color is neither"),
+        ("{{ .Nothing }}", 0x992D22, "Nothing"),
+    ],
+)
+def test_discord_gets_the_configured_colour_or_that_of_the_status(
+    color: str, sent: int, trouble: str
+) -> None:
+    made, http = integration(f"discord_configs: [{{webhook_url: 'http://h', color: '{color}'}}]")
+    found = notify(made, ALERT).trouble
+    assert bodies(http)[0]["embeds"][0]["color"] == sent
+    assert trouble in found if trouble else not found
+
+
+def test_a_null_among_the_fields_of_a_slack_message_is_left_out() -> None:
+    made, http = slack("fields: [~, {title: t, value: v}], actions: [~]")
+    notify(made, ALERT)
+    assert [field["title"] for field in bodies(http)[0]["attachments"][0]["fields"]] == ["t"]
+
+
 def test_new_keys_are_printed_only_if_set_so_that_older_tools_can_read_the_status() -> None:
     printed = load("receiver", f"slack_configs: [{{api_url: 'http://h'}}]\n{TELEGRAM % ''}").original
     assert "post_updates_to_thread" not in printed
     assert printed.count(" timeout:") == 1
-
-
-@pytest.mark.parametrize(("own", "common"), [("", "_file"), ("_file", "")])
-@pytest.mark.parametrize(
-    ("kind", "prefix", "key", "more"),
-    [
-        ("email", "smtp", "auth_secret", "to: a@b, from: a@b, smarthost: 'h:25'"),
-        ("email", "smtp", "auth_password", "to: a@b, from: a@b, smarthost: 'h:25'"),
-        ("opsgenie", "opsgenie", "api_key", ""),
-        ("victorops", "victorops", "api_key", "routing_key: r"),
-        ("rocketchat", "rocketchat", "token", "token_id: i"),
-        ("rocketchat", "rocketchat", "token_id", "token: t"),
-    ],
-)
-def test_a_global_secret_does_not_overrule_a_receivers_own(
-    kind: str, prefix: str, key: str, more: str, own: str, common: str
-) -> None:
-    config = load(
-        "both", f"{prefix}_{key}{common}: global\n---\n{kind}_configs: [{{{key}{own}: own, {more}}}]"
-    )
-    (found,) = config.receivers[0].integrations
-    assert getattr(found, key + own)
-    assert not getattr(found, key + common)
 
 
 WEBEX = "webex_configs: [{room_id: r, http_config: {authorization: {credentials: c}}, %s}]"
@@ -298,6 +295,31 @@ def test_weekdays_may_go_around_the_end_of_the_week() -> None:
     config = load("interval", "weekdays: ['friday:monday']")
     assert [day for day in range(14, 21) if holds(config, 2026, 12, day)] == [14, 18, 19, 20]
     assert "friday:monday" in config.original
+
+
+def test_months_may_go_around_the_end_of_the_year() -> None:
+    config = load("interval", "months: ['november:february']")
+    assert [month for month in range(1, 13) if holds(config, 2026, month, 15)] == [1, 2, 11, 12]
+    assert "11:2" in config.original
+
+
+@pytest.mark.parametrize(
+    ("alternative", "days"),
+    [
+        ("~", list(range(14, 21))),
+        ("weekdays: [monday, ~]", [14, 20]),
+        ("days_of_month: [15, ~]", [15]),
+        ("times: [~]", []),
+        ("months: [~]", []),
+        ("years: [~]", []),
+    ],
+)
+def test_a_null_in_a_time_interval_means_what_it_does_in_alertmanager(
+    alternative: str, days: list[int]
+) -> None:
+    config = load("interval", alternative)
+    assert [day for day in range(14, 21) if holds(config, 2026, 12, day)] == days
+    assert ["this item is empty" in warning for warning in config.warnings] == [True]
 
 
 @pytest.mark.parametrize(("months", "warnings"), [("0", 1), ("'11:13'", 1), ("'1:12'", 0)])

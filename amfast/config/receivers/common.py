@@ -224,19 +224,24 @@ def inherited[T](cursor: YamlCursor, own_value: T | None, name: str) -> T | None
     return effective
 
 
-def with_secret[H: HttpIntegration](config: H, cursor: YamlCursor, name: str) -> H:
+def with_inherited[B: IntegrationBlock](config: B, cursor: YamlCursor, name: str, prefix: str = "") -> B:
     """The configuration, with the global secret and its file if it has neither ``name`` nor ``name_file``.
 
-    Reports an error if there is none of them.
+    The global keys begin with ``prefix``, by default with the kind.
     """
-    file = f"{name}_file"
-    global_ = global_of(cursor)
-    if getattr(config, name) or getattr(config, file):
+    keys = name, f"{name}_file"
+    if any(getattr(config, key) for key in keys):
         return config
-    secrets = {key: getattr(global_, f"{config.kind}_{key}") for key in (name, file)}
-    if not any(secrets.values()):
-        cursor.refuse(f"needs {name} or {file}, here or in global as {config.kind}_{name}")
-    return replace(config, **secrets)
+    global_ = global_of(cursor)
+    return replace(config, **{key: getattr(global_, f"{prefix or config.kind}_{key}") for key in keys})
+
+
+def with_secret[H: HttpIntegration](config: H, cursor: YamlCursor, name: str) -> H:
+    """Inherit a secret as :func:`with_inherited` does, and report an error if there is none."""
+    config = with_inherited(config, cursor, name)
+    if not (getattr(config, name) or getattr(config, f"{name}_file")):
+        cursor.refuse(f"needs {name} or {name}_file, here or in global as {config.kind}_{name}")
+    return config
 
 
 def needed[T](cursor: YamlCursor, own_value: T | None, name: str, key: str) -> T | None:

@@ -36,6 +36,13 @@ class DiscordConfig(HttpIntegration):
     content: str = key(TEMPLATE, "", "Text above the message.")
     title: str = key(TEMPLATE, default("discord.default.title"), "Title.")
     message: str = key(TEMPLATE, default("discord.default.message"), "Text.")
+    # The default is not in the field, because amtool up to 0.35 could not read a status that prints the key.
+    color: str = key(
+        TEMPLATE,
+        "",
+        "Colour beside the message: `#RRGGBB`, `red`, `green`, `grey`, `yellow`, `orange`, `blue` or `purple`. "
+        "If unset, the template `discord.default.color`. Alertmanager 0.35 rejects this key.",
+    )
     username: str = key(TEXT, "", "Name of the sender.")
     avatar_url: str = key(TEXT, "", "Picture of the sender.")
 

@@ -13,7 +13,7 @@ from amfast.config.http import HttpConfig, OAuth2
 from amfast.config.kinds import BOOL, BOOL_OR_UNSET, HTML_TEMPLATE, PATH, SECRET, TEMPLATE, TEXT, Secret
 from amfast.config.mailboxes import mailboxes, sender_problem
 from amfast.config.nodes import Scalar
-from amfast.config.receivers.common import IntegrationBlock, default, inherited, needed
+from amfast.config.receivers.common import IntegrationBlock, default, inherited, needed, with_inherited
 from amfast.config.receivers.inspection import Keys, among, is_literal, keys_at, located, text_at
 from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.template_marks import TEMPLATE_MARK
@@ -139,17 +139,8 @@ class EmailConfig(IntegrationBlock):
 
     def checked(self, cursor: YamlCursor) -> EmailConfig:
         global_ = global_of(cursor)
-        config = self
-        if not (self.auth_password or self.auth_password_file):
-            config = replace(
-                config,
-                auth_password=global_.smtp_auth_password,
-                auth_password_file=global_.smtp_auth_password_file,
-            )
-        if not (self.auth_secret or self.auth_secret_file):
-            config = replace(
-                config, auth_secret=global_.smtp_auth_secret, auth_secret_file=global_.smtp_auth_secret_file
-            )
+        config = with_inherited(self, cursor, "auth_password", "smtp")
+        config = with_inherited(config, cursor, "auth_secret", "smtp")
         require_tls = global_.smtp_require_tls
         if self.require_tls is not None:
             require_tls = self.require_tls

@@ -1,13 +1,12 @@
 """The keys of ``mattermost_configs``."""
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import ClassVar
 
 from amfast.config.addresses import SECRET_URL
-from amfast.config.containers import BlockOf, ListOf
-from amfast.config.globals import global_of
+from amfast.config.containers import BlockOf, ListOf, NullItem
 from amfast.config.kinds import BOOL, BOOL_OR_UNSET, PATH, TEMPLATE, Secret
-from amfast.config.receivers.common import HttpIntegration, default, with_http
+from amfast.config.receivers.common import HttpIntegration, default, with_http, with_secret
 from amfast.config.schema import Block, YamlCursor, key
 from amfast.model.hints import Hints
 
@@ -50,7 +49,9 @@ class MattermostAttachment(Block):
     author_icon: str = key(TEMPLATE, "", "Picture of the author.")
     title: str = key(TEMPLATE, "", "Title.")
     title_link: str = key(TEMPLATE, "", "Where the title leads.")
-    fields: tuple[MattermostField, ...] = key(ListOf(BlockOf(lambda: MattermostField)), (), "Table.")
+    fields: tuple[MattermostField, ...] = key(
+        ListOf(BlockOf(lambda: MattermostField), NullItem.IGNORED), (), "Table."
+    )
     thumb_url: str = key(TEMPLATE, "", "Small picture.")
     footer: str = key(TEMPLATE, "", "Text below.")
     footer_icon: str = key(TEMPLATE, "", "Picture of the text below.")
@@ -82,7 +83,9 @@ class MattermostConfig(HttpIntegration):
     author_icon: str = key(TEMPLATE, "", "Picture of the author.")
     title: str = key(TEMPLATE, default("mattermost.default.title"), "Title.")
     title_link: str = key(TEMPLATE, default("mattermost.default.titlelink"), "Where the title leads.")
-    fields: tuple[MattermostField, ...] = key(ListOf(BlockOf(lambda: MattermostField)), (), "Table.")
+    fields: tuple[MattermostField, ...] = key(
+        ListOf(BlockOf(lambda: MattermostField), NullItem.IGNORED), (), "Table."
+    )
     thumb_url: str = key(TEMPLATE, "", "Small picture.")
     footer: str = key(TEMPLATE, "", "Text below.")
     footer_icon: str = key(TEMPLATE, "", "Picture of the text below.")
@@ -90,7 +93,7 @@ class MattermostConfig(HttpIntegration):
     icon_url: str = key(TEMPLATE, "", "Picture of the sender, by URL.")
     icon_emoji: str = key(TEMPLATE, "", "Picture of the sender, by name.")
     attachments: tuple[MattermostAttachment, ...] = key(
-        ListOf(BlockOf(lambda: MattermostAttachment)), (), "Deprecated: further texts."
+        ListOf(BlockOf(lambda: MattermostAttachment), NullItem.IGNORED), (), "Deprecated: further texts."
     )
     type: str = key(TEMPLATE, "", "Type of the post.")
     props: MattermostProps | None = key(BlockOf(lambda: MattermostProps), None, "For some clients.")
@@ -118,16 +121,5 @@ class MattermostConfig(HttpIntegration):
         )
 
     def checked(self, cursor: YamlCursor) -> MattermostConfig:
-        global_ = global_of(cursor)
-        config = self
-        if not (self.webhook_url or self.webhook_url_file):
-            config = replace(
-                config,
-                webhook_url=global_.mattermost_webhook_url,
-                webhook_url_file=global_.mattermost_webhook_url_file,
-            )
-        if not (config.webhook_url or config.webhook_url_file):
-            cursor.refuse(
-                "needs webhook_url or webhook_url_file, here or in global as mattermost_webhook_url"
-            )
+        config = with_secret(self, cursor, "webhook_url")
         return with_http(config, cursor)

@@ -6,7 +6,7 @@ from types import MappingProxyType
 from typing import Any, ClassVar, Final
 
 from amfast.config.addresses import URL
-from amfast.config.containers import FREE_MAP, BlockOf, ListOf
+from amfast.config.containers import FREE_MAP, BlockOf, ListOf, NullItem
 from amfast.config.kinds import GO_DURATION, PATH, SECRET_TEMPLATE, TEMPLATE, Secret
 from amfast.config.receivers.common import HttpIntegration, needed, with_http
 from amfast.config.receivers.inspection import Keys, among
@@ -69,8 +69,12 @@ class PagerdutyConfig(HttpIntegration):
     details: Mapping[str, Any] | None = key(
         FREE_MAP, None, f"More facts, templates in their texts; {', '.join(_DETAILS)} are added if missing."
     )
-    images: tuple[PagerdutyImage, ...] = key(ListOf(BlockOf(lambda: PagerdutyImage)), (), "Pictures.")
-    links: tuple[PagerdutyLink, ...] = key(ListOf(BlockOf(lambda: PagerdutyLink)), (), "Links.")
+    images: tuple[PagerdutyImage, ...] = key(
+        ListOf(BlockOf(lambda: PagerdutyImage), NullItem.IGNORED), (), "Pictures."
+    )
+    links: tuple[PagerdutyLink, ...] = key(
+        ListOf(BlockOf(lambda: PagerdutyLink), NullItem.IGNORED), (), "Links."
+    )
     source: str = key(TEMPLATE, "", "What is affected; if unset, `client`.")
     severity: str = key(TEMPLATE, "", "How bad it is; if unset, `error`.")
     class_: str = key(TEMPLATE, "", "Class of what has happened.", name="class")

@@ -4,7 +4,7 @@ from dataclasses import dataclass, replace
 from typing import ClassVar
 
 from amfast.config.addresses import URL
-from amfast.config.containers import BlockOf, ListOf
+from amfast.config.containers import BlockOf, ListOf, NullItem
 from amfast.config.globals import global_of
 from amfast.config.kinds import BOOL, BOOL_OR_UNSET, PATH, SECRET_OR_EMPTY, TEMPLATE, TEXT, Secret
 from amfast.config.receivers.common import HttpIntegration, default, with_http, with_secret
@@ -68,14 +68,18 @@ class RocketchatConfig(HttpIntegration):
     title_link: str = key(TEMPLATE, default("rocketchat.default.titlelink"), "Where the title leads.")
     text: str = key(TEMPLATE, default("rocketchat.default.text"), "Text.")
     message_text: str = key(TEMPLATE, "", "Text outside the attachment, which push notifications show.")
-    fields: tuple[RocketchatField, ...] = key(ListOf(BlockOf(lambda: RocketchatField)), (), "Table.")
+    fields: tuple[RocketchatField, ...] = key(
+        ListOf(BlockOf(lambda: RocketchatField), NullItem.IGNORED), (), "Table."
+    )
     short_fields: bool = key(BOOL, False, "Whether rows of the table fit beside each other.", shown=True)
     emoji: str = key(TEMPLATE, default("rocketchat.default.emoji"), "Picture of the sender, by name.")
     icon_url: str = key(TEMPLATE, default("rocketchat.default.iconurl"), "Picture of the sender, by URL.")
     image_url: str = key(TEMPLATE, "", "Large picture.")
     thumb_url: str = key(TEMPLATE, "", "Small picture.")
     link_names: bool = key(BOOL, False, "Whether names become links.", shown=True)
-    actions: tuple[RocketchatAction, ...] = key(ListOf(BlockOf(lambda: RocketchatAction)), (), "Buttons.")
+    actions: tuple[RocketchatAction, ...] = key(
+        ListOf(BlockOf(lambda: RocketchatAction), NullItem.IGNORED), (), "Buttons."
+    )
 
     def audience_keys(self) -> tuple[str, ...]:
         return "api_url", "channel"

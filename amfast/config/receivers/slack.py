@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 from typing import ClassVar, Final
 
 from amfast.config.addresses import SECRET_URL, URL
-from amfast.config.containers import TEXTS, BlockOf, ListOf
+from amfast.config.containers import TEXTS, BlockOf, ListOf, NullItem
 from amfast.config.globals import global_of
 from amfast.config.http import Authorization
 from amfast.config.kinds import (
@@ -19,7 +19,7 @@ from amfast.config.kinds import (
     join,
     may_equal,
 )
-from amfast.config.receivers.common import HttpIntegration, default, with_http
+from amfast.config.receivers.common import HttpIntegration, default, with_http, with_inherited
 from amfast.config.receivers.service_urls import ServiceUrl
 from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.url import Url
@@ -111,7 +111,7 @@ class SlackConfig(HttpIntegration):
     pretext: str = key(TEMPLATE, default("slack.default.pretext"), "Text above the message.")
     text: str = key(TEMPLATE, default("slack.default.text"), "Text.")
     message_text: str = key(TEMPLATE, "", "Text of the message itself, outside the attachment.")
-    fields: tuple[SlackField, ...] = key(ListOf(BlockOf(lambda: SlackField)), (), "Table.")
+    fields: tuple[SlackField, ...] = key(ListOf(BlockOf(lambda: SlackField), NullItem.IGNORED), (), "Table.")
     short_fields: bool = key(BOOL, False, "Whether rows of the table fit beside each other.", shown=True)
     footer: str = key(TEMPLATE, default("slack.default.footer"), "Text below the message.")
     fallback: str = key(TEMPLATE, default("slack.default.fallback"), "Text where there are no attachments.")
@@ -126,13 +126,15 @@ class SlackConfig(HttpIntegration):
     mrkdwn_in: tuple[str, ...] = key(
         TEXTS, (), "Parts with markup; if unset, `fallback`, `pretext` and `text`."
     )
-    actions: tuple[SlackAction, ...] = key(ListOf(BlockOf(lambda: SlackAction)), (), "Buttons.")
+    actions: tuple[SlackAction, ...] = key(
+        ListOf(BlockOf(lambda: SlackAction), NullItem.IGNORED), (), "Buttons."
+    )
     update_message: bool = key(
-        BOOL, False, f"Change the message instead of posting anew; needs {_UPDATES_AT} as own `api_url`.",
+        BOOL, False, f"Change the message instead of posting anew; needs an app that posts to {_UPDATES_AT}.",
         shown=True,
     )  # fmt: skip
     post_updates_to_thread: bool = key(
-        BOOL, False, "Post later notifications of a group as replies to its first; needs that `api_url` too."
+        BOOL, False, "Post later notifications of a group as replies to its first; needs such an app too."
     )
     timeout_ns: int = key(
         GO_DURATION,
@@ -165,31 +167,27 @@ class SlackConfig(HttpIntegration):
         return hints
 
     def checked(self, cursor: YamlCursor) -> SlackConfig:
-        for name in ("update_message", "post_updates_to_thread"):
-            if getattr(self, name) and not may_equal(cursor, self.api_url, _UPDATES_AT):
-                cursor.refuse(f"needs {_UPDATES_AT} as api_url", name)
-        config = replace(self, app_url=self.app_url or global_of(cursor).slack_app_url)
+        config = _as_app(_inherit(self, cursor), cursor)
         if config.app_url is None:
             cursor.refuse("must be set here or as global.slack_app_url", "app_url")
-        config = _inherit(config, cursor)
-        if not (config.api_url or config.api_url_file or config.app_token or config.app_token_file):
+        elif not (config.api_url or config.api_url_file):
             cursor.refuse(
                 "needs api_url or app_token, or a file with one, here or in global as slack_api_url or slack_app_token"
             )
-        return _as_app(config, cursor)
+        elif not may_equal(cursor, config.api_url, _UPDATES_AT):
+            for name in ("update_message", "post_updates_to_thread"):
+                if getattr(config, name):
+                    cursor.refuse(f"needs {_UPDATES_AT} as api_url, or as app_url with an app_token", name)
+        return config
 
 
 def _inherit(written: SlackConfig, cursor: YamlCursor) -> SlackConfig:
-    global_ = global_of(cursor)
-    config = written
+    """A receiver with its own webhook or credentials is not the global app."""
+    config = replace(written, app_url=written.app_url or global_of(cursor).slack_app_url)
     authorized = written.http_config is not None and written.http_config.authorization is not None
-    if not (written.app_token or written.app_token_file or authorized or written.api_url):
-        config = replace(
-            config, app_token=global_.slack_app_token, app_token_file=global_.slack_app_token_file
-        )
-    if not (written.api_url or written.api_url_file):
-        config = replace(config, api_url=global_.slack_api_url, api_url_file=global_.slack_api_url_file)
-    return with_http(config, cursor)
+    if not (authorized or written.api_url or written.api_url_file):
+        config = with_inherited(config, cursor, "app_token")
+    return with_http(with_inherited(config, cursor, "api_url"), cursor)
 
 
 def _as_app(config: SlackConfig, cursor: YamlCursor) -> SlackConfig:

@@ -1,16 +1,20 @@
 """The keys of ``sns_configs``."""
 
+import re
 from dataclasses import dataclass
 from typing import ClassVar, Final
 
 from amfast.config.addresses import URL_TEMPLATE
-from amfast.config.containers import MapOf, Pairs, ValueBlockOf
+from amfast.config.containers import TEXT_MAP, MapOf, Pairs, ValueBlockOf
 from amfast.config.kinds import BOOL, SECRET, TEMPLATE, TEXT, Secret
 from amfast.config.receivers.common import HttpIntegration, default, with_http
 from amfast.config.schema import Block, YamlCursor, key
 from amfast.model.hints import Hints
 
 _TARGETS: Final = ("topic_arn", "phone_number", "target_arn")
+_SESSION_NAME: Final = re.compile(r"[\w+=,.@-]{2,64}", re.ASCII)
+_TAG_KEY_BYTES: Final = 128
+_TAG_VALUE_BYTES: Final = 256
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,6 +27,8 @@ class Sigv4(Block):
     profile: str = key(TEXT, "", "Profile in AWS' own files.")
     role_arn: str = key(TEXT, "", "Role to take on.")
     external_id: str = key(TEXT, "", "External id for the role; needs `role_arn`.")
+    session_name: str = key(TEXT, "", "Name of the role's session, as CloudTrail shows it; needs `role_arn`.")
+    tags: Pairs = key(TEXT_MAP, (), "Session tags; need `role_arn`, and a role that allows `sts:TagSession`.")
     use_fips_sts_endpoint: bool = key(BOOL, False, "Has no effect with SNS.")
     service_name: str = key(TEXT, "", "Has no effect with SNS.")
 
@@ -31,8 +37,18 @@ class Sigv4(Block):
             cursor.refuse("needs secret_key", "access_key")
         if self.secret_key and not self.access_key:
             cursor.refuse("needs access_key", "secret_key")
-        if self.external_id and not self.role_arn:
-            cursor.refuse("needs role_arn", "external_id")
+        for name in ("external_id", "session_name", "tags"):
+            if getattr(self, name) and not self.role_arn:
+                cursor.refuse("needs role_arn", name)
+        if self.session_name and not _SESSION_NAME.fullmatch(self.session_name):
+            cursor.refuse("expected 2 to 64 letters, digits or characters of _+=,.@-", "session_name")
+        if not all(
+            0 < len(name.encode()) <= _TAG_KEY_BYTES and len(value.encode()) <= _TAG_VALUE_BYTES
+            for name, value in self.tags
+        ):
+            cursor.refuse(
+                f"a key has 1 to {_TAG_KEY_BYTES} bytes, and a value up to {_TAG_VALUE_BYTES}", "tags"
+            )
         return self
 
 

@@ -4,9 +4,9 @@ from dataclasses import dataclass, replace
 from typing import ClassVar, Final
 
 from amfast.config.addresses import URL
-from amfast.config.globals import global_of, slashed
+from amfast.config.globals import slashed
 from amfast.config.kinds import BOOL, PATH, SECRET_TEMPLATE, TEMPLATE, Secret, Word
-from amfast.config.receivers.common import HttpIntegration, default, listed, needed, with_http
+from amfast.config.receivers.common import HttpIntegration, default, listed, needed, with_http, with_secret
 from amfast.config.schema import YamlCursor, key
 from amfast.config.url import Url
 from amfast.model.hints import Hints
@@ -79,14 +79,7 @@ class WechatConfig(HttpIntegration):
         )
 
     def checked(self, cursor: YamlCursor) -> WechatConfig:
-        global_ = global_of(cursor)
-        config = self
-        if not (self.api_secret or self.api_secret_file):
-            config = replace(
-                config, api_secret=global_.wechat_api_secret, api_secret_file=global_.wechat_api_secret_file
-            )
-        if not (config.api_secret or config.api_secret_file):
-            cursor.refuse("needs api_secret or api_secret_file, here or in global as wechat_api_secret")
+        config = with_secret(self, cursor, "api_secret")
         return with_http(
             replace(
                 config,

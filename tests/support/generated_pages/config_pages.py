@@ -49,6 +49,8 @@ What only amfast knows goes in [amfast.yml](amfast-yml.md).
 | anything | Whatever YAML can say. |
 
 A null (`key:` with nothing after it) empties a key that has a default. For a mapping it is the same as no key.
+A dash with nothing after it gets a warning where Alertmanager accepts it, and is mostly ignored. But in `weekdays` it
+means Sunday, and among the alternatives of a time interval it means always.
 
 Relative file names in `templates`, in `http_config` (apart from `client_certificate_key_file` and the one of
 `incidentio_configs`) and in `event_recorder` are joined with the folder of the configuration file. All others,

@@ -1,8 +1,9 @@
 """The cases of the corpus in which we differ from Alertmanager on purpose."""
 
 DIFFERENT = {
-    "a null receiver": "Alertmanager takes a receiver of no name, which nothing can refer to",
-    "a year of nothing": "Alertmanager takes the year zero for it",
-    "a time of nothing": "Alertmanager takes a time of no length for it",
+    "a month that does not exist": "0.34 accepts it, and its files must still start a node",
+    "events to an output without a name": "0.34 knows no names, and its files must still start a node",
+    "months around the end of the year": "merged in Alertmanager after 0.35.1",
+    "Discord with a colour": "merged in Alertmanager after 0.35.1",
 }
-"""Where amfast's verdict is not that of Alertmanager 0.34, by the title of the case, and why."""
+"""What amfast accepts and Alertmanager 0.35.1 rejects, by the title of the case, and why."""

@@ -1,6 +1,7 @@
 """Every key of a configuration, right and wrong: our verdicts, errors and printed forms beside Alertmanager's."""
 
 import json
+import re
 import shutil
 from pathlib import Path
 
@@ -19,7 +20,12 @@ CASES = cases()
 VECTORS = Path(__file__).parents[2] / "vectors"
 PRINTED = json.loads((VECTORS / "config_printed.json").read_text())
 REFUSED_NULLS = json.loads((VECTORS / "config_nulls.json").read_text())
-"""Where Alertmanager 0.34 refuses a null, by the title of the case."""
+"""Where Alertmanager 0.35.1 rejects a null or crashes, by the title of the case."""
+ACCEPTED = set(json.loads((VECTORS / "config_verdicts.json").read_text())["accepted"])
+UNSET_NEW_KEYS = re.compile(
+    r"    post_updates_to_thread: false\n|(?<=\n)(    (?:message|parse_mode): .*\n)    timeout: 0s\n"
+)
+"""amfast prints these keys of Slack and Telegram only if they are set, so that an older amtool can read the status."""
 
 UNKNOWN_KEY = "not found in type"
 """How amtool says that it does not know a key, as 0.25 does of all that came later."""
@@ -36,14 +42,19 @@ OLDER = {
     "Telegram with the global token": "0.25 looks for the token before it looks into global",
     "grouping by a name of all the world": "0.25 knows classic label names only",
     "a matcher that only the newer grammar knows": "0.25 knows the classic grammar only",
+    "a null receiver": "0.25 crashes",
+    "weekdays around the end of the week": "new in 0.35",
+    "a Slack app that updates messages": "before 0.35 the address is validated before it is inherited",
 }
-"""Where Alertmanager 0.25 has another verdict than 0.34, and why."""
+"""Where an older Alertmanager has another verdict than 0.35.1, and why."""
 
 PRINTED_DIFFERENTLY = {
     "URLs that are printed in another form": "amfast hides the values of a query, which may be tokens",
     "nulls in global": "amfast takes the default http_config for a null one, with which Alertmanager crashes",
-    "Opsgenie with its own key beside the global file": "since 0.35 the global file is not inherited then",
-    "Rocket.Chat with its own token beside the global file": "since 0.35 the global file is not inherited then",
+    "Slack with its own file beside the global app": "0.35.1 lets the global token win, which was fixed after it",
+    "a null receiver": "amfast leaves out a null that has no effect",
+    "a year of nothing": "amfast leaves out a null that has no effect",
+    "a time of nothing": "amfast leaves out a null that has no effect",
 }
 
 
@@ -86,37 +97,46 @@ def test_amtool_has_the_same_verdicts(amtool: str, tmp_path: Path) -> None:
     """A newer amtool has fewer unknown keys and fewer of the listed differences."""
     judged = list(zip(CASES, amtool_verdicts(amtool, tmp_path, [case.text for case in CASES]), strict=True))
     known = [(case, theirs) for case, theirs in judged if UNKNOWN_KEY not in (theirs or "")]
+    # Event outputs have changed with each version, and only the recorded verdicts have today's.
+    known = [(case, theirs) for case, theirs in known if "event_recorder" not in case.text]
     different = {case.title for case, theirs in known if (theirs is None) != (verdict(case.text) == "")}
     assert different - set(OLDER) <= set(DIFFERENT)
     assert len(known) >= 300
 
 
-def test_a_null_is_refused_where_alertmanager_0_34_refuses_it_and_in_all_lists() -> None:
+def test_amfast_accepts_what_alertmanager_0_35_accepts() -> None:
+    good = {case.title for case in CASES if case.good}
+    assert (ACCEPTED - good, good - ACCEPTED) == (set(), set(DIFFERENT))
+
+
+def test_a_null_is_rejected_where_alertmanager_0_35_rejects_it() -> None:
     different = {
         (place, ours)
         for text, (title, place) in with_nulls().items()
-        if (ours := verdict(text) != "") != (place in REFUSED_NULLS.get(title, ()))
+        if title not in DIFFERENT and (ours := verdict(text) != "") != (place in REFUSED_NULLS.get(title, ()))
     }
-    assert {place for place, ours in different if ours and not place.endswith("]")} == set()
-    # With it the reference crashes.
-    assert {place for place, ours in different if not ours} == {"global.http_config"}
+    assert {place for place, ours in different if ours} == set()
+    # Alertmanager crashes with the first. The names of event outputs are optional here.
+    accepted = {place for place, _ in different if not re.fullmatch(r"event_recorder\..*\.name", place)}
+    assert accepted == {"global.http_config"}
 
 
-@pytest.mark.parametrize("title", [title for title in PRINTED if title not in DIFFERENT])
-def test_a_configuration_is_printed_as_by_alertmanager_0_34(title: str) -> None:
+@pytest.mark.parametrize("title", PRINTED)
+def test_a_configuration_is_printed_as_by_alertmanager_0_35(title: str) -> None:
     """The vectors were printed by its status API; the receiver ``r`` is not used, so that it is not built."""
     ours = loads(PRINTED[title]["text"], "am.yml").original
     assert "SECRET" not in ours
-    assert (ours == PRINTED[title]["printed"]) is (title not in PRINTED_DIFFERENTLY)
+    theirs = UNSET_NEW_KEYS.sub(r"\1", PRINTED[title]["printed"])
+    assert (ours == theirs) is (title not in PRINTED_DIFFERENTLY)
 
 
-def test_every_good_case_is_printed_in_the_vectors() -> None:
-    assert {case.title for case in CASES if case.good} == set(PRINTED)
+def test_every_accepted_case_is_printed_in_the_vectors() -> None:
+    assert set(PRINTED) == ACCEPTED
 
 
 def test_secrets_are_in_no_representation() -> None:
     for case in CASES:
-        if case.good and case.title not in DIFFERENT:
+        if case.good:
             assert "SECRET" not in repr(loads(case.text, "am.yml"))
 
 

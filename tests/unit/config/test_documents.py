@@ -17,9 +17,8 @@ from amfast.matching.matcher import MatcherMode
 from amfast.program import main
 from tests.support.corpus import cases
 from tests.support.generated_pages.config_pages import extra_markdown, markdown
-from tests.unit.config.differences import DIFFERENT
 
-GOOD = [case for case in cases() if case.good and case.title not in DIFFERENT]
+GOOD = [case for case in cases() if case.good]
 REFERENCE = Path(__file__).parents[3] / "docs" / "reference"
 
 

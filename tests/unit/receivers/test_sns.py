@@ -186,6 +186,35 @@ def test_a_role_is_taken_on_once_and_while_others_go_on(monkeypatch: pytest.Monk
     assert dict(sent[0]["headers"])["x-amz-security-token"] == "TOKEN"
 
 
+TAGGED = replace(
+    KEYS, role_arn="arn:aws:iam::1:role/r", external_id="EXT", session_name="pager", tags=(("team", "ops"),)
+)
+
+
+def test_sts_gets_the_session_name_and_the_tags(monkeypatch: pytest.MonkeyPatch) -> None:
+    place = Place()
+    publish(place, monkeypatch, sigv4=TAGGED)
+    content = parse_qs(place.seen[0]["body"])
+    names = "RoleSessionName", "Tags.member.1.Key", "Tags.member.1.Value"
+    assert [content[name] for name in names] == [["pager"], ["team"], ["ops"]]
+
+
+def test_a_role_that_does_not_allow_tags_pages_without_them_as_with_alertmanager(
+    monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    class WithoutTags(Place):
+        def reply(self, event: dict[str, Any], body: str) -> Reply:
+            reply = super().reply(event, body)
+            return refused("AccessDenied", "no sts:TagSession", 403) if "Tags." in body else reply
+
+    place = WithoutTags()
+    publish(place, monkeypatch, sigv4=TAGGED)
+    _, again, sent = place.seen
+    assert parse_qs(again["body"])["ExternalId"] == ["EXT"]
+    assert signer(sent, "ROLES SECRET") == "ROLE eu-west-1/sns/aws4_request"
+    assert "STS rejects sigv4.session_name or tags" in caplog.text
+
+
 def test_a_role_that_ends_soon_is_taken_on_anew_while_others_go_on(monkeypatch: pytest.MonkeyPatch) -> None:
     soon = datetime.now(UTC) + timedelta(minutes=5)
     place = Place(role_ends=soon.isoformat())
