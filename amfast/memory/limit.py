@@ -7,6 +7,7 @@ swap and the cache of files do not count.
 
 import mmap
 import re
+import struct
 import sys
 from collections.abc import Iterator
 from pathlib import Path, PurePosixPath
@@ -23,6 +24,9 @@ _LIMITS: Final = {"cgroup": ("memory.limit_in_bytes",), "cgroup2": ("memory.max"
 _NUMBER: Final = r"([0-9]{1,20})\b"
 _NONE_IN_VERSION_1: Final = 1 << 62
 """Version 1 shows a number near 2**63 for a cgroup without a limit."""
+_SYSINFO: Final = struct.Struct("l9LH2LI8x")
+"""The answer of sysinfo(2), of which two fields give the machine's memory."""
+_TOTAL_RAM, _MEM_UNIT = 4, 13
 
 
 class MemoryLimit(NamedTuple):
@@ -46,10 +50,9 @@ class KernelMemory:
         self._statm = root / "proc/self/statm"
         self._most_blocks = self._own_at_most_blocks = self._least_own_since = 0
         self._cgroups = list(_cgroups(root))
-        machine_bytes = _numbers_in(root / "proc/meminfo").get("MemTotal:", 0) << 10
         fixed = (
             MemoryLimit(flag_bytes or 0, 0, "--memory.limit"),
-            MemoryLimit(machine_bytes, 0, "the machine"),
+            MemoryLimit(_machine_bytes(root), 0, "the machine"),
         )
         self._fixed_limits = [limit for limit in fixed if limit.limit_bytes]
 
@@ -87,6 +90,21 @@ class KernelMemory:
             if 0 < limit_bytes < _NONE_IN_VERSION_1:
                 used_bytes = sum(stat.get(name, 0) for name in _USED + _USED_IN_VERSION_1) if is_own else 0
                 yield MemoryLimit(limit_bytes, max(used_bytes - own_bytes, 0), OF_CGROUP)
+
+
+def _machine_bytes(root: Path) -> int:
+    """Return 0 if unknown. LXC shows a container its own memory in meminfo, but ``ProcSubset=pid`` hides that file."""
+    if meminfo := _numbers_in(root / "proc/meminfo").get("MemTotal:"):
+        return meminfo << 10
+    import ctypes  # noqa: PLC0415 - slow to load
+
+    # os.sysconf makes the same call, but glibc then returns an arbitrary number if a sandbox rejects the call.
+    sysinfo = getattr(ctypes.CDLL(None), "sysinfo", None)
+    answer = ctypes.create_string_buffer(_SYSINFO.size)
+    if sysinfo is None or sysinfo(answer) != 0:
+        return 0
+    values: tuple[int, ...] = _SYSINFO.unpack(answer.raw)
+    return values[_TOTAL_RAM] * values[_MEM_UNIT]
 
 
 def _cgroups(root: Path) -> Iterator[tuple[list[Path], bool]]:

@@ -88,7 +88,7 @@ class MetricsPage:
         self._clock = clock
         self._build = build
         self._scrapes = dict.fromkeys(_PATH_CODES, 0)
-        self._process = ProcessMetrics()
+        self._process = ProcessMetrics(clock.now_ns())
         self._text, self._protobuf = TextFormat(), ProtobufFormat(self._process.started_ns)
 
     async def get(self, request: WebRequest) -> Response:

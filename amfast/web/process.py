@@ -3,6 +3,7 @@
 import contextlib
 import os
 import resource
+import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
@@ -22,14 +23,15 @@ _USER, _SYSTEM, _START, _VIRTUAL, _RESIDENT = 11, 12, 19, 20, 21
 class ProcessMetrics:
     """Reads the metrics of this process from ``/proc``. A system without it has none."""
 
-    def __init__(self) -> None:
+    def __init__(self, now_ns: int) -> None:
         self._ticks = os.sysconf("SC_CLK_TCK")
         self.started_ns = 0
         """The process was started at this wall time."""
         with contextlib.suppress(OSError):
-            lines = (_PROC / "stat").read_text().splitlines()
-            booted_s = next(int(line.split()[1]) for line in lines if line.startswith("btime "))
-            self.started_ns = booted_s * 10**9 + int(_stat_fields()[_START]) * 10**9 // self._ticks
+            after_boot_ns = int(_stat_fields()[_START]) * 10**9 // self._ticks
+            # /proc/stat has the time of the boot too, but systemd's ProcSubset=pid hides that file.
+            booted_ns = now_ns - time.clock_gettime_ns(time.CLOCK_BOOTTIME)
+            self.started_ns = booted_ns + after_boot_ns
 
     def metrics(self) -> Iterator[Family]:
         with contextlib.suppress(OSError):

@@ -1,6 +1,7 @@
 """Without flags, a node advertises the address that Alertmanager advertises on the same machine."""
 
 import json
+import time
 from typing import TYPE_CHECKING
 
 import pytest
@@ -122,6 +123,23 @@ def test_a_node_advertises_what_alertmanager_does(machine: Host, programs: Progr
     lay_out(machine, commands)
     chosen = {kind: advertised(programs, machine, kind, flags) for kind in ("go", "amfast")}
     assert chosen == {"go": expected, "amfast": expected}
+
+
+def test_a_node_that_sees_neither_sys_nor_more_of_proc_than_processes_loses_nothing(
+    machine: Host, programs: Programs
+) -> None:
+    """``ProcSubset=pid`` in a unit of systemd mounts /proc like this."""
+    lay_out(machine, "eth0=10.2.0.7/16; eth1=10.1.0.7/24; route add default via 10.1.0.1")
+    mounts = 'mount -t proc -o subset=pid proc /proc && mount -t tmpfs tmpfs /sys && exec "$@"'
+    place = Place("127.0.0.1", 9093, 9094, (*machine.prefix, "unshare", "--mount", "sh", "-c", mounts, "sh"))
+    node = RestartableNode(programs, "node", "amfast", NOBODY, place=place, flags=[EVERYWHERE])
+    before_s = time.time()
+    node.start(["127.0.0.1:9095"])
+    eventually(lambda: not node.program.is_running or node.api.members(), "the node serves or ends")
+    assert node.program.is_running, node.program.log_tail
+    assert list(node.api.members().values()) == ["10.1.0.7:9094"]
+    assert before_s - 1 < node.api.metric("process_start_time_seconds") < time.time()
+    assert "Keeping within a limit of memory" in node.program.log_file.read_text()
 
 
 def test_a_node_without_peers_and_a_private_address_notifies_and_nobody_joins_it(

@@ -7,6 +7,7 @@ import random
 import socket
 from itertools import count
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import psutil
 import pytest
@@ -159,6 +160,17 @@ def test_interfaces_that_cannot_be_listed_are_one_clear_error(monkeypatch):
 
 def test_the_kernel_lists_the_loopback_interface():
     assert InterfaceAddress(b"\x7f\0\0\x01", 8, on_default_route=False) in interface_addresses()
+
+
+@pytest.mark.parametrize(
+    "call",
+    ["psutil.net_if_stats", "fcntl.ioctl", "socket.socket", "socket.if_nameindex", "pathlib.Path.open"],
+)
+def test_a_sandbox_that_hides_a_detail_of_the_interfaces_leaves_their_addresses(monkeypatch, call):
+    with monkeypatch.context() as patch:
+        patch.setattr(call, Mock(side_effect=PermissionError(errno.EPERM, "Operation not permitted")))
+        addresses = interface_addresses()
+    assert InterfaceAddress(b"\x7f\0\0\x01", 8, on_default_route=False) in addresses
 
 
 async def lookup_example(host):

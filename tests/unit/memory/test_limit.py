@@ -1,6 +1,8 @@
 """The node finds its limit in the kernel's files, which these tests write themselves."""
 
+import os
 from mmap import PAGESIZE
+from types import SimpleNamespace
 
 import pytest
 
@@ -89,6 +91,17 @@ def test_a_container_with_several_units_counts_them_all(tmp_path):
 
 def test_without_a_cgroup_the_limit_is_all_of_the_machine_whatever_its_neighbours_and_its_swap(tmp_path):
     assert KernelMemory(root=machine(tmp_path, {})).limit() == (8192 * MIB, 0, "the machine")
+
+
+def test_the_machines_memory_is_known_where_a_sandbox_hides_meminfo(tmp_path):
+    (machine(tmp_path, {}) / "proc/meminfo").unlink()
+    assert KernelMemory(root=tmp_path).limit() == (os.sysconf("SC_PHYS_PAGES") * PAGESIZE, 0, "the machine")
+
+
+def test_the_machines_memory_is_not_guessed_where_a_sandbox_rejects_sysinfo_too(tmp_path, monkeypatch):
+    monkeypatch.setattr("ctypes.CDLL", lambda _name: SimpleNamespace(sysinfo=lambda _answer: -1))
+    (machine(tmp_path, {}) / "proc/meminfo").unlink()
+    assert KernelMemory(root=tmp_path).limit() is None
 
 
 def test_the_flag_counts_only_if_it_is_the_lowest(tmp_path):
