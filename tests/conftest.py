@@ -5,6 +5,7 @@ No test depends on how long something takes, as the machine may be busy.
 
 import gc
 import logging
+import os
 from collections.abc import Generator
 from copy import replace
 
@@ -31,6 +32,10 @@ __all__ = [
     "pytest_sessionstart",
     "the_rules_agree_with_the_short_way",
 ]
+
+# Tests give the tool a HOME of their own, and these variables would still lead it to the developer's defaults.
+for variable in ("XDG_CONFIG_HOME", "XDG_CONFIG_DIRS"):
+    os.environ.pop(variable, None)
 
 # An unchanged commit gets the same examples on each machine. `--hypothesis-profile=default` draws new ones.
 settings.register_profile(

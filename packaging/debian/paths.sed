@@ -1,3 +1,5 @@
-# Changes the defaults in amfast/cli/flags.py, so that the node finds its files without flags, as Debian's does.
+# Changes the defaults in amfast/cli/flags.py and amfast/programs/tool/call.py to Debian's, so that without flags the
+# node finds its files, and the tool finds the node.
 s|"alertmanager.yml"|"/etc/prometheus/alertmanager.yml"|
 s|"data/"|"/var/lib/prometheus/alertmanager/"|
+s|^\( *"--alertmanager.url",\)|\1 default="http://localhost:9093/",|

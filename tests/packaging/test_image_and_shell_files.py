@@ -4,11 +4,13 @@ import runpy
 import signal
 import subprocess
 import sys
+from dataclasses import asdict
 from pathlib import Path
 
 import pytest
 
 from amfast.cli import flags as declared
+from amfast.programs.tool import call
 from tests.e2e.conftest import programs
 from tests.support.certificates import Authority
 from tests.support.node_process import NodeProcess
@@ -57,6 +59,13 @@ def test_the_debian_package_changes_the_defaults_of_both_paths_and_no_other(tmp_
         "--config.file": "/etc/prometheus/alertmanager.yml",
         "--storage.path": "/var/lib/prometheus/alertmanager/",
     }
+
+
+def test_the_tool_of_the_debian_package_defaults_to_the_local_node_as_debians_does(tmp_path: Path) -> None:
+    change = ["sed", "-f", PACKAGING / "debian" / "paths.sed", call.__file__]
+    (tmp_path / "call.py").write_bytes(subprocess.check_output(change))
+    theirs = runpy.run_path(str(tmp_path / "call.py"))["Common"]
+    assert asdict(theirs()) == asdict(call.Common(alertmanager_url="http://localhost:9093/"))
 
 
 @pytest.fixture(scope="module")

@@ -1,6 +1,7 @@
 """How ``amfast-tool`` asks a node: what it says when that fails, and what files and the environment change."""
 
 import json
+import re
 import ssl
 import subprocess
 import sys
@@ -11,6 +12,7 @@ from pathlib import Path
 
 import pytest
 
+from amfast.programs.tool import defaults
 from amfast.programs.tool.__main__ import main
 from tests.support.answering_server import Answer, Say, Seen, ok, serving
 from tests.support.certificates import Authority
@@ -26,7 +28,7 @@ def run(capsysbinary: pytest.CaptureFixture[bytes], monkeypatch: pytest.MonkeyPa
         monkeypatch.delenv(name, raising=False)
         monkeypatch.delenv(name.upper(), raising=False)
     monkeypatch.setattr(
-        "amfast.programs.tool.defaults.FILES", ("$HOME/.config/amtool/config.yml", f"{tmp_path}/etc.yml")
+        defaults, "FILES", [re.sub("^/etc", f"{tmp_path}/etc", name) for name in defaults.FILES]
     )
     monkeypatch.setenv("HOME", str(tmp_path))
 
@@ -306,9 +308,58 @@ def test_another_version_is_warned_of(run: Run, version: str, warning: str) -> N
     assert (status, error) == (0, warning)
 
 
+def write(file: Path, text: str) -> None:
+    file.parent.mkdir(parents=True, exist_ok=True)
+    file.write_text(text)
+
+
+def test_the_files_of_amtool_and_of_debians_amtool_are_read_and_the_users_come_first(
+    run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("XDG_CONFIG_HOME", f"{tmp_path}/own")
+    monkeypatch.setenv("XDG_CONFIG_DIRS", f"{tmp_path}/first:{tmp_path}/second")
+    names = [
+        "own/amtool/config.yml",
+        ".config/amtool/config.yml",
+        ".config/prometheus/amtool.yml",
+        "first/amtool/config.yml",
+        "etc/amtool/config.yml",
+        "etc/prometheus/amtool.yml",
+    ]
+    seen = Seen()
+    with serving(seen) as place:
+        for number, name in enumerate([*names, "second/amtool/config.yml"]):
+            write(tmp_path / name, f"alertmanager.url: http://{place}/{number}\nversion-check: false\n")
+        for name in names:
+            assert run("alert")[0] == 0
+            (tmp_path / name).unlink()
+        assert "--alertmanager.url not provided" in run("alert")[2]
+    assert [request["line"].split("/")[1] for request in seen] == [*"012345"]
+
+
+@pytest.mark.parametrize("variable", ["HOME", "XDG_CONFIG_HOME", "XDG_CONFIG_DIRS"])
+def test_a_relative_directory_of_defaults_is_ignored(
+    run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, variable: str
+) -> None:
+    for name in ("here/amtool/config.yml", "here/.config/amtool/config.yml"):
+        write(tmp_path / name, "output: wrong\n")
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv(variable, "here")
+    assert "--alertmanager.url not provided" in run("alert")[2]
+
+
+def test_a_directory_that_cannot_be_searched_is_skipped_but_not_a_file_that_cannot_be_read(
+    run: Run, tmp_path: Path
+) -> None:
+    """Installers close /etc/prometheus to other users. The tests may run as root, whom only a loop of links stops."""
+    (tmp_path / "etc/amtool").mkdir(parents=True)
+    (tmp_path / "etc/prometheus").symlink_to("prometheus")
+    assert "--alertmanager.url not provided" in run("alert")[2]
+    (tmp_path / "etc/amtool/config.yml").mkdir()
+    assert "could not load config file" in run("alert")[2]
+
+
 def test_files_say_what_the_command_line_does_not(run: Run, tmp_path: Path) -> None:
-    own = tmp_path / ".config" / "amtool" / "config.yml"
-    own.parent.mkdir(parents=True)
     posted = []
 
     def say(request: BaseHTTPRequestHandler) -> Answer:
@@ -316,8 +367,14 @@ def test_files_say_what_the_command_line_does_not(run: Run, tmp_path: Path) -> N
         return ok({"silenceID": "x"})
 
     with serving(say) as place:
-        own.write_text("author: me\nversion-check: false\ncomment_required: false\nnothing: 1\n")
-        (tmp_path / "etc.yml").write_text(f"author: you\ncomment: why\nalertmanager.url: http://{place}\n")
+        write(
+            tmp_path / ".config/amtool/config.yml",
+            "author: me\nversion-check: false\ncomment_required: false\nnothing: 1\n",
+        )
+        write(
+            tmp_path / "etc/amtool/config.yml",
+            f"author: you\ncomment: why\nalertmanager.url: http://{place}\n",
+        )
         assert run("silence", "add", "a=b")[:2] == (0, "x\n")
         assert run("silence", "add", "a=b", "--author=she", "--comment=")[:2] == (0, "x\n")
     assert [(silence["createdBy"], silence["comment"]) for silence in posted] == [("me", "why"), ("she", "")]
@@ -340,8 +397,8 @@ def test_files_say_what_the_command_line_does_not(run: Run, tmp_path: Path) -> N
     ],
 )
 def test_a_wrong_file_of_flags_is_named(run: Run, tmp_path: Path, text: str, error: str) -> None:
-    file = tmp_path / "etc.yml"
-    file.write_text(text)
+    file = tmp_path / "etc/amtool/config.yml"
+    write(file, text)
     assert run("alert")[2] == f"amfast-tool: error: {error.format(file=file)}\n\n"
     assert run("alert", "--help")[0] == 0
 
