@@ -170,12 +170,18 @@ class Options:
         help="Name of this installation on top of the web UI, such as Production. Without it, its address. "
         "Alertmanager does not have this flag.",
     )
+    web_ui_path: str = option(
+        "--web.ui-path",
+        help="Directory from which Debian's Alertmanager serves its web UI. Alertmanager does not have this flag, "
+        "except in Debian's build.",
+        has_effect=False,
+    )
     web_cors_origin: tuple[str, ...] = option(
         "--web.cors.origin",
         multiple=True,
         help="Origin whose pages may use the API in a browser, such as https://karma.example.org; or a regular "
         "expression for whole origins; or * for all. May be given several times. Without it, none may.",
-        since="0.35",
+        since="0.34.2",
     )
     web_get_concurrency: int = option(
         "--web.get-concurrency",

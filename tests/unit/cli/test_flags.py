@@ -17,7 +17,7 @@ silences_max_silences=0 silences_max_silence_size_bytes=0 history_size=104857600
 history_retention_s=2592000.0 log_silences=False alerts_gc_interval_s=1800.0
 alerts_per_alertname_limit=0 memory_limit=None dispatch_maintenance_interval_s=30.0 dispatch_start_delay_s=0.0
 web_systemd_socket=False web_listen_address=(':9093',) web_config_file= web_external_url= web_route_prefix=
-web_page_title= web_cors_origin=()
+web_page_title= web_ui_path= web_cors_origin=()
 web_get_concurrency=0 web_timeout_s=0.0
 api_connect_unary_concurrency=0
 api_connect_stream_concurrency=0
@@ -131,6 +131,12 @@ def test_the_memory_limit_of_alertmanager_0_35_is_taken_and_said_to_have_no_effe
     options = parse(["--auto-gomemlimit", "--auto-gomemlimit.refresh-interval=30s"])
     check_options(options)
     assert options.without_effect == ("--auto-gomemlimit", "--auto-gomemlimit.refresh-interval")
+
+
+def test_debians_flag_for_the_files_of_the_web_ui_is_accepted_and_said_to_have_no_effect():
+    options = parse(["--web.ui-path=/usr/share/prometheus/alertmanager/ui/"])
+    check_options(options)
+    assert options.without_effect == ("--web.ui-path",)
 
 
 def test_the_flags_of_the_connect_api_are_taken_and_said_to_have_no_effect():
