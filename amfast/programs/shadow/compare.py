@@ -21,7 +21,7 @@ from amfast.programs.configtest.messages import Messages
 from amfast.programs.replay.routing import routes_by_receiver
 from amfast.programs.shadow.edits import across_edits
 from amfast.programs.shadow.files import TriedFile
-from amfast.programs.shadow.inhibitions import RememberedSources
+from amfast.programs.shadow.inhibitions import RememberedSources, remembers_one_source
 from amfast.programs.shadow.observed import NEVER_NS, Observed, Told, WatchedFiring
 from amfast.programs.shadow.rehearsal import Probe, Rehearsal, Rehearsed
 from amfast.programs.shadow.repeats import compare_repeats
@@ -221,7 +221,10 @@ class _Pairing:
         self._is_amfast = "+amfast" in states[-1].version
         self._root = build_routes(config.route)
         self._watched_root = file.watched_routes
-        self.sources = RememberedSources(() if self._is_amfast else config.inhibit_rules, observed.firings)
+        self._remembers_one_source = remembers_one_source(states[-1].version)
+        self.sources = RememberedSources(
+            config.inhibit_rules if self._remembers_one_source else (), observed.firings
+        )
         self._reached = routes_by_receiver(config).keys()
         self._still_firing: dict[tuple[WatchedFiring, str], bool] = {}
         self.longest_interval_ns = 0
@@ -373,6 +376,7 @@ class _Pairing:
         receivers_now = {route.options.receiver for route in self._watched_root.match(case.firing.labels)}
         case.does_routing_agree = (case.receiver in receivers_now) == case.is_amfast_behind
         case.changed_setting = self._file.changed_for(case.firing.labels, case.receiver)
+        case.remembers_one_source = self._remembers_one_source
         case.may_have_lost_source = self.sources.may_mislead(case.firing.labels, case.at_ns)
         case.is_always_muted = self.sources.is_always_muted(case.firing.labels)
         case.resolves_while_muted = case.whom in self._resolving_while_muted

@@ -1,13 +1,14 @@
 """Says when Alertmanager may have lost an inhibition that amfast keeps.
 
-For each rule and each set of ``equal`` labels, Alertmanager 0.34 remembers one source: the one that ends last. It then
-inhibits nothing if that source has ended. Nor does it inhibit if the source and the target both match both sides of
-the rule. Either lasts until another source is repeated.
+For each rule and each set of ``equal`` labels, Alertmanager before 0.34.1 remembers one source: the one that ends
+last. It then inhibits nothing if that source has ended. Nor does it inhibit if the source and the target both match
+both sides of the rule. Either lasts until another source is repeated.
 
 For example, kube-prometheus-stack mutes ``InfoInhibitor`` by a rule without ``source_matchers``, so every alert is a
 source. A new ``InfoInhibitor`` ends later than ``Watchdog``, takes its place, and is notified.
 """
 
+import re
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Sequence
@@ -25,6 +26,12 @@ from amfast.programs.shadow.observed import WatchedFiring
 
 _ENDED_SOURCE_NS: Final = 1800 * NS
 """Prometheus repeats a resolution for 15 minutes. Up to 15 minutes later, Alertmanager drops what it had remembered."""
+
+
+def remembers_one_source(version: str) -> bool:
+    """Whether a node that reports this version loses inhibitions in that way."""
+    numbers = tuple(map(int, re.findall(r"[0-9]{1,9}", version)[:3]))
+    return "+amfast" not in version and numbers < (0, 34, 1)
 
 
 class RememberedSources:

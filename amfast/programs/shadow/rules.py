@@ -127,6 +127,8 @@ class NewsCase:
     """Whether the run ended before the side that is behind was sure to have flushed."""
     failures: int = 0
     """How many attempts of this kind of integration failed in the cluster near the time of the news."""
+    remembers_one_source: bool = False
+    """Whether the watched node is an Alertmanager that remembers only one source of an inhibition."""
     may_have_lost_source: bool = False
     """Whether the cluster may have remembered a source that does not inhibit the alert (``inhibitions.py``)."""
     is_always_muted: bool = False
@@ -267,8 +269,10 @@ def _muted_in_amfast(case: NewsCase) -> Judgement | None:
     if not (case.what is Told.FIRING and case.is_amfast_behind and all(mutes)):
         return None
     before = Span(case.nearby.since_ns, case.at_ns)
-    if mutes[0].startswith("inhibited") and (
-        case.may_have_lost_source or case.listed_mute(before) == "inhibited"
+    if (
+        case.remembers_one_source
+        and mutes[0].startswith("inhibited")
+        and (case.may_have_lost_source or case.listed_mute(before) == "inhibited")
     ):
         if case.is_always_muted:
             return ALWAYS_MUTED

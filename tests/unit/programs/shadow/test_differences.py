@@ -156,6 +156,27 @@ def test_a_source_that_ended_just_before_a_target_began_explains_its_page_too() 
     assert_is_on_purpose(story.verdict())
 
 
+@pytest.mark.parametrize("was_listed_as_inhibited", [True, False])
+@pytest.mark.parametrize(
+    ("version", "outcome"), [("0.34.0", "onPurpose"), ("0.34.1", "different"), ("0.35.1", "different")]
+)
+def test_a_forgotten_source_explains_a_page_only_of_an_alertmanager_that_forgets_sources(
+    version: str, outcome: str, was_listed_as_inhibited: bool
+) -> None:
+    story = Story(version=version)
+    for labels in OUTAGE, OUTAGE | {"site": "b"}:
+        story.fires(labels, 100)
+        story.tells(labels, 130)
+    story.ends(OUTAGE, 1000)
+    story.tells(OUTAGE, 1030, "resolved")
+    story.fires(SLOW, 990)
+    if was_listed_as_inhibited:
+        story.is_listed(SLOW, 995, "inhibited")
+        story.is_listed(SLOW, 1010, "")
+    story.tells(SLOW, 1020)
+    assert [found for found, _ in reasons(story.verdict())] == [outcome]
+
+
 def test_a_page_despite_the_only_source_is_a_difference() -> None:
     story = Story()
     for labels, at_s in (OUTAGE, 100), (SLOW, 1000):

@@ -111,13 +111,13 @@ class Shadow:
 class Story:
     """Events of a run against one Alertmanager. Times are seconds from its begin."""
 
-    def __init__(self, config: str = CONFIG) -> None:
+    def __init__(self, config: str = CONFIG, version: str = "0.33.1") -> None:
         self.observed = Observed()
         self.observed.take(["watch", "http://am-0:9093", START_NS])
         printed = loads(config, "").original
         self.observed.take(["config", "digest", *config_in(printed)])
         self.observed.take(["printed", "digest", printed])
-        self.observed.take(["node", START_NS, "0.33.1", 0, ["am-0"], 0, "digest", 0])
+        self.observed.take(["node", START_NS, version, 0, ["am-0"], 0, "digest", 0])
         self.poll(0)
 
     def poll(self, at_s: int) -> None:
