@@ -115,7 +115,7 @@ def test_what_is_noted_of_amtool_is_true(tmp_path: Path) -> None:
         [go_program("amtool"), "silence", "query", "--help"], capture_output=True, text=True, check=False
     )
     if "--id=" not in known.stdout:
-        pytest.skip("needs amtool 0.34, not an older one")
+        pytest.skip("needs a newer amtool, which has silence query --id")
     prepare(tmp_path)
     with CannedNode() as node:
         wrong = [

@@ -1,4 +1,4 @@
-"""Runs calls of amtool against a node with fixed answers, and knows what Alertmanager 0.34's amtool made of them.
+"""Runs calls of amtool against a node with fixed answers, and knows what Alertmanager 0.35.1's amtool made of them.
 
 ``tests/conformance/amtool`` has the calls, their files and the node's answers. ``make.py`` there records what amtool
 prints and asks.
@@ -138,7 +138,7 @@ def words_for(node: CannedNode, call: Call) -> Sequence[str]:
 
 
 def noted() -> list[tuple[Call, Outcome]]:
-    """What Alertmanager 0.34's amtool made of each call."""
+    """What Alertmanager 0.35.1's amtool made of each call."""
     return [
         (Call(tuple(words), given), Outcome(status, output, asked))
         for words, given, status, output, asked in json.loads(VECTORS.read_text())

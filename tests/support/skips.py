@@ -10,7 +10,7 @@ ALLOWED = (
     "needs a Go toolchain",  # It only renews recorded answers, which are tested without it.
 )
 if "AMFAST_ALERTMANAGER" not in os.environ:  # Debian's unstable suite may have none that runs here.
-    ALLOWED += ("needs an Alertmanager with", "Debian's Alertmanager 0.25 has no", "needs amtool 0.34")
+    ALLOWED += ("needs an Alertmanager with", "Debian's Alertmanager 0.25 has no", "needs a newer amtool")
 if "AMFAST_PROMETHEUS" not in os.environ:  # Likewise.
     ALLOWED += ("needs a newer Prometheus than",)
 

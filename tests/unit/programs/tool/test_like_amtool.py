@@ -1,4 +1,4 @@
-"""``amfast-tool`` beside what Alertmanager 0.34's amtool printed and asked for the same calls."""
+"""``amfast-tool`` beside what Alertmanager 0.35.1's amtool printed and asked for the same calls."""
 
 import io
 import re
