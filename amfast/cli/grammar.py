@@ -160,8 +160,12 @@ class CommandGroup(Command, click.Group):
             args = self._with_values(ctx, args)
         return click.Group.parse_args(self, ctx, self._command_first(ctx, args))
 
+    def default_name(self, ctx: click.Context) -> str:  # noqa: ARG002 - for those that override it
+        """The command that is meant where none is named; empty if there is none."""
+        return self.default
+
     def _command_first(self, ctx: click.Context, args: list[str]) -> list[str]:
-        default = [self.default] if self.default else []
+        default = [name] if (name := self.default_name(ctx)) else []
         try:
             _, rest, given = self.make_parser(ctx).parse_args(list(args))
         except click.NoSuchOption:
@@ -191,6 +195,6 @@ class CommandGroup(Command, click.Group):
 
     @override
     def shell_complete(self, ctx: click.Context, incomplete: str) -> list[Any]:
-        if incomplete.startswith("-") and (default := self.get_command(ctx, self.default)):
+        if incomplete.startswith("-") and (default := self.get_command(ctx, self.default_name(ctx))):
             return default.shell_complete(click.Context(default, ctx), incomplete)
         return super().shell_complete(ctx, incomplete)

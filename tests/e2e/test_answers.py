@@ -167,7 +167,7 @@ def test_the_tool_has_a_node_try_a_failing_receiver_again(
     node.wait_ready(1)
     (receiver,) = [receiver["name"] for receiver in get(node, "receivers") if receiver["integrations"]]
     retest = partial(tool, capsysbinary, node.address, "receivers", "retest", receiver)
-    assert retest()[:2] == (0, f"{receiver}: no integration is failing, so nothing was sent\n")
+    assert retest()[:2] == (0, f"{receiver}: no integration is known to be failing, so nothing was sent\n")
 
     sink.plan(*[Answer(401)] * 1000)
     node.api.post_alerts(alert("lost"))

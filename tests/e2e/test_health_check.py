@@ -47,7 +47,9 @@ def test_the_exit_status_says_whether_all_is_well(programs: Programs, capsysbina
     assert (answer["status"], len(answer["peers"])) == ("ready", 3)
     go.wait_ready(3)
     for node in (first, go):
-        assert f"Notifies First:  {go.gossip_address}\n" in cluster(capsysbinary, node)[1]
+        status, text = cluster(capsysbinary, node)
+        assert status != 0
+        assert f"Notifies First:  {go.gossip_address}\n" in text
 
     # A member that joins between the last probe of another and its death passes as the successor.
     probes = 'alertmanager_cluster_pings_seconds_count{peer="b"}'

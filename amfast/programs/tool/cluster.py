@@ -7,12 +7,13 @@ from typing import Any, Final
 
 from amfast.model.members import shown_name
 from amfast.programs.tool import formats
-from amfast.programs.tool.call import AMTOOL, Call
+from amfast.programs.tool.call import Call
 from amfast.programs.tool.commands import command, group
 
 _EXIT_STATUS: Final = {"ok": 0, "failing": 2, "unknown": 3}
 """These are the numbers of monitoring plugins. The tool ends with 1 after an error of its own."""
-_VERDICTS: Final = {"ok": "all is well", "failing": "failing", "unknown": "not known in full"}
+_VERDICTS: Final = {"ok": "all is well", "failing": "failing", "unknown": "unknown"}
+_NO_HEALTH_CHECK: Final = "this node is Alertmanager, which has no health check: ask an amfast node"
 
 _HOW_A_FAILURE_ENDS: Final = """
 An integration is failing until a node delivers to it, or its configuration changes. If you have fixed it in another
@@ -41,56 +42,48 @@ def show(_options: ClusterShowOptions, call: Call) -> None:
         call.write(formats.aligned(text))
 
 
-def check(options: ClusterShowOptions, call: Call) -> int:
-    """Print who notifies first and whether all is well, and return the latter as the exit status. Raises AmfastError.
-
-    Scripts that were written for amtool get what ``show`` prints.
-    """
-    health = None if call.program == AMTOOL else _health(call)
-    if call.program == AMTOOL or (health is None and call.common.output == "json"):
-        show(options, call)
-        return 0
+def check(_options: ClusterShowOptions, call: Call) -> int:
+    """Print who notifies first and whether all is well, and return the exit status. Raises AmfastError."""
+    status = call.api.status
     with formats.expected():
-        cluster = call.api.status["cluster"]
-        if health is None:
-            call.write(_order_text(cluster, call))
-            return 0
+        cluster = status["cluster"]
+        is_amfast = "+amfast" in status["versionInfo"]["version"]
+        health = call.api.get("/cluster") if is_amfast else _unknown_health(cluster)
         if call.common.output == "json":
             call.write(formats.json_line(cluster | health))
         else:
-            call.write(_health_text(cluster, health, call))
+            call.write((_health_text if is_amfast else _alertmanager_text)(cluster, health, call))
         return _EXIT_STATUS[health["health"]]
 
 
-def _health(call: Call) -> Any:  # noqa: ANN401 - JSON
-    """Return the answer of ``/cluster``; None from Alertmanager."""
-    with formats.expected():
-        if "+amfast" not in call.api.status["versionInfo"]["version"]:
-            return None
-    return call.api.get("/cluster")
+def _unknown_health(cluster: Any) -> dict[str, Any]:  # noqa: ANN401 - JSON
+    """The verdict and the findings for an Alertmanager, in the fields of ``/cluster``."""
+    finding = {"kind": "cannotSay", "members": [cluster.get("name", "")], "text": _NO_HEALTH_CHECK}
+    return {"health": "unknown", "problems": [], "unknown": [finding], "warnings": []}
 
 
-def _order_text(cluster: Any, call: Call) -> str:  # noqa: ANN401 - JSON
+def _alertmanager_text(cluster: Any, health: Any, call: Call) -> str:  # noqa: ANN401 - JSON
     """Alertmanager does not name the positions of its members, but takes them from the order of their names."""
     members = sorted(cluster.get("peers") or (), key=itemgetter("name"))
-    text = _head(cluster, members, [], call)
+    text = f"{_head(cluster, members, health, call)}\n- {_NO_HEALTH_CHECK}\n"
     if call.common.output == "extended" and members:
         rows = [[member["address"], member["name"], str(position)] for position, member in enumerate(members)]
         text += "\n" + _table([["Address", "Name", "Position"], *rows])
     return text
 
 
-def _head(cluster: Any, members: Any, health_rows: list[list[str]], call: Call) -> str:  # noqa: ANN401 - JSON
+def _head(cluster: Any, members: Any, health: Any, call: Call) -> str:  # noqa: ANN401 - JSON
     """The members are in the order in which they notify."""
     status_row = ["Cluster Status:", cluster["status"]]
+    health_row = ["Health:", _VERDICTS[health["health"]]]
     name = cluster.get("name", "")
     order_rows = []
     if members and cluster["status"] != "disabled":
         order_rows.append(["Notifies First:", shown_name(members[0]["name"], members[0]["address"])])
     if call.is_for_people:
-        return _table([status_row, ["Node Name:", _named(name, members)], *order_rows, *health_rows])
+        return _table([status_row, ["Node Name:", _named(name, members)], *order_rows, health_row])
     # Scripts take the name from the second row and the health from the third, so new rows go to the end.
-    return _table([status_row, ["Node Name:", name], *health_rows, *order_rows])
+    return _table([status_row, ["Node Name:", name], health_row, *order_rows])
 
 
 def _named(text: str, nodes: Any) -> str:  # noqa: ANN401 - JSON
@@ -102,7 +95,7 @@ def _named(text: str, nodes: Any) -> str:  # noqa: ANN401 - JSON
 
 
 def _health_text(cluster: Any, health: Any, call: Call) -> str:  # noqa: ANN401 - JSON
-    text = _head(cluster, health["members"], [["Health:", _VERDICTS[health["health"]]]], call)
+    text = _head(cluster, health["members"], health, call)
     findings = [finding["text"] for finding in (*health["problems"], *health["unknown"])]
     findings += (f"Warning: {finding['text']}" for finding in health.get("warnings", ()))
     if call.is_for_people:

@@ -103,6 +103,12 @@ class _Command(Command):
 
 class _Group(CommandGroup):
     @override
+    def default_name(self, ctx: click.Context) -> str:
+        # Scripts for amtool expect the output of "show", and not the health check with its exit statuses.
+        is_amtools_cluster = self.name == "cluster" and ctx.find_root().info_name == AMTOOL
+        return "show" if is_amtools_cluster else self.default
+
+    @override
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
         # To amtool, the word in "silence list" is an alertname.
         is_query = cmd_name == "list" and ctx.find_root().info_name != AMTOOL

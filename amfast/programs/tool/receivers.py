@@ -124,11 +124,15 @@ def retest(options: RetestOptions, call: Call) -> int:
                 for integration in results[name]
             ]
         if call.common.output != "json":
-            call.write(formats.lines(lines or [f"{name}: no integration is failing, so nothing was sent"]))
+            call.write(
+                formats.lines(
+                    lines or [f"{name}: no integration is known to be failing, so nothing was sent"]
+                )
+            )
     if call.common.output == "json":
         call.write(formats.json_line(results))
     elif not results:
-        call.write("No integration is failing, so nothing was sent.\n")
+        call.write("No integration is known to be failing, so nothing was sent.\n")
     return int(any(integration["error"] for integrations in results.values() for integration in integrations))
 
 

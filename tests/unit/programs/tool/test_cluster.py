@@ -1,6 +1,7 @@
 """``amfast-tool cluster`` says who notifies first, and on a terminal names members as the web UI does."""
 
 import json
+import sys
 from typing import Any
 
 import pytest
@@ -12,6 +13,7 @@ from tests.support.amtool import CannedNode
 OLDER = {"name": "01ARZ3NDEKTSV4RRFFQ69G5FAV", "address": "10.0.0.2:9094"}
 YOUNGER = {"name": "01BX5ZZKBKACTAV9WEVGEMMVRZ", "address": "10.0.0.1:9094"}
 CANARY = {"name": "0-canary", "address": "10.0.0.3:9094"}
+NO_HEALTH_CHECK = "this node is Alertmanager, which has no health check: ask an amfast node"
 
 
 @pytest.fixture(autouse=True)
@@ -26,10 +28,10 @@ def cluster_of(*peers: dict[str, str]) -> dict[str, Any]:
 def printed(
     capsys: pytest.CaptureFixture[bytes], cluster: dict[str, Any], *words: str, health: object = None
 ) -> str:
-    status = {"cluster": cluster, "versionInfo": {"version": API_VERSION if health else "0.34.0"}}
+    status = {"cluster": cluster, "versionInfo": {"version": API_VERSION if health else "0.35.1"}}
     with CannedNode({"status": status, "cluster": health}) as node:
         exit_status = main([f"--alertmanager.url={node.url}", "cluster", *words])
-    assert exit_status == (3 if health else 0)
+    assert exit_status == (0 if "show" in words else 3)
     return capsys.readouterr().out.decode()
 
 
@@ -37,9 +39,10 @@ def printed(
 def test_at_alertmanager_the_member_with_the_lowest_name_notifies_first(capsysbinary) -> None:
     assert printed(capsysbinary, cluster_of(YOUNGER, OLDER)) == (
         "Cluster Status:  ready\nNode Name:       10.0.0.1:9094\nNotifies First:  10.0.0.2:9094\n"
+        f"Health:          unknown\n\n- {NO_HEALTH_CHECK}\n"
     )
     assert printed(capsysbinary, cluster_of(YOUNGER, OLDER, CANARY), "-o", "extended").endswith(
-        "Notifies First:  0-canary\n\n"
+        f"Notifies First:  0-canary\nHealth:          unknown\n\n- {NO_HEALTH_CHECK}\n\n"
         "Address        Name                        Position\n"
         "10.0.0.3:9094  0-canary                    0\n"
         "10.0.0.2:9094  01ARZ3NDEKTSV4RRFFQ69G5FAV  1\n"
@@ -53,7 +56,27 @@ def test_scripts_get_what_amtool_prints(capsysbinary) -> None:
         printed(capsysbinary, cluster, "show")
         == f"Cluster Status:  ready\nNode Name:       {YOUNGER['name']}\n"
     )
-    assert json.loads(printed(capsysbinary, cluster, "-o", "json")) == cluster
+    assert json.loads(printed(capsysbinary, cluster, "show", "-o", "json")) == cluster
+
+
+def test_the_health_of_an_alertmanager_is_unknown_in_json_too(capsysbinary) -> None:
+    cluster = cluster_of(YOUNGER, OLDER)
+    finding = {"kind": "cannotSay", "members": [YOUNGER["name"]], "text": NO_HEALTH_CHECK}
+    assert json.loads(printed(capsysbinary, cluster, "-o", "json")) == cluster | {
+        "health": "unknown",
+        "problems": [],
+        "unknown": [finding],
+        "warnings": [],
+    }
+
+
+def test_under_the_name_amtool_the_health_check_runs_only_when_it_is_named(capsysbinary, monkeypatch) -> None:
+    monkeypatch.setattr(sys, "argv", ["/usr/bin/amtool"])
+    cluster = cluster_of(YOUNGER, OLDER)
+    assert "Health:          unknown" in printed(capsysbinary, cluster, "check")
+    with CannedNode({"status": {"cluster": cluster}}) as node:
+        assert main([f"--alertmanager.url={node.url}", "cluster"]) == 0
+    assert capsysbinary.readouterr().out.decode() == printed(capsysbinary, cluster, "show")
 
 
 def test_nobody_is_first_without_a_cluster(capsysbinary) -> None:
@@ -70,9 +93,11 @@ def test_a_pipe_has_the_real_names_and_the_health_check_before_who_notifies_firs
         "unknown": [{"text": f"{OLDER['name']} cannot say how it is"}],
     }
     head = f"Cluster Status:  ready\nNode Name:       {YOUNGER['name']}\n"
-    assert printed(capsysbinary, cluster) == f"{head}Notifies First:  10.0.0.2:9094\n"
+    assert printed(capsysbinary, cluster).startswith(
+        f"{head}Health:          unknown\nNotifies First:  10.0.0.2:9094\n"
+    )
     assert printed(capsysbinary, cluster, health=health) == (
-        f"{head}Health:          not known in full\n"
+        f"{head}Health:          unknown\n"
         "Notifies First:  10.0.0.2:9094\n\n"
         f"- {OLDER['name']} cannot say how it is\n"
     )
@@ -96,7 +121,7 @@ def test_findings_name_a_member_without_a_given_name_by_its_address_but_not_in_j
         "Cluster Status:  ready\n"
         "Node Name:       0-canary\n"
         "Notifies First:  0-canary\n"
-        "Health:          not known in full\n\n"
+        "Health:          unknown\n\n"
         "- 10.0.0.2:9094 cannot say how it is\n"
         "- 0-canary (10.0.0.3:9094) is new\n"
         "- Warning: 10.0.0.1:9094 left\n"
