@@ -16,6 +16,8 @@ from amfast.matching.matcher import MatcherMode
 MERGE: Final = "<<"
 UNNAMED: Final = "?"
 """This stands in a path for a key that is no text, or that may be a secret."""
+SECRETS: Final = "secrets"
+"""The note with the cursors of all secrets, which ``misread.py`` compares with the text of the file."""
 
 TemplateProblem = Callable[[str], str | None]
 Advice = dict[tuple[str | None, str], str]

@@ -12,6 +12,7 @@ from amfast.config.emit import Printed
 from amfast.config.extra import KNOWN, NOTIFIED, ORPHANS, UNKNOWN, Extra, ReceiverExtra
 from amfast.config.globals import inherit_global
 from amfast.config.lines import document, lines_of
+from amfast.config.misread import misread_secrets
 from amfast.config.nodes import Mapping, Node, Scalar, Sequence, content_digest
 from amfast.config.receivers.email import with_oauth2
 from amfast.config.schema import Block, ConfigWalk, Rows, YamlCursor, read_block, rows_of
@@ -74,6 +75,7 @@ def read_extra(data: bytes, name: str, walk: ConfigWalk, first: Config | None) -
         inherit_global(cursor, first.global_)
     extra = read_block(Extra, cursor)
     _refuse_missing_values(cursor, {node for node, _ in walk.problems})
+    secrets = misread_secrets(data, walk)
     if walk.problems:
         raise ConfigError("\n".join(lines_of(name, walk.problems)))
     # Only the first document of a file is read, and rules that go unread would leave the node open.
@@ -87,7 +89,7 @@ def read_extra(data: bytes, name: str, walk: ConfigWalk, first: Config | None) -
         notified=frozenset(walk.notes.get(NOTIFIED, ())),
         unknown=frozenset(walk.notes.get(UNKNOWN, ())),
         orphans=tuple(walk.notes.get(ORPHANS, ())),
-        warnings=tuple(lines_of(name, walk.warnings)),
+        warnings=tuple(lines_of(name, [*walk.warnings, *secrets])),
         unsupported=tuple(lines_of(name, walk.unsupported)),
         templates=tuple(template.in_file(name) for template in walk.templates),
     )

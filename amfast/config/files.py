@@ -1,6 +1,9 @@
 """Reads configuration files and secrets."""
 
+import os
+import select
 import stat
+import time
 from pathlib import Path
 from typing import Final
 
@@ -13,6 +16,10 @@ NOT_UTF8: Final = "is not UTF-8, save it as UTF-8"
 _SECRET_BYTES_MAX: Final = 64 << 10
 _SIGNS_OF_CONTENT: Final = ("\n", "-----BEGIN", "LS0tLS1CRUdJT")
 """The last is the beginning of PEM in base64, as a Secret of Kubernetes has it."""
+_PIPE_WAIT_S: Final = 10
+_PIPE_BYTES: Final = 64 << 10
+_PIPED: Final[dict[str, bytes]] = {}
+"""The last content of each pipe that was read."""
 
 
 def shown_name(path: str | Path) -> str:
@@ -36,6 +43,42 @@ def read_bytes(path: str | Path, description: str) -> bytes:
             return file.read(BYTES_MAX + 1)
     except OSError as error:
         raise ConfigError(f"cannot read {description} {path}: {error.strerror or error}") from None
+
+
+def read_file_or_pipe(path: str | Path, description: str, *, is_reload: bool = False) -> bytes:
+    """Do what :func:`read_bytes` does, also for a pipe such as ``/dev/stdin``. Raises ConfigError.
+
+    A start or a command waits for the pipe's writer. Later reads return the same content, unless there is a new writer.
+    """
+    name = str(path)
+    try:
+        if not stat.S_ISFIFO(Path(path).stat().st_mode):
+            return read_bytes(path, description)
+        if not (is_reload or name in _PIPED):
+            with Path(path).open("rb") as pipe:
+                _PIPED[name] = pipe.read(BYTES_MAX + 1)
+        elif data := _read_pipe_again(name):
+            _PIPED[name] = data
+    except OSError as error:
+        raise ConfigError(f"cannot read {description} {path}: {error.strerror or error}") from None
+    if name not in _PIPED:
+        raise ConfigError(f"cannot read {description} {path}: nothing was written to the pipe")
+    return _PIPED[name]
+
+
+def _read_pipe_again(path: str) -> bytes:
+    """All that a present writer writes; empty without a writer. Raises OSError, as a part may also be valid YAML."""
+    deadline = time.monotonic() + _PIPE_WAIT_S
+    data = bytearray()
+    with os.fdopen(os.open(path, os.O_RDONLY | os.O_NONBLOCK), "rb", buffering=0) as pipe:
+        poll = select.poll()
+        poll.register(pipe, select.POLLIN)
+        while len(data) <= BYTES_MAX and (chunk := pipe.read(_PIPE_BYTES)) != b"":
+            if chunk:
+                data += chunk
+            elif not poll.poll(max(0, deadline - time.monotonic()) * 1000):
+                raise TimeoutError(f"the writer of the pipe has not finished within {_PIPE_WAIT_S}s")
+    return bytes(data)
 
 
 def read_secret(path: str | Path, *, may_wait: bool = False) -> str:

@@ -5,6 +5,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from typing import Any, ClassVar, Final
 
+from amfast.config.cursor import is_template
 from amfast.config.emit import Tree
 from amfast.config.nodes import Scalar
 from amfast.config.scalars import resolve
@@ -52,9 +53,13 @@ def text_of(cursor: YamlCursor) -> str | None:
 
 def secret_of(cursor: YamlCursor, *, may_be_template: bool) -> Secret | None:
     """A scalar as a secret, with the values of the variables that it refers to; None after an error."""
-    text = text_of(cursor)
-    if text is None:
+    if not isinstance(cursor.node, Scalar):
+        advice = (
+            "" if is_template(cursor.node) else "; a secret that begins with { or [ needs quotes around it"
+        )
+        cursor.refuse(f"expected text, found {describe(cursor.node)}{advice}")
         return None
+    text = cursor.node.text
     if text == SECRET_TEXT:
         cursor.warn(f"{SECRET_TEXT} is what a node prints in place of a secret, and no service takes it")
     # The block warns only of its own keys, not of the items of a list.

@@ -10,12 +10,12 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
-from amfast.config.comments import values_lost_to_comments
 from amfast.config.cursor import TemplateProblem, any_template
 from amfast.config.emit import Printed
 from amfast.config.extra_file import IN_EXTRA, IN_FIRST, joined, read_extra
-from amfast.config.files import read_bytes
+from amfast.config.files import read_file_or_pipe
 from amfast.config.lines import document, lines_of
+from amfast.config.misread import misread_secrets, values_lost_to_comments
 from amfast.config.nodes import content_digest
 from amfast.config.schema import ConfigWalk, YamlCursor
 from amfast.config.tree import File, read_file
@@ -46,8 +46,8 @@ def load(
     Valid settings that amfast does not support are in :attr:`Config.unsupported`. Raises ConfigError with one line for
     each problem: file, line, column and reason.
     """
-    data = read_bytes(path, "the configuration file")
-    extra_data = read_extra_bytes(extra)
+    data = read_config_bytes(path, is_reload=earlier is not None)
+    extra_data = read_extra_bytes(extra, is_reload=earlier is not None)
     files_digest = hashlib.sha256(b"%d\n%b%b" % (len(data), data, extra_data or b"")).digest()
     if earlier is not None and earlier.files_digest == files_digest:
         return earlier
@@ -64,9 +64,14 @@ def load(
     return replace(config, files_digest=files_digest)
 
 
-def read_extra_bytes(path: str | Path) -> bytes | None:
+def read_config_bytes(path: str | Path, *, is_reload: bool = False) -> bytes:
+    """The content of the file of ``--config.file``. Raises ConfigError."""
+    return read_file_or_pipe(path, "the configuration file", is_reload=is_reload)
+
+
+def read_extra_bytes(path: str | Path, *, is_reload: bool = False) -> bytes | None:
     """The content of the file of ``--config.extra``; None if no file is named. Raises ConfigError."""
-    return read_bytes(path, "the file of --config.extra") if path else None
+    return read_file_or_pipe(path, "the file of --config.extra", is_reload=is_reload) if path else None
 
 
 def loads(
@@ -156,9 +161,10 @@ def _collector_paused() -> Iterator[None]:
 def _loads(data: bytes, name: str, walk: ConfigWalk) -> tuple[Config, File]:
     root = document(data, name)
     file = read_file(YamlCursor(walk, root))
+    secrets = misread_secrets(data, walk)
     walk.notes.clear()  # breaks a circle of references around the whole tree
     if walk.problems or file.route is None:
-        raise ConfigError("\n".join(lines_of(name, walk.problems)))
+        raise ConfigError("\n".join(lines_of(name, [*walk.problems, *secrets])))
     hashed = _hash(data)
     config = Config(
         global_=file.global_,
@@ -169,7 +175,9 @@ def _loads(data: bytes, name: str, walk: ConfigWalk) -> tuple[Config, File]:
         hash=hashed,
         hash_of_both=hashed,
         content_digest=content_digest(root),
-        warnings=tuple(lines_of(name, [*walk.warnings, *values_lost_to_comments(data, root)])),
+        warnings=tuple(
+            lines_of(name, [*walk.warnings, *secrets, *values_lost_to_comments(data, root, secrets)])
+        ),
         intervals=file.intervals,
         templates=file.templates,
         tracing=file.tracing,

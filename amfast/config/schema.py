@@ -14,7 +14,7 @@ from typing import Any, ClassVar, Final, Self
 from msgspec import Struct
 
 from amfast.config import unknown_keys
-from amfast.config.cursor import ConfigWalk, YamlCursor, describe, is_null, join_path, pairs
+from amfast.config.cursor import SECRETS, ConfigWalk, YamlCursor, describe, is_null, join_path, pairs
 from amfast.config.emit import Tree
 from amfast.config.nodes import Mapping, Node, Scalar, Sequence
 from amfast.config.variables import has_variable, is_variable, unreplaced
@@ -83,6 +83,8 @@ class Kind[T]:
 
     def value(self, cursor: YamlCursor) -> T:
         """The value at a cursor."""
+        if self.is_secret:
+            cursor.walk.notes.setdefault(SECRETS, []).append(cursor)
         return self.zero if is_null(cursor.node) else self.read(cursor)
 
 

@@ -5,9 +5,17 @@ import re
 import unicodedata
 from typing import Final
 
-_ODD: Final = "[\u00a0\u00ad\u1680\u2000-\u200f\u202a-\u202f\u205f\u2060\u3000\ufeff]"
+_ODD: Final = "[\u00a0\u00ad\u1680\u2000-\u200f\u202a-\u202f\u180e\u205f-\u2064\u2066-\u2069\u3000\ufeff]"
 """Characters that look like a space, or like nothing, but are text to YAML."""
-_ODD_IN_LINE = re.compile(rf"[ -]*(?:[a-z_]+:?)?({_ODD})")
+_ODD_IN_LINE = re.compile(rf"[ -]*(?:[\w.-]+:?)?({_ODD})", re.ASCII)
+_ODD_ANYWHERE: Final = rf"[\t\x85\u2028\u2029]|(?!(?<=[^\x00-\x7f])[\u200c\u200d][^\x00-\x7f]){_ODD}"
+"""Also tabs and the rare line breaks, but not the joiners within an emoji or a Persian word."""
+_UNNAMED: Final = {"\t": "tab", "\x85": "next line"}
+_POSITIONS_MAX: Final = 10
+_INDICATOR_FIRST = re.compile(
+    r"[ -]*[\w.-]+: +(?:([&*!|>,\]}])|([-?]) |([\[{])(?![^ ]*[:,](?: |\Z))[^ '\x22]+\Z)"
+)
+"""A value whose first character has a meaning in YAML. A list or a mapping mostly has a space or a quote."""
 _ODD_IN_TEXT = re.compile(rf"\A(?:{_ODD}|[\u2018\u2019\u201c-\u201e])|{_ODD}\Z|(?<=:){_ODD}")
 _TEMPLATE = re.compile(r"[ -]*(?:[a-z_]+: +)?(\{\{)")
 _LIST_THEN_TEXT = re.compile(r"[ -]*(?:[a-z_]+: +)?(\[).*\]\Z")
@@ -50,7 +58,7 @@ def unreadable(data: bytes, reason: str, character: int, position: int) -> Locat
 
 def numbered_lines(data: bytes) -> list[str]:
     """The lines of a file by their numbers, with an empty one before the first and after the last."""
-    return ["", *data.decode(_codec(data), "replace").removeprefix("\ufeff").splitlines(), ""]
+    return ["", *_decoded(data).splitlines(), ""]
 
 
 def unparsable(data: bytes, reason: str, line: int, column: int) -> Located:
@@ -58,15 +66,37 @@ def unparsable(data: bytes, reason: str, line: int, column: int) -> Located:
     lines = numbered_lines(data)
     line_text = lines[min(line, len(lines) - 1)]
     above = next((number for number in range(line - 1, 0, -1) if lines[number].strip(" ")), 0)
-    for number, text in ((line, line_text), (above, lines[above])):
-        if match := _ODD_IN_LINE.match(text):
+    suspects = (
+        (line, _ODD_IN_LINE.match(line_text)),
+        (above, _ODD_IN_LINE.match(lines[above])),
+        (line, re.compile(f"({_ODD})").match(line_text, column - 1)),
+    )
+    for number, match in suspects:
+        if match:
             return odd(match[1]), number, match.start(1) + 1
     if match := _TEMPLATE.match(line_text):
         return BRACES, line, match.start(1) + 1
     before = line_text[: column - 1].rstrip(" ")
     if reason.endswith(_MISSED) and (match := _LIST_THEN_TEXT.match(before)):
         return f"a text that begins with [ {_QUOTED}", line, match.start(1) + 1
+    # The parser notices an unclosed bracket only in the next line.
+    if "expected ','" in reason and (found := _indicator_first(lines[above], above, "[{")):
+        return found
+    found = _indicator_first(line_text, line)
+    if found and " " not in before[found[2] - 1 :]:
+        return found
     return _in_words(reason, before, line_text[column - 1 :]), line, column
+
+
+def _indicator_first(text: str, line: int, among: str = "") -> Located | None:
+    match = _INDICATOR_FIRST.match(text)
+    if match is None or match.lastindex is None:
+        return None
+    first = match[match.lastindex]
+    if among and first not in among:
+        return None
+    bracket = f"{first} is not closed at the end of the value; " if first in "[{" else ""
+    return f"{bracket}a text that begins with {first} {_QUOTED}", line, match.start(match.lastindex) + 1
 
 
 def _in_words(reason: str, before: str, rest: str) -> str:
@@ -96,9 +126,37 @@ def stray(text: str) -> tuple[int, str] | None:
 
 def odd(character: str) -> str:
     """Advice for a character that is invisible, or that looks like a space or a quote."""
-    name = unicodedata.name(character).lower()
+    name = name_of(character)
     lookalike = "quote" if "quotation" in name else "space"
-    return f"U+{ord(character):04X} ({name}) is no {lookalike} for YAML, replace or remove it"
+    return f"{name} is no {lookalike} for YAML, replace or remove it"
+
+
+def name_of(character: str) -> str:
+    """``U+00A0 (no-break space)``."""
+    return f"U+{ord(character):04X} ({_UNNAMED.get(character) or unicodedata.name(character).lower()})"
+
+
+def odd_in(text: str) -> str:
+    """The first character of a text that looks like a space or like nothing; empty if there is none."""
+    match = None if text.isprintable() else re.search(_ODD_ANYWHERE, text)
+    return match[0] if match else ""
+
+
+def odd_whitespace(data: bytes) -> list[str]:
+    """Each such character of a file with its positions, also in comments and within texts."""
+    positions: dict[str, list[str]] = {}
+    for number, line in enumerate(_decoded(data).splitlines(keepends=True), 1):
+        for match in re.finditer(_ODD_ANYWHERE, line):
+            positions.setdefault(match[0], []).append(f"{number}:{match.start() + 1}")
+    return [
+        f"{name_of(character)} at {', '.join(found[:_POSITIONS_MAX])}"
+        + (f" and {len(found) - _POSITIONS_MAX} more" if len(found) > _POSITIONS_MAX else "")
+        for character, found in positions.items()
+    ]
+
+
+def _decoded(data: bytes) -> str:
+    return data.decode(_codec(data), "replace").removeprefix("\ufeff")
 
 
 def _codec(data: bytes) -> str:

@@ -5,6 +5,7 @@ from pathlib import Path
 
 from amfast.cli.flags import Options
 from amfast.config.extra_file import check_no_orphans
+from amfast.config.load import read_config_bytes, read_extra_bytes
 from amfast.config.types import Config
 from amfast.daemon.environment import Environment
 from amfast.daemon.file_watch import FileWatch
@@ -55,6 +56,8 @@ class ConfigFile:
         if self._extra:
             attrs["extra"] = self._extra
         _log.info("Loading configuration file", extra={"attrs": attrs})
+        if self._latest is not None and any(Path(path).is_fifo() for path in (self._path, self._extra)):
+            _log.info("A pipe without a new writer keeps its last content", extra={"attrs": attrs})
         self._watch.reading()
         self._token_watch.reading()
         try:
@@ -95,6 +98,13 @@ class ConfigFile:
             raise ConfigError("\n".join(config.unsupported))
         if self._has_recorder:
             recorder.check_can_record(config.event_recorder)
+
+
+def wait_for_pipes(options: Options) -> None:
+    """Read the pipes before the event loop runs, because a loop that waits for a writer handles no signal."""
+    for read, path in ((read_config_bytes, options.config_file), (read_extra_bytes, options.config_extra)):
+        if Path(path).is_fifo():
+            read(path)
 
 
 def log_lines(log: logging.Logger, message: str, error: AmfastError, **attrs: str) -> None:

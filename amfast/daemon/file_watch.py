@@ -1,6 +1,7 @@
 """Notices that a file has changed, for ``--config.auto-reload``."""
 
 from pathlib import Path
+from stat import S_ISFIFO
 
 State = tuple[int, int, int] | None
 """The time of the last change, the size and the inode of a file; None if there is no file."""
@@ -33,4 +34,7 @@ def _state(path: Path) -> State:
         stat = path.stat()
     except OSError:
         return None
+    # The time of a pipe changes with the write that a read causes, so reloads would never end.
+    if S_ISFIFO(stat.st_mode):
+        return 0, 0, stat.st_ino
     return stat.st_mtime_ns, stat.st_size, stat.st_ino

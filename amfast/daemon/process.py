@@ -19,6 +19,7 @@ from amfast._ext.runtime.allocator import keep_freed
 from amfast.cli.flags import Options
 from amfast.daemon import garbage, preload
 from amfast.daemon.app import App
+from amfast.daemon.config_file import wait_for_pipes
 from amfast.daemon.environment import MACHINE
 from amfast.daemon.loop_clock import FlushClock, LoopClock
 from amfast.daemon.systemd import Systemd
@@ -38,6 +39,7 @@ log = logging.getLogger("amfast")
 
 def run(options: Options) -> int:
     """Run a node until a signal ends it, and return the exit status. Raises AmfastError if it cannot start."""
+    wait_for_pipes(options)
     preload.load()
     _raise_file_limit()
     keep_freed(FREED_BYTES_KEPT)

@@ -9,10 +9,11 @@ from typing import Final
 from amfast.config.access import Access
 from amfast.config.extra_file import losses
 from amfast.config.file_names import files_of
-from amfast.config.files import NOT_UTF8, flaw_of, read_bytes
-from amfast.config.load import loads, read_extra_bytes
+from amfast.config.files import NOT_UTF8, flaw_of
+from amfast.config.load import loads, read_config_bytes, read_extra_bytes
 from amfast.config.receivers.common import HttpIntegration
 from amfast.config.receivers.email import EmailConfig
+from amfast.config.syntax_errors import odd_whitespace
 from amfast.config.types import Config
 from amfast.daemon.config_warnings import examine
 from amfast.dispatch.route import build_routes
@@ -59,10 +60,12 @@ def run(
 def _passes(path: str, extra: str, call: Call, *, expand_env: bool, strict: bool) -> bool:
     and_extra = f" and '{extra}'" if extra else ""
     call.write(f"Checking '{path}'{and_extra}")
+    notes: list[str] = []
     try:
-        config = _read(path, extra, call.words.mode, expand_env=expand_env)
+        config = _read(path, extra, call.words.mode, notes, expand_env=expand_env)
     except AmfastError as error:
         call.write(f"  FAILED: {error}\n\n")
+        _write_notes(notes, call)
         return False
     templates = None
     fault = ""
@@ -81,7 +84,7 @@ def _passes(path: str, extra: str, call: Call, *, expand_env: bool, strict: bool
     root = build_routes(config.route)
     findings = examine(config, root)
     # Notes are no warnings, because a file that has passed --strict in somebody's CI has to keep passing.
-    notes = [*TimeTraps(config, root, findings.heartbeat_routes).notes(), *retirement_notes(config)]
+    notes += [*TimeTraps(config, root, findings.heartbeat_routes).notes(), *retirement_notes(config)]
     notes += merging_notes(config, root)
     notes += _unreadable_secrets(config)
     if templates is not None:
@@ -99,12 +102,16 @@ def _passes(path: str, extra: str, call: Call, *, expand_env: bool, strict: bool
     )
     for warning in warnings:
         call.warning(warning)
-    for note in notes:
-        call.warn(f"Note: {printable(note)}\n")
+    _write_notes(notes, call)
     if strict and warnings:
         call.warn(f"With --strict, '{printable(path)}' fails because of its warnings.\n")
         return False
     return not fault
+
+
+def _write_notes(notes: list[str], call: Call) -> None:
+    for note in notes:
+        call.warn(f"Note: {printable(note)}\n")
 
 
 def _unreadable_secrets(config: Config) -> Iterator[str]:
@@ -153,11 +160,13 @@ def _check_tokens(access: Access) -> tuple[list[str], str]:
     return warnings, line if unchecked else ""
 
 
-def _read(path: str, extra: str, mode: MatcherMode, *, expand_env: bool) -> Config:
-    data = sys.stdin.buffer.read() if path == _STDIN else read_bytes(path, "the configuration file")
-    config = loads(
-        data, path, mode, problem, extra=read_extra_bytes(extra), extra_name=extra, expand_env=expand_env
-    )
+def _read(path: str, extra: str, mode: MatcherMode, notes: list[str], *, expand_env: bool) -> Config:
+    """Load the files, and add their odd whitespace to ``notes``, as it may explain an error. Raises AmfastError."""
+    data = sys.stdin.buffer.read() if path == _STDIN else read_config_bytes(path)
+    extra_data = read_extra_bytes(extra)
+    for name, content in ((path, data), (extra, extra_data or b"")):
+        notes += (f"{name} has {found}" for found in odd_whitespace(content))
+    config = loads(data, path, mode, problem, extra=extra_data, extra_name=extra, expand_env=expand_env)
     if config.unsupported:  # a node refuses it, too
         raise ConfigError("\n".join(config.unsupported))
     return config

@@ -10,7 +10,7 @@ from urllib.parse import SplitResult, urlsplit
 from amfast.client.credentials import own_headers
 from amfast.client.errors import HttpError
 from amfast.client.tls import make_context
-from amfast.config.files import read_bytes
+from amfast.config.files import read_file_or_pipe
 from amfast.config.http import HttpConfig, OAuth2
 from amfast.config.lines import document, lines_of
 from amfast.config.schema import ConfigWalk, YamlCursor, read_block
@@ -30,7 +30,7 @@ def load(path: str) -> HttpConfig:
     if not path:
         return _DEFAULT
     walk = ConfigWalk(MatcherMode.FALLBACK, str(Path(path).parent))
-    root = document(read_bytes(path, "the file of --http.config.file"), path)
+    root = document(read_file_or_pipe(path, "the file of --http.config.file"), path)
     config = read_block(HttpConfig, YamlCursor(walk, root).based())
     if walk.problems:
         raise ConfigError("\n".join(lines_of(path, walk.problems)))

@@ -254,12 +254,11 @@ def _means_the_same(new: Config, printed: str, call: Call) -> bool:
 
 def _load(path: str, extra_path: str, nodes_extra: str | None, options: ReplayOptions, call: Call) -> Config:
     """Check files as a node does. In the result, relative file names stay as they are, to be compared."""
-    from amfast.config.files import read_bytes  # noqa: PLC0415 - slow to load
-    from amfast.config.load import loads, read_extra_bytes  # noqa: PLC0415
+    from amfast.config.load import loads, read_config_bytes, read_extra_bytes  # noqa: PLC0415
     from amfast.programs.replay.printed import NODES_EXTRA  # noqa: PLC0415
     from amfast.template.rendering import problem  # noqa: PLC0415
 
-    data = read_bytes(path, "the configuration file")
+    data = read_config_bytes(path)
     mode = call.words.mode
     extra = read_extra_bytes(extra_path) if extra_path else nodes_extra
     read = partial(loads, data, extra=extra, expand_env=options.config_expand_env, keeps_variables=True)

@@ -9,8 +9,7 @@ from functools import partial
 from os.path import realpath
 from typing import NamedTuple
 
-from amfast.config.files import read_bytes
-from amfast.config.load import loads, read_extra_bytes
+from amfast.config.load import loads, read_config_bytes, read_extra_bytes
 from amfast.config.types import Config
 from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import AmfastError
@@ -45,7 +44,7 @@ def read_templates(
     path: str, extra_path: str, mode: MatcherMode, present: Config | None = None
 ) -> LocalTemplates:
     """Raises AmfastError if a template file would fail a reload."""
-    data = read_bytes(path, "the configuration file")
+    data = read_config_bytes(path)
     extra = read_extra_bytes(extra_path) if extra_path else None
     read = partial(loads, data, mode=mode, extra=extra, keeps_variables=True)
     config = read(path, extra_name=extra_path)

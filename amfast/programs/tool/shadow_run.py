@@ -12,8 +12,7 @@ from pathlib import Path
 from typing import Final
 
 from amfast.config.cluster_tls import load_cluster_tls
-from amfast.config.files import read_bytes
-from amfast.config.load import loads, read_extra_bytes
+from amfast.config.load import loads, read_config_bytes, read_extra_bytes
 from amfast.config.types import Config
 from amfast.model.duration import format_duration
 from amfast.model.errors import AmfastError
@@ -73,7 +72,7 @@ def _load(options: ShadowOptions, call: Call) -> tuple[Config, Config]:
     """
     read = partial(
         loads,
-        unpacked(read_bytes(options.config_file, "the configuration file"), options.config_file),
+        unpacked(read_config_bytes(options.config_file), options.config_file),
         extra=read_extra_bytes(options.config_extra) if options.config_extra else None,
         extra_name=options.config_extra,
         keeps_variables=True,

@@ -56,6 +56,15 @@ Relative file names in `templates`, in `http_config` (apart from `client_certifi
 `incidentio_configs`) and in `event_recorder` are joined with the folder of the configuration file. All others,
 such as `url_file` or those in the `tls_config` of mails and traces, are relative to the working directory.
 
+## From a pipe
+
+`--config.file` and `--config.extra` may name a pipe, in the node and in the tool: `/dev/stdin`, `<(…)` or a named pipe.
+Write absolute file names in such a configuration, because its directory is `/dev` or `/dev/fd`.
+
+A start waits for the writer. A reload keeps what the pipe gave, and reads the templates and the other files anew. If a
+named pipe has a new writer by then, the reload takes that content, and fails unless the writer finishes within
+10 seconds. `--config.auto-reload` does not watch a pipe.
+
 ## Secrets from the environment
 
 With `--config.expand-env`, `${NAME}` in a secret stands for that variable of the node's environment:

@@ -5,7 +5,7 @@ from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
-from amfast.config.files import read_bytes
+from amfast.config.files import read_file_or_pipe
 from amfast.programs.load.outage.alerts import NumberedAlerts, OutageAlerts, silenced
 from amfast.programs.load.outage.flags import OutageSettings
 from amfast.programs.load.outage.routed_alerts import NUMBER_LABEL, RoutedAlerts
@@ -31,7 +31,9 @@ class Workload:
         if settings.config_file or self.saved:
             self.mail = Target("127.0.0.1", free_port())
             path = settings.config_file or Path("the tool's configuration")
-            data = read_bytes(path, "--config.file") if settings.config_file else settings.config.encode()
+            data = (
+                read_file_or_pipe(path, "--config.file") if settings.config_file else settings.config.encode()
+            )
             self.safe = safe_config(data, path, settings.receiver, self.mail)
 
     def config(self, scenario: OutageScenario) -> str:
