@@ -28,6 +28,7 @@ _DIGESTED_NODES_MAX: Final = 1000
 _PREFIX: Final = "tag:yaml.org,2002:"
 _TAGS: Final = frozenset(_PREFIX + kind for kind in ("bool", "float", "int", "map", "null", "seq", "str"))
 
+_STR: Final = f"{_PREFIX}str"
 _BOOL: Final = f"{_PREFIX}bool"
 _TAGGED: Final[dict[str, type | tuple[type, ...]]] = {
     _BOOL: bool,
@@ -50,12 +51,18 @@ Digest = Callable[[Mapping], Node]
 
 
 def compose(
-    data: bytes, *, alone: bool = False, pause: Callable[[], object] = bool, digest: Digest | None = None
+    data: bytes,
+    *,
+    alone: bool = False,
+    pause: Callable[[], object] = bool,
+    digest: Digest | None = None,
+    tagged: list[Node] | None = None,
 ) -> Node | None:
     """Read the first document of a text; None if there is none. Raises YamlError.
 
     With ``alone``, it is an error if anything follows the document. ``pause`` is called between steps of the work.
     ``digest`` gives the node that replaces each small mapping within the document, as long as that has no anchors.
+    With ``tagged``, a tag such as ``!unsafe`` is ignored as in yaml.v2, and its position is added to that list.
     """
     if len(data) > BYTES_MAX:
         raise YamlError(f"the file is larger than {BYTES_MAX >> 20} MiB")
@@ -65,7 +72,7 @@ def compose(
         if not parser.check_event(yaml.DocumentStartEvent):
             return None
         parser.get_event()
-        node = _Composer(data, digest).document(parser, pause)
+        node = _Composer(data, digest, tagged).document(parser, pause)
         if alone and parser.get_event() and not parser.check_event(yaml.StreamEndEvent):
             raise YamlError("more follows after the document")
     except yaml.MarkedYAMLError as error:
@@ -119,7 +126,8 @@ class _Open:
 
 
 class _Composer:
-    def __init__(self, data: bytes, digest: Digest | None) -> None:
+    def __init__(self, data: bytes, digest: Digest | None, tagged: list[Node] | None) -> None:
+        self._tagged = tagged
         self._data = data
         self._digest = digest
         self._open: list[_Open] = []
@@ -139,11 +147,13 @@ class _Composer:
                 continue
             tag = event.tag
             if tag is not None:
-                _check_tag(tag, mark.line + 1, mark.column + 1)
+                tag = self._known(tag, mark.line + 1, mark.column + 1)
                 _check_tagged(tag, event.value, mark.line + 1, mark.column + 1)
-            plain = event.implicit[0] or tag not in (None, "!", f"{_PREFIX}str")
+            plain = event.implicit[0] or tag not in (None, "!", _STR)
             # An alias can bring a secret to any key, and a text of several lines may have swallowed the next key.
-            may_be_secret = event.anchor is not None or (":" in event.value and end.line > mark.line)
+            may_be_secret = (
+                event.anchor is not None or tag != event.tag or (":" in event.value and end.line > mark.line)
+            )
             node = Scalar(event.value, plain, mark.line + 1, mark.column + 1, may_be_secret)
             if event.anchor is not None:
                 self._anchors[event.anchor] = node, 1, 1
@@ -179,7 +189,8 @@ class _Composer:
             if self._digest is not None and is_small_part and isinstance(closed.node, Mapping):
                 return self._add(self._digest(closed.node), 1, closed.depth + 1)
             return self._add(closed.node, closed.size, closed.depth + 1)
-        _check_tag(event.tag, line, column)
+        if event.tag is not None:
+            self._known(event.tag, line, column)
         self._anchors.pop(event.anchor, None)  # an alias inside would mean the collection itself
         if kind is yaml.SequenceStartEvent:
             items = Sequence([], line, column)
@@ -191,6 +202,15 @@ class _Composer:
             )
         _check_depth(len(self._open), self._open[-1].node)
         return None
+
+    def _known(self, tag: str, line: int, column: int) -> str:
+        """The tag, or that of a text in place of an ignored one. Raises YamlError."""
+        if tag == "!" or tag in _TAGS:
+            return tag
+        if self._tagged is None or not tag.startswith("!"):
+            raise YamlError(syntax_errors.TAG, line, column)
+        self._tagged.append(Scalar("", plain=False, line=line, column=column))
+        return _STR
 
     def _mark_keys_without_colons(self, entries: list[tuple[Node, Node]]) -> None:
         """In ``{password: ab,cd}`` and ``{password:abcd}``, YAML takes a part of the secret for such a key."""
@@ -231,11 +251,6 @@ def _with_pauses(next_event: Callable[[], object], pause: Callable[[], object]) 
 def _check_depth(depth: int, node: Node) -> None:
     if depth > DEPTH_MAX:
         raise YamlError(f"nested deeper than {DEPTH_MAX} levels", node.line, node.column)
-
-
-def _check_tag(tag: str | None, line: int, column: int) -> None:
-    if tag not in (None, "!") and tag not in _TAGS:
-        raise YamlError(syntax_errors.TAG, line, column)
 
 
 def _check_tagged(tag: str, text: str, line: int, column: int) -> None:

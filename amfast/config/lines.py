@@ -17,10 +17,10 @@ _QUOTED_CHARS: Final = 40
 """Errors that cut a value quote so much of it."""
 
 
-def document(data: bytes, name: str) -> Node:
-    """The first YAML document; an empty mapping if there is none. Raises ConfigError."""
+def document(data: bytes, name: str, tagged: list[Node] | None = None) -> Node:
+    """The first YAML document; an empty mapping if there is none. ``tagged`` is for ``compose``. Raises ConfigError."""
     try:
-        root = compose(data)
+        root = compose(data, tagged=tagged)
     except YamlError as error:
         raise ConfigError(f"{name}:{error.line}:{error.column}: {error}") from None
     if root is not None and is_template(root):

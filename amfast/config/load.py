@@ -15,8 +15,8 @@ from amfast.config.emit import Printed
 from amfast.config.extra_file import IN_EXTRA, IN_FIRST, joined, read_extra
 from amfast.config.files import read_file_or_pipe
 from amfast.config.lines import document, lines_of
-from amfast.config.misread import misread_secrets, values_lost_to_comments
-from amfast.config.nodes import content_digest
+from amfast.config.misread import IGNORED_TAG, misread_secrets, values_lost_to_comments
+from amfast.config.nodes import Node, content_digest
 from amfast.config.schema import ConfigWalk, YamlCursor
 from amfast.config.tree import File, read_file
 from amfast.config.types import Config
@@ -159,12 +159,13 @@ def _collector_paused() -> Iterator[None]:
 
 
 def _loads(data: bytes, name: str, walk: ConfigWalk) -> tuple[Config, File]:
-    root = document(data, name)
+    tagged: list[Node] = []
+    root = document(data, name, tagged)
     file = read_file(YamlCursor(walk, root))
-    secrets = misread_secrets(data, walk)
+    misread = [*misread_secrets(data, walk), *((node, IGNORED_TAG) for node in tagged)]
     walk.notes.clear()  # breaks a circle of references around the whole tree
     if walk.problems or file.route is None:
-        raise ConfigError("\n".join(lines_of(name, [*walk.problems, *secrets])))
+        raise ConfigError("\n".join(lines_of(name, [*walk.problems, *misread])))
     hashed = _hash(data)
     config = Config(
         global_=file.global_,
@@ -176,7 +177,7 @@ def _loads(data: bytes, name: str, walk: ConfigWalk) -> tuple[Config, File]:
         hash_of_both=hashed,
         content_digest=content_digest(root),
         warnings=tuple(
-            lines_of(name, [*walk.warnings, *secrets, *values_lost_to_comments(data, root, secrets)])
+            lines_of(name, [*walk.warnings, *misread, *values_lost_to_comments(data, root, misread)])
         ),
         intervals=file.intervals,
         templates=file.templates,

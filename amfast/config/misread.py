@@ -12,6 +12,9 @@ from amfast.config.syntax_errors import name_of, numbered_lines, odd_in
 _WORD: Final = re.compile(r"[ \t]+#[^\s#]\S*\s*\Z")
 """Matches a comment of one word. A real comment beside a key whose value follows below usually has several."""
 _WARNING: Final = "nothing is set, as # begins a comment: a text that begins with # needs quotes around it"
+IGNORED_TAG: Final = (
+    "! begins a tag in YAML, which is ignored: a text that begins with ! needs quotes around it"
+)
 _GLUED_ANCHOR: Final = re.compile(r"&[\w-]++\S")
 _BARE_TAG: Final = re.compile(r"!(?:\s|\Z)")
 _GLUED_COMMENT: Final = re.compile(r"[ \t]+#+[^\s#]")

@@ -84,7 +84,7 @@ def test_the_schema_takes_every_good_configuration_and_finds_most_of_what_is_wro
 
 def read(text: str) -> object:
     """The file as plain values, the way our reader of free-form values sees it."""
-    node = compose(text.encode())
+    node = compose(text.encode(), tagged=[])
     return plain(None if node is None else ANYTHING.value(YamlCursor(ConfigWalk(MatcherMode.FALLBACK), node)))
 
 

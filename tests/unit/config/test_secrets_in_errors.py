@@ -72,7 +72,7 @@ def test_no_error_quotes_a_mistyped_secret(file: str, frame: str, tmp_path: Path
 @pytest.mark.parametrize(
     ("value", "message"),
     [
-        ("!abc ", "4:30: this tag is not supported; a text that begins with ! needs quotes around it"),
+        ("!!abc ", "4:30: this tag is not supported; a text that begins with ! needs quotes around it"),
         (
             "*abc",
             "4:30: this alias refers to no anchor that is complete before it; a text that begins with *",

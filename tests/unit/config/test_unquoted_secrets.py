@@ -3,6 +3,7 @@
 import pytest
 
 from amfast.config.load import loads
+from amfast.config.misread import IGNORED_TAG
 from amfast.config.syntax_errors import odd_whitespace
 from amfast.model.errors import ConfigError
 
@@ -45,7 +46,7 @@ def test_a_secret_that_loses_characters_or_has_odd_ones_gets_a_warning(secret: s
 
 @pytest.mark.parametrize(
     "secret",
-    ["*kq7Vw", "!kq7Vw", "&kq7$Vw", "|kq7Vw", ">kq7Vw", "{kq7Vw}", "[kq7Vw]", "[kq7]Vw", "{kq7}Vw", "{kq7Vw",
+    ["*kq7Vw", "!!kq7Vw", "&kq7$Vw", "|kq7Vw", ">kq7Vw", "{kq7Vw}", "[kq7Vw]", "[kq7]Vw", "{kq7}Vw", "{kq7Vw",
      "[kq7Vw", "%kq7Vw", "@kq7Vw", "`kq7Vw", "kq7: Vw", "kq7Vw:", "- kq7Vw", "? kq7Vw", ",kq7Vw", "]kq7Vw",
      "*kq7$Vw", "!kq7{Vw", "!kq7!Vw"],
 )  # fmt: skip
@@ -69,6 +70,14 @@ def test_a_secret_that_is_read_as_meant_gets_no_warning(secret: str) -> None:
 @pytest.mark.parametrize("key", ["slack_api_url", "victorops_api_key", "slack_app_token"])
 def test_a_comment_after_a_secret_that_a_service_has_issued_is_a_comment(key: str) -> None:
     assert warnings("http://h #team", key) == ()
+
+
+def test_a_tag_is_ignored_as_by_alertmanager_with_a_warning_that_does_not_name_it() -> None:
+    slack = "  slack_configs: !x [{api_url: 'http://h', title: !unsafe '{{ .Status }}'}]\n"
+    config = loads(f"global:\n  smtp_auth_password: !kq7Vw\n{REST}{slack}", "am.yml")
+    assert config.global_.smtp_auth_password is None
+    assert config.receivers[0].integrations[0].title == "{{ .Status }}"
+    assert config.warnings == tuple(f"am.yml:{at}: {IGNORED_TAG}" for at in ("2:23", "6:18", "6:51"))
 
 
 def test_a_secret_in_a_list_and_one_in_amfast_yml_get_the_warning() -> None:

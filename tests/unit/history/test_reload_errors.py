@@ -9,7 +9,7 @@ from tests.support.histories import NodeWithHistory, run_node
 
 def test_the_error_names_the_place_and_does_not_quote_it(tmp_path: Path) -> None:
     async def main(node: NodeWithHistory) -> None:
-        (tmp_path / "am.yml").write_text("route: !hunter2")
+        (tmp_path / "am.yml").write_text("route: !!hunter2")
         node.app.reload_soon()
         await node.clock.sleep(10)
         (entry,) = await node.entries("event=reloaded")
@@ -23,7 +23,7 @@ def test_of_an_unexpected_failure_only_the_type_is_recorded(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def main(node: NodeWithHistory) -> None:
-        monkeypatch.setattr("amfast.config.load.read_bytes", lambda *_: int("hunter2"))
+        monkeypatch.setattr("amfast.config.load.read_config_bytes", lambda *_, **__: int("hunter2"))
         node.app.reload_soon()
         await node.clock.sleep(10)
         (entry,) = await node.entries("event=reloaded")
