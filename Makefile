@@ -6,24 +6,31 @@ export CYTHON_CACHE_DIR := $(CURDIR)/build/cython
 
 .PHONY: setup setup-tests build lint types ui newest bytecode test-bytecode check test test-rest test-all durations cluster docs bench soak guest wheel dist constraints clean
 
-setup: .venv/ready
+setup: .venv/ready-dev
 
+# Only what a node needs, so that `make cluster` downloads no test dependency.
 .venv/ready: scripts/setup .python-version pyproject.toml constraints.txt
 	scripts/setup
+	touch $@
+
+.venv/ready-dev: .venv/ready
+	$(VENV_PYTHON) scripts/requirements.py dev >.venv/requirements.txt
+	$(VENV_PYTHON) -m pip --quiet --disable-pip-version-check install --constraint constraints.txt \
+		--requirement .venv/requirements.txt </dev/null
 	touch $@
 
 setup-tests:
 	@scripts/setup-tests
 
 # Compiled extensions beside their sources; quick when nothing changed.
-build: setup
+build: .venv/ready
 	$(VENV_PYTHON) setup.py --quiet build_ext --inplace
 
 lint: setup
 	$(VENV_PYTHON) -m ruff check
 	$(VENV_PYTHON) -m ruff format --check
 
-types: build
+types: setup build
 	$(VENV_PYTHON) -m mypy
 	$(VENV_PYTHON) -m mypy.stubtest --allowlist scripts/stubtest-allowlist.txt --ignore-unused-allowlist amfast._ext
 
@@ -40,12 +47,12 @@ newest: setup-tests build
 	scripts/newest $(or $(ARGS),-n 4 --dist loadfile --no-loadscope-reorder --tier=quick)
 
 # The tests start hundreds of processes, and each would compile all modules if Python is set to write no bytecode.
-bytecode: build
+bytecode: setup build
 	$(VENV_PYTHON) -m compileall -q amfast
 
 # Each of pytest's processes would rewrite the assertions of all tests, and wait for the modules that tests compile.
 # An error in a test file is left for the run itself to report.
-test-bytecode: build
+test-bytecode: setup build
 	-env -u PYTHONDONTWRITEBYTECODE $(VENV_PYTHON) -m pytest --collect-only -p no:cacheprovider >/dev/null
 
 # Six at a time, also with two cores: much of what takes long waits for processes. A file's tests stay together, as
@@ -76,7 +83,7 @@ cluster: build
 	$(VENV_PYTHON) examples/cluster/run.py $(ARGS)
 
 # The pages of the reference that come from the code, and the outputs in the page about commands.
-docs: build
+docs: setup build
 	$(VENV_PYTHON) -m tests.support.generated_pages.config_pages >docs/reference/alertmanager-yml.md
 	$(VENV_PYTHON) -m tests.support.generated_pages.config_pages --extra >docs/reference/amfast-yml.md
 	$(VENV_PYTHON) -m tests.support.generated_pages.flags_page >docs/reference/flags.md
@@ -88,7 +95,7 @@ bench: bytecode
 	PYTHONPATH=. $(VENV_PYTHON) bench/renew.py $(ARGS)
 
 # Two hours, or `make soak ARGS='--minutes 10'`.
-soak: build
+soak: setup build
 	$(VENV_PYTHON) -m tests.e2e.soak $(ARGS)
 
 # The packages under systemd, in pods and through power cuts, on emulated machines. It needs root on Debian 12, and micromamba.

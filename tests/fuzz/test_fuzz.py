@@ -32,7 +32,7 @@ def build(tmp_path_factory: pytest.TempPathFactory) -> Path:
     if shutil.which("clang") is None:
         pytest.skip("needs clang (Debian package clang)")
     if importlib.util.find_spec("atheris") is None:
-        pytest.skip("needs atheris, which has no wheel for this machine")
+        pytest.skip("needs atheris, which has no wheel for this Python or this machine")
     folder = tmp_path_factory.mktemp("fuzz")
     _run("tests/fuzz/build", str(folder))
     return folder
