@@ -29,7 +29,7 @@ class _Stack(greenlet):
 
     def run(self) -> None:
         # No local variable holds work or result, which an idle stack would keep alive. An error ends the stack.
-        while True:
+        while self.work:
             self.results.append(self.work.pop()())
             cast("greenlet", self.parent).switch(None)
 
@@ -70,8 +70,10 @@ def steps_of[T](work: Callable[[], T]) -> Generator[None, None, T]:
     finally:
         del work, resume  # Either may hold an error, which would form a cycle with this frame.
     stack.gr_context = None
-    if stack.is_reusable:
+    if stack.is_reusable and _spare.stack is None:
         _spare.stack = stack
+    else:
+        stack.switch()  # A suspended greenlet refers to itself, and is never freed. Without work it ends.
     return cast("T", stack.results.pop())
 
 

@@ -3,9 +3,11 @@
 import asyncio
 import gc
 import sys
+import weakref
 from contextvars import ContextVar
 
 import pytest
+from greenlet import getcurrent, greenlet
 
 from amfast.runtime.pausing import pause_point, steps_of, with_pauses
 from amfast.runtime.slices import completed
@@ -50,6 +52,21 @@ def test_two_coroutines_take_turns_and_each_keeps_its_context() -> None:
 
     assert asyncio.run(main()) == [("a", "a"), ("b", "b")]
     assert seen == ["a", "b", "a", "b"]
+
+
+def test_work_that_overlaps_or_is_nested_leaks_no_stack() -> None:
+    stacks: list[weakref.ref[greenlet]] = []
+
+    def work() -> None:
+        stacks.append(weakref.ref(getcurrent()))
+        pause_point()
+
+    for _ in range(10):
+        first, second = steps_of(work), steps_of(lambda: completed(steps_of(work)))
+        next(first)
+        completed(second)
+        completed(first)
+    assert len({stack() for stack in stacks} - {None}) <= 1
 
 
 @pytest.mark.parametrize("waits_at_pause_point", [True, False])
