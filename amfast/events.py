@@ -76,6 +76,8 @@ class Notified(Struct, frozen=True):
     index: int
     muted_among: Iterable[Alert] = ()
     """The alerts of the flush, if some of them are muted."""
+    passed: Iterable[Alert] = ()
+    """The alerts that are not muted, including those that ``send_resolved`` or ``only_changes`` has left out."""
 
 
 class Delivered(NamedTuple):

@@ -1,6 +1,5 @@
 """The sections ``tracing`` and ``event_recorder``."""
 
-import re
 from collections import Counter
 from dataclasses import dataclass
 from typing import ClassVar, Final
@@ -9,7 +8,7 @@ from amfast.config.addresses import SECRET_URL
 from amfast.config.containers import TEXTS, BlockOf, ListOf
 from amfast.config.headers import HEADERS, Headers
 from amfast.config.http import HttpConfig
-from amfast.config.kinds import BOOL, DURATION, FILE, FLOAT, INT, SECRET_TEXT, TEXT, Secret, Text, Word
+from amfast.config.kinds import BOOL, DURATION, FILE, FLOAT, INT, SECRET_TEXT, TEXT, Secret, Word
 from amfast.config.schema import Block, YamlCursor, key, rows_of
 from amfast.config.tls import TlsConfig
 
@@ -36,22 +35,12 @@ class Tracing(Block):
     timeout_ns: int = key(DURATION, 0, "Time limit of a request; if unset, 10s.", name="timeout")
 
 
-class _OutputName(Text):
-    is_text = False
-
-    def read(self, cursor: YamlCursor) -> str:
-        name = super().read(cursor)
-        if not re.fullmatch(r"[A-Za-z0-9_.-]{0,128}", name):
-            cursor.refuse("expected at most 128 letters, digits, hyphens, underscores and periods")
-        return name
-
-
 @dataclass(frozen=True, slots=True)
 class Output(Block):
     """What all outputs of events have."""
 
     name: str = key(
-        _OutputName(),
+        TEXT,
         "",
         "Its name in metrics and logs. With one, events have [the schema v2](events.md#two-schemas).",
     )

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from tests.support.events import FACTS, Recorded, distinct, events_of
+from tests.support.events import FACTS, UNNAMED_FACTS, Recorded, distinct, events_of
 from tests.support.reference import OurAlertmanager
 
 
@@ -25,6 +25,11 @@ def test_the_same_events_are_recorded_with_the_same_words(ours: Recorded) -> Non
         "alertmanagerStartupEvent", "alertmanagerShutdownEvent", "alertCreated", "alertGrouped", "alertResolved",
         "notification", "silenceCreated", "silenceUpdated", "silenceMutedAlert", "inhibitionMutedAlert",
     }  # fmt: skip
+
+
+def test_outputs_without_a_name_keep_the_older_schema(tmp_path: Path) -> None:
+    found = distinct(events_of(OurAlertmanager, tmp_path, is_named=False).file)
+    assert found == distinct(json.loads(UNNAMED_FACTS.read_text()))
 
 
 def test_events_come_in_the_order_in_which_things_happen(ours: Recorded) -> None:

@@ -1,9 +1,11 @@
 """Records the events of a node that gets alerts and silences.
 
-``python -m tests.support.events PROGRAM`` renews ``tests/vectors/events.json``, which was recorded with version 0.34.
+``python -m tests.support.events PROGRAM`` renews ``tests/vectors/events.json``, recorded with version 0.35.1.
+``events_unnamed.json`` has the schema of outputs without a name. It is from 0.34, the last version that accepts them.
 """
 
 import json
+import re
 import sys
 import tempfile
 import time
@@ -16,6 +18,7 @@ from tests.support.reference import ReferenceAlertmanager
 from tests.support.sink import Sink
 
 FACTS = Path(__file__).parents[1] / "vectors" / "events.json"
+UNNAMED_FACTS = FACTS.with_name("events_unnamed.json")
 _WITHIN_S = 60.0
 _ZERO = "0001-01-01T00:00:00Z"
 
@@ -41,11 +44,11 @@ receivers:
   - {url: 'URL/tell', send_resolved: false}
 - name: nobody
 event_recorder:
-  file_outputs: [{path: events.jsonl}]
-  stdout_outputs: [{}]
+  file_outputs: [{name: the archive, path: events.jsonl}]
+  stdout_outputs: [{name: the archive}]
   webhook_outputs:
-  - {url: 'URL/one?token=secret'}
-  - {url: 'URL/many', batch: true, batch_flush_interval: 300ms}
+  - {name: 'é/1', url: 'URL/one?token=secret'}
+  - {name: many, url: 'URL/many', batch: true, batch_flush_interval: 300ms}
 """
 
 Event = dict[str, Any]
@@ -59,7 +62,7 @@ class Recorded:
         self.posts = posts
 
 
-def events_of(program: type[ReferenceAlertmanager], folder: Path) -> Recorded:
+def events_of(program: type[ReferenceAlertmanager], folder: Path, *, is_named: bool = True) -> Recorded:
     """The events of a node through a day of alerts, from its start to its end."""
     sink = Sink()
     file = folder / "events.jsonl"
@@ -75,9 +78,13 @@ def events_of(program: type[ReferenceAlertmanager], folder: Path) -> Recorded:
 
     try:
         config = _CONFIG.replace("URL", sink.url("/hook"))
+        if not is_named:
+            config = re.sub(r"(?<=\{)name: [^,}]*(, )?", "", config)
         alertmanager = program(folder, config, more=["--enable-feature=event-recorder"])
         try:
             _day(alertmanager, config, wait_for)
+            if is_named:
+                _replace_an_alert(alertmanager, wait_for)
         finally:
             alertmanager.close()
         posts = [(path.removeprefix("/hook"), json.loads(body)) for path, body in sink.posts(1)]
@@ -140,6 +147,27 @@ def _day(
     )
 
 
+def _replace_an_alert(
+    node: ReferenceAlertmanager, wait_for: Callable[[Callable[[list[Event]], bool]], None]
+) -> None:
+    """One flush has a firing, a resolved and several muted alerts, also for the webhook without ``send_resolved``."""
+    labels = {"alertname": "A2", "severity": "warning"}
+    matchers = [{"name": "host", "value": "[a-c]", "isRegex": True, "isEqual": True}]
+    silence = {"matchers": matchers, "startsAt": _in(-5), "endsAt": _in(3600), "createdBy": "me"}
+    node.post_silence(silence | {"comment": "hosts", "annotations": {"ticket": "7"}})
+    source = {"labels": labels | {"severity": "critical", "zone": "z"}}
+    muted = [{"labels": labels | {"host": host, "zone": "z" if host == "x" else "y"}} for host in "abcx"]
+    first, second = ({"labels": labels | {"host": host}} for host in "mn")
+    node.post_alerts([source, first, *muted])
+    wait_for(lambda events: len(_of_kind(events, "notification")) == 8)
+    node.post_alerts([first | {"startsAt": _in(-5), "endsAt": _in(0)}, second])
+    wait_for(
+        lambda events: (
+            len(_of_kind(events, "notification")) == 10 and "A2" in str(_of_kind(events, "alertResolved"))
+        )
+    )
+
+
 def _in(seconds: float) -> str:
     return (datetime.now(UTC) + timedelta(seconds=seconds)).isoformat().replace("+00:00", "Z")
 
@@ -156,6 +184,10 @@ def comparable(event: Event) -> Event:
 def _plain(value: Any, key: str) -> Any:
     if key == "alertmanagerStartupEvent":
         return {}  # a version, which a program built by hand does not have
+    if key == "notification" and "fingerprint" in value["alerts"][0] and (muted := value.get("mutedAlerts")):
+        # The muted alerts come last. Alertmanager has the inhibited ones before the silenced ones.
+        passed, rest = value["alerts"][: -len(muted)], value["alerts"][-len(muted) :]
+        value = value | {"alerts": passed + sorted(rest, key=lambda alert: alert["fingerprint"])}
     if isinstance(value, dict):
         return {name: _plain(one, name) for name, one in value.items()}
     if isinstance(value, list):

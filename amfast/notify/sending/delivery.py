@@ -535,6 +535,7 @@ class Delivery(DeliveryRecords):
                     integration=integration.kind,
                     index=integration.index,
                     muted_among=flush.muted_among or (),
+                    passed=due.alerts,
                 )
             )
         if recording.to_history is not None:

@@ -3,6 +3,7 @@
 import hashlib
 from collections.abc import Callable, Iterable
 from functools import lru_cache
+from itertools import chain
 from typing import Any, Final
 
 from amfast._ext.alerts.fingerprint import alert_hash
@@ -81,13 +82,14 @@ def _as_in_v1(event: Notified) -> tuple[Iterable[Alert], list[Iterable[int]]]:
 
 
 def _as_in_v2(event: Notified) -> tuple[Iterable[Alert], list[Iterable[int]]]:
-    """Return the notified and the muted alerts, and the fingerprints of the firing, the resolved and the muted ones."""
-    notified = {alert_hash(alert.labels): alert for alert in event.alerts}
+    """Return the flush's alerts, the muted ones last, and the fingerprints of the firing, resolved and muted ones."""
+    # The notified alerts win, because one that has ended unnotified is sent as firing.
+    passed = {alert_hash(alert.labels): alert for alert in chain(event.passed, event.alerts)}
     among = {alert_hash(alert.labels): alert for alert in event.muted_among}
-    muted = {label_hash: among[label_hash] for label_hash in sorted(among.keys() & event.muted)}
-    return (notified | muted).values(), [
+    muted = {label_hash: among[label_hash] for label_hash in event.muted if label_hash in among}
+    return (passed | muted).values(), [
         [alerts[label_hash].fingerprint for label_hash in hashes if label_hash in alerts]
-        for hashes, alerts in ((event.firing, notified), (event.resolved, notified), (muted, muted))
+        for hashes, alerts in ((event.firing, passed), (event.resolved, passed), (muted, muted))
     ]
 
 
