@@ -767,6 +767,7 @@ def _render_labels(
         reason="unknown",
         external_url=external_url,
         now_ns=flush.now_ns,
+        aggregation=flush.aggregation,
     )
     data = seen.data_of(notification, route_labels_rendered=False)
     labels, failed = yield from steps_of(partial(templates.route_labels, data))

@@ -193,6 +193,7 @@ class Retests:
             reason=FIRST,
             external_url=self._external_url,
             now_ns=now_ns,
+            aggregation=route.aggregation,
         )
         if route.options.labels_are_templates and (templates := self._coordinator.templates) is not None:
             data = data_of(notification, route_labels_rendered=False)

@@ -307,6 +307,8 @@ class Flush(Struct, frozen=True):
     """See :attr:`amfast.dispatch.route.Route.shifts`."""
     pager_of: Callable[[Labels], PagerTimers] | None = None
     """For a receiver with a ``min_age``, the pagers of one alert. Its group may have the alerts of several teams."""
+    aggregation: str = ""
+    """See :attr:`amfast.dispatch.route.Route.aggregation`."""
     is_extra_flush: bool = False
     """For a receiver with a ``min_age``, whether the flush comes between the regular ones."""
     unusual: Unusual = USUAL

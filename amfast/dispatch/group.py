@@ -646,6 +646,7 @@ class Group(GroupSchedule):
             route.options.group_wait_ns,
             route.shifts,
             self._pager_of if self._shared.pipeline.min_age_ns else None,
+            route.aggregation,
         )
 
     async def _prepare(

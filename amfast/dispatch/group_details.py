@@ -92,6 +92,7 @@ class GroupDetails:
                 now_ns=now_ns,
                 deadline_us=now_us,
                 route_labels=route.options.labels,
+                aggregation=route.aggregation,
             )
             shown, _problems = yield from self._render_labels(flush, snapshot.alerts())
             self._shown[rows.values] = shown

@@ -6,6 +6,8 @@ from dataclasses import dataclass, field
 from itertools import compress
 from typing import NamedTuple
 
+from xxhash import xxh64_hexdigest
+
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import (
     DEFAULT_GROUP_INTERVAL_NS,
@@ -79,10 +81,15 @@ class Route:
     """The hours of this route, and then those of its twins, which have the same key and receiver."""
     asked_labels: frozenset[str] = frozenset()
     """The names in the matchers of this route and of those above it."""
+    aggregation: str = field(init=False, default="")
+    """``.Aggregation`` of templates: a hash that routes with the same key, receiver and ``group_by`` share."""
     _index: MatcherIndex[int] | None = field(init=False, repr=False, default=None)
     """The positions of the children, by what they need to match; None without children."""
 
     def __post_init__(self) -> None:
+        group_by = ALL_LABELS if self.options.group_by_all else sorted(self.options.group_by) or ("",)
+        hashed = b"".join(part.encode() + b"\xff" for part in (self.key, self.options.receiver, *group_by))
+        object.__setattr__(self, "aggregation", xxh64_hexdigest(hashed))
         if self.children:
             index: MatcherIndex[int] = MatcherIndex()
             for position, child in enumerate(self.children):

@@ -23,6 +23,16 @@ FailureReason = Literal[
     "authError",
     "rateLimited",
 ]
+FailureCause = Literal[
+    "templateError",
+    "fileReadError",
+    "configError",
+    "encodingError",
+    "requestError",
+    "missingContext",
+    "contextDeadlineExceeded",
+]
+"""What is behind a failure with the reason ``other``. Only the metrics show it, and it decides nothing."""
 ESCALATION_LABEL: Final = "amfast_escalated_after"
 """The notifications of a receiver with ``min_age`` have that duration in this route label, such as ``15m``."""
 
@@ -67,6 +77,8 @@ class Notification:
     """Whether it pages somebody on call, so that it must not be the silent edit of an earlier message."""
     needs: Mapping[int, Need] = field(default_factory=dict)
     """By their hashes, the needs of the group's alerts. A firing one that is missing here is unanswered."""
+    aggregation: str = ""
+    """See :attr:`amfast.dispatch.route.Route.aggregation`."""
     done: set[str] = field(default_factory=set)
     """What earlier attempts have achieved, such as recipients reached, so that a retry does only the rest."""
     secrets: set[str] = field(default_factory=set, repr=False)
@@ -137,10 +149,12 @@ class NotifyError(Exception):
         after_s: float = 0.0,
         is_unanswered: bool = False,
         suspect: Suspect | None = None,
+        cause: FailureCause | None = None,
     ) -> None:
         super().__init__(text)
         self.retry = retry
         self.reason = reason
+        self.cause = cause
         self.after_s = after_s
         self.suspect = suspect
         self.status = 0

@@ -10,6 +10,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, Notification, NotifyError
 from amfast.notify.decision.due import Due
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.health.metrics import shown_reason
 from amfast.notify.log.log_keys import Key
 from amfast.notify.pipeline import Pipeline, Step
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget, FinishDelivery, Renew, Watch
@@ -57,6 +58,10 @@ class _TracedDelivery(Delivery):
                 while (end := await super()._attempt(outgoing, refresh)) is RunEnd.IN_LINE:
                     pass  # The spans end with their task, so the message waits in this one.
             except NotifyError as error:
+                span.set("alerting.notify.error.reason", shown_reason(self.integration.kind, error))
+                span.set("alerting.notify.receiver.name", outgoing.flush.receiver)
+                span.set("alerting.notify.integration.name", self.integration.kind)
+                span.set("alerting.notify.integration.index", self.integration.index)
                 span.fail(str(error))
                 raise
             return end

@@ -104,7 +104,9 @@ class FallbackTexts:
             try:
                 return mark(self.of_all_or_fewer(template, chars_max, limit.note, html=True, enough=chars))
             except TemplateError as error:
-                raise NotifyError(brief(error), retry=False, suspect="template") from None
+                raise NotifyError(
+                    brief(error), retry=False, suspect="template", cause="templateError"
+                ) from None
 
         text = of_all(enough)
         whole = of_all if enough < min(len(text), chars_max) else None

@@ -107,9 +107,9 @@ def text_in_file(path: str, key: str) -> str:
         return read_secret(path)
     except OSError as error:
         text = f"cannot read {key} {path}: {error.strerror or type(error).__name__}"
-        raise NotifyError(text, retry=False) from None
+        raise NotifyError(text, retry=False, cause="fileReadError") from None
     except UnicodeDecodeError:
-        raise NotifyError(f"{key} {path} {NOT_UTF8}", retry=False) from None
+        raise NotifyError(f"{key} {path} {NOT_UTF8}", retry=False, cause="fileReadError") from None
 
 
 def hidden(text: str, secrets: Iterable[str]) -> str:

@@ -1,7 +1,7 @@
 """Renders the templates in a nested value of the configuration, and interprets their output.
 
 A rendered text is read as YAML: if it is a number, a boolean, null, a list or a mapping, that becomes the value.
-A text in quotes is the text within them, which is how ``toJson`` keeps a number from becoming one.
+A string of JSON is the text within its quotes, which is how ``toJson`` keeps a number from becoming one.
 Any other stays as it is, also if that reading would lose a part of it, as with ``[FIRING:1] DiskFull`` or ``#ops``.
 
 The values of a long text would take ten times its size. So each mapping in it is turned into JSON as soon as it is
@@ -43,8 +43,10 @@ _ALERT: Final = re.compile(
 )
 """This matches an alert of a list as ``toJson`` writes it. JSON reads that as YAML does, and many times faster."""
 _PLAIN_JSON: Final = re.compile(r"0|[1-9][0-9]{0,17}|\[\]")
-_QUOTED: Final = re.compile(r"""\s*+(?:"(?:[^"\\\n]++|\\.)*+"|'(?:[^'\n]++|'')*+')\s*+""")
-"""This matches one line in quotes. YAML would join several lines."""
+_JSON_STRING: Final = re.compile(
+    r'[ \t\r\n]*+"(?:[^"\\\x00-\x1f]++|\\["\\bfnrt]|\\u[0-9a-fA-F]{4})*+"[ \t\r\n]*+'
+)
+"""This leaves out the escaped slash, which Alertmanager's reader of YAML rejects."""
 _BEGINS_FLOW: Final = re.compile(r"\s*+[\[{]")
 _COMMENT: Final = re.compile(r"(?:^|\s)#")
 _HEADLINE: Final = re.compile(r"\s*\[(?:FIRING(?::\s*\d+)?|RESOLVED)\]")
@@ -123,7 +125,7 @@ def _meaning(rendered: str) -> Any:  # noqa: ANN401 - any JSON value
     except YamlError:
         return rendered
     if isinstance(value, str):
-        return value if _QUOTED.fullmatch(rendered) else rendered
+        return value if _JSON_STRING.fullmatch(rendered) else rendered
     return rendered if _loses_a_comment(rendered, value) else value
 
 

@@ -56,6 +56,7 @@ class Sender[C: HttpIntegration](Notifier[C]):
                 retry=retry,
                 is_unanswered=error.lost,
                 suspect=error.suspect,
+                cause="contextDeadlineExceeded" if error.suspect == "timeout" else "requestError",
             ) from None
         self._sent_secrets = answer.secrets
         if answer.doubt:  # No service of a known kind takes a message and then redirects.

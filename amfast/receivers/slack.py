@@ -168,8 +168,7 @@ class Slack(Chat[SlackConfig]):
             return False
         try:
             if config.update_message and is_edit(notification):
-                target = {"channel": channel, "ts": first}
-                await self._insist(fallback, _UPDATE_URL, target | body | target)
+                await self._insist(fallback, _UPDATE_URL, body | {"channel": channel, "ts": first})
                 notification.is_edited = config.post_updates_to_thread
             if config.post_updates_to_thread:
                 await self._insist(fallback, url, body | {"channel": channel, "thread_ts": first})
@@ -263,7 +262,8 @@ def message(config: SlackConfig, fallback: FallbackTexts) -> dict[str, Any]:
         head |= filled(text=fallback.marked(head.get("text", "")))
     if not (attachment.get("title", "").strip() or _shows_something(head, attachment)):
         attachment["title"] = cut_to_chars(fallback.instead_of_blank(_TITLE), _TITLE_CHARS)
-    return head | {"attachments": [attachment]}
+    channel = filled(channel=head.pop("channel", ""))  # Alertmanager writes the channel last.
+    return head | {"attachments": [attachment]} | channel
 
 
 def _addressed(config: SlackConfig, fallback: FallbackTexts) -> dict[str, Any]:

@@ -209,14 +209,14 @@ class Texts:
         try:
             return self.rendered(template)
         except TemplateError as error:
-            raise NotifyError(brief(error), retry=False, suspect="template") from None
+            raise NotifyError(brief(error), retry=False, suspect="template", cause="templateError") from None
 
     def needed(self, template: str, key: str) -> str:
         """Render the value of ``key``, which no default can replace. Raises NotifyError."""
         try:
             return self.templates.text(template, self.data)
         except TemplateError as error:
-            raise NotifyError(f"{key}: {brief(error)}", retry=False) from None
+            raise NotifyError(f"{key}: {brief(error)}", retry=False, cause="templateError") from None
 
     def as_far_as_it_goes(
         self, template: str, *, html: bool = False, stop_at: int = UNSTOPPED
@@ -232,7 +232,7 @@ class Texts:
         try:
             return self.rendered(template, html=True, stop_at=stop_at)
         except TemplateError as error:
-            raise NotifyError(brief(error), retry=False, suspect="template") from None
+            raise NotifyError(brief(error), retry=False, suspect="template", cause="templateError") from None
 
     def secret(self, template: str, key: str) -> str:
         """Render the secret that ``key`` configures, and have errors mask it.
@@ -242,8 +242,8 @@ class Texts:
         try:
             text = self.templates.text(template, self.data).strip()
         except TemplateError as error:
-            raise NotifyError(f"{key}: {discreet(error)}", retry=False) from None
+            raise NotifyError(f"{key}: {discreet(error)}", retry=False, cause="templateError") from None
         if not text:
-            raise NotifyError(f"{key} is empty", retry=False)
+            raise NotifyError(f"{key} is empty", retry=False, cause="configError")
         self.notification.secrets.add(text)
         return text

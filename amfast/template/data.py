@@ -1,6 +1,7 @@
 """Makes the data that templates see from a notification (docs/reference/templates.md, The data)."""
 
 from dataclasses import dataclass, field
+from operator import attrgetter
 from typing import ClassVar, Final
 
 from amfast.model.flush_alerts import Alerts as FlushAlerts
@@ -10,7 +11,7 @@ from amfast.model.severity import urgency_of
 from amfast.template import meter
 from amfast.template.alert_lists import ALERTS, FlushedAlerts, PlainAlerts, TemplateAlerts
 from amfast.template.labels import KV, KeyValues
-from amfast.template.values import BOOL, STRING, GoKind, StructField, Type
+from amfast.template.values import BOOL, STRING, Function, GoKind, StructField, Type
 
 
 @dataclass(slots=True, kw_only=True)
@@ -28,6 +29,8 @@ class Data:
     common_annotations: KeyValues = field(default_factory=KeyValues)
     route_labels: KeyValues = field(default_factory=KeyValues)
     external_url: str = ""
+    group_key: str = ""
+    aggregation: str = ""
     route_labels_rendered: bool = False
     """If this is true, ``route_labels`` are already rendered. Otherwise they are templates."""
     steps_max: int = field(default=0, compare=False, repr=False)
@@ -58,6 +61,11 @@ DATA: Final = Type(
         StructField("ExternalURL", STRING, "external_url", "externalURL"),
         StructField("routeLabelsRendered", BOOL, "route_labels_rendered"),
     ),
+    # As methods, these two stay out of ``toJson .`` and of what ``{{ . }}`` prints, which are those of 0.35.1.
+    methods={
+        "GroupKey": Function("GroupKey", (), STRING, attrgetter("group_key")),
+        "Aggregation": Function("Aggregation", (), STRING, attrgetter("aggregation")),
+    },
     is_exact=True,
 )
 POINTER: Final = Type("*template.Data", GoKind.POINTER, elem=DATA, is_exact=True)
@@ -82,6 +90,8 @@ def data_of(
         common_annotations=KeyValues(annotations),
         route_labels=KeyValues(notification.route_labels),
         external_url=notification.external_url,
+        group_key=notification.group_key,
+        aggregation=notification.aggregation,
         route_labels_rendered=route_labels_rendered,
         steps_max=steps_for(len(listed)),
     )

@@ -1,7 +1,8 @@
 """Finds what a template asks of the data although it can never be there, such as ``.Labels`` outside a ``range``.
 
 It follows the type of the dot through all branches and calls. Where a type is not certain, nothing is reported.
-On its way it finds the regular expressions that are written out, and wrong or too large.
+On its way it finds the regular expressions that are written out, and wrong or too large, and a duration
+that stands where ``addDuration`` takes the time.
 """
 
 import difflib
@@ -91,12 +92,12 @@ class _Check:
     def _pipe(self, pipe: nodes.PipeNode, dot: Type | None, variables: Variables) -> Type | None:
         value = None
         for command in pipe.commands:
-            self._expression(command)
+            self._literals(command)
             value, *_ = [self._operand(argument, dot, variables) for argument in command.arguments]
         variables |= {variable.names[0]: value for variable in pipe.variables}
         return value
 
-    def _expression(self, command: nodes.CommandNode) -> None:
+    def _literals(self, command: nodes.CommandNode) -> None:
         match command.arguments:
             case [
                 nodes.IdentifierNode(name="match" | "reReplaceAll") as function,
@@ -107,6 +108,8 @@ class _Check:
                     checked(text)
                 except PatternError as error:
                     raise _MistakeError(f"{self._where(function)}fails: {error}") from None
+            case [nodes.IdentifierNode(name="addDuration") as function, _, nodes.StringNode()]:
+                raise _MistakeError(f"{self._where(function)}fails: write the duration first, then the time")
 
     def _operand(self, node: nodes.Node, dot: Type | None, variables: Variables) -> Type | None:
         if isinstance(node, nodes.DotNode):

@@ -63,13 +63,8 @@ def _printed(items: Value, go_type: Type) -> list[str]:
     return texts
 
 
-def _add_duration(first: Value, second: Value) -> Integer:
-    """Move a time, and return Unix milliseconds. The arguments are of different types, so either order will do."""
-    text, time = (second, first) if type_of(first) is TIME else (first, second)
-    if type_of(text) is not STRING or type_of(time) is not TIME:
-        raise FunctionError(
-            f"addDuration expects a string and a time, got {type_of(first)} and {type_of(second)}"
-        )
+def _add_duration(text: str, time: GoTime) -> Integer:
+    """Move a time, and return Unix milliseconds."""
     try:
         return Integer(time.plus(parse_go_duration(text)).ns // MILLISECOND, INT64)
     except DurationError as error:
@@ -139,7 +134,7 @@ FUNCTIONS: Final[Mapping[str, Function]] = {
         ("urlUnescape", (STRING,), STRING, encodings.query_unescape),
         ("date", (STRING, TIME), STRING, lambda layout, time: time.format(layout)),
         ("tz", (STRING, TIME), TIME, lambda name, time: time.within(zones.load(name))),
-        ("addDuration", (ANY, ANY), INT64, _add_duration),
+        ("addDuration", (STRING, TIME), INT64, _add_duration),
         ("humanizeDuration", (ANY,), STRING, humanize_duration),
         ("toDate", (STRING, STRING), TIME, _date_or_zero),
         ("mustToDate", (STRING, STRING), TIME, timeparsing.parse),

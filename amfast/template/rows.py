@@ -15,7 +15,15 @@ from amfast.template.alert_lists import AlertList, FlushedAlerts, TemplateAlert
 from amfast.template.meter import Meter
 from amfast.template.nodes import RangeNode, VariableNode
 
-_OF_WHOLE_GROUP: Final = ("Receiver", "GroupLabels", "CommonLabels", "CommonAnnotations", "ExternalURL")
+_OF_WHOLE_GROUP: Final = (
+    "Receiver",
+    "GroupLabels",
+    "CommonLabels",
+    "CommonAnnotations",
+    "ExternalURL",
+    "GroupKey",
+    "Aggregation",
+)
 """These fields of the data stay as they are when it lists fewer alerts."""
 _ROW_BYTES: Final = 130
 """A row takes this much beside its text."""

@@ -1,4 +1,4 @@
-"""The metrics of our node beside those of Alertmanager 0.34 to which the same happened."""
+"""The metrics of our node beside those of Alertmanager 0.35.1 to which the same happened."""
 
 import json
 from pathlib import Path

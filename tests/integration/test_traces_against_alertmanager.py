@@ -11,7 +11,7 @@ from tests.support.traces import FACTS, traces_of
 NOT_OURS = ("inhibit.", "silence.", "http.")
 """Spans of single alerts, whose work is done in tables here, and of parts of a request."""
 
-NOT_SET = {"alerting.route.id", "network.protocol.version", "http.request.header.content-type"}
+NOT_SET = {"alerting.alerts.muted.count", "network.protocol.version", "http.request.header.content-type"}
 
 
 @pytest.fixture(scope="module")
@@ -50,11 +50,7 @@ def test_the_spans_say_the_same_as_far_as_both_say_it(ours: list[dict[str, Any]]
         shared = theirs.keys() & span["attributes"].keys()
         assert {name: span["attributes"][name] for name in shared} == {name: theirs[name] for name in shared}
         missing = theirs.keys() - shared
-        assert missing <= {
-            "alerting.route.id",
-            "network.protocol.version",
-            "http.request.header.content-type",
-        }, span["name"]
+        assert missing <= NOT_SET, span["name"]
 
 
 def test_a_request_is_the_root_of_its_span_and_named_by_method_and_path(ours: list[dict[str, Any]]) -> None:

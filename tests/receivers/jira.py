@@ -3,6 +3,7 @@
 import json
 from typing import Any
 
+from tests.receivers.webhook import QUOTED
 from tests.support.receivers import Case
 from tests.support.recording_server import Reply
 
@@ -71,6 +72,7 @@ def _jira(*searches: Any, transitions: tuple[str, ...] = ("Done", "Back to work"
 
 CASES = {
     "a new issue": Case(_AT + _NEEDED, "one", _jira()),
+    "quotes": Case(_AT + _NEEDED + f"fields: {json.dumps({'texts': QUOTED})}\n", "one", _jira()),
     "busy at first": Case(
         _AT + _NEEDED,
         "one",

@@ -2,6 +2,7 @@
 
 import json
 
+from tests.receivers.webhook import QUOTED
 from tests.support.receivers import THROUGH_PROXY, Case
 
 _V2 = "url: http://127.0.0.1:{port}/v2/enqueue\nrouting_key: R\n"
@@ -54,6 +55,7 @@ CASES = {
     "one": Case(_V2, "one, resolved"),
     "several": Case(_V2, "several, one resolved, all resolved"),
     "everything": Case(_V2 + _EVERYTHING, "one, resolved"),
+    "quotes": Case(_V2 + f"details: {json.dumps({'texts': QUOTED})}\n"),
     "long": Case(_V2 + _ANNOTATIONS, "long"),
     "too large": Case(_V2 + _TOO_LARGE, "long"),
     "scripts": Case(_V2 + _ANNOTATIONS, "scripts"),

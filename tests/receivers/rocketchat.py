@@ -73,6 +73,5 @@ actions:
     ),
 }
 
-_OWN_USER = {name: ["header x-user-id"] for name, case in CASES.items() if _WHO in case.config}
-INTENDED = _OWN_USER | {"everything empty": ["header x-user-id", "body.attachments[0]"]}
-"""A receiver's own user counts before the global file, as since 0.35. A blank message gets the default title."""
+INTENDED = {"everything empty": ["body.attachments[0]"]}
+"""A blank message gets the default title."""

@@ -25,6 +25,7 @@ CASES = {
     "long text": Case(
         _HOOK + "text: '{{ range .Alerts }}{{ .Annotations.description }}{{ end }}'", "long", _OK
     ),
+    "throttled at first": Case(_HOOK, "one", ((429, {"Retry-After": "1"}, ""), *_OK)),
     "scripts": Case(_HOOK + "text: '{{ .CommonAnnotations.summary }}'", "scripts", _OK),
     "markup": Case(_HOOK + "text: '{{ .CommonAnnotations.SortedPairs }}'", "markup", _OK),
     "bare": Case(_HOOK, "bare", _OK),

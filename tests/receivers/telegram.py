@@ -17,6 +17,8 @@ _FLOOD: Reply = (
     '"parameters": {"retry_after": 1}}',
 )
 _LOST: Reply = (502, {}, "<html>")
+_LINKS = '{{ range 700 }}<a href="http://a.b/c">&lt;é&#x41;</a> {{ end }}'
+"""This has far more characters than Telegram allows, but fewer visible ones."""
 
 
 def _case(config: str, alerts: str = "one", replies: tuple[Reply, ...] = (_SENT,)) -> Case:
@@ -37,6 +39,7 @@ CASES = {
     "markdown 2": _case(_BOT + "parse_mode: MarkdownV2\n", "markup"),
     "html": _case(_BOT, "markup"),
     "long": _case(_BOT + "parse_mode: ''\n", "long"),
+    "long links": _case(_BOT + f"message: '{_LINKS}'\n"),
     "scripts": _case(_BOT, "scripts"),
     "bare": _case(_BOT, "bare"),
     "empty values": _case(_BOT, "empty values"),

@@ -15,6 +15,7 @@ CASES = {
     ),
     "a room that is empty": Case(_URL.replace("R", "'{{ .CommonLabels.nothing }}'")),
     "long": Case(_URL + "message: '{{ (index .Alerts 0).Annotations.description }}'\n", "long"),
+    "throttled at first": Case(_URL, "one", ((429, {"Retry-After": "1"}, ""), (200, {}, "{}"))),
     "scripts": Case(_URL, "scripts"),
     "markup": Case(_URL, "markup"),
     "bare": Case(_URL, "bare"),

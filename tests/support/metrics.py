@@ -1,13 +1,12 @@
 """The metrics of a node to which everything has happened that they tell apart.
 
-``python -m tests.support.metrics PROGRAM`` renews ``tests/vectors/metrics.json``, recorded with version 0.34.
+``python -m tests.support.metrics PROGRAM`` renews ``tests/vectors/metrics.json``, recorded with version 0.35.1.
 """
 
 import json
 import sys
 import tempfile
 import time
-from collections.abc import Mapping
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any, TypedDict
@@ -23,6 +22,7 @@ FEATURES = {
     "more labels": "event-recorder,receiver-name-in-metrics,group-key-in-metrics,alert-names-in-metrics",
 }
 _WITHIN_S = 60.0
+_LEFT_OUT = ("go_", "alertmanager_api_connect_")
 _TYPES = {0: "counter", 1: "gauge", 2: "summary", 4: "histogram"}
 
 _CONFIG = """
@@ -48,8 +48,8 @@ receivers:
 - name: unused
   slack_configs: [{api_url: 'http://127.0.0.1:1/', channel: c}]
 event_recorder:
-  file_outputs: [{path: events.jsonl}]
-  webhook_outputs: [{url: 'URL/secret'}]
+  file_outputs: [{name: the archive, path: events.jsonl}]
+  webhook_outputs: [{name: collector, url: 'URL/secret'}]
 """
 
 
@@ -83,7 +83,7 @@ class Fact(TypedDict):
 
 
 def metrics_of(program: type[ReferenceAlertmanager], folder: Path, features: str) -> dict[str, Fact]:
-    """All families but those of the language's runtime, by name."""
+    """All families but those of the language's runtime and of the Connect API, by name."""
     authority = Authority(folder)
     tls = tls_file(folder, "tls", trusted=authority.file, pair=authority.sign("node"))
     flags = [
@@ -99,13 +99,8 @@ def metrics_of(program: type[ReferenceAlertmanager], folder: Path, features: str
         node = program(folder, _CONFIG.replace("URL", sink.url("/hook")), more=flags)
         try:
             _happen(node)
-            places = {
-                str(folder): "FOLDER",
-                sink.url("/hook"): "URL",
-                f"{sink.url('')}/<secret>": "URL/secret",
-            }
             found = families(node.scrape())
-            return {name: _fact(family, places) for name, family in found.items() if name[:3] != "go_"}
+            return {name: _fact(family) for name, family in found.items() if not name.startswith(_LEFT_OUT)}
         finally:
             node.close()
     finally:
@@ -138,14 +133,9 @@ def _happen(node: ReferenceAlertmanager) -> None:
         time.sleep(0.1)
 
 
-def _fact(family: Any, places: Mapping[str, str]) -> Fact:
-    def plain(text: str) -> str:
-        for place, name in places.items():
-            text = text.replace(place, name)
-        return text
-
+def _fact(family: Any) -> Fact:
     def values(metric: Any) -> list[str]:
-        return [plain(label.value) for label in sorted(metric.label, key=lambda label: label.name)]
+        return [label.value for label in sorted(metric.label, key=lambda label: label.name)]
 
     first = family.metric[0]
     found = sorted((values(metric), metric.gauge.value or metric.counter.value) for metric in family.metric)

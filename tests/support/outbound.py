@@ -1,7 +1,7 @@
 """Ways in which a webhook can be configured to go out, and what the outside sees of each.
 
 ``python -m tests.support.outbound PROGRAM`` runs them through an Alertmanager and renews the facts in
-``tests/vectors/outbound.json``, which were recorded with version 0.34.
+``tests/vectors/outbound.json``, which were recorded with version 0.35.1.
 """
 
 import base64

@@ -26,7 +26,7 @@ Beside ``CASES`` a module may have
 - ``VARYING``: regular expressions for what differs in each run, such as random numbers. They are looked for in request
   lines, in ``name: value`` of each header, and in bodies, and what they match (or their first group) becomes ``…``.
 
-Record what Alertmanager 0.34 does, for some kinds or for all, in ``tests/vectors/receivers/KIND.json``::
+Record what Alertmanager 0.35.1 does, for some kinds or for all, in ``tests/vectors/receivers/KIND.json``::
 
     python -m tests.support.receivers PROGRAM [KIND …]
 
@@ -147,7 +147,7 @@ def module_of(kind: str) -> Any:
 
 
 def known(kind: str) -> Seen:
-    """What Alertmanager 0.34 was seen to do."""
+    """What Alertmanager 0.35.1 was seen to do."""
     return dict(json.loads((FOLDER / "vectors" / "receivers" / f"{kind}.json").read_text()))
 
 

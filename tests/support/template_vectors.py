@@ -57,18 +57,12 @@ def _same(ours: str, theirs: str) -> bool:
     return ours == theirs
 
 
-def _is_old_join(case: dict[str, Any], theirs: str) -> bool:
-    """Whether Go refuses what is no list of strings, as ``join`` did before Alertmanager 0.35."""
-    is_refused = "expected []string" in theirs or "for arg of type []string" in theirs
-    return is_refused and theirs.startswith("error: ") and "join" in case["text"]
-
-
 def differences(cases: list[dict[str, Any]], same: Callable[[str, str], bool] = _same) -> list[str]:
     """The cases in which our result differs from Go's, as readable lines."""
     wrong = []
     for case in cases:
         ours, theirs = rendered(case), expected(case)
-        if not (same(ours, theirs) or _is_old_join(case, theirs)):
+        if not same(ours, theirs):
             what = case.get("title", case["text"])
             wrong.append(f"{what!r} with {case.get('data')}\n    Go:   {theirs!r}\n    ours: {ours!r}")
     return wrong

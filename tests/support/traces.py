@@ -1,6 +1,6 @@
 """A collector of traces on the loopback (OTLP over HTTP), and what nodes have sent to one.
 
-``python -m tests.support.traces PROGRAM`` renews ``tests/vectors/traces.json``, which was recorded with version 0.34.
+``python -m tests.support.traces PROGRAM`` renews ``tests/vectors/traces.json``, which was recorded with version 0.35.1.
 """
 
 import gzip

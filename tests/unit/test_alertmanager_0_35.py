@@ -1,4 +1,4 @@
-"""What Alertmanager 0.34.1 to 0.35.0 add and correct, as their release notes and pull requests say. None was run."""
+"""What Alertmanager 0.34.1 to 0.35.1 add and correct."""
 
 import asyncio
 import json
@@ -28,6 +28,7 @@ from tests.support.alerts import alert
 from tests.support.coordinated_node import CoordinatedNode
 from tests.support.corpus import framed
 from tests.support.http import GivenHttp, at_once, notification, notify
+from tests.support.one_integration import OneIntegration
 from tests.support.states import silencing
 from tests.support.templates import renderer
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
@@ -206,6 +207,38 @@ def test_a_failure_has_the_reason_of_its_status(body: str, status: int, reason: 
     assert failure(body, answer(status, error_code=status)).reason == reason
 
 
+_UNREACHED = HttpError("cannot connect")
+_TIMED_OUT = HttpError("no answer", suspect="timeout")
+
+
+@pytest.mark.parametrize(
+    ("body", "error", "reason"),
+    [
+        ("pagerduty_configs: [{routing_key: k}]", _UNREACHED, "requestError"),
+        ("pagerduty_configs: [{service_key: k, timeout: 1s}]", _TIMED_OUT, "contextDeadlineExceeded"),
+        ("pagerduty_configs: [{routing_key_file: /no/such/file}]", _UNREACHED, "fileReadError"),
+        ("pagerduty_configs: [{service_key: '{{ .CommonLabels.absent }}'}]", _UNREACHED, "configError"),
+        ("pagerduty_configs: [{routing_key: '{{ index .Alerts 9 }}'}]", _UNREACHED, "templateError"),
+        ("wechat_configs: [{corp_id: '{{ index .Alerts 9 }}', api_secret: s}]", _UNREACHED, "templateError"),
+        ("wechat_configs: [{corp_id: c, api_secret_file: /no/such/file}]", _UNREACHED, "other"),
+        ("wechat_configs: [{corp_id: c, api_secret: s}]", _UNREACHED, "other"),
+        ("webhook_configs: [{url: 'http://hook/'}]", _UNREACHED, "other"),
+        ("webhook_configs: [{url_file: /no/such/file}]", _UNREACHED, "other"),
+        (TELEGRAM % "timeout: 1s", _TIMED_OUT, "other"),
+    ],
+)
+def test_only_pagerduty_and_wechat_count_failures_by_their_causes(
+    body: str, error: HttpError, reason: str
+) -> None:
+    kind = body.partition("_configs")[0]
+    with OneIntegration(kind) as rig:
+        rig.answer(*[failure(body, error)] * 100)
+        rig.flush(ALERT, until_s=20)
+        rig.stop()
+        failures = rig.context.counts.of(kind, "team").failures
+        assert [name for name, count in failures.items() if count] == [reason]
+
+
 def test_a_long_text_beyond_ascii_is_cut_for_webex() -> None:
     made, http = integration(WEBEX % f"message: {'€' * 3000}")
     notify(made, ALERT)
@@ -242,7 +275,7 @@ def test_wechat_is_not_asked_for_a_token_if_a_template_of_its_credentials_fails(
         ('{{ .CommonLabels.SortedPairs | join "," }}', "{alertname X}"),
         ('{{ stringSlice "a" "b" | join "-" }}|{{ join "," list }}|{{ join "," nil }}', "a-b||"),
         ('{{ toDate "2006" "1970" | addDuration "-30m" }}', "-1800000"),
-        ('{{ addDuration (toDate "2006" "1970") "1.5s" | printf "%d %[1]T" }}', "1500 int64"),
+        ('{{ addDuration "1.5s" (toDate "2006" "1970") | printf "%d %[1]T" }}', "1500 int64"),
     ],
 )
 def test_the_new_functions_of_templates(template: str, text: str) -> None:
@@ -255,7 +288,7 @@ def test_the_new_functions_of_templates(template: str, text: str) -> None:
         ('{{ join "," "a" }}', "join expects a slice or array, got string"),
         ('{{ join "," .CommonLabels }}', "join expects a slice or array, got template.KV"),
         ('{{ addDuration "1d" now }}', "error calling addDuration"),
-        ('{{ addDuration "1h" "1h" }}', "expects a string and a time"),
+        ('{{ addDuration now "1h" }}', "wrong type for value; expected string; got time.Time"),
         (
             '{{ $a := list (printf "%9999d" 1) }}{{ range 999 }}{{ $_ := join "" $a }}{{ end }}',
             "too long|steps|limit",
@@ -272,13 +305,15 @@ def test_the_new_functions_refuse_what_they_cannot_do(template: str, message: st
     [
         ("123", 123),
         ('"123"', "123"),
-        (" '007'\n", "007"),
+        (" '007'\n", " '007'\n"),
+        (' "007"\n', "007"),
+        (r'"D:\backup\archive"', r'"D:\backup\archive"'),
         ('"a\\nb"', "a\nb"),
         ('"a" #b', '"a" #b'),
         ('"a\nb"', '"a\nb"'),
     ],
 )
-def test_a_text_in_quotes_stays_a_string_in_json(rendered: str, meant: object) -> None:
+def test_only_a_string_of_json_loses_its_quotes(rendered: str, meant: object) -> None:
     assert render_deeply({"id": rendered}, str) == {"id": meant}
 
 
@@ -419,11 +454,11 @@ def test_a_reload_whose_client_gives_up_ends_and_holds_up_no_other() -> None:
     ("outputs", "message"),
     [
         ("stdout_outputs: [{name: a}, {name: a}]", "stdout_outputs: the name 'a' is there twice"),
-        ("stdout_outputs: [{name: 'a b'}]", "name: expected at most 128 letters"),
+        ("stdout_outputs: [{name: 'a b/é'}], file_outputs: [{name: a, path: p}]", ""),
         ("stdout_outputs: [{name: a}, {}, {}], file_outputs: [{name: a, path: p}]", ""),
     ],
 )
-def test_names_of_outputs_are_simple_and_unique_within_their_kind(outputs: str, message: str) -> None:
+def test_names_of_outputs_are_unique_within_their_kind(outputs: str, message: str) -> None:
     text = f"{framed('receiver', '')}event_recorder: {{{outputs}}}"
     if message:
         with pytest.raises(ConfigError, match=message):

@@ -13,7 +13,7 @@ from amfast.notify.health.attempts import UNANSWERED_US, Attempt, Attempts, Doub
 from amfast.notify.health.failed_addresses import FailedAddresses
 from amfast.notify.health.failing import note_overdue, outage_of, was_sent
 from amfast.notify.health.failure_log import NOTHING_WRITTEN, LoggedOutage, end_outage, logged_outage
-from amfast.notify.health.metrics import IntegrationCounts
+from amfast.notify.health.metrics import IntegrationCounts, shown_reason
 from amfast.notify.log.log_keys import Key
 from amfast.notify.queue.limits import PAUSE_MAX_S
 from amfast.notify.queue.outage import Outage
@@ -272,7 +272,7 @@ class AttemptReport:
         self.given_up(due, error)
         self._log(logging.ERROR, "Sending failed, trying again at the next interval", err=str(error))
         text = f"{self._flush.receiver}/{self._name}: {error}"
-        return NotifyError(text, retry=False, reason=error.reason)
+        return NotifyError(text, retry=False, reason=error.reason, cause=error.cause)
 
     def cut_off(self, due: Due, error: NotifyError | None, *, is_dead: bool) -> None:
         """Report that the flush has ended without a success. ``is_dead`` says that the destination fails for all."""
@@ -312,7 +312,7 @@ class AttemptReport:
 
     def _count_failure(self, due: Due, error: NotifyError) -> None:
         self.is_failing = True
-        self._counts.failures[error.reason] += 1
+        self._counts.failures[shown_reason(due.case.role.kind, error)] += 1
         self._show(str(error), None)
         self._record_unless_queued(due, error, is_retried=False)
 

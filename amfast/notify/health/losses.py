@@ -9,6 +9,7 @@ from amfast.model.outcome_words import NEVER_ARRIVED, NEVER_CONFIRMED, WAITED_FO
 from amfast.model.timestamp import NS
 from amfast.notify.decision.case import Case
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.health.metrics import shown_reason
 from amfast.notify.log.formats import key_of_lost
 from amfast.notify.log.log_keys import ALL_GROUPS, IntegrationName
 from amfast.notify.log.nflog import LOGGED_INTERVALS, NotificationLog
@@ -40,7 +41,7 @@ def report_loss(context: DeliveryContext, case: Case) -> None:
     cause = down_error or NotifyError(WAITED_FOR_PERMIT, retry=False)
     why = str(cause)
     counts = context.counts.of(key[2], flush.receiver)
-    counts.failures[cause.reason] += 1
+    counts.failures[shown_reason(key[2], cause)] += 1
     counts.losses += 1
     attrs = {"receiver": flush.receiver, "integration": f"{key[2]}[{key[3]}]", "aggrGroup": flush.group_key}
     doubt = " as far as the node knows" if cause.may_have_arrived else ""

@@ -8,10 +8,18 @@ from msgspec import Struct, field
 
 from amfast.config.receivers import BUILT
 from amfast.model.metric import Family, Histogram
-from amfast.model.notification import FailureReason
+from amfast.model.notification import FailureCause, FailureReason, NotifyError
 from amfast.notify.health.duplicates import Duplicates
 
 LATENCY_BOUNDS_S = (1.0, 5.0, 10.0, 15.0, 20.0)
+_REASONS = (*get_args(FailureReason), *get_args(FailureCause))
+_COUNTED_CAUSES = {"pagerduty": get_args(FailureCause), "wechat": ("templateError",)}
+"""By kind, the causes that Alertmanager counts apart. It counts all others as ``other``, which users' rules select."""
+
+
+def shown_reason(kind: str, error: NotifyError) -> str:
+    """Return the reason that metrics and traces give for the failure of an integration of this kind."""
+    return error.cause if error.cause and error.cause in _COUNTED_CAUSES.get(kind, ()) else error.reason
 
 
 class IntegrationCounts(Struct):
@@ -20,7 +28,7 @@ class IntegrationCounts(Struct):
     notifications: int = 0
     requests: int = 0
     failed_requests: int = 0
-    failures: dict[str, int] = field(default_factory=lambda: dict.fromkeys(get_args(FailureReason), 0))
+    failures: dict[str, int] = field(default_factory=lambda: dict.fromkeys(_REASONS, 0))
     """The notifications that were given up, by reason."""
     losses: int = 0
     """The failures that no later flush makes good."""

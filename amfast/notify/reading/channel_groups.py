@@ -44,9 +44,16 @@ async def supposed_notification(
     if min_age_ns := dispatcher.pipeline_of(route).min_age_ns:
         route_labels = {**route_labels, ESCALATION_LABEL: format_duration(min_age_ns)}
     route_labels = dict(sorted(route_labels.items()))
-    url = context.external_url
     return Notification(
-        receiver, flush.group_key, flush.group_labels, route_labels, alerts, "unknown", url, flush.now_ns
+        receiver,
+        flush.group_key,
+        flush.group_labels,
+        route_labels,
+        alerts,
+        "unknown",
+        context.external_url,
+        flush.now_ns,
+        aggregation=route.aggregation,
     )
 
 
@@ -118,7 +125,7 @@ def _may_notify(delivery: Delivery, channel: bytes) -> bool:
 async def _shown_texts(delivery: Delivery, make_notification: _MakeNotification) -> tuple[str, str]:
     """See :attr:`amfast.notify.sending.storm_draft.ChannelGroup.shown_texts`."""
     notification = await make_notification()
-    empty = replace(notification, alerts=notification.alerts.first(0), group_labels={})
+    empty = replace(notification, alerts=notification.alerts.first(0), group_labels={}, group_key="")
     shown_text = delivery.integration.shown_text
     render = steps_of(lambda: (shown_text(notification), shown_text(empty)))
     return await in_steps(render, delivery.context.clock.pause)

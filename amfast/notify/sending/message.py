@@ -76,6 +76,7 @@ def build_notification(due: Due, external_url: str) -> Notification:
         due.is_repeat_due,
         _must_be_noticed(flush, due),
         _needs(case, due),
+        flush.aggregation,
     )
 
 

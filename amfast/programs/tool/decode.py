@@ -134,6 +134,8 @@ _DATA: Final = _both_cases(
         "commonAnnotations": ("common_annotations", _labels),
         "routeLabels": ("route_labels", _labels),
         "externalURL": ("external_url", _text),
+        "groupKey": ("group_key", _text),
+        "aggregation": ("aggregation", _text),
     }
 )
 _ALERT: Final = _both_cases(

@@ -220,6 +220,7 @@ def _notification(config: Config, receiver: Receiver, trial: Trial) -> Notificat
         reason="first notification",
         external_url=trial.external_url,
         now_ns=time.time_ns(),
+        aggregation=route.aggregation,
     )
 
 

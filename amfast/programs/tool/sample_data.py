@@ -2,6 +2,7 @@
 
 from typing import Final
 
+from amfast.model.labels import format_labels
 from amfast.template import gotime
 from amfast.template.alert_lists import TemplateAlert, TemplateAlerts
 from amfast.template.data import Data, DataItself
@@ -39,6 +40,8 @@ def sample(now: gotime.GoTime) -> Data:
         common_labels=KeyValues(labels),
         common_annotations=KeyValues(annotations),
         external_url="https://example.com",
+        group_key=f"{{}}:{format_labels(_pairs('grouplabel'))}",
+        aggregation="0123456789abcdef",
     )
 
 

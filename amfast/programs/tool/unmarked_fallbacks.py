@@ -96,6 +96,7 @@ def _sample(receiver: str, route: Route) -> Notification:
         reason=FIRST,
         external_url="http://localhost:9093",
         now_ns=_NOW_NS,
+        aggregation=route.aggregation,
     )
 
 

@@ -1,4 +1,4 @@
-"""Makes ``tests/vectors/default_templates.json`` anew: its data go through the amtool of Alertmanager 0.34.
+"""Makes ``tests/vectors/default_templates.json`` anew: its data go through the amtool of Alertmanager 0.35.1.
 
 ``python -m tests.conformance.defaults.make /path/to/amtool``. A case is added by writing its name and data into the
 file.

@@ -8,6 +8,7 @@ import (
 	"html/template"
 	"math"
 	"net/url"
+	"reflect"
 	"regexp"
 	"strconv"
 	"strings"
@@ -21,7 +22,7 @@ var functions = map[string]any{
 	"toUpper":   strings.ToUpper,
 	"toLower":   strings.ToLower,
 	"trimSpace": strings.TrimSpace,
-	"join":      func(sep string, all []string) string { return strings.Join(all, sep) },
+	"join":      joinPrinted,
 	"match":     regexp.MatchString,
 	"reReplaceAll": func(pattern, replacement, text string) string {
 		return regexp.MustCompile(pattern).ReplaceAllString(text, replacement)
@@ -149,4 +150,23 @@ func small(s float64) string {
 		s *= 1000
 	}
 	return fmt.Sprintf("%.4g%ss", s, unit)
+}
+
+// joinPrinted prints each item of a list of any type. No value counts as an empty list.
+func joinPrinted(separator string, list any) (string, error) {
+	if list == nil {
+		return "", nil
+	}
+	items := reflect.ValueOf(list)
+	if kind := items.Kind(); kind != reflect.Slice && kind != reflect.Array {
+		return "", fmt.Errorf("join expects a slice or array, got %T", list)
+	}
+	var text strings.Builder
+	for i := range items.Len() {
+		if i > 0 {
+			text.WriteString(separator)
+		}
+		fmt.Fprint(&text, items.Index(i).Interface())
+	}
+	return text.String(), nil
 }

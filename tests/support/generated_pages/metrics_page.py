@@ -27,14 +27,21 @@ _HEAD: Final = """# Metrics
 curl -s http://localhost:9093/metrics
 ```
 
-The node has all metrics of Alertmanager 0.34 except `go_*`, under the same names, and more that begin with `amfast_`.
-So dashboards and rules for Alertmanager work unchanged. `?name[]=` chooses metrics by name, and can be repeated.
+The node has all metrics of Alertmanager 0.35.1 except `go_*` and `alertmanager_api_connect_*`, under the same names,
+and more that begin with `amfast_`. So dashboards and rules for Alertmanager work unchanged. `?name[]=` chooses metrics
+by name, and can be repeated.
 
 The answer is text, or protobuf if the client prefers that, as Prometheus does to store native histograms. All
 histograms except `alertmanager_http_response_size_bytes` are native ones too.
 
 A scrape waits at most 0.3 s for the alerts to be counted. A busy node then shows its last count in
 `alertmanager_alerts`, or no series before the first. `amfast_alerts_count_age_seconds` says how old the count is.
+
+The `reason` of `alertmanager_notifications_failed_total` follows the service's answer: `authError`, `rateLimited`,
+`clientError` or `serverError`. It is `contextCanceled` or `contextDeadlineExceeded` if the flush ended first. As in
+Alertmanager, only PagerDuty counts `requestError` (no answer), `fileReadError` and `configError` (its key is
+unreadable or empty), and only PagerDuty and WeChat count `templateError`. Other kinds count these failures as `other`.
+`encodingError` and `missingContext` stay 0.
 
 Some labels exist only with a feature:
 

@@ -118,6 +118,8 @@ def test_a_working_receiver_and_its_default_templates_get_no_warning(kind: str) 
     [
         ("{{ .Labels.instance }}", "put it inside {{ range .Alerts }}, or write .CommonLabels"),
         ('{{ if eq .Status "x" }}{{ else }}{{ .StartsAt | print }}{{ end }}', "only one alert has StartsAt"),
+        ("{{ range .Alerts }}{{ .GroupKey }}{{ end }}", "write $.GroupKey"),
+        ('{{ addDuration now "1h" }}', "addDuration fails: write the duration first, then the time"),
         ("{{ .Alerts.Labels }}", "only one alert has Labels"),
         ("{{ range .Alerts }}{{ else }}{{ .Labels }}{{ end }}", "only one alert has Labels"),
         ("{{ range .Alerts }}{{ $.Labels }}{{ end }}", "only one alert has Labels"),

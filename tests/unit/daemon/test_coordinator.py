@@ -136,6 +136,34 @@ def test_templates_of_files_reach_url_payload_and_route_labels_and_a_reload_rene
     run_virtual(main)
 
 
+NAMING_THE_GROUP = """
+route: {receiver: r, group_by: [b, a], group_wait: 5s, labels: {id: '{{ .Aggregation }} {{ .GroupKey }}'}}
+receivers:
+- name: r
+  webhook_configs:
+  - url: 'http://h/{{ .Aggregation }}'
+    payload: ['key {{ .GroupKey }}', '{{ .RouteLabels.id }}', '{{ toJson . | match "(?i)groupKey|aggregation" }}']
+"""
+
+
+def test_templates_see_the_group_key_and_the_aggregation_but_json_has_neither() -> None:
+    key, aggregation = '{}:{a="1"}', "9e31fa06d017b797"  # Alertmanager's hash for such a route
+
+    async def main(clock: VirtualClock) -> None:
+        node = CoordinatedNode(clock)
+        await node.reload(NAMING_THE_GROUP)
+        post(node.store, alert(ends=600, s="x", a="1"))
+        (group,) = json.loads(b"".join(node.queries.groups(AlertFilter())))
+        assert group["routeLabels"] == {"id": f"{aggregation} {key}"}
+        await clock.sleep(6)
+        ((url, body),) = node.http.taken()
+        assert url == f"http://h/{aggregation}"
+        assert json.loads(body) == [f"key {key}", f"{aggregation} {key}", False]
+        await node.running.stop()
+
+    run_virtual(main)
+
+
 def test_a_file_that_cannot_be_parsed_leaves_the_configuration_as_it_was(tmp_path: Path) -> None:
     async def main(clock: VirtualClock) -> None:
         node = CoordinatedNode(clock, tmp_path)

@@ -150,7 +150,7 @@ def test_the_message_that_there_is_is_changed() -> None:
     made = notify(updating(http), alert(alertname="X"), kept=dict(KEPT))
     ((url, body),) = posted(http)
     assert url == "https://slack.com/api/chat.update"
-    assert (list(body)[:2], body["channel"], body["ts"]) == (["channel", "ts"], "C1", "1.5")
+    assert (list(body)[-2:], body["channel"], body["ts"]) == (["channel", "ts"], "C1", "1.5")
     assert made.kept == KEPT
 
 

@@ -1,4 +1,4 @@
-"""The default texts, byte for byte beside what Alertmanager 0.34 makes of the same data."""
+"""The default texts, byte for byte beside what Alertmanager 0.35.1 makes of the same data."""
 
 import re
 from pathlib import Path

@@ -185,6 +185,16 @@ def test_data_comes_from_json(capsysbinary, tmp_path: Path):
     )
 
 
+def test_the_group_key_and_the_aggregation_come_from_the_data_or_the_sample(capsysbinary, tmp_path: Path):
+    text, file = "{{ .GroupKey }} {{ slice .Aggregation 0 4 }}", tmp_path / "data.json"
+    file.write_text(json.dumps({"groupKey": "{}:{}", "aggregation": "9e31fa06d017b797"}))
+    assert render(capsysbinary, text, f"--template.data={file}")[1] == "{}:{} 9e31"
+    assert (
+        render(capsysbinary, text)[1]
+        == '{}:{grouplabelkey1="grouplabelvalue1", grouplabelkey2="grouplabelvalue2"} 0123'
+    )
+
+
 def test_html_is_escaped_and_text_is_not(capsysbinary):
     text = '<b>{{ "<&>" }}</b>'
     assert render(capsysbinary, text)[1] == "<b><&></b>"
