@@ -52,10 +52,19 @@ def digest_of_audience(kind: str, values: Mapping[str, object], receiver_name: s
 
 @remembered
 def wording_digest(config: IntegrationConfig) -> str:
-    """Changes with the templates of the message, which may mention people. None of them is a secret."""
-    rows = rows_of(block_of(config.kind))
-    keys = [row.field for row in rows if holds_templates(row) and row.field not in config.audience_keys()]
-    return _digest([_plain(getattr(config, key)) for key in keys])
+    """Changes with the templates of the message, which may mention people. None of them is a secret.
+
+    Those at their defaults are left out, so that a version with a new key agrees.
+    """
+    audience = config.audience_keys()
+    written = [
+        (row.field, _plain(value))
+        for row in rows_of(block_of(config.kind))
+        if (value := getattr(config, row.field)) != row.default
+        and row.field not in audience
+        and holds_templates(row)
+    ]
+    return _digest(written)
 
 
 @remembered
