@@ -36,8 +36,9 @@ from amfast.receivers.mail.client import Format, Mail, MailClient
 from amfast.receivers.mail.pool import SmtpPool, tokens_through
 from amfast.receivers.notifier import hidden, secrets_of
 from amfast.receivers.payload import body_text, shown
+from amfast.template.data import data_of
 from amfast.template.loading import load_templates
-from amfast.template.rendering import problem
+from amfast.template.rendering import Renderer, problem
 
 
 @dataclass(frozen=True)
@@ -197,7 +198,7 @@ def _begin(
                 f"{receiver.name}/{integration.kind}[{integration.index}]",
                 secrets_of(settings),
                 asyncio.create_task(
-                    _attempt(integration, _notification(config, receiver, trial), trial.timeout_s)
+                    _attempt(integration, _notification(config, receiver, trial, templates), trial.timeout_s)
                 ),
             )
 
@@ -206,12 +207,12 @@ async def _no_pause() -> None:
     """Return at once, because the tool has no other work to make way for."""
 
 
-def _notification(config: Config, receiver: Receiver, trial: Trial) -> Notification:
+def _notification(config: Config, receiver: Receiver, trial: Trial, templates: Renderer) -> Notification:
     """The notification that a route to the receiver makes of the alerts."""
     labels = next(iter(trial.alerts)).labels
     route = route_to(receiver.name, build_routes(config.route), labels)
     group_labels = route.group_labels(route.group_values(labels))
-    return Notification(
+    notification = Notification(
         receiver=receiver.name,
         group_key=f"test:{format_labels(group_labels)}",
         group_labels=group_labels,
@@ -222,6 +223,10 @@ def _notification(config: Config, receiver: Receiver, trial: Trial) -> Notificat
         now_ns=time.time_ns(),
         aggregation=route.aggregation,
     )
+    if route.options.labels_are_templates:
+        data = data_of(notification, route_labels_rendered=False)
+        notification.route_labels, _ = templates.route_labels(data)
+    return notification
 
 
 async def _attempt(integration: Integration, notification: Notification, timeout_s: float) -> _Outcome:

@@ -108,6 +108,15 @@ def test_a_template_that_fails_is_reported_and_a_key_out_of_a_template_is_not(
         assert "KEY" not in out
 
 
+def test_route_labels_are_rendered_as_in_a_node(capsysbinary: Capture, tmp_path: Path) -> None:
+    file = tmp_path / "am.yml"
+    file.write_text(
+        "route: {receiver: r, group_by: [a, b], labels: {id: '{{ .Aggregation }}'}}\n"
+        "receivers: [{name: r, webhook_configs: [{url: 'http://127.0.0.1:1/'}]}]\n"
+    )
+    assert '"id": "9e31fa06d017b797"' in run(capsysbinary, f"--config.file={file}", "--dry-run")[1]
+
+
 def test_alerts_are_taken_as_prometheus_posts_them(
     capsysbinary: Capture, config: str, tmp_path: Path
 ) -> None:
