@@ -4,7 +4,7 @@ from typing import Final
 
 from amfast import __version__
 
-REFERENCE_VERSION: Final = "0.35.0"
+REFERENCE_VERSION: Final = "0.35.1"
 """Shown where clients look for a version they know. It is the newest whose files and flags the node takes."""
 
 KNOWN_VERSIONS: Final = ("0.34.", "0.35.")

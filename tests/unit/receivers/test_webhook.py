@@ -103,7 +103,7 @@ def test_the_body_has_its_keys_in_order_and_html_escaped() -> None:
         b'"externalURL":"http://am.example/base","version":"4",'
         b'"groupKey":"{}:{alertname=\\"X\\"}","truncatedAlerts":0}\n' % one.fingerprint
     )
-    assert post["headers"] == {"User-Agent": "Alertmanager/0.35.0", "Content-Type": "application/json"}
+    assert post["headers"] == {"User-Agent": "Alertmanager/0.35.1", "Content-Type": "application/json"}
 
 
 def test_an_alert_that_ends_later_is_firing_and_has_no_end() -> None:

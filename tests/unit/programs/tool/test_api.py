@@ -93,7 +93,7 @@ def test_the_name_of_the_program_is_that_under_which_it_was_called(
 ) -> None:
     monkeypatch.setattr(sys, "argv", ["/usr/bin/amtool"])
     assert run("alert")[2].startswith("amtool: error: required flag --alertmanager.url not provided")
-    assert run("--version")[1].startswith("amtool, version 0.35.0+amfast.")
+    assert run("--version")[1].startswith("amtool, version 0.35.1+amfast.")
 
 
 def test_a_scheme_may_be_left_out_and_a_path_is_kept(run: Run) -> None:
@@ -295,7 +295,7 @@ def test_a_wrong_url_is_refused(run: Run, url: str, error: str) -> None:
         ("", ""),
         (
             "0.25.0",
-            "Warning: amfast-tool version (0.35.0) and alertmanager version (0.25.0) are different.\n",
+            "Warning: amfast-tool version (0.35.1) and alertmanager version (0.25.0) are different.\n",
         ),
     ],
 )
