@@ -200,6 +200,19 @@ def test_only_the_preflight_of_a_named_origin_needs_no_password(node: GuardedNod
         assert await node.status("GET /api/v2/silences", named) == 401
 
 
+def test_a_page_of_an_allowed_origin_may_not_send_the_header_in_which_the_proxy_names_the_user(
+    node: GuardedNode,
+) -> None:
+    access = {"proxy": PROXY, "rules": [{"anybody": True, "may": ["read", "send"]}]}
+
+    @node.with_rules(access, web_cors_origin=(".*",))
+    async def _() -> None:
+        asking = ["Origin: https://other.example", "Access-Control-Request-Method: POST"]
+        for headers, status in ("traceparent", 204), (f"accept, {PROXY['user_header']}", 403):
+            preflight = [*asking, f"Access-Control-Request-Headers: {headers}"]
+            assert await node.status("OPTIONS /api/v2/silences", preflight) == status
+
+
 def test_a_certificate_that_nobody_has_verified_names_no_user(node: GuardedNode) -> None:
     authority, stranger = Authority(node.folder), Authority(node.folder, "stranger")
     certificate, key = map(str, authority.sign("server"))

@@ -1,7 +1,7 @@
 """The same requests to a real Alertmanager and to our server must bring the same answers.
 
 The partners are Debian's 0.25 and the binary that ``AMFAST_ALERTMANAGER`` names; where 0.25 is known to differ from
-0.34 the difference is taken out of both answers or the row is left out.
+0.35 the difference is taken out of both answers or the row is left out.
 """
 
 import json
@@ -34,6 +34,8 @@ HEADERS = (
 )
 UNKNOWN_ID = "6d1d0ad5-9d45-4b8b-8ff5-9d2a2b8b8b8b"
 ORIGIN = "Origin: http://a"
+CORS_FLAG_SINCE = (0, 35)
+"""The older partners allow all origins without a flag, but fewer methods and headers."""
 
 
 class Row(NamedTuple):
@@ -43,7 +45,7 @@ class Row(NamedTuple):
     headers: tuple[str, ...] = ()
     content_type: str | None = "application/json"
     new: bool = False
-    """Whether only 0.34 gives this answer."""
+    """Whether only a newer version than 0.25 gives this answer."""
 
 
 def alerts(*items: object) -> Row:
@@ -123,7 +125,6 @@ FRAMEWORK = [
     ),
     Row("GET", "/api/v2/alerts", headers=(ORIGIN,)),
     Row("DELETE", "/api/v2/alerts", headers=(ORIGIN,)),
-    Row("HEAD", "/api/v2/alerts", headers=(ORIGIN,)),
     *(
         Row("OPTIONS", path, headers=headers, new=True)
         for path, headers in (
@@ -353,7 +354,6 @@ ALERTS = [
             "http://h/<a>&",
             "a b",
             "http://h/\n",
-            "http://a:1:2/",
             "x/y:z",
             "/%",
             "//%",
@@ -503,15 +503,17 @@ def real(
     request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[ReferenceAlertmanager]:
     with request.param(tmp_path_factory.mktemp("alertmanager"), CONFIG) as one:
+        if one.version < CORS_FLAG_SINCE:
+            yield one
+            return
+    with request.param(tmp_path_factory.mktemp("alertmanager"), CONFIG, more=["--web.cors.origin=.*"]) as one:
         yield one
 
 
 @pytest.fixture(scope="module")
-def ours(real: ReferenceAlertmanager) -> Iterator[int]:  # noqa: ARG001 - each partner gets a fresh node
+def ours(real: ReferenceAlertmanager) -> Iterator[int]:
     clock = RealClock()
-    options = SiteOptions(
-        BUILD, origins=AllowedOrigins(["*"])
-    )  # Before 0.34.2, Alertmanager allowed all origins.
+    options = SiteOptions(BUILD, origins=AllowedOrigins(["*" if real.version < CORS_FLAG_SINCE else ".*"]))
     with ServerThread(make_site(StandIns(clock), options).handle, clock) as server:
         yield server.port
 
@@ -569,7 +571,8 @@ def test_the_same_requests_bring_the_same_answers(
 ) -> None:
     differences = []
     for row in rows:
-        if row.new and real.is_old:
+        is_about_origins = ORIGIN in row.headers and row.method in ("OPTIONS", "DELETE")
+        if (row.new and real.is_old) or (is_about_origins and real.version < CORS_FLAG_SINCE):
             continue
         theirs, mine = (
             comparable(ask(port, row.method, row.target, row.body, row.headers, row.content_type), real)
@@ -578,6 +581,11 @@ def test_the_same_requests_bring_the_same_answers(
         if theirs != mine:
             differences.append(f"{row}\n  theirs {theirs}\n  ours   {mine}")
     assert not differences, "\n".join(differences)
+
+
+def test_a_generator_url_with_two_ports_is_accepted_as_before_0_35(ours: int) -> None:
+    posted = [{"labels": {"zz": "b"}, "generatorURL": "http://a:1:2/"}]
+    assert ask(ours, "POST", "/api/v2/alerts", json.dumps(posted)).status == 200
 
 
 def test_a_listed_alert_looks_the_same(real: ReferenceAlertmanager, ours: int) -> None:

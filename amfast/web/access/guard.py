@@ -11,7 +11,7 @@ from amfast.model.permission import Grants, Permission
 from amfast.runtime.clock import Clock
 from amfast.web import bounds
 from amfast.web.access.control import AccessControl
-from amfast.web.access.origins import AllowedOrigins, is_preflight
+from amfast.web.access.origins import AllowedOrigins, asks_to_send, is_preflight
 from amfast.web.access.passwords import Passwords
 from amfast.web.message import TEXT_HEADERS, Handler, Response, WebClient, WebRequest, text_error
 from amfast.web.server.settings import WebSettings
@@ -68,9 +68,14 @@ class Guard:
         """Pass a request on, or refuse it."""
         if not self._present_bucket().take():
             return text_error(429, "Too Many Requests")
-        # A browser sends no credentials when it asks whether it may send a request. The answer has only headers.
-        if is_preflight(request) and self._origins.names(request.header(b"origin") or ""):
-            return self._pass_on(request)[0]
+        if is_preflight(request):
+            # A browser may run on an address of the proxy, and a page in it could then claim to be any user.
+            proxy = None if self._access.policy is None else self._access.policy.access.proxy
+            if proxy is not None and asks_to_send(request, proxy.user_header):
+                return text_error(403, f"A web page may not send {proxy.user_header}")
+            # A browser sends no credentials when it asks whether it may send a request. The answer has only headers.
+            if self._origins.names(request.header(b"origin") or ""):
+                return self._pass_on(request)[0]
         if (claim := self._claim_of(request)) is None:
             return self._admit(request, None)
         is_right = self._passwords.remembered(claim.password, claim.hashed)

@@ -7,7 +7,6 @@ browser sends some writes without asking first, with the passwords that it remem
 import logging
 import re
 from collections.abc import Iterable
-from itertools import pairwise
 from typing import Final
 
 from amfast.matching.regex import Pattern, PatternError
@@ -22,11 +21,9 @@ _SUBDOMAINS: Final = re.compile(rf"(?i)(https?://)\*(\.{_HOST})")
 _DEFAULT_PORTS: Final = {"http": ":80", "https": ":443"}
 
 _READS: Final = ("GET", "HEAD", "OPTIONS")
-_METHODS_OF_ALL: Final = (*_READS, "POST")
+_METHODS: Final = (*_READS, "POST", "DELETE")
 _PREFLIGHT_VARY: Final = "Origin, Access-Control-Request-Method, Access-Control-Request-Headers"
-_HEADERS: Final = ("accept", "content-type", "x-requested-with")
-_HEADERS_OF_NAMED: Final = (*_HEADERS, "authorization")
-_EMPTY_HEADERS_MAX: Final = 16
+_PREFLIGHT_MAX_AGE: Final = "Access-Control-Max-Age", "600"
 
 _LOG_AGAIN_US: Final = 300_000_000
 _LOGGED_MAX: Final = 20
@@ -42,7 +39,7 @@ class AllowedOrigins:
         self._named: set[str] = set()
         self._patterns: list[Pattern] = []
         for value in filter(None, values):
-            if value in ("*", ".*"):
+            if value == "*":
                 self._are_all = True
             elif origin := origin_of(value):
                 self._named.add(origin)
@@ -58,12 +55,10 @@ class AllowedOrigins:
     def preflight(self, request: WebRequest) -> Response:
         """Answer a browser that asks whether it may send a request."""
         method = request.header(b"access-control-request-method") or ""
-        requested_headers = request.header_values(b"access-control-request-headers")
         headers = [("Vary", _PREFLIGHT_VARY)]
-        is_named_origin = self.names(request.header(b"origin") or "")
-        allowed = _HEADERS_OF_NAMED if is_named_origin else _HEADERS
-        if _are_allowed(requested_headers, allowed) and (allowing := self._allowing(request, method)):
-            headers += [*allowing, ("Access-Control-Allow-Methods", method)]
+        if allowing := self._allowing(request, method):
+            headers += [*allowing, ("Access-Control-Allow-Methods", method), _PREFLIGHT_MAX_AGE]
+            requested_headers = request.header_values(b"access-control-request-headers")
             headers += [("Access-Control-Allow-Headers", value) for value in requested_headers]
         return Response(204, b"", tuple(headers))
 
@@ -79,14 +74,14 @@ class AllowedOrigins:
 
     def _allowing(self, request: WebRequest, method: str) -> Headers:
         origin = request.header(b"origin")
-        if not origin or method not in (*_METHODS_OF_ALL, "DELETE"):
+        if not origin or method not in _METHODS:
             return ()
         # An expression may match more than was meant, so only origins that are named may use the user's credentials.
         if origin in self._named:
             return ("Access-Control-Allow-Origin", origin), ("Access-Control-Allow-Credentials", "true")
         if self._matches(origin):
             return (("Access-Control-Allow-Origin", origin),)
-        if self._are_all and method in _METHODS_OF_ALL:
+        if self._are_all:
             return (("Access-Control-Allow-Origin", "*"),)
         return ()
 
@@ -167,9 +162,16 @@ def is_preflight(request: WebRequest) -> bool:
     return request.method == "OPTIONS" and bool(request.header(b"access-control-request-method"))
 
 
+def asks_to_send(preflight: WebRequest, header: str) -> bool:
+    """Whether a preflight request asks for permission to send a header."""
+    values = preflight.header_values(b"access-control-request-headers")
+    return any(name.strip(" \t") == header.lower() for value in values for name in value.lower().split(","))
+
+
 def _pattern_of(value: str) -> Pattern:
     """Read a value that is not one origin. Raises AmfastError."""
-    if origin_of(f"https://{value}"):
+    # A local file or a sandboxed frame has the origin "null".
+    if value != "null" and origin_of(f"https://{value}"):
         raise AmfastError(f"--web.cors.origin={value}: an origin begins with http:// or https://")
     if origin_of(value.partition(",")[0]):
         raise AmfastError(f"--web.cors.origin={value}: give the flag once for each origin")
@@ -181,14 +183,3 @@ def _pattern_of(value: str) -> Pattern:
         raise AmfastError(
             f"--web.cors.origin={value} is no origin and no regular expression: {error}"
         ) from None
-
-
-def _are_allowed(values: list[str], allowed: tuple[str, ...]) -> bool:
-    """Browsers send the names of headers in lower case, sorted and once each; anything else is no browser's request."""
-    names = [name.strip(" \t") for value in values for name in value.split(",", _EMPTY_HEADERS_MAX * 2)]
-    non_empty = [name for name in names if name]
-    return (
-        len(names) - len(non_empty) <= _EMPTY_HEADERS_MAX
-        and all(name in allowed for name in non_empty)
-        and all(earlier < later for earlier, later in pairwise(non_empty))
-    )

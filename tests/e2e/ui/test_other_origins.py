@@ -45,7 +45,7 @@ def proxy(programs: Programs, folder: Path, port: int, node: RestartableNode, mo
     await_answer(f"http://127.0.0.1:{port}/")
 
 
-def send(page: Page, url: str, method: str, body: object = None, **more: str) -> tuple[int, str]:
+def send(page: Page, url: str, method: str, body: object = None, **more: object) -> tuple[int, str]:
     """Give the status and the text that the page gets to see; -1 if the browser keeps them from it."""
     return tuple(page.evaluate(SEND, [url, method, body, more]))
 
@@ -100,6 +100,18 @@ def test_a_page_of_an_allowed_origin_makes_and_expires_silences(
     await_answer(node.api.base_url)
     proxy(programs, tmp_path, port, node)
     make_and_expire(visitor.open(f"http://{host}:{port}/"), f"http://{host}:{node.http_port}")
+
+
+def test_a_page_that_an_expression_allows_sends_any_header_but_no_credentials(
+    programs: Programs, visitor, tmp_path: Path, host: str
+) -> None:
+    node, port = start(programs, "--web.cors.origin=.*"), free_port()
+    await_answer(node.api.base_url)
+    proxy(programs, tmp_path, port, node)
+    page, base = visitor.open(f"http://{host}:{port}/"), f"http://{host}:{node.http_port}/api/v2"
+    made = send(page, f"{base}/silences", "POST", SILENCE)[1].split('"')[3]
+    assert send(page, f"{base}/silence/{made}", "DELETE", credentials="include")[0] == -1
+    assert send(page, f"{base}/silence/{made}", "DELETE", headers={"traceparent": "00"})[0] == 200
 
 
 def test_a_page_with_a_proxy_of_its_own_needs_no_flag(

@@ -36,13 +36,14 @@ class SiteOnSocket:
     def ask(self, method: str, target: str, body: str | None = None, *headers: str, **more: str) -> Answer:
         return ask(self._port, method, target, body, headers, **more)
 
-    def preflight(self, origin: str, method: str) -> Answer:
+    def preflight(self, origin: str, method: str, *headers: str) -> Answer:
         return self.ask(
             "OPTIONS",
             "/api/v2/silences",
             None,
             f"Origin: {origin}",
             f"Access-Control-Request-Method: {method}",
+            *headers,
         )
 
 
@@ -166,12 +167,37 @@ def test_an_expression_matches_the_whole_origin_and_shares_no_credentials(start,
         assert node.preflight(origin, "POST").status == 403
 
 
-@pytest.mark.parametrize("given", ["*", ".*"])
-def test_all_origins_may_be_allowed_as_in_older_versions(start, given: str) -> None:
+@pytest.mark.parametrize(("given", "answered"), [("*", "*"), (".*", OTHER)])
+def test_all_origins_may_be_allowed_but_never_with_credentials(start, given: str, answered: str) -> None:
     node = start(given)
     answer = node.ask("POST", "/api/v2/silences", SILENCE, f"Origin: {OTHER}")
-    assert (answer.status, cors_of(answer)) == (200, {"Origin": "*"})
-    assert cors_of(node.preflight(OTHER, "DELETE")) == {}
+    assert (answer.status, cors_of(answer)) == (200, {"Origin": answered})
+    assert cors_of(node.preflight(OTHER, "DELETE")) == {"Origin": answered, "Methods": "DELETE"}
+
+
+@pytest.mark.parametrize(
+    ("given", "origin"), [(".*", OTHER), (r"https://other\.example", OTHER), (OTHER, OTHER), ("null", "null")]
+)
+def test_an_allowed_origin_may_get_post_and_delete_with_any_header_as_in_alertmanager_0_35_1(
+    start, given: str, origin: str
+) -> None:
+    node, names = start(given), "authorization,cache-control,traceparent"
+    for method in ("GET", "POST", "DELETE", "PUT"):
+        answer = node.preflight(origin, method, f"Access-Control-Request-Headers: {names}")
+        found = [
+            answer.header(f"Access-Control-{name}")
+            for name in ("Allow-Origin", "Allow-Methods", "Allow-Headers", "Max-Age")
+        ]
+        assert (answer.status, found) == (
+            204,
+            [None] * 4 if method == "PUT" else [origin, method, names, "600"],
+        )
+
+
+def test_allowing_one_origin_lets_no_other_send_the_header_of_the_web_ui(start) -> None:
+    node = start(r"https://karma\.example")
+    answer = node.preflight(OTHER, "POST", "Access-Control-Request-Headers: x-requested-with")
+    assert (answer.status, cors_of(answer)) == (403, {})
 
 
 @pytest.mark.parametrize(
