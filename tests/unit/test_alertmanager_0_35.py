@@ -390,6 +390,25 @@ def test_the_api_shows_time_intervals_as_of_the_request_without_a_flush(key: str
     run_virtual(main)
 
 
+def test_the_api_names_the_active_and_then_the_mute_intervals_if_both_kinds_mute() -> None:
+    async def main(clock: VirtualClock) -> None:
+        node = CoordinatedNode(clock)
+        await node.reload(
+            "route: {receiver: r, routes: [{active_time_intervals: [never], mute_time_intervals: [always, never]}]}\n"
+            "receivers: [{name: r}]\n"
+            "time_intervals: [{name: never, time_intervals: [{years: ['2001']}]}, {name: always, time_intervals: [{}]}]"
+        )
+        post(node.store, alert(a="1", ends=1000))
+        for _ in "before a flush", "after it":
+            await clock.sleep(20)
+            (group,) = json.loads(b"".join(node.queries.groups(AlertFilter())))
+            status = group["alerts"][0]["status"]
+            assert (status["state"], status["mutedBy"]) == ("suppressed", ["never", "always"])
+        await node.running.stop()
+
+    run_virtual(main)
+
+
 def test_a_silence_is_over_at_exactly_its_end() -> None:
     async def main(clock: VirtualClock) -> None:
         side, end_ns = AlertSide(clock), clock.now_ns() + 10 * NS

@@ -168,8 +168,10 @@ class AlertQueries:
             return
         now_ns = self._clock.now_ns()
         muting = cache(self.intervals.muting)
+        # A flush stops at the first kind of interval that mutes. Alertmanager's API names both kinds.
         by_route = {
-            route: muting(route.active_time_intervals, route.mute_time_intervals, now_ns)
+            route: muting(route.active_time_intervals, (), now_ns)
+            + muting((), route.mute_time_intervals, now_ns)
             for route in self.dispatcher.routes_with_groups()
             if route.active_time_intervals or route.mute_time_intervals
         }
