@@ -42,8 +42,8 @@ FEATURES = {
     ),
     "muted-alerts-in-nflog": Feature(
         "Muted alerts in the notification log enabled",
-        works=False,
-        about="Has Alertmanager list muted alerts in its notification log.",
+        works=True,
+        about="Notifies an alert again [after its mute](delivery.md#after-a-mute).",
     ),
 }
 """The features by name."""

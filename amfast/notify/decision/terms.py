@@ -200,9 +200,10 @@ def _left_to_firsts(case: Case, sent_ns: Times) -> Hashes:
 def overlooked(case: Case) -> Hashes:
     """The acknowledged alerts that fire on, although a Go member has just called their whole group resolved."""
     entry, acknowledged = case.record.entry, case.flush.unusual.acknowledged
-    if acknowledged is None or entry is None or entry.firing or not case.node.is_of_go_member(entry):
+    # An entry without any alert stands for a muted group, and for no message (``muted_alerts.py``).
+    if acknowledged is None or entry is None or entry.firing or not entry.resolved:
         return NO_HASHES
-    return acknowledged.firing & case.record.omitted
+    return acknowledged.firing & case.record.omitted if case.node.is_of_go_member(entry) else NO_HASHES
 
 
 def to_correct(case: Case, firing: Iterable[int]) -> dict[int, int]:

@@ -217,10 +217,10 @@ def error_before_end(nflog: NotificationLog, key: Key, after_ns: int) -> str:
 def end_outage_by_entry(nflog: NotificationLog, entry: EntryFields) -> None:
     """End an outage if a peer's entry shows a later success. Alertmanager does not end it."""
     outage = logged_outage(nflog, entry[:4])
-    # Without send_resolved, the end of a group is logged although nothing is sent.
+    # Without send_resolved, the end of a group is logged although nothing is sent. So may a muted group be.
     if (
         outage
-        and (entry.firing or outage.send_resolved)
+        and (entry.firing or (entry.resolved and outage.send_resolved))
         and entry.timestamp_ns > max(outage.since_ns, outage.down_ns)
         and texts_in(entry.receiver_data).get(WARNING) != NOTHING_WRITTEN
     ):

@@ -51,6 +51,8 @@ _OWED_ROW: Final = " (unannounced)"
 _RESOLVED_ROW: Final = " (recovered at "
 _STAMP_ROW: Final = " (stamp)"
 _HIDDEN: Final = "amfast.firing"
+MUTED_TAG: Final = b"\x4a"
+"""The tag of field 9 with a length."""
 _REFUSED: Final = with_texts(b"", {"refused": "true"})
 _DIGITS_MAX: Final = 20
 _HASH_END: Final = 1 << 64
@@ -257,6 +259,27 @@ def read_row(
     # A row does not say whether a pending alert has arrived, or was only in an attempt without an answer.
     unsure = record.maybe_fired | hashes.difference(record.firing)
     return key, replace(record.with_pending(hashes), maybe_fired=unsure)
+
+
+# Entries that ``muted-alerts-in-nflog`` writes without a message
+
+
+def lists_muted(entry: EntryFields) -> bool:
+    """Whether an entry has Alertmanager's field ``muted_alerts``, which is only passed on."""
+    return entry.unknown.startswith(MUTED_TAG)
+
+
+def is_amendment(entry: EntryFields, old: EntryFields) -> bool:
+    """Whether a peer's entry only takes muted alerts out of the old one, so that no message has been sent.
+
+    An amfast member keeps the entry's writer, time and expiry. Alertmanager renews the entry at each flush with a muted
+    alert, and has sent a repeat only if ``repeat_interval`` has passed, which is half of the entry's life.
+    """
+    apart_ns = entry.timestamp_ns - old.timestamp_ns
+    if entry.expires_at_ns != old.expires_at_ns and not lists_muted(entry):
+        return False
+    has_news = not (set(entry.firing).issubset(old.firing) and set(entry.resolved).issubset(old.resolved))
+    return not has_news and 0 < 2 * apart_ns < entry.expires_at_ns - entry.timestamp_ns
 
 
 # Firing alerts that Go members must not see

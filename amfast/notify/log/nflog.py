@@ -20,7 +20,7 @@ from amfast.memory.log_room import LogRoom, is_finished
 from amfast.model.metric import Family, Histogram, single
 from amfast.notify.log import formats
 from amfast.notify.log.audiences import Audiences, at_position, unparked
-from amfast.notify.log.formats import hidden, revealed
+from amfast.notify.log.formats import hidden, is_amendment, revealed
 from amfast.notify.log.log_keys import ALL_GROUPS, RATE, IntegrationName, Key
 from amfast.notify.log.receiver_data import texts_in
 from amfast.notify.log.record import NO_HASHES, NO_RECORD, NO_TIMES, RESOLVED_KEPT_NS, Record
@@ -216,6 +216,22 @@ class NotificationLog:
     def _signed(self, key: Key, true_ns: int | None = None) -> bytes:
         stamp = b"" if self.audiences is None else self.audiences.field_of(key)
         return signature(self._writer, true_ns) + stamp if self._writer else stamp
+
+    def unlist(self, key: Key, hashes: Collection[int]) -> None:
+        """Take firing alerts out of an entry, without a message. Its notes, its writer and its expiry stay.
+
+        Its time grows by one nanosecond, so that it replaces the old entry at the peers, and no later message's.
+        """
+        old = self._logged[key]
+        firing = tuple(alert_hash for alert_hash in old.entry.firing if alert_hash not in hashes)
+        # Resolved alerts alone would read as the message that the group is resolved.
+        resolved = old.entry.resolved if firing else ()
+        entry = old.entry._replace(timestamp_ns=old.entry.timestamp_ns + 1, firing=firing, resolved=resolved)
+        shared = entry if _shared_form(old).firing else hidden(entry)
+        record = self._store(key, entry, old, shared).record
+        self.persistence.add(record)
+        if self.on_change is not None:
+            self.on_change(record)
 
     def prolong(self, key: Key, until_ns: int) -> None:
         """Keep a record until a time, although no message renews it. Each node does that by itself."""
@@ -504,9 +520,16 @@ class NotificationLog:
                 self._merge_into_record(key, logged, entry)
                 logged = self._store(key, entry, logged, shared)
                 self.persistence.add(logged.record)
+                changed += 1
+                # The comparisons before the call spare ordinary entries its cost.
+                if (
+                    old is not None
+                    and (entry.expires_at_ns == old.expires_at_ns or entry.unknown[:1] == formats.MUTED_TAG)
+                    and is_amendment(entry, old)
+                ):
+                    continue
                 for watch in self.peer_watchers:
                     watch(entry)
-                changed += 1
             if logged is not None and logged.notified_ns and self._has_collided(entry, logged.notified_ns):
                 self.note_collision(entry, self._clock.monotonic_us() - (now_ns - logged.notified_ns) // 1000)
                 logged.notified_ns = 0

@@ -25,6 +25,7 @@ from amfast.model.outcome_words import AS_FALLBACK, CUT, ENDED_IN_LINE
 from amfast.model.pace import ChannelOf, Destination, DestinationOf
 from amfast.notify.decision.case import Case, Delay, IntegrationRole, Partner
 from amfast.notify.decision.due import Due
+from amfast.notify.decision.muted_alerts import to_unlist
 from amfast.notify.decision.plain import predict
 from amfast.notify.decision.rules import Fate, Why, after_flush, after_wait, decide, settle
 from amfast.notify.delivery_context import DeliveryContext
@@ -431,14 +432,15 @@ class Delivery(DeliveryRecords):
             context.log.debug(
                 "Decided", extra={"attrs": {**attrs, "due": due is not None, "why": decision.why.value}}
             )
-        if case.flush.muted:
-            keep_told(context.nflog, case.key, case.flush)
         if case.given_up:
             report_loss(context, case)
         if case.named:
             record_named(case, context.recording)
         if case.record is not before.record:
             context.nflog.keep(case.key, case.record, case.flush)
+        if case.flush.muted:
+            unlisted = to_unlist(before) if context.unlists_muted and due is None else NO_HASHES
+            keep_told(context.nflog, case.key, case.flush, unlisted)
         if case.fallback_debts and self.on_fallback_debts is not None:
             self.on_fallback_debts(case)
         if case.flush_again_us is not None:

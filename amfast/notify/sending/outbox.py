@@ -445,7 +445,7 @@ class Outbox:
         if self.sending:
             self._refresh(key_named_in(entry) or entry[:4])
         destination, send_resolved = self._integrations.get(entry[1:4], (None, False))
-        if destination is not None and (entry.firing or send_resolved):
+        if destination is not None and (entry.firing or (entry.resolved and send_resolved)):
             self._count_delivery(destination, entry)
 
     def _count_delivery(self, destination: Destination, entry: EntryFields) -> None:

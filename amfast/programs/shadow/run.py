@@ -14,6 +14,7 @@ from amfast.model.errors import AmfastError
 from amfast.model.labels import make_labels
 from amfast.model.metric import gauge_in
 from amfast.model.timestamp import NS, parse_rfc3339
+from amfast.notify.log.formats import lists_muted
 from amfast.programs.replay.sources import of_node
 from amfast.programs.shadow.gossip import GossipPort, PulledState
 from amfast.programs.shadow.node_facts import config_in, failures_in, labels_in, masked
@@ -271,7 +272,8 @@ class ShadowRun:
 
     def _note_repeat(self, whom: str, entry: EntryFields) -> None:
         observed, at_ns = self._observed, entry.timestamp_ns
-        if entry.resolved or not entry.firing:
+        # Alertmanager renews an entry with muted alerts at each flush, without a message.
+        if entry.resolved or not entry.firing or lists_muted(entry):
             return
         arrivals = []
         for hashed in entry.firing:

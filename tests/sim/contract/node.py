@@ -195,6 +195,7 @@ class ContractNode:
             cluster_probe_timeout_s=timing.probe_timeout_us / MILLION,
             cluster_tcp_timeout_s=timing.tcp_timeout_us / MILLION,
             cluster_reconnect_interval_s=timing.reconnect_interval_us / MILLION,
+            enable_feature=promises.features,
         )
 
 

@@ -58,6 +58,8 @@ class Promises:
     """This is the ``min_age`` of a second receiver of pages; 0 if there is none."""
     has_per_node_destinations: bool = False
     """This is ``--cluster.per-node-destinations``."""
+    features: str = ""
+    """This is ``--enable-feature``."""
 
     # Parts of the promises
 

@@ -121,10 +121,10 @@ def test_what_has_no_effect_is_warned_of_only_when_asked_for():
     assert parse(["--enable-feature=classic-mode,nonsense"]).without_effect == ()
 
 
-def test_muted_alerts_in_nflog_is_taken_and_said_to_have_no_effect():
+def test_muted_alerts_in_nflog_is_accepted_and_has_an_effect():
     options = parse(["--enable-feature=classic-mode,muted-alerts-in-nflog"])
     check_options(options)
-    assert options.without_effect == ("--enable-feature=muted-alerts-in-nflog",)
+    assert options.without_effect == ()
 
 
 def test_the_memory_limit_of_alertmanager_0_35_is_taken_and_said_to_have_no_effect():

@@ -1,0 +1,27 @@
+"""The feature ``muted-alerts-in-nflog``: muted alerts leave the entry, even if no message is sent.
+
+The record is then as after a message without them. So each is new at the first flush after its mute, and still gets its
+resolution. The entry keeps its time. Alertmanager renews that, and so never repeats the alerts beside a muted one.
+"""
+
+from amfast.notify.decision.case import Case
+from amfast.notify.log.record import NO_HASHES, Hashes
+
+
+def to_unlist(case: Case) -> Hashes:
+    """The firing alerts that the entry loses at a flush which has muted alerts and sends nothing.
+
+    The end of an acknowledgement has a reminder of its own. Escalation receivers and fallbacks keep their entries,
+    because the receiver that is notified first gets the alerts again.
+    """
+    flush, record = case.flush, case.record
+    # An entry that is later than the flush may be a peer's page after the end of the mute.
+    if not case.is_first_to_hear or record.at_ns >= flush.now_ns:
+        return NO_HASHES
+    listed = frozenset(record.firing)
+    if flush.unusual.acknowledged is not None:
+        listed -= flush.unusual.acknowledged.hashes
+    if case.role.send_resolved:
+        return listed.intersection(flush.muted)
+    # As in Alertmanager, the alerts that have resolved without a message leave too.
+    return listed.difference(case.alerts.firing)
