@@ -157,6 +157,15 @@ def test_a_certificate_that_only_go_takes_is_refused_with_the_remedy(serve, name
         assert status_from(serve(shape._replace(trusted=shape.sent[:1]))) == 200
 
 
+@pytest.mark.parametrize("usage", ["key_encipherment", "key_agreement"])
+def test_tls_13_accepts_a_certificate_whose_key_usage_is_only_for_a_key_exchange(serve, usage):
+    assert status_from(serve(Shape("", [server(ROOT, key_usage(usage))], [ROOT]))) == 200
+
+
+def test_a_final_dot_in_the_url_matches_a_certificate_without_it(serve):
+    assert status_from(serve(Shape("", [server(ROOT, dns="a.invalid")], [ROOT], "a.invalid."))) == 200
+
+
 def test_a_key_that_signs_against_its_usage_is_refused_with_the_remedy(serve):
     with pytest.raises(HttpError, match=FOR_AGREEMENT.remedy):
         status_from(serve(FOR_AGREEMENT, TLS_12))
