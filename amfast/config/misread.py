@@ -13,13 +13,12 @@ _WORD: Final = re.compile(r"[ \t]+#[^\s#]\S*\s*\Z")
 """Matches a comment of one word. A real comment beside a key whose value follows below usually has several."""
 _WARNING: Final = "nothing is set, as # begins a comment: a text that begins with # needs quotes around it"
 IGNORED_TAG: Final = (
-    "! begins a tag in YAML, which is ignored: a text that begins with ! needs quotes around it"
+    "! begins a tag in YAML, which is ignored up to the next space, so the value is empty unless more follows: "
+    "a text that begins with ! needs quotes around it"
 )
 _GLUED_ANCHOR: Final = re.compile(r"&[\w-]++\S")
 _BARE_TAG: Final = re.compile(r"!(?:\s|\Z)")
 _GLUED_COMMENT: Final = re.compile(r"[ \t]+#+[^\s#]")
-_CHOSEN_BY_PEOPLE: Final = re.compile("password|secret|credentials")
-"""The keys whose values may have a space. After a token or a URL, ``#team`` is a comment."""
 
 
 def misread_secrets(data: bytes, walk: ConfigWalk) -> list[tuple[Node, str]]:
@@ -31,15 +30,14 @@ def misread_secrets(data: bytes, walk: ConfigWalk) -> list[tuple[Node, str]]:
         node = cursor.node
         if not isinstance(node, Scalar) or cursor.parent is None:
             continue
-        key = cursor.key or cursor.parent.key
-        if cause := _cause(node, key, lines[min(node.line, len(lines) - 1)][node.column - 1 :]):
+        if cause := _cause(node, lines[min(node.line, len(lines) - 1)][node.column - 1 :]):
             path = join_path(cursor.parent.path, cursor.key) if cursor.key else cursor.path
             # A node without text, so that the position is that of the secret and the message stays as it is.
             warnings.append((Scalar("", node.plain, node.line, node.column), f"{path}: {cause}"))
     return warnings
 
 
-def _cause(node: Scalar, key: str, written: str) -> str:
+def _cause(node: Scalar, written: str) -> str:
     """``written`` is the rest of the line, from the node's anchor, tag or first character on."""
     text = node.text
     if written.startswith("&") and ((node.plain and not text) or _GLUED_ANCHOR.match(written)):
@@ -48,13 +46,7 @@ def _cause(node: Scalar, key: str, written: str) -> str:
         meaning = "! begins a tag"
     elif written.startswith(("|", ">")) and not text:
         meaning = f"{written[0]} begins a block"
-    elif node.plain and text and text in NULLS:
-        meaning = "this word means null"
-    elif (
-        node.plain
-        and _GLUED_COMMENT.match(written, len(text))
-        and (not text or _CHOSEN_BY_PEOPLE.search(key))
-    ):
+    elif node.plain and not text and _GLUED_COMMENT.match(written):
         meaning = "# begins a comment"
     elif character := odd_in(text.removeprefix("\ufeff")):
         return f"the secret has {name_of(character)} in it, remove that unless it belongs there"

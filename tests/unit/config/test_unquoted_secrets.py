@@ -10,8 +10,8 @@ from amfast.model.errors import ConfigError
 REST = "route: {receiver: r}\nreceivers:\n- name: r\n"
 
 
-def warnings(secret: str, key: str = "smtp_auth_password") -> tuple[str, ...]:
-    return loads(f"global:\n  {key}: {secret}\n{REST}", "am.yml").warnings
+def warnings(secret: str) -> tuple[str, ...]:
+    return loads(f"global:\n  smtp_auth_password: {secret}\n{REST}", "am.yml").warnings
 
 
 @pytest.mark.parametrize(
@@ -22,14 +22,11 @@ def warnings(secret: str, key: str = "smtp_auth_password") -> tuple[str, ...]:
         ("&kq7:Vw", "& begins an anchor"),
         ("#kq7Vw", "# begins a comment"),
         ("##kq7 Vw", "# begins a comment"),
-        ("kq7 #Vw", "# begins a comment"),
         ("! kq7Vw", "! begins a tag"),
         ("!", "! begins a tag"),
         ("|", "| begins a block"),
         (">-", "> begins a block"),
         (">#kq7Vw", "> begins a block"),
-        ("null", "means null"),
-        ("~", "means null"),
         ("kq7Vw\u00a0", "U+00A0 (no-break space)"),
         ("'kq7\u200bVw'", "U+200B (zero width space)"),
         ("kq7\tVw", "U+0009 (tab)"),
@@ -61,15 +58,10 @@ def test_the_error_for_an_unquoted_secret_advises_quotes(secret: str) -> None:
 @pytest.mark.parametrize(
     "secret",
     ["", "# set by CI", "kq7 # of the relay", "kq7#Vw", "'&kq7 #Vw'", '"null"', "&name kq7", "!!str 007", "007",
-     "1e3", "&name ''", "|\n    kq7", "&name\n    kq7", "'kq7' #relay"],
+     "1e3", "&name ''", "|\n    kq7", "&name\n    kq7", "'kq7' #relay", "kq7 #relay", "null", "~"],
 )  # fmt: skip
 def test_a_secret_that_is_read_as_meant_gets_no_warning(secret: str) -> None:
     assert warnings(secret) == ()
-
-
-@pytest.mark.parametrize("key", ["slack_api_url", "victorops_api_key", "slack_app_token"])
-def test_a_comment_after_a_secret_that_a_service_has_issued_is_a_comment(key: str) -> None:
-    assert warnings("http://h #team", key) == ()
 
 
 def test_a_tag_is_ignored_as_by_alertmanager_with_a_warning_that_does_not_name_it() -> None:
@@ -80,9 +72,16 @@ def test_a_tag_is_ignored_as_by_alertmanager_with_a_warning_that_does_not_name_i
     assert config.warnings == tuple(f"am.yml:{at}: {IGNORED_TAG}" for at in ("2:23", "6:18", "6:51"))
 
 
+def test_a_matcher_that_is_only_a_tag_is_said_to_be_empty() -> None:
+    route = (
+        "route:\n  receiver: r\n  routes:\n  - matchers:\n    - !severity=critical\nreceivers: [{name: r}]"
+    )
+    assert any("5:7" in one and "the value is empty" in one for one in loads(route, "am.yml").warnings)
+
+
 def test_a_secret_in_a_list_and_one_in_amfast_yml_get_the_warning() -> None:
     hook = "  webhook_configs:\n  - url: http://h\n    http_config: {http_headers: {X: {secrets: [&kq7 ]}}}\n"
-    extra = "receivers:\n  r:\n    dingtalk_configs:\n    - url: http://h\n      secret: kq7 #Vw\n"
+    extra = "receivers:\n  r:\n    dingtalk_configs:\n    - url: http://h\n      secret: &kq7?Vw\n"
     first, second = loads(REST + hook, "am.yml", extra=extra).warnings
     assert "X.secrets[0]: & begins an anchor" in first
     assert second.startswith("amfast.yml:5:")
