@@ -48,17 +48,18 @@ def read_bytes(path: str | Path, description: str) -> bytes:
 def read_file_or_pipe(path: str | Path, description: str, *, is_reload: bool = False) -> bytes:
     """Do what :func:`read_bytes` does, also for a pipe such as ``/dev/stdin``. Raises ConfigError.
 
-    A start or a command waits for the pipe's writer. Later reads return the same content, unless there is a new writer.
+    The first read waits for the pipe's writer, and later ones return the same content. Only a reload reads again.
     """
     name = str(path)
     try:
         if not stat.S_ISFIFO(Path(path).stat().st_mode):
             return read_bytes(path, description)
-        if not (is_reload or name in _PIPED):
+        if is_reload:
+            if data := _read_pipe_again(name):
+                _PIPED[name] = data
+        elif name not in _PIPED:
             with Path(path).open("rb") as pipe:
                 _PIPED[name] = pipe.read(BYTES_MAX + 1)
-        elif data := _read_pipe_again(name):
-            _PIPED[name] = data
     except OSError as error:
         raise ConfigError(f"cannot read {description} {path}: {error.strerror or error}") from None
     if name not in _PIPED:
@@ -67,18 +68,21 @@ def read_file_or_pipe(path: str | Path, description: str, *, is_reload: bool = F
 
 
 def _read_pipe_again(path: str) -> bytes:
-    """All that a present writer writes; empty without a writer. Raises OSError, as a part may also be valid YAML."""
+    """All that the next writer writes. Raises OSError if it is late, as a part may also be valid YAML.
+
+    An anonymous pipe whose writer has ended cannot get another, and is empty at once.
+    """
     deadline = time.monotonic() + _PIPE_WAIT_S
     data = bytearray()
     with os.fdopen(os.open(path, os.O_RDONLY | os.O_NONBLOCK), "rb", buffering=0) as pipe:
         poll = select.poll()
         poll.register(pipe, select.POLLIN)
-        while len(data) <= BYTES_MAX and (chunk := pipe.read(_PIPE_BYTES)) != b"":
-            if chunk:
+        while poll.poll(max(0, deadline - time.monotonic()) * 1000):
+            while (chunk := pipe.read(_PIPE_BYTES)) is not None:
                 data += chunk
-            elif not poll.poll(max(0, deadline - time.monotonic()) * 1000):
-                raise TimeoutError(f"the writer of the pipe has not finished within {_PIPE_WAIT_S}s")
-    return bytes(data)
+                if not chunk or len(data) > BYTES_MAX:
+                    return bytes(data)
+    raise TimeoutError(f"no writer of the pipe has finished within {_PIPE_WAIT_S}s")
 
 
 def read_secret(path: str | Path, *, may_wait: bool = False) -> str:

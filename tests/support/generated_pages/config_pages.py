@@ -61,8 +61,8 @@ such as `url_file` or those in the `tls_config` of mails and traces, are relativ
 `--config.file` and `--config.extra` may name a pipe, in the node and in the tool: `/dev/stdin`, `<(…)` or a named pipe.
 Write absolute file names in such a configuration, because its directory is `/dev` or `/dev/fd`.
 
-A start waits for the writer. A reload keeps what the pipe gave, and reads the templates and the other files anew. If a
-named pipe has a new writer by then, the reload takes that content, and fails unless the writer finishes within
+A start waits for the writer. A reload keeps what `/dev/stdin` or `<(…)` gave, and reads the templates and the other
+files again. A named pipe has to be written for each reload, which fails unless the writer finishes within
 10 seconds. `--config.auto-reload` does not watch a pipe.
 
 ## Secrets from the environment

@@ -50,12 +50,14 @@ def test_a_reload_takes_a_changed_amfast_yml_beside_a_pipe(pipe: str, tmp_path: 
     assert (second.hash, second.hash_of_both != first.hash_of_both) == (first.hash, True)
 
 
-def test_a_start_waits_for_the_writer_of_a_named_pipe_and_a_reload_does_not(fifo: Path) -> None:
+def test_a_start_and_a_reload_wait_for_the_writer_of_a_named_pipe(fifo: Path) -> None:
+    config = None
     with ThreadPoolExecutor() as threads:
-        start = threads.submit(load, fifo)
-        fifo.write_text(TEXT % "a" + "#" * 200_000)
-        first = start.result()
-    assert load(fifo, earlier=first) is first
+        for receiver in "ab":
+            loading = threads.submit(load, fifo, earlier=config)
+            fifo.write_text(TEXT % receiver + "#" * 200_000)
+            config = loading.result()
+            assert config.route.receiver == receiver
 
 
 def test_a_reload_takes_new_content_of_a_named_pipe(fifo: Path, pipe: str) -> None:
@@ -65,8 +67,11 @@ def test_a_reload_takes_new_content_of_a_named_pipe(fifo: Path, pipe: str) -> No
     os.close(holder)
 
 
-def test_a_reload_fails_if_a_file_has_become_a_pipe_without_a_writer(fifo: Path, pipe: str) -> None:
-    with pytest.raises(ConfigError, match="nothing was written to the pipe"):
+def test_a_reload_fails_if_a_named_pipe_gets_no_writer(
+    fifo: Path, pipe: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(files, "_PIPE_WAIT_S", 0)
+    with pytest.raises(ConfigError, match="no writer of the pipe has finished"):
         load(pipe, extra=fifo, earlier=load(pipe))
 
 
@@ -76,7 +81,7 @@ def test_a_reload_fails_if_the_writer_does_not_finish(
     monkeypatch.setattr(files, "_PIPE_WAIT_S", 0)
     writer = os.open(fifo, os.O_RDWR)
     os.write(writer, (TEXT % "b").encode())
-    with pytest.raises(ConfigError, match="the writer of the pipe has not finished"):
+    with pytest.raises(ConfigError, match="no writer of the pipe has finished"):
         load(fifo, earlier=load(pipe))
     os.close(writer)
 
