@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from amfast.cli import flags as declared
-from amfast.programs.tool import call
+from amfast.programs.tool import call, defaults
 from tests.e2e.conftest import programs
 from tests.support.certificates import Authority
 from tests.support.node_process import NodeProcess
@@ -66,6 +66,12 @@ def test_the_tool_of_the_debian_package_defaults_to_the_local_node_as_debians_do
     (tmp_path / "call.py").write_bytes(subprocess.check_output(change))
     theirs = runpy.run_path(str(tmp_path / "call.py"))["Common"]
     assert asdict(theirs()) == asdict(call.Common(alertmanager_url="http://localhost:9093/"))
+
+
+def test_the_tool_of_the_debian_package_prefers_debians_file_of_defaults(tmp_path: Path) -> None:
+    change = ["sed", "-f", PACKAGING / "debian" / "paths.sed", defaults.__file__]
+    (tmp_path / "defaults.py").write_bytes(subprocess.check_output(change))
+    assert runpy.run_path(str(tmp_path / "defaults.py"))["NAMES"] == defaults.NAMES[::-1]
 
 
 @pytest.fixture(scope="module")

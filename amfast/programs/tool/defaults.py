@@ -10,15 +10,9 @@ from typing import Final
 
 from amfast.model.errors import AmfastError
 
-FILES: Final = (
-    "$XDG_CONFIG_HOME/amtool/config.yml",
-    "$HOME/.config/amtool/config.yml",
-    "$HOME/.config/prometheus/amtool.yml",
-    "$XDG_CONFIG_DIRS/amtool/config.yml",
-    "/etc/amtool/config.yml",
-    "/etc/prometheus/amtool.yml",
-)
-"""The first file that names a flag counts. Those in ``prometheus`` are the files of Debian's amtool."""
+NAMES: Final = ("amtool/config.yml", "prometheus/amtool.yml")
+"""The file of upstream's amtool and that of Debian's. The Debian package swaps them (packaging/debian/paths.sed)."""
+SYSTEM_DIRECTORY: Final = "/etc"
 
 _OLD_NAMES: Final = {"comment_required": "require-comment"}
 
@@ -36,14 +30,15 @@ def read() -> dict[str, str]:
 
 
 def _existing_files() -> Iterator[Path]:
-    """As in amtool, a file in a directory that the user may not search counts as absent."""
-    directories = {name: os.environ.get(name) for name in ("HOME", "XDG_CONFIG_HOME")}
-    directories["XDG_CONFIG_DIRS"] = os.environ.get("XDG_CONFIG_DIRS", "").partition(":")[0]
-    for name in FILES:
-        start, _, rest = name.partition("/")
-        directory = directories[start.removeprefix("$")] if start else "/"
-        if directory and (path := Path(directory, rest)).is_absolute() and path.exists():
-            yield path
+    """The user's file, and then the system's. Of each only one counts, as two may be meant for different nodes.
+
+    As in amtool, a file in a directory that the user may not search counts as absent.
+    """
+    of_user = os.environ.get("XDG_CONFIG_HOME", ""), Path(os.environ.get("HOME", ""), ".config")
+    of_system = os.environ.get("XDG_CONFIG_DIRS", "").partition(":")[0], SYSTEM_DIRECTORY
+    for directories in (of_user, of_system):
+        paths = (Path(directory, name) for directory in directories for name in NAMES)
+        yield from [path for path in paths if path.is_absolute() and path.exists()][:1]
 
 
 def _pairs(path: Path, content: bytes) -> dict[str, str]:

@@ -1,7 +1,6 @@
 """How ``amfast-tool`` asks a node: what it says when that fails, and what files and the environment change."""
 
 import json
-import re
 import ssl
 import subprocess
 import sys
@@ -27,9 +26,7 @@ def run(capsysbinary: pytest.CaptureFixture[bytes], monkeypatch: pytest.MonkeyPa
     for name in ("http_proxy", "https_proxy", "no_proxy"):
         monkeypatch.delenv(name, raising=False)
         monkeypatch.delenv(name.upper(), raising=False)
-    monkeypatch.setattr(
-        defaults, "FILES", [re.sub("^/etc", f"{tmp_path}/etc", name) for name in defaults.FILES]
-    )
+    monkeypatch.setattr(defaults, "SYSTEM_DIRECTORY", f"{tmp_path}/etc")
     monkeypatch.setenv("HOME", str(tmp_path))
 
     def run(*argv: str) -> tuple[int, str, str]:
@@ -335,6 +332,20 @@ def test_the_files_of_amtool_and_of_debians_amtool_are_read_and_the_users_come_f
             (tmp_path / name).unlink()
         assert "--alertmanager.url not provided" in run("alert")[2]
     assert [request["line"].split("/")[1] for request in seen] == [*"012345"]
+
+
+def test_an_xdg_file_replaces_the_one_at_home_so_that_no_token_goes_to_another_node(
+    run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("XDG_CONFIG_HOME", f"{tmp_path}/staging")
+    write(tmp_path / "http.yml", "authorization: {credentials: production}\n")
+    write(tmp_path / ".config/amtool/config.yml", f"http.config.file: {tmp_path}/http.yml\n")
+    seen = Seen()
+    with serving(seen) as place:
+        write(tmp_path / "staging/amtool/config.yml", f"alertmanager.url: http://{place}\n")
+        run("alert")
+    assert seen
+    assert "production" not in str(seen)
 
 
 @pytest.mark.parametrize("variable", ["HOME", "XDG_CONFIG_HOME", "XDG_CONFIG_DIRS"])
