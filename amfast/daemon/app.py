@@ -511,7 +511,7 @@ class App:
             run_out=RunOut(self._store.unconfirmed, lambda: self._queries.mutes.inhibitor),
             tracing=self._tracing,
             recording=self._recording,
-            unlists_muted="muted-alerts-in-nflog" in self._options.features,
+            removes_muted="muted-alerts-in-nflog" in self._options.features,
         )
         context.outbox.traffic.lacks_memory = self._memory.lacks_room_for_attempts
         context.outbox.traffic.files_max = files_for_attempts()

@@ -72,7 +72,7 @@ class DeliveryContext:
     run_out: RunOut | None = None
     started_ns: int = 0
     """The wall time since which this process has received alerts; by default that of now."""
-    unlists_muted: bool = False
+    removes_muted: bool = False
     """Whether the feature ``muted-alerts-in-nflog`` is enabled (``decision/muted_alerts.py``)."""
     outbox: Outbox = field(init=False)
     """Every context has its own, so that a dry run takes no turn from the node."""

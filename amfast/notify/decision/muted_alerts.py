@@ -8,11 +8,11 @@ from amfast.notify.decision.case import Case
 from amfast.notify.log.record import NO_HASHES, Hashes
 
 
-def to_unlist(case: Case) -> Hashes:
+def muted_to_remove(case: Case) -> Hashes:
     """The firing alerts that the entry loses at a flush which has muted alerts and sends nothing.
 
-    The end of an acknowledgement has a reminder of its own. Escalation receivers and fallbacks keep their entries,
-    because the receiver that is notified first gets the alerts again.
+    The end of an acknowledgement has a reminder of its own. Escalation receivers and fallbacks keep their entries:
+    Alertmanager has neither, and only the receiver that is notified first gets the alerts again.
     """
     flush, record = case.flush, case.record
     # An entry that is later than the flush may be a peer's page after the end of the mute.

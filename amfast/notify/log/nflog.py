@@ -217,7 +217,7 @@ class NotificationLog:
         stamp = b"" if self.audiences is None else self.audiences.field_of(key)
         return signature(self._writer, true_ns) + stamp if self._writer else stamp
 
-    def unlist(self, key: Key, hashes: Collection[int]) -> None:
+    def amend(self, key: Key, hashes: Collection[int]) -> None:
         """Take firing alerts out of an entry, without a message. Its notes, its writer and its expiry stay.
 
         Its time grows by one nanosecond, so that it replaces the old entry at the peers, and no later message's.

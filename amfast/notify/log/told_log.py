@@ -15,7 +15,6 @@ from amfast.notify.log.formats import READINGS_MAX
 from amfast.notify.log.log_keys import Key, key_of_told
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.receiver_data import texts_in, with_texts
-from amfast.notify.log.record import NO_HASHES, Hashes
 from amfast.notify.log.writer import Writer, writer_of
 
 _DIGITS_MAX: Final = 19
@@ -35,15 +34,15 @@ def told_before_mute(nflog: NotificationLog, key: Key, now_ns: int) -> dict[Writ
     return told
 
 
-def keep_told(nflog: NotificationLog, key: Key, flush: Flush, unlisted: Hashes = NO_HASHES) -> None:
+def keep_told(nflog: NotificationLog, key: Key, flush: Flush, *, at_once: bool) -> None:
     """Note the muted alerts of a message that has not been repeated, and keep those that were noted before.
 
-    The ``unlisted`` alerts then leave the entry (``decision/muted_alerts.py``), so the note cannot wait for a repeat.
+    ``at_once`` does not wait until a repeat is due, for an entry that is about to lose these alerts.
     """
     entry, kept = nflog.peek(key), nflog.peek(key_of_told(key))
     is_old = entry is not None and flush.now_ns - entry.timestamp_ns > flush.repeat_interval_ns
     is_fresh = kept is not None and flush.now_ns < (kept.timestamp_ns + kept.expires_at_ns) // 2
-    if not unlisted and ((kept is None and not is_old) or (is_fresh and not flush.muted_resolved)):
+    if not at_once and ((kept is None and not is_old) or (is_fresh and not flush.muted_resolved)):
         return
     before = told_before_mute(nflog, key, flush.now_ns)
     writers = {alert_hash: writer for writer, hashes in before.items() for alert_hash in hashes}
@@ -57,5 +56,3 @@ def keep_told(nflog: NotificationLog, key: Key, flush: Flush, unlisted: Hashes =
     data = with_texts(b"", {name: " ".join(hashes) for name, hashes in words.items()})
     if (words or before) and not (kept and is_fresh and kept.receiver_data == data):
         nflog.record(key_of_told(key), (), (), flush.repeat_interval_ns + flush.interval_us * 1000, data)
-    if unlisted:
-        nflog.unlist(key, unlisted)

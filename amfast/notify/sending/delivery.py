@@ -25,7 +25,7 @@ from amfast.model.outcome_words import AS_FALLBACK, CUT, ENDED_IN_LINE
 from amfast.model.pace import ChannelOf, Destination, DestinationOf
 from amfast.notify.decision.case import Case, Delay, IntegrationRole, Partner
 from amfast.notify.decision.due import Due
-from amfast.notify.decision.muted_alerts import to_unlist
+from amfast.notify.decision.muted_alerts import muted_to_remove
 from amfast.notify.decision.plain import predict
 from amfast.notify.decision.rules import Fate, Why, after_flush, after_wait, decide, settle
 from amfast.notify.delivery_context import DeliveryContext
@@ -439,13 +439,19 @@ class Delivery(DeliveryRecords):
         if case.record is not before.record:
             context.nflog.keep(case.key, case.record, case.flush)
         if case.flush.muted:
-            unlisted = to_unlist(before) if context.unlists_muted and due is None else NO_HASHES
-            keep_told(context.nflog, case.key, case.flush, unlisted)
+            is_amended = context.removes_muted and due is None
+            self._note_muted(case, muted_to_remove(before) if is_amended else NO_HASHES)
         if case.fallback_debts and self.on_fallback_debts is not None:
             self.on_fallback_debts(case)
         if case.flush_again_us is not None:
             case.flush.group.flush_by(context.clock.monotonic_us() + case.flush_again_us)
         return due
+
+    def _note_muted(self, case: Case, removed: Hashes) -> None:
+        """Note who was notified of the muted alerts, and then take some of them out of the entry."""
+        keep_told(self.context.nflog, case.key, case.flush, at_once=bool(removed))
+        if removed:
+            self.context.nflog.amend(case.key, removed)
 
     def _make_outgoing(self, due: Due) -> Outgoing | None:
         """Make the message for what is due.
