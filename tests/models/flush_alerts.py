@@ -4,6 +4,7 @@ import json
 from collections.abc import Container, Iterator, Sequence
 from copy import replace
 from dataclasses import dataclass
+from types import SimpleNamespace
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.model.alert import Alert
@@ -51,6 +52,11 @@ class PlainAlerts:
 
     def labels_at(self, place: int) -> Labels:
         return self.alerts[place].labels
+
+    def stored_at(self, place: int) -> SimpleNamespace:
+        """Each alert has come just now, and none has ended by ``resolve_timeout``."""
+        ends_at_ns = self.alerts[place].ends_at_ns
+        return SimpleNamespace(ends_at_ns=ends_at_ns, updated_at_ns=self.now_ns, fields=lambda: (False,))
 
     def without(self, gone: list[int]) -> PlainAlerts:
         return self._those([place not in gone for place in range(len(self))])

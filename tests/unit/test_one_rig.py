@@ -29,11 +29,12 @@ def test_webhooks_are_received_by_the_sink():
         "support/amtool.py",
         "support/traces.py",
         "integration/test_load_outage.py",
-        "unit/programs/tool/test_api.py",
+        "support/answering_server.py",
         # These watch connections and handshakes, which the sink hides.
         "integration/test_dead_receivers.py",
         "integration/test_limits.py",
         "integration/test_tls_beside_alertmanager.py",
+        "unit/client/posting.py",
         "unit/client/test_receivers_http_config.py",
     }
 

@@ -9,8 +9,8 @@ KINDS = [
     "pushover", "rocketchat", "slack", "sns", "telegram", "victorops", "webex", "webhook", "wechat",
 ]  # fmt: skip
 REASONS = [
-    "authError", "clientError", "contextCanceled", "contextDeadlineExceeded",
-    "other", "rateLimited", "serverError",
+    "authError", "clientError", "configError", "contextCanceled", "contextDeadlineExceeded", "encodingError",
+    "fileReadError", "missingContext", "other", "rateLimited", "requestError", "serverError", "templateError",
 ]  # fmt: skip
 
 
