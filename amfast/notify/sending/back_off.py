@@ -70,8 +70,8 @@ def back_off(
     An ordinary error gives an exponential back-off. So does a 429 that pauses only this message. If a 429 pauses the
     whole destination, the queue keeps that pause, and the message usually needs no back-off of its own.
 
-    A back-off counts from the start of the attempt, as in Alertmanager before 0.35, so no retry is later than in any
-    version. A time that the service names counts from now.
+    A back-off counts from the start of the attempt, as in Alertmanager before 0.35, which retries sooner than
+    later versions. A time that the service names counts from now.
     """
     now_us = context.clock.monotonic_us()
     jitter = 1 - BACKOFF_JITTER + 2 * BACKOFF_JITTER * context.random.random()
