@@ -57,6 +57,8 @@ def read_file_or_pipe(path: str | Path, description: str, *, is_reload: bool = F
         if is_reload:
             if data := _read_pipe_again(name):
                 _PIPED[name] = data
+            elif not is_anonymous_pipe(path):
+                _PIPED.pop(name, None)
         elif name not in _PIPED:
             with Path(path).open("rb") as pipe:
                 _PIPED[name] = pipe.read(BYTES_MAX + 1)
@@ -67,11 +69,13 @@ def read_file_or_pipe(path: str | Path, description: str, *, is_reload: bool = F
     return _PIPED[name]
 
 
-def _read_pipe_again(path: str) -> bytes:
-    """All that the next writer writes. Raises OSError if it is late, as a part may also be valid YAML.
+def is_anonymous_pipe(path: str | Path) -> bool:
+    """Whether a path such as ``/dev/stdin`` leads to a pipe that has no name, and so gets no further writer."""
+    return Path(path).is_fifo() and not Path(path).resolve().exists()
 
-    An anonymous pipe whose writer has ended cannot get another, and is empty at once.
-    """
+
+def _read_pipe_again(path: str) -> bytes:
+    """All that the next writer writes. Raises OSError if it is late, as a part may also be valid YAML."""
     deadline = time.monotonic() + _PIPE_WAIT_S
     data = bytearray()
     with os.fdopen(os.open(path, os.O_RDONLY | os.O_NONBLOCK), "rb", buffering=0) as pipe:

@@ -5,6 +5,7 @@ from pathlib import Path
 
 from amfast.cli.flags import Options
 from amfast.config.extra_file import check_no_orphans
+from amfast.config.files import is_anonymous_pipe
 from amfast.config.load import read_config_bytes, read_extra_bytes
 from amfast.config.types import Config
 from amfast.daemon.environment import Environment
@@ -56,8 +57,10 @@ class ConfigFile:
         if self._extra:
             attrs["extra"] = self._extra
         _log.info("Loading configuration file", extra={"attrs": attrs})
-        if self._latest is not None and any(Path(path).is_fifo() for path in (self._path, self._extra)):
-            _log.info("A pipe without a new writer keeps its last content", extra={"attrs": attrs})
+        if self._latest is not None and any(map(is_anonymous_pipe, (self._path, self._extra))):
+            _log.info(
+                "The configuration from the pipe stays as it was read at the start", extra={"attrs": attrs}
+            )
         self._watch.reading()
         self._token_watch.reading()
         try:

@@ -75,6 +75,16 @@ def test_a_reload_fails_if_a_named_pipe_gets_no_writer(
         load(pipe, extra=fifo, earlier=load(pipe))
 
 
+def test_a_reload_fails_if_the_writer_of_a_named_pipe_writes_nothing(fifo: Path) -> None:
+    with ThreadPoolExecutor() as threads:
+        start = threads.submit(load, fifo)
+        fifo.write_text(TEXT % "a")
+        reload = threads.submit(load, fifo, earlier=start.result())
+        fifo.write_text("")
+        with pytest.raises(ConfigError, match="nothing was written to the pipe"):
+            reload.result()
+
+
 def test_a_reload_fails_if_the_writer_does_not_finish(
     fifo: Path, pipe: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
