@@ -47,6 +47,7 @@ class NullItem(Enum):
     IGNORED = auto()
     """Alertmanager accepts the null, and it has no effect there or causes a crash."""
     WITHOUT_KEYS = auto()
+    NO_TIME = auto()
     SUNDAY = auto()
 
 
@@ -104,6 +105,8 @@ def _meant_by_null(entry: YamlCursor, null: NullItem) -> Node | None:
             entry.refuse("expected a mapping, found nothing")
         case NullItem.IGNORED:
             entry.warn("this item is empty and is ignored: remove it")
+        case NullItem.NO_TIME:
+            entry.warn("this item is empty and matches no time: fill it in")
         case NullItem.WITHOUT_KEYS:
             entry.warn(
                 "this item is empty and counts as {}, with the default of every key: fill it in or remove it"

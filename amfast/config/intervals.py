@@ -139,7 +139,7 @@ class _ListOrUnset[T](Kind["tuple[T, ...] | None"]):
     A null differs from an empty list. With ``flow`` it is printed in one line, and only if it is not empty.
     """
 
-    def __init__(self, item: Kind[T], null: NullItem = NullItem.IGNORED, *, flow: bool) -> None:
+    def __init__(self, item: Kind[T], null: NullItem = NullItem.NO_TIME, *, flow: bool) -> None:
         super().__init__(None)
         self._list = ListOf(item, null)
         self._flow = flow
@@ -211,7 +211,7 @@ def _minute(text: str) -> int:
     return int(hours) * _HOUR + int(minutes)
 
 
-def _ranges(item: Kind[Range], null: NullItem = NullItem.IGNORED) -> _ListOrUnset[Range]:
+def _ranges(item: Kind[Range], null: NullItem = NullItem.NO_TIME) -> _ListOrUnset[Range]:
     return _ListOrUnset(item, null, flow=True)
 
 

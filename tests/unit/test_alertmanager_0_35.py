@@ -354,7 +354,10 @@ def test_a_null_in_a_time_interval_means_what_it_does_in_alertmanager(
 ) -> None:
     config = load("interval", alternative)
     assert [day for day in range(14, 21) if holds(config, 2026, 12, day)] == days
-    assert ["this item is empty" in warning for warning in config.warnings] == [True]
+    (warning,) = config.warnings
+    assert "this item is empty" in warning
+    # Without its only item, the list would match every time.
+    assert days or "remove it" not in warning
 
 
 @pytest.mark.parametrize(("months", "warnings"), [("0", 1), ("'11:13'", 1), ("'1:12'", 0)])
