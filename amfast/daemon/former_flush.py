@@ -67,7 +67,7 @@ class FormerGroup(DetachedGroup):
         return self._firing is None and self.is_complete and self._clock.monotonic_us() >= self._due_us
 
     async def flush(
-        self, pipeline: Pipeline, receiver: str, route_labels: Labels, render: RenderLabels
+        self, pipeline: Pipeline, receiver: str, route_labels: Labels, aggregation: str, render: RenderLabels
     ) -> None:
         """Flush the group to the one integration of a pipeline, which belongs to ``receiver``."""
         nflog, now_us = pipeline.context.nflog, self._clock.monotonic_us()
@@ -90,6 +90,7 @@ class FormerGroup(DetachedGroup):
             group_info=GroupInfo(group_key, labels, receiver, name=(group_key, ())),
             interval_us=_INTERVAL_US,
             route_labels=route_labels,
+            aggregation=aggregation,
         )
         try:
             async with asyncio.timeout(_INTERVAL_US / 1e6):

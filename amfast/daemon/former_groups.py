@@ -24,7 +24,7 @@ from amfast._ext.containers.hash_table import HashTable
 from amfast.alerts.store import AlertStore
 from amfast.config.receivers.common import block_of
 from amfast.daemon.former_flush import FormerGroup
-from amfast.daemon.log_audiences import RouteLabels
+from amfast.daemon.log_audiences import RouteLabels, route_prefix
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.model.labels import Labels
 from amfast.model.stranded import Stranded
@@ -78,6 +78,10 @@ class FormerGroups:
         self._rounds = Rounds(clock, ROUND_S)
         self._audiences = Audiences()
         self._route_labels: RouteLabels = {}
+        self._aggregations: dict[tuple[bytes, str], str] = {}
+        """By the key and the receiver of each present route."""
+        self._removed_aggregations: dict[tuple[bytes, str], str] = {}
+        """Those that reloads have removed or changed. A template may name an incident by them."""
         self._dispatcher: Dispatcher
         self._pipeline_for: PipelineFor
         self._groups: dict[Key, FormerGroup] = {}
@@ -99,6 +103,10 @@ class FormerGroups:
         """Begin, after :meth:`halt`, with another configuration whose groups have their alerts and do not flush yet."""
         self._audiences, self._dispatcher, self._pipeline_for = audiences, dispatcher, pipeline_for
         self._route_labels = route_labels
+        routes = dispatcher.root.walk()
+        present = {(route_prefix(route.key), route.options.receiver): route.aggregation for route in routes}
+        self._removed_aggregations.update(self._aggregations.items() - present.items())
+        self._aggregations = present
         await self._find_suspects()
         await self._leave_to_heirs()
         self._stranded = dict.fromkeys(filter(self._is_stranded, self._suspects))
@@ -334,9 +342,16 @@ class FormerGroups:
         route = sender.only_route or (route_in(group.key[0]) if is_own else b"")
         labels = self._route_labels.get((owner, route), [{}])[0]
         try:
-            await group.flush(pipeline, receiver, labels, self._dispatcher.render_labels)
+            await group.flush(
+                pipeline, receiver, labels, self._aggregation_of(group.key), self._dispatcher.render_labels
+            )
         finally:
             self._flushing -= 1
+
+    def _aggregation_of(self, key: Key) -> str:
+        """That of the route which had a record's group; empty if that route was removed before the start."""
+        route = route_in(key[0]), notified_and_owner(unparked(key[1])[0])[1]
+        return self._removed_aggregations.get(route) or self._aggregations.get(route, "")
 
     def _is_superseded(self, key: Key) -> bool:
         """Whether a parked record is also filed under its receiver's new name, as when nodes saw two edits as one."""

@@ -38,7 +38,7 @@ def route_labels_of(config: Config, earlier: RouteLabels | None = None) -> Route
     """Routes that a reload has removed keep their ``earlier`` labels, which the resolutions of their groups need."""
     present: dict[tuple[str, bytes], list[Labels]] = defaultdict(list)
     for outline in route_outlines(config.route):
-        present[outline.receiver, _route_of(outline.key)].append(outline.labels)
+        present[outline.receiver, route_prefix(outline.key)].append(outline.labels)
     return {route: labels for route, labels in {**(earlier or {}), **present}.items() if any(labels)}
 
 
@@ -56,7 +56,7 @@ def audiences_of(
     outlines = list(route_outlines(config.route))
     routes: dict[str, set[bytes]] = defaultdict(set)
     for outline in outlines:
-        routes[outline.receiver].add(_route_of(outline.key))
+        routes[outline.receiver].add(route_prefix(outline.key))
     labelled: dict[str, dict[bytes, Sequence[Labels]]] = defaultdict(dict)
     for (name, route), labels in (route_labels_of(config) if route_labels is None else route_labels).items():
         labelled[name][route] = labels
@@ -125,7 +125,8 @@ def _with_lineage(listed: list[Listed]) -> Iterator[Listed]:
         yield each._replace(stamp=stamp._replace(lineage=lineage))
 
 
-def _route_of(route_key: str) -> bytes:
+def route_prefix(route_key: str) -> bytes:
+    """What :func:`route_in` gives for each group of a route."""
     return route_in(f"{route_key}:{{".encode())
 
 

@@ -146,6 +146,29 @@ receivers:
 """
 
 
+@pytest.mark.parametrize("edited", ["matchers: [a=~1|2]", "matchers: [a=1], group_by: [s]"])
+def test_a_group_that_an_edit_has_left_behind_is_resolved_with_its_aggregation(edited: str) -> None:
+    config = """
+route: {receiver: r, group_wait: 5s, group_interval: 10s, routes: [{%s}]}
+receivers: [{name: r, webhook_configs: [{url: 'http://h/', payload: ['id {{ .Aggregation }}', '{{ .Status }}']}]}]
+"""
+
+    async def main(clock: VirtualClock) -> None:
+        node = CoordinatedNode(clock)
+        await node.reload(config % "matchers: [a=1]")
+        post(node.store, alert(ends=60, s="x", a="1"))
+        await clock.sleep(10)
+        await node.reload(config % edited)
+        await clock.sleep(200)
+        sent = [json.loads(body) for _, body in node.http.taken()]
+        opened, closed = ({id_ for id_, status in sent if status == each} for each in ("firing", "resolved"))
+        assert len(opened) == 2
+        assert closed == opened
+        await node.running.stop()
+
+    run_virtual(main)
+
+
 def test_templates_see_the_group_key_and_the_aggregation_but_json_has_neither() -> None:
     key, aggregation = '{}:{a="1"}', "9e31fa06d017b797"  # Alertmanager's hash for such a route
 
