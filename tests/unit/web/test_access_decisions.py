@@ -71,9 +71,11 @@ def test_a_sender_counts_as_locked_out_until_it_has_posted_alerts():
 
 @pytest.mark.parametrize(
     ("method", "header", "is_allowed"),
-    [("POST", "content-type", True), ("POST", "x-forwarded-user", False), ("PUT", "content-type", False)],
+    [("POST", "content-type", True), ("POST", "traceparent", True), ("PUT", "content-type", False)],
 )
-def test_a_page_of_an_allowed_origin_may_send_only_the_usual_methods_and_headers(method, header, is_allowed):
+def test_a_page_of_an_allowed_origin_may_send_any_header_but_only_the_methods_of_the_api(
+    method, header, is_allowed
+):
     preflight = request(
         "OPTIONS", origin=ORIGIN, access_control_request_method=method, access_control_request_headers=header
     )
