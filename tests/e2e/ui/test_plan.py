@@ -435,7 +435,8 @@ def test_two_people_skip_move_and_bring_back_any_window_of_the_plan(
     rows_of(page, 3).get_by_role("button", name="Change").click()
     page.get_by_role("button", name="Bring it back").click()
     expect(rows_of(desktop, 3)).to_contain_text("repeats")
-    assert "amfast_exceptions" not in coming(node)[0]["annotations"]
+    # Early in the day, today's window is listed as skipped, because the first one is tomorrow's.
+    assert coming(node)[0]["annotations"].get("amfast_exceptions", "") in ("", f"{day(0):%Y-%m-%d}")
     visitor.errors[:] = [error for error in visitor.errors if "412" not in error]
     visitor.hosts.remove(installation[1].api.base_url.split("/")[2])
 
