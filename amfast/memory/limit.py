@@ -5,6 +5,7 @@ own container or unit counts against the limit of that, because the kernel would
 swap and the cache of files do not count.
 """
 
+import ctypes
 import mmap
 import re
 import struct
@@ -96,8 +97,6 @@ def _machine_bytes(root: Path) -> int:
     """Return 0 if unknown. LXC shows a container its own memory in meminfo, but ``ProcSubset=pid`` hides that file."""
     if meminfo := _numbers_in(root / "proc/meminfo").get("MemTotal:"):
         return meminfo << 10
-    import ctypes  # noqa: PLC0415 - slow to load
-
     # os.sysconf makes the same call, but glibc then returns an arbitrary number if a sandbox rejects the call.
     sysinfo = getattr(ctypes.CDLL(None), "sysinfo", None)
     answer = ctypes.create_string_buffer(_SYSINFO.size)
