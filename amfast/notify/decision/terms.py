@@ -8,6 +8,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.news import only
 from amfast.model.unconfirmed import RESOLVED_WITHIN_NS
 from amfast.notify.decision.case import Case
+from amfast.notify.log.formats import lists_muted
 from amfast.notify.log.receiver_data import all_listed_ns
 from amfast.notify.log.record import NO_HASHES, Hashes, Partial, Record, Times, among, latest
 
@@ -200,8 +201,8 @@ def _left_to_firsts(case: Case, sent_ns: Times) -> Hashes:
 def overlooked(case: Case) -> Hashes:
     """The acknowledged alerts that fire on, although a Go member has just called their whole group resolved."""
     entry, acknowledged = case.record.entry, case.flush.unusual.acknowledged
-    # An entry without any alert stands for a muted group, and for no message (``muted_alerts.py``).
-    if acknowledged is None or entry is None or entry.firing or not entry.resolved:
+    # An entry with only muted alerts stands for no message (``muted_alerts.py``).
+    if acknowledged is None or entry is None or entry.firing or (lists_muted(entry) and not entry.resolved):
         return NO_HASHES
     return acknowledged.firing & case.record.omitted if case.node.is_of_go_member(entry) else NO_HASHES
 
