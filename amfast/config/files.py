@@ -3,7 +3,6 @@
 import os
 import select
 import stat
-import time
 from pathlib import Path
 from typing import Final
 
@@ -76,17 +75,16 @@ def is_anonymous_pipe(path: str | Path) -> bool:
 
 def _read_pipe_again(path: str) -> bytes:
     """All that the next writer writes. Raises OSError if it is late, as a part may also be valid YAML."""
-    deadline = time.monotonic() + _PIPE_WAIT_S
     data = bytearray()
     with os.fdopen(os.open(path, os.O_RDONLY | os.O_NONBLOCK), "rb", buffering=0) as pipe:
         poll = select.poll()
         poll.register(pipe, select.POLLIN)
-        while poll.poll(max(0, deadline - time.monotonic()) * 1000):
+        while poll.poll(_PIPE_WAIT_S * 1000):
             while (chunk := pipe.read(_PIPE_BYTES)) is not None:
                 data += chunk
                 if not chunk or len(data) > BYTES_MAX:
                     return bytes(data)
-    raise TimeoutError(f"no writer of the pipe has finished within {_PIPE_WAIT_S}s")
+    raise TimeoutError(f"no writer of the pipe has finished, and nothing came for {_PIPE_WAIT_S}s")
 
 
 def read_secret(path: str | Path, *, may_wait: bool = False) -> str:

@@ -80,11 +80,11 @@ def unparsable(data: bytes, reason: str, line: int, column: int) -> Located:
     if reason.endswith(_MISSED) and (match := _LIST_THEN_TEXT.match(before)):
         return f"a text that begins with [ {_QUOTED}", line, match.start(1) + 1
     # The parser notices an unclosed bracket only in the next line.
-    if "expected ','" in reason and (found := _indicator_first(lines[above], above, "[{")):
-        return found
-    found = _indicator_first(line_text, line)
-    if found and " " not in before[found[2] - 1 :]:
-        return found
+    if "expected ','" in reason and (problem := _indicator_first(lines[above], above, "[{")):
+        return problem
+    problem = _indicator_first(line_text, line)
+    if problem and " " not in before[problem[2] - 1 :]:
+        return problem
     return _in_words(reason, before, line_text[column - 1 :]), line, column
 
 
@@ -149,9 +149,9 @@ def odd_whitespace(data: bytes) -> list[str]:
         for match in re.finditer(_ODD_ANYWHERE, line):
             positions.setdefault(match[0], []).append(f"{number}:{match.start() + 1}")
     return [
-        f"{name_of(character)} at {', '.join(found[:_POSITIONS_MAX])}"
-        + (f" and {len(found) - _POSITIONS_MAX} more" if len(found) > _POSITIONS_MAX else "")
-        for character, found in positions.items()
+        f"{name_of(character)} at {', '.join(places[:_POSITIONS_MAX])}"
+        + (f" and {len(places) - _POSITIONS_MAX} more" if len(places) > _POSITIONS_MAX else "")
+        for character, places in positions.items()
     ]
 
 

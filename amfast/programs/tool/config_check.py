@@ -165,7 +165,7 @@ def _read(path: str, extra: str, mode: MatcherMode, notes: list[str], *, expand_
     data = sys.stdin.buffer.read() if path == _STDIN else read_config_bytes(path)
     extra_data = read_extra_bytes(extra)
     for name, content in ((path, data), (extra, extra_data or b"")):
-        notes += (f"{name} has {found}" for found in odd_whitespace(content))
+        notes += (f"{name} has {places}" for places in odd_whitespace(content))
     config = loads(data, path, mode, problem, extra=extra_data, extra_name=extra, expand_env=expand_env)
     if config.unsupported:  # a node refuses it, too
         raise ConfigError("\n".join(config.unsupported))

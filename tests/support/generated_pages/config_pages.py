@@ -62,7 +62,7 @@ such as `url_file` or those in the `tls_config` of mails and traces, are relativ
 Write absolute file names in such a configuration, because its directory is `/dev` or `/dev/fd`.
 
 A start waits for the writer. A reload keeps what `/dev/stdin` or `<(…)` gave, and reads the templates and the other
-files again. A named pipe has to be written for each reload, which fails unless the writer finishes within
+files again. A named pipe has to be written for each reload, which fails if it waits for data for
 10 seconds. `--config.auto-reload` does not watch a pipe.
 
 ## Secrets from the environment
