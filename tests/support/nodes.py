@@ -5,16 +5,22 @@ import json
 import logging
 from collections.abc import Callable, Coroutine, Mapping
 from contextlib import ExitStack
+from copy import replace
 from pathlib import Path
 from random import Random
 from typing import Any, Final, Self
 from unittest.mock import patch
 
+from prometheus_client.parser import text_string_to_metric_families
+
+from amfast.cli.flags import Options
+from amfast.daemon.environment import Http
 from amfast.matching.matcher import MatcherMode, parse_matcher
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.programs.virtual.defects import Defects
-from amfast.programs.virtual.loop import START_NS, VirtualLoop, WallClock
+from amfast.programs.virtual.loop import START_NS, VirtualLoop, VirtualProcess, WallClock
+from amfast.receivers.mail.client import MailClient
 from amfast.web.message import Response, WebClient, WebRequest, parse_target
 from tests.sim.contract.node import ContractContext, ContractNode
 from tests.sim.contract.node_network import Port
@@ -25,6 +31,8 @@ from tests.sim.network import LinkQuality, SimNetwork
 from tests.sim.node import ip_of
 from tests.support.api_calls import get
 from tests.support.calm_probes import CalmProbes
+from tests.support.services.base import Service
+from tests.support.services.hosts import Host, HostsClient
 
 SETTLED_S: Final = 30
 _DISK_POLLS: Final = "amfast.history.history.ROOM_S", "amfast.storage.snapshot.POLL_S"
@@ -43,10 +51,25 @@ class _Ticking(WallClock):
         return super().now_ns(loop) + self._ticks
 
 
+class _Node(ContractNode):
+    def __init__(self, index: int, context: ContractContext, port: Port, cluster: Nodes) -> None:
+        super().__init__(index, context, port)
+        self.wall = _Ticking()
+        self._cluster = cluster
+
+    def clients(self, process: VirtualProcess) -> tuple[Http, MailClient | None]:
+        http, mail = super().clients(process)
+        return HostsClient(self.index, self._cluster.hosts, process, http), self._cluster.mail or mail
+
+    def options(self) -> Options:
+        return replace(super().options(), **self._cluster.flags)
+
+
 class Nodes:
     """A cluster in which time passes only when it is asked to. It has settled at 08:00:30 UTC.
 
-    Receivers are webhooks by their host, as in ``url: http://page/``. ``extra`` is the text of ``amfast.yml``.
+    ``receivers`` are webhooks by their host, as in ``url: http://page/``, and ``serve`` adds the mock of a service.
+    ``extra`` is the text of ``amfast.yml``.
     """
 
     def __init__(
@@ -56,6 +79,11 @@ class Nodes:
         self.extra = extra
         self.loop = VirtualLoop()
         self.notified: list[ReceivedNotification] = []
+        self.hosts: dict[str, Host] = {}
+        self.mail: MailClient | None = None
+        """The mail client of each process that starts from now on."""
+        self.flags: dict[str, Any] = {}
+        """Fields of ``Options`` for each process that starts from now on."""
         digest = Digest()
         network = self._network = SimNetwork(self.loop, 1, LinkQuality())
         self.receivers = {name: self._receiver(name) for name in receivers.split()}
@@ -73,11 +101,15 @@ class Nodes:
             lambda: self.extra,
         )
         self.nodes = [
-            ContractNode(index, context, Port(index, ip_of(index), network, digest)) for index in range(nodes)
+            _Node(index, context, Port(index, ip_of(index), network, digest), self) for index in range(nodes)
         ]
-        for node in self.nodes:
-            node.wall = _Ticking()
         self._probes = CalmProbes(self.loop, network, self.nodes)
+
+    def serve[S: Service](self, host: str, mock: Callable[[Callable[[], float]], S]) -> S:
+        """Make a mock with the clock of ``elapsed_s``, and have it answer at a host name."""
+        service = mock(lambda: self.elapsed_s)
+        self.hosts[host] = Host(service, lambda: self.elapsed_s)
+        return service
 
     def with_histories(self, folder: Path) -> Self:
         """Have each node keep a history. Call this before the nodes start."""
@@ -99,6 +131,13 @@ class Nodes:
     def get(self, target: str, node: int = 0) -> Any:
         """What a node answers to a request of the API, such as ``history?limit=1``."""
         return self._within(node, get(self.nodes[node].app, target), 0.05)
+
+    def metric(self, name: str, node: int = 0, **labels: str) -> float:
+        """The sum of the samples with these labels in a node's ``/metrics``."""
+        _response, body = self._respond("GET", "/metrics", b"", [], node)
+        lines = "\n".join(line for line in body.decode().splitlines() if line.startswith(name))
+        samples = [sample for family in text_string_to_metric_families(lines) for sample in family.samples]
+        return sum(one.value for one in samples if one.name == name and labels.items() <= one.labels.items())
 
     def crash(self, index: int) -> None:
         """Kill a node."""
@@ -158,6 +197,14 @@ class Nodes:
     def now_s(self) -> float:
         return self.loop.now_us / 1e6
 
+    @property
+    def elapsed_s(self) -> float:
+        """The time since the cluster has settled, which is where a test begins."""
+        return (self.loop.now_us - SETTLED_S * 1_000_000) / 1e6
+
+    def until_elapsed(self, elapsed_s: float) -> None:
+        self.until(SETTLED_S + elapsed_s)
+
     def pass_s(self, seconds: float) -> None:
         self.until(self.now_s + seconds)
 
@@ -198,6 +245,7 @@ class Nodes:
         ends_in_s: float = 100_000,
         began_s: float = 0,
         only: int | None = None,
+        annotations: Mapping[str, str] | None = None,
     ) -> None:
         """Post to all nodes, or to one, that these alerts fire; a duration of zero or less resolves them.
 
@@ -208,6 +256,8 @@ class Nodes:
             format_nano(Time(now_ns + round(in_s * NS))) for in_s in (min(ends_in_s, -began_s), ends_in_s)
         )
         of_rule = {"startsAt": starts, "endsAt": ends, "generatorURL": "http://prometheus/graph"}
+        if annotations:
+            of_rule["annotations"] = annotations
         body = json.dumps([{"labels": labels, **of_rule} for labels in alerts])
         for node in self.nodes if only is None else [self.nodes[only]]:
             self.loop.at(self.loop.now_us, node.post, body.encode())
@@ -248,13 +298,18 @@ class Nodes:
         self, method: str, path: str, value: object = None, node: int = 0, seen: str = ""
     ) -> tuple[Response, Any]:
         """The whole response of a node's API, and its JSON. ``seen`` is for ``Amfast-Seen``."""
+        body = b"" if value is None else json.dumps(value).encode()
+        headers = [(b"content-type", b"application/json")]
+        if seen:
+            headers.append((b"amfast-seen", seen.encode()))
+        response, content = self._respond(method, f"/api/v2{path}", body, headers, node)
+        return response, json.loads(content or b"null")
 
-        async def ask() -> tuple[Response, Any]:
-            body = b"" if value is None else json.dumps(value).encode()
-            headers = [(b"content-type", b"application/json")]
-            if seen:
-                headers.append((b"amfast-seen", seen.encode()))
-            request = WebRequest(method, parse_target(f"/api/v2{path}".encode()), headers, body)
+    def _respond(
+        self, method: str, target: str, body: bytes, headers: list[tuple[bytes, bytes]], node: int
+    ) -> tuple[Response, bytes]:
+        async def ask() -> tuple[Response, bytes]:
+            request = WebRequest(method, parse_target(target.encode()), headers, body)
             request.client = WebClient("127.0.0.1")
             answer = self.nodes[node].app._answer(request)
             response = answer if isinstance(answer, Response) else await answer
@@ -262,7 +317,7 @@ class Nodes:
             parts += [one if isinstance(one, bytes) else await one() or b"" for one in response.parts or ()]
             if response.on_sent is not None:
                 response.on_sent()
-            return response, json.loads(b"".join(parts) or b"null")
+            return response, b"".join(parts)
 
         return self._within(node, ask(), 0.001)
 

@@ -28,8 +28,8 @@ from amfast.template import gotime
 from amfast.template.loading import load_templates
 from tests.support.alert_side import make_store
 from tests.support.flushes import muters
-from tests.support.recording_server import Reply
-from tests.support.services.base import Call, Service, ServiceHttp, as_text
+from tests.support.services.base import Service, ServiceHttp
+from tests.support.services.hook import Hook
 from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock
 
@@ -38,21 +38,7 @@ PEER_TIMEOUT_S = 15.0
 GOSSIP_S = 0.3
 LATENCY_S = 0.1
 _DAYS_NS = 10**15
-
-
-class Hook(Service):
-    """A webhook. A message arrives as its status and the label ``i`` of its alerts, such as ``firing a b``."""
-
-    def answer(self, call: Call) -> Reply:
-        message = call.json()
-        self.keep_rate(call.path)
-        names = [alert["labels"]["i"] for alert in message["alerts"]]
-        self.arrive(call.path, [" ".join([message["status"], *names])], message)
-        return as_text(200)
-
-    @property
-    def texts(self) -> list[str]:
-        return [one.text for one in self.arrived]
+__all__ = ["Hook"]
 
 
 class Member:
