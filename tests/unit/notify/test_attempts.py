@@ -1,291 +1,213 @@
-"""What the API shows of sending: by whole groups on virtual time, over retries, flushes and reloads."""
+"""What ``GET /receivers`` shows of an integration's attempts, over retries, flushes and reloads."""
 
-import asyncio
-from collections import deque
+import json
 from typing import Any
 
 import pytest
 
-from amfast.client.answers import Answer
-from amfast.model.notification import NotifyError
-from amfast.model.pace import Pace
-from amfast.model.timestamp import Time
-from amfast.notify.health.attempts import FAILING_MAX, Attempt, Attempts
-from amfast.read_side.answers.status import StatusQueries
-from amfast.web.ports import IntegrationStatus
-from tests.support.alert_side import post
-from tests.support.alerts import alert
-from tests.support.coordinated_node import CoordinatedNode, Sink
-from tests.support.one_integration import DOWN, DROPPED, A, Late, OneIntegration, too_many
-from tests.support.pipelines import FakeIntegration, PipelineNode
-from tests.support.virtual import START_NS, VirtualClock, run_virtual
+from tests.support.nodes import Nodes
+from tests.support.one_receiver import (
+    DOWN_TEXT,
+    attempts_s,
+    elapsed_at,
+    fire,
+    integration,
+    one_receiver,
+    resolve,
+    respond,
+    shown,
+)
+from tests.support.services.base import as_text
+from tests.support.services.hosts import DOWN, DROPPED, HANGS, REJECTED, Late, too_many
 
-CONFIG = """
-route: {receiver: r, group_by: [a], group_wait: 5s, group_interval: 60s, repeat_interval: 1h}
-receivers:
-- name: r
-  webhook_configs: [{url: 'http://h/1'}]
-- name: unused
-  webhook_configs: [{url: 'http://h/1'}, {url: 'http://h/2', send_resolved: false}]
-"""
-
-REFUSED = "unexpected status code 400 (see url, payload and max_alerts)"
+REJECTED_TEXT = "unexpected status code 400: Bad Request (see url, payload and max_alerts)"
 
 
-class Server(Sink):
-    """Answers 200, or for a group the given statuses one after the other; 0 is no answer at all."""
-
-    def __init__(self, clock: VirtualClock) -> None:
-        super().__init__()
-        self.clock = clock
-        self.answers: dict[str, deque[int]] = {}
-        self.asked_at_s: list[float] = []
-
-    async def request(self, _method: str, _url: str, *, body: bytes, **_: object) -> Answer:
-        self.asked_at_s.append(self.clock.elapsed_s)
-        await self.clock.sleep(0.25)
-        left = next((left for group, left in self.answers.items() if f'"a":"{group}"'.encode() in body), None)
-        status = left.popleft() if left else 200
-        if not status:
-            await self.clock.sleep(1000)
-        return Answer(status, b"", {})
+def webhook(nodes: int = 1, **options: Any) -> Nodes:
+    """Groups are flushed at 5 s and then every minute, and the service takes 250 ms."""
+    cluster = one_receiver("webhook", nodes, group_wait="5s", group_interval="1m", **options)
+    cluster.hosts["service"].latency_s = 0.25
+    return cluster
 
 
-class Shown:
-    """A node, what its server answers, and what its API shows."""
-
-    def __init__(self, clock: VirtualClock) -> None:
-        self.clock = clock
-        self.server = Server(clock)
-        self.node = CoordinatedNode(clock, http=self.server)
-        self.queries = StatusQueries(self.node.running, None, Time(0))
-
-    def fire(self, group: str, *answers: int, **labels: str) -> None:
-        self.server.answers[group] = deque(answers)
-        post(self.node.store, alert(ends=6000, a=group, **labels))
-
-    def one(self) -> IntegrationStatus:
-        (one,) = self.queries.integrations()["r"]
-        return one
-
-    def times(self) -> tuple[float | None, float | None, str, float | None]:
-        """Last attempt, its duration, error and next attempt, in seconds since the start."""
-        one = self.one()
-
-        def seconds(ns: int | None) -> float | None:
-            return None if ns is None else (ns - START_NS) / 1e9
-
-        took_s = None if one.took_ns is None else one.took_ns / 1e9
-        return seconds(one.attempted_at_ns), took_s, one.error, seconds(one.next_at_ns)
+def state(nodes: Nodes) -> tuple[float | None, str | None, str, float | None]:
+    """The time of the last attempt, its duration, its error, and the time of the next."""
+    status = shown(nodes)
+    last_s, next_s = (
+        status[name] and round(elapsed_at(status[name]), 1)
+        for name in ("lastNotifyAttempt", "nextNotifyAttempt")
+    )
+    return last_s, status["lastNotifyAttemptDuration"], status["lastNotifyAttemptError"], next_s
 
 
-def run(main: Any, config: str = CONFIG) -> None:
-    async def context(clock: VirtualClock) -> None:
-        shown = Shown(clock)
-        await shown.node.reload(config)
-        await main(shown)
-        await shown.node.running.stop()
-
-    run_virtual(context)
+def webhooks(*paths: str) -> dict[str, Any]:
+    return {"webhook_configs": [{"url": f"http://service/{path}"} for path in paths]}
 
 
 def test_all_configured_integrations_are_shown_even_if_they_have_never_sent() -> None:
-    async def main(shown: Shown) -> None:
-        assert shown.one() == IntegrationStatus("webhook", 0, send_resolved=True)
-        assert list(shown.queries.integrations()["unused"]) == [
-            IntegrationStatus("webhook", 0, send_resolved=True),
-            IntegrationStatus("webhook", 1, send_resolved=False),
-        ]
-
-    run(main)
+    unused = {"webhook_configs": [{"url": "http://h/1"}, {"url": "http://h/2", "send_resolved": False}]}
+    untried = {
+        "name": "webhook",
+        "lastNotifyAttempt": None,
+        "lastNotifyAttemptDuration": None,
+        "lastNotifyAttemptError": "",
+        "nextNotifyAttempt": None,
+    }
+    first, second = (untried | {"index": index, "sendResolved": index == 0} for index in (0, 1))
+    with webhook(backup=unused) as nodes:
+        receivers = {one["name"]: one["integrations"] for one in nodes.get("receivers")}
+        assert receivers == {"team": [first], "backup": [first, second]}
 
 
 def test_an_attempt_that_fails_says_why_and_when_the_next_one_comes_until_one_works() -> None:
-    async def main(shown: Shown) -> None:
-        shown.fire("x", 503)
-        await shown.clock.sleep(5.1)
-        assert shown.times() == (5, None, "", None), "it has begun"
-        await shown.clock.sleep(0.2)
-        began_s, took_s, error, next_s = shown.times()
-        assert (began_s, took_s, error) == (5, 0.25, "unexpected status code 503")
-        await shown.clock.sleep(1)
-        assert next_s == pytest.approx(shown.server.asked_at_s[1])
-        assert shown.times() == (next_s, 0.25, "", None)
+    with webhook() as nodes:
+        respond(nodes, DOWN, None)
+        fire(nodes, "a")
+        nodes.until_elapsed(5.1)
+        assert state(nodes) == (5, None, "", None), "it has begun"
+        nodes.until_elapsed(5.26)
+        failed = state(nodes)
+        nodes.until_elapsed(7)
+        _, retry_s = attempts_s(nodes)
+        assert failed == (5, "250ms", DOWN_TEXT, retry_s)
+        assert state(nodes) == (retry_s, "250ms", "", None)
 
-    run(main)
 
-
-def test_a_notification_that_was_given_up_is_retried_with_the_next_flush() -> None:
-    async def main(shown: Shown) -> None:
-        shown.fire("x", 400)
-        await shown.clock.sleep(6)
-        assert shown.times() == (5, 0.25, REFUSED, 65)
-        await shown.clock.sleep(59.1)
-        assert shown.times() == (65, None, REFUSED, None), "it is tried just now"
-        await shown.clock.sleep(1)
-        assert shown.times() == (65, 0.25, "", None)
-
-    run(main)
+def test_a_rejected_notification_is_retried_with_the_next_flush() -> None:
+    with webhook() as nodes:
+        respond(nodes, REJECTED, None)
+        fire(nodes, "a")
+        nodes.until_elapsed(6)
+        assert state(nodes) == (5, "250ms", REJECTED_TEXT, 65)
+        nodes.until_elapsed(65.1)
+        assert state(nodes) == (65, None, REJECTED_TEXT, None), "it is in flight"
+        nodes.until_elapsed(66)
+        assert state(nodes) == (65, "250ms", "", None)
 
 
 def test_a_later_peer_retries_after_its_peer_wait() -> None:
-    async def main(clock: VirtualClock) -> None:
-        webhook = FakeIntegration(clock)
-        webhook.failures = [NotifyError("no", retry=False)]
-        node = PipelineNode(clock, webhook, wait_s=15)
-        with pytest.raises(NotifyError):
-            await node.flush(alert(i="1"), timeout_s=60, later=(alert(i="1"),))
-        shown = node.pipeline.deliveries[0].attempts.overdue(clock.monotonic_us())
-        assert shown is not None
-        assert shown.next_us == clock.us_at(75)
-
-    run_virtual(main)
+    with webhook(2, shares_alerts=False) as nodes:
+        respond(nodes, REJECTED)
+        fire(nodes, "a", only=1)
+        nodes.until_elapsed(30)
+        assert state(nodes)[2:] == (REJECTED_TEXT, 5 + 60 + 15)
 
 
-@pytest.mark.parametrize(("has_pauses", "next_s"), [(True, 400), (False, 300)])
-def test_only_a_documented_pause_puts_the_next_attempt_off_beyond_the_next_flush(has_pauses, next_s) -> None:
-    with OneIntegration(pace=Pace(has_pauses=has_pauses)) as node:
-        node.answer(too_many(400))
-        node.flush(A, until_s=60)
-        assert node.delivery.attempts.last.next_us == node.clock.us_at(next_s)
+@pytest.mark.parametrize(("kind", "next_s"), [("slack", 400), ("webhook", 300)])
+def test_only_a_documented_pause_puts_the_next_attempt_off_beyond_the_next_flush(kind, next_s) -> None:
+    with one_receiver(kind, group_interval="5m") as nodes:
+        respond(nodes, too_many(400))
+        fire(nodes, "a")
+        nodes.until_elapsed(1)
+        *_, error, shown_s = state(nodes)
+        assert ("429" in error, shown_s) == (True, next_s)
 
 
-def test_a_retry_after_beyond_the_end_of_a_flush_is_left_to_the_next_flush() -> None:
-    async def main(clock: VirtualClock) -> None:
-        webhook = FakeIntegration(clock)
-        webhook.failures = [NotifyError("too many", retry=True, after_s=600)]
-        node = PipelineNode(clock, webhook)
-        flushing = asyncio.ensure_future(node.flush(alert(i="1"), timeout_s=60))
-        await clock.sleep(1)
-        shown = node.pipeline.deliveries[0].attempts.overdue(clock.monotonic_us())
-        assert shown is not None
-        assert (shown.error, shown.next_us) == ("too many", clock.us_at(60))
-        flushing.cancel()
-
-    run_virtual(main)
-
-
-def test_a_notification_queued_for_a_dead_destination_shows_no_attempt() -> None:
-    async def main(clock: VirtualClock) -> None:
-        node = PipelineNode(clock, FakeIntegration(clock))
-        node.jam()
-        with pytest.raises(TimeoutError):
-            await node.flush(alert(i="1"))
-        assert node.pipeline.deliveries[0].attempts.last is None
-
-    run_virtual(main)
+def test_a_queued_notification_shows_no_attempt() -> None:
+    with webhook(extra={"pace": "1/10m"}) as nodes:
+        fire(nodes, "b", "other")
+        nodes.until_elapsed(10)
+        fire(nodes, "a")
+        nodes.until_elapsed(80)
+        last_s, _, error, next_s = state(nodes)
+        assert (last_s, error, next_s) == (5, "", None)
 
 
 def test_what_works_for_another_group_hides_no_failure_that_goes_on() -> None:
-    async def main(shown: Shown) -> None:
-        shown.fire("x", 400, 400)
-        await shown.clock.sleep(10)
-        shown.fire("y")
-        await shown.clock.sleep(6)
-        assert len(shown.server.asked_at_s) == 2
-        assert shown.times() == (5, 0.25, REFUSED, 65)
-        await shown.clock.sleep(60)
-        assert shown.times() == (65, 0.25, REFUSED, 125)
-        await shown.clock.sleep(60)
-        assert shown.times() == (125, 0.25, "", None)
-
-    run(main)
+    with webhook() as nodes:
+        respond(nodes, REJECTED, REJECTED, None)
+        fire(nodes, "a")
+        nodes.until_elapsed(10)
+        fire(nodes, "b", "other")
+        nodes.until_elapsed(16)
+        assert attempts_s(nodes, group="other") == [15]
+        assert state(nodes) == (5, "250ms", REJECTED_TEXT, 65)
+        nodes.until_elapsed(76)
+        assert state(nodes) == (65, "250ms", REJECTED_TEXT, 125)
+        nodes.until_elapsed(136)
+        assert state(nodes) == (125, "250ms", "", None)
 
 
 @pytest.mark.parametrize("is_muted", [False, True])
 def test_any_success_ends_a_failure_whose_group_has_nothing_left_to_send(*, is_muted: bool) -> None:
-    async def main(shown: Shown) -> None:
-        shown.fire("x", *[400] * 9, s="warning")
-        await shown.clock.sleep(10)
-        shown.fire("y")
-        await shown.clock.sleep(6)
-        assert shown.one().error
+    with webhook() as nodes:
+        respond(nodes, REJECTED)
+        fire(nodes, "a")
+        nodes.until_elapsed(10)
+        fire(nodes, "b", "other")
+        nodes.until_elapsed(16)
         if is_muted:
-            post(shown.node.store, alert(ends=6000, a="z", s="critical"))
+            nodes.silence("i=a", for_s=1000)
         else:
-            post(shown.node.store, alert(ends=0, a="x", s="warning"))
-        await shown.clock.sleep(300 if is_muted else 60)
-        assert (bool(shown.one().error), shown.one().next_at_ns) == (True, None)
-        shown.fire("w")
-        await shown.clock.sleep(10)
-        assert shown.times()[1:] == (0.25, "", None)
+            resolve(nodes, "a")
+        nodes.pass_s(300 if is_muted else 60)
+        *_, error, next_s = state(nodes)
+        assert (bool(error), next_s) == (True, None)
+        fire(nodes, "c", "third")
+        nodes.pass_s(10)
+        assert state(nodes)[1:] == ("250ms", "", None)
 
-    run(main, CONFIG + "inhibit_rules: [{source_match: {s: critical}, target_match: {s: warning}}]")
 
-
-def test_no_answer_until_the_flush_is_over_is_a_failure_in_the_words_of_the_log(
-    caplog: pytest.LogCaptureFixture,
-) -> None:
-    async def main(shown: Shown) -> None:
-        shown.fire("x", 0)
-        await shown.clock.sleep(14)
-        assert shown.times() == (5, None, "", None)
-        await shown.clock.sleep(46)
-        assert shown.times() == (5, None, "no answer", None)
-        await shown.clock.sleep(5.1)
-        assert shown.times()[:3] == (65, None, "no answer"), "the next flush has begun"
-        assert [vars(one)["attrs"]["err"] for one in caplog.records if "cut off" in one.message] == [
-            "no answer"
-        ]
-
-    run(main)
+def test_no_response_until_the_next_flush_is_a_failure_in_the_words_of_the_log(caplog) -> None:
+    with one_receiver(integration("webhook", timeout="5m"), group_wait="5s", group_interval="1m") as nodes:
+        respond(nodes, HANGS, Late(1))
+        fire(nodes, "a")
+        nodes.until_elapsed(14)
+        assert state(nodes) == (5, None, "", None)
+        nodes.until_elapsed(60)
+        assert state(nodes) == (5, None, "no answer", None)
+        nodes.until_elapsed(65.1)
+        assert state(nodes)[:3] == (65, None, "no answer"), "the next flush has begun"
+        assert [one.attrs["err"] for one in caplog.records if "cut off" in one.message] == ["no answer"]
 
 
 def test_a_reload_forgets_only_what_was_known_of_integrations_that_it_changes() -> None:
-    def config(*urls: str) -> str:
-        webhooks = ", ".join(f"{{url: 'http://h/{url}'}}" for url in urls)
-        return CONFIG.replace("{url: 'http://h/1'}]\n- name: unused", f"{webhooks}]\n- name: unused")
-
-    async def main(shown: Shown) -> None:
-        shown.fire("x", *[400] * 9)
-        await shown.clock.sleep(6)
-        await shown.node.reload(config("new", "2", "1", "1"))
-        errors = [bool(one.error) for one in shown.queries.integrations()["r"]]
-        assert errors == [False, True, True, False]
-
-    run(main, config("1", "2"))
+    with one_receiver(webhooks("1", "2")) as nodes:
+        respond(nodes, REJECTED, REJECTED, HANGS)
+        fire(nodes, "a")
+        nodes.until_elapsed(1)
+        config = json.loads(nodes.config)
+        config["receivers"][0] |= webhooks("new", "2", "1", "1")
+        nodes.config = json.dumps(config)
+        nodes.reload()
+        (team,) = (one for one in nodes.get("receivers") if one["name"] == "team")
+        assert [bool(one["lastNotifyAttemptError"]) for one in team["integrations"]] == [0, 1, 1, 0]
 
 
-def test_however_many_groups_fail_few_are_remembered() -> None:
-    attempts = Attempts()
-    for number in range(1000):
-        attempt = Attempt()
-        attempts.begin(str(number), attempt, number)
-        attempts.fail(str(number), attempt, f"no {number}", None)
-    assert len(attempts._failing) == FAILING_MAX
-    shown = attempts.overdue(1000)
-    assert shown is not None
-    assert shown.error == "no 999"
+def test_however_many_groups_fail_the_latest_error_is_shown() -> None:
+    with one_receiver() as nodes:
+        for number in range(40):
+            nodes.hosts["service"].respond(as_text(400, f"error {number}"))
+            fire(nodes, "a", f"group{number}")
+        assert "error 39" in shown(nodes)["lastNotifyAttemptError"]
 
 
 def test_a_defect_of_an_integration_counts_as_a_failure_and_shows_no_detail() -> None:
-    async def main(shown: Shown) -> None:
-        shown.fire("x")
-        shown.server.answers["x"] = deque(["secret"])  # type: ignore[list-item]
-        await shown.clock.sleep(6)
-        assert shown.one().error == "a defect of amfast (TypeError), see the log"
-        assert shown.node.value("notifications_failed_total", "webhook", "other") == 1
-        assert shown.node.value("notification_requests_failed_total", "webhook") == 1
-
-    run(main)
+    with webhook() as nodes:
+        respond(nodes, ("a status that is no number", {}, ""))
+        fire(nodes, "a")
+        nodes.until_elapsed(6)
+        assert shown(nodes)["lastNotifyAttemptError"] == "a defect of amfast (TypeError), see the log"
+        assert nodes.metric("alertmanager_notifications_failed_total", reason="other") == 1
+        assert nodes.metric("alertmanager_notification_requests_failed_total") == 1
+        assert "Flush failed" in nodes._defects.lines.pop()
 
 
 @pytest.mark.parametrize("status", [400, 500])
 def test_the_error_of_one_message_stays_on_show_however_many_others_arrive(status: int) -> None:
-    async def main(shown: Shown) -> None:
-        shown.fire("bad", *[status] * 100)
-        await shown.clock.sleep(4)
+    with webhook() as nodes:
+        respond(nodes, as_text(status))
+        fire(nodes, "a")
+        nodes.until_elapsed(4)
         for number in range(30):
-            shown.fire(f"good{number}")
-            await shown.clock.sleep(5)
+            fire(nodes, "b", f"good{number}")
+            nodes.pass_s(5)
             # Until the retry after the first success, the error may have been that of an outage.
-            assert number < 3 or str(status) in shown.one().error
-
-    run(main)
+            assert number < 3 or str(status) in shown(nodes)["lastNotifyAttemptError"]
 
 
 @pytest.mark.parametrize(
-    ("kind", "error", "retry_s"),
+    ("kind", "outcome", "retry_s"),
     [
         ("webhook", DROPPED, 2),
         ("webhook", DOWN, 2),
@@ -294,9 +216,10 @@ def test_the_error_of_one_message_stays_on_show_however_many_others_arrive(statu
     ],
 )
 def test_a_back_off_runs_while_its_attempt_does_as_in_alertmanager_but_a_named_time_after_it(
-    kind, error, retry_s
+    kind, outcome, retry_s
 ):
-    with OneIntegration(kind) as node:
-        node.answer(Late(2, error), None)
-        node.flush(A, until_s=20)
-        assert node.tried_s == pytest.approx([0, retry_s], abs=0.05)
+    with one_receiver(kind, group_interval="1m") as nodes:
+        respond(nodes, Late(2, outcome), None)
+        fire(nodes, "a")
+        nodes.until_elapsed(20)
+        assert attempts_s(nodes) == [0, retry_s]

@@ -5,16 +5,15 @@ from copy import replace
 import pytest
 
 from amfast.dispatch.flush import Acknowledged
+from amfast.model.notification import NotifyError
 from amfast.model.timestamp import NS
 from amfast.notify.decision.case import Case, Delay, Partner
 from amfast.notify.decision.rules import Fate, Why, decide, settle
 from amfast.notify.view.restored_alerts import RestoredAlerts
 from tests.support.alerts import alert
-from tests.support.cases import NODE, NOW_NS, alerts_of, case_of, told
-from tests.support.deliveries import hashes
+from tests.support.cases import NODE, NOW_NS, alerts_of, case_of, hashes, told
 from tests.support.flush_alerts import OneGroup
 from tests.support.flushes import HOUR_NS
-from tests.support.one_integration import REFUSED
 
 RELEASED = Acknowledged(alerts_of("a"), hashes(""), hashes(""), dict.fromkeys(hashes("a"), NOW_NS - NS))
 
@@ -53,7 +52,7 @@ WITH_NOTES = {
     "missed": case_of("-b -c -d", told("a", owed="b", pending="c", left_out="d")),
     "lost": replace(
         beside_fallback(case_of("a -b", told("", owed="ab", maybe_fired="b")), ""),
-        delay=Delay(NOW_NS - NS, REFUSED, NOW_NS, 0),
+        delay=Delay(NOW_NS - NS, NotifyError("400", retry=False, reason="clientError"), NOW_NS, 0),
     ),
     "corrected": beside_fallback(case_of("a", told("a"), send_resolved=False), "-a"),
     "acknowledged": case_of(
