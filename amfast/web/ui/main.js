@@ -9,7 +9,7 @@
 import { readAddress, settled } from "./common/address.js";
 import * as api from "./common/api.js";
 import { clockSet } from "./common/clock.js";
-import { h } from "./common/dom.js";
+import { h, replaceContent } from "./common/dom.js";
 import * as frame from "./frame/frame.js";
 import { noteFailure, watch } from "./frame/live.js";
 import { recall, remember } from "./common/memory.js";
@@ -26,7 +26,7 @@ import * as user from "./common/user.js";
  * @property {() => void} [showTimes] called when the user has changed the time zone; without it, the view opens again
  * @property {() => void} [showRules] called for new rules or a new name; without it, new rules open the view again
  */
-/** @typedef {{ open: (container: HTMLElement, address: Address) => Promise<View> }} Module */
+/** @typedef {{ open: (container: HTMLElement, address: Address, isAgain: boolean) => Promise<View> }} Module */
 
 /** A view's module is loaded when it is first needed. @type {Record<string, () => Promise<Module>>} */
 const MODULES = {
@@ -72,7 +72,12 @@ function route() {
   return opening;
 }
 
-async function openView() {
+/** Open the shown view again. It takes the keys until its successor is there, which gets its focus. */
+function reopen() {
+  opening = openView(shownView !== undefined);
+}
+
+async function openView(isAgain = false) {
   const address = readAddress(location.hash);
   const current = ++turn;
   if (shownView) {
@@ -84,19 +89,22 @@ async function openView() {
   const content = h("div", { class: `view ${address.view}` });
   container.ariaBusy = "true";
   try {
-    shownView = undefined;
+    shownView = isAgain ? shownView : undefined;
     // The list and a group need no time before their own answer has brought it.
     const clockReady = ["alerts", "group"].includes(address.view) || Promise.race([clockSet, user.firstAnswer]);
     const meaning = settled(address, api.hasAlert);
     const [module, meant] = await Promise.all([load && loaded(load), meaning, userOrTimeout, clockReady]);
     const rules = user.rulesAsText();
-    const opened = module ? await module.open(content, meant) : missing(content);
+    const opened = module ? await module.open(content, meant, isAgain) : missing(content);
     if (current !== turn) {
       return; // the user has opened another view meanwhile
     }
     shownView = opened;
     shownRules = rules;
   } catch (error) {
+    if (current === turn) {
+      shownView = undefined;
+    }
     if (!(error instanceof api.Failed) || error.status >= 500) {
       noteFailure(error);
     }
@@ -107,10 +115,14 @@ async function openView() {
   }
   if (current === turn) {
     const isNew = container.firstElementChild?.className !== content.className;
-    container.replaceChildren(content);
+    if (isAgain) {
+      replaceContent(container, content);
+    } else {
+      container.replaceChildren(content);
+    }
     container.ariaBusy = "false";
     frame.showTitle(shownView?.title ?? "Alerts");
-    if (current > 1) {
+    if (current > 1 && !isAgain) {
       // Not for the first view: both are right already, and scrolling would make the browser compute the layout twice.
       scrollTo(0, scrolled.get(hash) ?? 0);
       if (isNew) {
@@ -258,7 +270,7 @@ user.follow(async () => {
   if (shownView?.showRules) {
     shownView.showRules();
   } else if (areRulesNew) {
-    route();
+    reopen();
   }
 });
 watch(async (topic) => {

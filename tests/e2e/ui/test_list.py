@@ -16,6 +16,7 @@ from tests.support.sink import Sink
 from tests.support.waiting import eventually
 
 from .accessibility import AXE, faults
+from .opening import go, wait_for_rules
 
 CONFIG = """
 route:
@@ -110,9 +111,14 @@ def search(page: Page, text: str) -> None:
     page.keyboard.press("Enter")
 
 
+def visit(page: Page, url: str) -> None:
+    page.goto(url)
+    wait_for_rules(page)
+
+
 def sign_in(page: Page, url: str, groups: str) -> None:
     page.context.set_extra_http_headers({"X-User": "ada", "X-Groups": groups})
-    page.goto(url)
+    visit(page, url)
 
 
 def test_rows_tell_their_story_and_the_wall_and_the_columns_keep_their_order(url: str, page: Page) -> None:
@@ -124,7 +130,7 @@ def test_rows_tell_their_story_and_the_wall_and_the_columns_keep_their_order(url
         "Not delivered to pager .* Fallback sms notified at .* Notified chat at",
     ]
     for address, view in (("wall=true", ".wall"), ("", ".view:not(.wall)")):
-        page.goto(f"{url}/#/alerts?{address}")
+        visit(page, f"{url}/#/alerts?{address}")
         expect(page.locator(f"{view} .notes")).to_have_text([re.compile(story) for story in stories])
     page.get_by_role("button", name="Comment…").click()
     expect(page.get_by_role("dialog")).to_be_visible()
@@ -135,13 +141,14 @@ def test_rows_tell_their_story_and_the_wall_and_the_columns_keep_their_order(url
 
 
 def test_a_usual_label_is_named_once_and_a_hidden_one_can_be_brought_back(url: str, page: Page) -> None:
-    page.goto(url)
+    visit(page, url)
     expect(page.locator(".usual")).to_contain_text("cluster=eu")
     expect(page.locator(".row .label", has_text="cluster")).to_have_text(["cluster us"])
     labels = page.locator(".row", has_text="Old").locator(".label")
     page.get_by_role("button", name="Labels").click()
     page.get_by_role("checkbox", name="pod").uncheck()
     page.reload()
+    wait_for_rules(page)
     expect(labels).to_have_text(["team db"])
     page.get_by_role("button", name="Labels (1 hidden)").click()
     page.get_by_role("checkbox", name="pod").check()
@@ -186,6 +193,7 @@ def test_a_link_shows_the_same_to_every_team(url: str, page: Page) -> None:
 
 
 def test_karmas_terms_work_as_people_type_them(url: str, page: Page) -> None:
+    visit(page, url)
     for text, names in (
         ("@state=active", ACTIVE),
         ('@State = "Suppressed"', ["Taken", "Hushed"]),
@@ -197,19 +205,19 @@ def test_karmas_terms_work_as_people_type_them(url: str, page: Page) -> None:
         ("@receiver!=chat", ["Old", "Lost"]),
         ('"@sam"', ["Hushed"]),
     ):
-        page.goto(f"{url}/#/alerts")
+        go(page, "alerts")
         expect(page.locator(".chip")).to_have_count(0)
         search(page, text)
         expect(page.locator(".chip").first).to_be_visible()
         expect_rows(page, names)
-    page.goto(f"{url}/#/alerts?filter={quote('{team=shop, @state=acknowledged}')}")
+    go(page, f"alerts?filter={quote('{team=shop, @state=acknowledged}')}")
     expect_rows(page, ["Taken"])
     search(page, "@state=silenced")
     expect_rows(page, ["Hushed"])
 
 
 def test_terms_are_suggested_and_a_wrong_one_is_explained_and_hides_nothing(url: str, page: Page) -> None:
-    page.goto(f"{url}/#/alerts?search=@limit=1")
+    visit(page, f"{url}/#/alerts?search=@limit=1")
     expect(page.get_by_role("alert")).to_contain_text("does not know @limit=1")
     expect_rows(page, UNMUTED)
     for text, message in (

@@ -14,6 +14,7 @@ from tests.support.waiting import PATIENCE_S, eventually
 from .conftest import PHONE
 from .installation import PATIENT, Installation
 from .layout import LAPTOP
+from .opening import go, wait_for_rules
 from .slow_answers import hold
 
 CONFIG = "route: {receiver: people, group_by: [alertname, namespace]}\nreceivers: [{name: people}]\n"
@@ -62,6 +63,7 @@ class People:
         page.on("pageerror", lambda error: self.errors.append(str(error)))
         self.pages.append(page)
         page.goto(f"{self._nodes[len(self.pages) % 3].api.base_url}/#{address.partition('#')[2]}")
+        wait_for_rules(page)
         return page
 
 
@@ -167,14 +169,13 @@ def test_a_bad_expression_leaves_each_search_field_with_its_text_and_the_focus(
     phone.get_by_role("link", name='Without instance=~"("').click()
     expect(row_of(phone, "Bad")).to_be_visible()
     for view, name in {
-        "alerts": "Filter",
         "group?filter=alertname%3DBad": "Find alerts of this group",
+        "alerts": "Filter",
         "silences": "Search silences",
         "history": "Search the history",
         "status": "Labels of an alert",
     }.items():
-        phone.evaluate("(hash) => { location.hash = hash }", f"#/{view}")
-        expect(phone.locator("#view")).to_have_attribute("aria-busy", "false")
+        go(phone, view)
         field = phone.locator(f'input[aria-label="{name}"]')
         field.fill('instance=~"sql("')
         field.press("Enter")

@@ -14,6 +14,7 @@ from tests.e2e.api import alert, call, matcher, silence
 from tests.support.waiting import PATIENCE_S, eventually
 
 from .company import Company
+from .opening import wait_for_rules
 
 CLAIMS_TO_BE_CY = {
     "X-Forwarded-User": "cy@example.org",
@@ -94,6 +95,7 @@ def test_the_link_of_a_notification_survives_the_sign_in_and_acknowledges_as_the
     case = "https://db.invalid/?größe=100% & more"
     company.target.break_down(case)
     sign_in(page, "ada", company.nodes.sink.wait_for(case).body["link"])
+    wait_for_rules(page)
     button = page.get_by_role("button", name="Acknowledge")
     expect(button).to_be_focused()
     expect(page.locator("main")).to_contain_text(case)

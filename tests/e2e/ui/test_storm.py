@@ -3,7 +3,7 @@
 import json
 import re
 from collections.abc import Iterator
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, datetime
 from typing import Any
 
 import pytest
@@ -17,8 +17,11 @@ from tests.support.sink import Sink
 from tests.support.waiting import eventually
 
 from .accessibility import AXE, faults
+from .browser_time import pause
 from .conftest import PHONE
 from .layout import LAPTOP, NAMES_IN_FULL_VIEW
+from .opening import wait_for_rules
+from .slow_answers import hold
 
 CONFIG = """
 route:
@@ -34,30 +37,31 @@ receivers:
 - {name: pager, webhook_configs: [{url: "FAILS"}]}
 """
 SCOPES = {"db": {"team": "db"}, "us": {"cluster": "us"}}
-EXTRA = {
-    "receivers": {"chat": {"pace": "2/1h"}},
-    "access": {
-        "proxy": {"from": ["127.0.0.1"], "user_header": "X-User", "groups_header": "X-Groups"},
-        "rules": [
-            {"from": ["127.0.0.1"], "may": ["health", "send", "read", "silence", "name_author"]},
-            {"groups": ["guests"], "may": ["read"]},
-            *({"groups": [name], "may": ["read", "silence"], "only": only} for name, only in SCOPES.items()),
-        ],
-    },
+ACCESS = {
+    "proxy": {"from": ["127.0.0.1"], "user_header": "X-User", "groups_header": "X-Groups"},
+    "rules": [
+        {"from": ["127.0.0.1"], "may": ["health", "send", "read", "silence", "name_author"]},
+        {"groups": ["guests"], "may": ["read"]},
+        *({"groups": [name], "may": ["read", "silence"], "only": only} for name, only in SCOPES.items()),
+    ],
 }
 CRITICAL = ["ApiDown", "NodeLost"]
 WARNINGS = ["DiskBusy", "JobFailed", "PodNotReady", "QueueGrowing", "SlowQueries", "TargetDown"]
 
 
-@pytest.fixture
-def node(programs: Programs, sink: Sink) -> RestartableNode:
-    (programs.folder / "amfast.yml").write_text(json.dumps(EXTRA))
+def start(programs: Programs, sink: Sink, **extra: object) -> RestartableNode:
+    (programs.folder / "amfast.yml").write_text(json.dumps({"receivers": {"chat": {"pace": "2/1h"}}} | extra))
     config = CONFIG.replace("WORKS", sink.url()).replace("FAILS", f"http://127.0.0.1:{free_port()}/")
     flags = ["--cluster.listen-address=", f"--config.extra={programs.folder}/amfast.yml"]
     node = RestartableNode(programs, "node", "amfast", config, flags=flags)
     node.start()
     eventually(node.api.is_ready, "the node is ready")
     return node
+
+
+@pytest.fixture
+def node(programs: Programs, sink: Sink) -> RestartableNode:
+    return start(programs, sink)
 
 
 @pytest.fixture
@@ -111,6 +115,7 @@ def sign_in(page: Page, address: str, groups: str) -> None:
     page.context.set_extra_http_headers({"X-User": "ada", "X-Groups": groups})
     page.goto(address)
     page.reload()
+    wait_for_rules(page)
 
 
 def test_2000_groups_fit_on_a_laptop_and_a_wall_and_a_phone_begins_with_the_critical_ones(
@@ -198,6 +203,29 @@ def test_a_few_groups_do_not_fold_and_a_fold_opens_into_its_groups(node: Restart
     expect(ada.locator(".row")).to_have_count(11)
     ada.get_by_role("link", name="Fold again").click()
     expect(ada.locator(".row")).to_have_count(5)
+
+
+def test_rules_that_come_late_cost_the_list_neither_a_key_nor_its_focus(
+    programs: Programs, sink: Sink, ada: Page
+) -> None:
+    node = start(programs, sink, access=ACCESS)
+    node.api.post_alerts(
+        *storm("Few", 4, severity="critical"), *storm("Some", 3), *storm("Many", 7, severity="info")
+    )
+    release_rules = hold(ada, "**/api/v2/user")
+    ada.goto(node.api.base_url, wait_until="commit")
+    expect(ada.locator(".row")).to_have_count(8)
+    for key in "jjjj":
+        ada.keyboard.press(key)
+    release_list = hold(ada, "**/api/v2/alerts/groups/summary?*")
+    release_rules()
+    expect(ada).to_have_url(re.compile("scope=all$"))
+    for key in "jjjj":
+        ada.keyboard.press(key)
+    assert ada.locator(".open:focus").all_text_contents() == ["Many"]
+    release_list()
+    wait_for_rules(ada)
+    assert ada.locator(".open:focus").all_text_contents() == ["Many"]
 
 
 @pytest.mark.parametrize("screen", [LAPTOP, PHONE], ids=["laptop", "phone"])
@@ -303,7 +331,7 @@ def test_neither_a_second_tap_nor_a_stray_word_answers_the_question_of_a_silence
     node.api.post_alerts(*storm("Many", 10))
     ada.goto(node.api.base_url)
     ada.clock.install()
-    ada.clock.pause_at(datetime.now(UTC) + timedelta(seconds=5))
+    pause(ada)
     ada.locator(".fold .open").press("s")
     expect(ada.get_by_role("button", name="1 day")).to_be_disabled()
     ada.keyboard.press("3")
@@ -370,7 +398,10 @@ def test_a_fold_that_is_too_large_to_acknowledge_offers_a_silence(node: Restarta
     expect_counts(node, silenced=11_000)
 
 
-def test_the_buttons_of_a_fold_cover_only_what_the_rules_allow(node: RestartableNode, ada: Page) -> None:
+def test_the_buttons_of_a_fold_cover_only_what_the_rules_allow(
+    programs: Programs, sink: Sink, ada: Page
+) -> None:
+    node = start(programs, sink, access=ACCESS)
     node.api.post_alerts(
         *storm("Many", 8, team="db"), *storm("Many", 24, 8), *storm("Foreign", 5, cluster="eu")
     )

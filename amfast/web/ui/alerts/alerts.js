@@ -59,8 +59,9 @@ if (initialAddress.view !== "alerts" || initialAddress.unread || alertsAddress(i
 /**
  * @param {HTMLElement} container
  * @param {Address} requestedAddress
+ * @param {boolean} isAgain whether it replaces itself, so that any row may have to take the focus at once
  */
-export async function open(container, requestedAddress) {
+export async function open(container, requestedAddress, isAgain) {
   const address = await withHeartbeats(await withoutFingerprint(withOwnTeams(requestedAddress)));
   const hasTeams = Boolean(address.scopes?.length) || user.teams().length > 0;
   const [columns, wall, teams, terms] = await Promise.all([
@@ -125,11 +126,13 @@ export async function open(container, requestedAddress) {
   if (cachedAnswer) {
     paint(cachedAnswer, MOST); // all rows at once, so that the page can scroll to where it was
     refresh().catch(complain);
-    afterFrame(() =>
-      linksIn(list)
-        .find((link) => link.getAttribute("href") === lastRowHref)
-        ?.focus(),
-    );
+    if (!isAgain) {
+      afterFrame(() =>
+        linksIn(list)
+          .find((link) => link.getAttribute("href") === lastRowHref)
+          ?.focus(),
+      );
+    }
   } else {
     await refresh();
   }
@@ -175,7 +178,7 @@ export async function open(container, requestedAddress) {
       if (current === turn) {
         lastAnswer = answer;
         problem.hidden = true;
-        paint(lastAnswer, wall && MOST);
+        paint(lastAnswer, wall || (isAgain && !shownAnswer) ? MOST : undefined);
       }
     } catch (error) {
       // The field and the chips have to stay, as only they can mend a bad filter.

@@ -86,11 +86,7 @@ export function show(list, items, keyOf, make) {
     newChild.setAttribute("data-key", key);
     newChild.setAttribute("data-digest", digest(json));
     if (oldChild?.contains(document.activeElement)) {
-      const nameOf = (/** @type {Element | null} */ control) => control?.getAttribute("name") ?? control?.textContent;
-      const controls = [...newChild.querySelectorAll(":is(a, button, input):not([inert] *)")];
-      const successor =
-        controls.find((control) => nameOf(control) === nameOf(document.activeElement)) ??
-        newChild.querySelector("a, button");
+      const successor = namesakeOfFocused(newChild) ?? newChild.querySelector("a, button");
       // The item may have moved far down, as an acknowledged row does, and the screen must not follow it.
       queueMicrotask(() => /** @type {HTMLElement | null} */ (successor)?.focus({ preventScroll: true }));
     }
@@ -109,6 +105,29 @@ export function show(list, items, keyOf, make) {
       list.insertBefore(child, cursor);
     }
   }
+}
+
+/**
+ * Replace the content of an element by a new version of it. The focus stays with its item, and with the control of the
+ * same `name` or text.
+ *
+ * @param {Element} container
+ * @param {Element} content
+ */
+export function replaceContent(container, content) {
+  const focused = container.firstElementChild?.contains(document.activeElement) ? document.activeElement : null;
+  const key = focused?.closest("[data-key]")?.getAttribute("data-key");
+  const place = key ? content.querySelector(`[data-key="${CSS.escape(key)}"]`) : content;
+  const successor = focused && place && namesakeOfFocused(place);
+  container.replaceChildren(content);
+  /** @type {HTMLElement | null | undefined} */ (successor)?.focus({ preventScroll: true });
+}
+
+/** @param {Element} place */
+function namesakeOfFocused(place) {
+  const nameOf = (/** @type {Element | null} */ control) => control?.getAttribute("name") ?? control?.textContent;
+  const controls = [...place.querySelectorAll(":is(a, button, input):not([inert] *)")];
+  return controls.find((control) => nameOf(control) === nameOf(document.activeElement));
 }
 
 /**
