@@ -11,6 +11,7 @@ from playwright.sync_api import Browser, Locator, Page, Route, expect
 from tests.e2e.api import matcher, silence
 from tests.support.waiting import eventually
 
+from .browser_time import pause
 from .conftest import Visitor
 from .installation import Installation
 from .slow_answers import hold
@@ -191,8 +192,7 @@ def test_a_phone_that_wakes_is_not_live_until_it_has_caught_up_and_overwrites_no
     ada.goto(f"{installation.url}/#/silences/{first}")
     expect(ada.locator(".view.silence")).to_contain_text(re.compile("(3h 59m|4h) left"))
     expect(ada.locator("#freshness")).to_have_text("Live")
-    asleep_at = datetime.now(UTC) + timedelta(seconds=2)
-    ada.clock.pause_at(asleep_at)
+    pause(ada)
 
     bob.goto(f"{installation.api.base_url}/#/silences/{first}/edit")
     button(bob, "1 day").click()

@@ -129,9 +129,8 @@ def test_the_number_of_alerts_that_a_silence_covers_is_that_of_its_latest_matche
     nodes: Installation, page: Page
 ) -> None:
     release = hold(page, "**/summary?*filter=alertname*&filter=namespace*")
-    page.goto(f"{nodes.url}/#/silences/new?filter=alertname%3DKubePodCrashLooping%2Cnamespace%3Dweb")
     with page.expect_request("**/summary?*filter=alertname*&filter=namespace*"):
-        pass
+        page.goto(f"{nodes.url}/#/silences/new?filter=alertname%3DKubePodCrashLooping%2Cnamespace%3Dweb")
     page.get_by_role("button", name='Without namespace="web"').click()
     expect(page.locator(".covers")).to_contain_text("Covers 4 alerts")
     with page.expect_response("**/summary?*filter=alertname*&filter=namespace*"):

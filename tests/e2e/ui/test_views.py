@@ -1,7 +1,6 @@
 """The page in a browser, before three nodes with alerts."""
 
 import re
-import time
 from datetime import UTC, datetime, timedelta
 from typing import Any
 from urllib.parse import quote_plus
@@ -9,6 +8,7 @@ from urllib.parse import quote_plus
 import pytest
 from playwright.sync_api import Page, expect
 
+from .browser_time import pause
 from .installation import Installation
 
 CONFIG = """
@@ -157,7 +157,7 @@ def test_a_late_answer_to_the_first_letter_leaves_room_for_the_one_to_the_whole_
     expect(page.locator(".row")).to_have_count(3)
     field = page.get_by_role("combobox", name="Filter")
     page.route(labels, lambda route: held.append(route), times=1)  # noqa: PLW0108 - which looks at its arguments
-    page.clock.pause_at(time.time() + 1)
+    pause(page)
     field.press_sequentially("i")
     with page.expect_request(labels):
         page.clock.run_for(100)
