@@ -1,6 +1,6 @@
 """Functions for :class:`Nodes` that notify one receiver, ``team``, at the host ``service``.
 
-Alerts are named by letters, and grouped by the label ``g``. ``"a -b"`` is a message with ``a`` firing and ``b`` resolved.
+Alerts are named by letters, and grouped by the label ``g``. The message ``"a -b"`` has ``a`` firing and ``b`` resolved.
 """
 
 import json
@@ -8,7 +8,6 @@ import re
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, Final
-from urllib.parse import unquote_plus
 
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.programs.virtual.loop import START_NS
@@ -32,6 +31,7 @@ _INTEGRATIONS: Final = {
     "discord": {"webhook_url": _URL, "message": LISTING},
     "pagerduty": {"url": _URL, "routing_key": "key", "description": LISTING},
     "pushover": {"token": "token", "user_key": "user", "message": LISTING},
+    "telegram": {"api_url": _URL, "bot_token": "token", "chat_id": 1, "message": LISTING},
     "email": {"to": "ann@x.example", "from": "am@x.example", "smarthost": "mail.invalid:25", "html": LISTING},
 }
 
@@ -47,6 +47,10 @@ class AcceptsAll(Service):
 def integration(kind: str, **keys: Any) -> dict[str, Any]:
     """A receiver's configuration of one integration, with ``send_resolved``."""
     return {f"{kind}_configs": [{**_INTEGRATIONS[kind], "send_resolved": True, **keys}]}
+
+
+PATIENT_SLACK: Final = integration("slack", timeout="5m")
+"""Its attempts hang until the node cuts them off, and not only until their timeout."""
 
 
 def one_receiver(
@@ -97,17 +101,20 @@ def acknowledge(nodes: Nodes, name: str, at_most: str = "1h") -> None:
 
 
 def respond(nodes: Nodes, *outcomes: Outcome, group: str = "main", node: int | None = None) -> None:
-    """Set the outcomes of a group's next attempts, of which the last is repeated."""
+    """Set the outcomes of a group's next attempts, of which the last is repeated. Pushover's requests have no body."""
     nodes.hosts["service"].respond(*outcomes, containing=group, node=node)
 
 
 def listing(call: Call) -> tuple[str, str]:
-    """The group of a request and its alerts; both are empty for a notice."""
+    """The group of a request, and its alerts in the order of their names; both are empty for a notice."""
     if "alerts" in (message := call.json()):
+        group = message["groupLabels"]["g"]
         names = ["-" * (one["status"] == "resolved") + one["labels"]["i"] for one in message["alerts"]]
-        return message["groupLabels"]["g"], " ".join(names)
-    found = re.search(r"listing of (\w+): ([^.]*)\.", unquote_plus(call.body.decode()))
-    return (found[1], found[2]) if found else ("", "")
+    else:
+        found = re.search(r"listing of (\w+): ([^.]*)\.", f"{call.body.decode()} {call.query}")
+        group, text = found.groups() if found else ("", "")
+        names = text.split()
+    return group, " ".join(sorted(names, key=lambda name: name.lstrip("-")))
 
 
 def received(nodes: Nodes, host: str = "service", group: str = "main") -> list[str]:

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
 
 from amfast.client.answers import Answer
 from amfast.client.errors import HttpError
@@ -28,7 +29,7 @@ from tests.support.alerts import alert
 from tests.support.coordinated_node import CoordinatedNode
 from tests.support.corpus import framed
 from tests.support.http import GivenHttp, at_once, notification, notify
-from tests.support.one_integration import OneIntegration
+from tests.support.one_receiver import fire, one_receiver
 from tests.support.states import silencing
 from tests.support.templates import renderer
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
@@ -230,13 +231,14 @@ _TIMED_OUT = HttpError("no answer", suspect="timeout")
 def test_only_pagerduty_and_wechat_count_failures_by_their_causes(
     body: str, error: HttpError, reason: str
 ) -> None:
-    kind = body.partition("_configs")[0]
-    with OneIntegration(kind) as rig:
-        rig.answer(*[failure(body, error)] * 100)
-        rig.flush(ALERT, until_s=20)
-        rig.stop()
-        failures = rig.context.counts.of(kind, "team").failures
-        assert [name for name, count in failures.items() if count] == [reason]
+    with one_receiver(yaml.safe_load(body)) as nodes:
+        for host in ("hook", "events.pagerduty.com", "qyapi.weixin.qq.com", "api.telegram.org"):
+            nodes.hosts[host] = nodes.hosts["service"]
+        nodes.hosts["service"].respond(error)
+        fire(nodes, "a")
+        nodes.pass_s(15)
+        failed = "alertmanager_notifications_failed_total"
+        assert nodes.metric(failed, reason=reason) == nodes.metric(failed) > 0
 
 
 def test_a_long_text_beyond_ascii_is_cut_for_webex() -> None:

@@ -10,7 +10,7 @@ Most messages go from ``NEW`` through ``ATTEMPTING`` to ``DELIVERED``, and need 
      └───────────────────────▶ PREPARING ◀──────▶ QUEUED
 
 ``ENDED`` can follow each of the three states in the middle. :class:`MessageState` says what holds in each state, and
-the following holds in all. ``tests/unit/notify/test_progress.py`` checks this in each event loop iteration.
+the following holds in all.
 
 * A message is in ``Outbox.sending`` from when it leaves ``NEW`` until it is ``DELIVERED`` or ``ENDED``. A group has at
   most one there for an integration, so a later flush has to take over before it sends.

@@ -8,14 +8,10 @@ import pytest
 
 from amfast.events import NoticeAttempted
 from amfast.model.notice import Notice
-from amfast.model.notification import NotifyError
-from amfast.model.pace import UNPACED, Destination
-from amfast.notify.queue.line import Ticket
-from amfast.notify.sending.notices import attempt_notice
 from amfast.programs.tool.history import describe
-from tests.support.http import notification
 from tests.support.nodes import Nodes
-from tests.support.one_integration import HANGS, REFUSED, A, Late, OneIntegration
+from tests.support.one_receiver import acknowledge, fire, one_receiver
+from tests.support.services.hosts import HANGS, REJECTED, Outcome
 from tests.unit.read_side.explain.questions import CONFIG, PAGE
 
 STORM = Notice("9 messages wait", ["A: 3", "B:\t2", "C", "D", "E", "F"], "http://am/#/alerts")
@@ -23,21 +19,27 @@ DELIVERED = NoticeAttempted("chat", "slack", 1, STORM, 4)
 FAILED = NoticeAttempted("chat", "slack", 1, Notice("ann is on it"), 0, "no answer", may_have_arrived=True)
 
 
-@pytest.mark.parametrize(("answer", "error"), [(None, ""), (REFUSED, "400"), (HANGS, "no answer")])
+@pytest.mark.parametrize(("outcome", "error"), [(None, ""), (REJECTED, "400"), (HANGS, "no answer")])
 def test_an_attempt_is_recorded_and_counted_and_a_failure_is_a_warning(
-    answer: Late | NotifyError | None, error: str, caplog: pytest.LogCaptureFixture
+    outcome: Outcome, error: str, caplog: pytest.LogCaptureFixture, tmp_path: Path
 ) -> None:
-    with OneIntegration() as chat:
-        chat.answer(answer)
-        destination, ticket = Destination("slack", b"service", UNPACED), Ticket(UNPACED)
-        sent = notification(A, receiver="chat", group_key="main", notice=STORM, lines_shown=4)
-        assert chat.context.outbox.queue(destination).begin_at_once(ticket)
-        chat.run(attempt_notice(chat.context, chat, destination, ticket, sent), until_s=20)
-    assert chat.history == [NoticeAttempted("chat", "slack", 0, STORM, 4, error, answer is HANGS)]
-    (family,) = (family for family in chat.context.counts.metrics() if family.name == "amfast_notices_total")
-    assert family.samples == [(("slack", "failed" if error else "delivered"), 1)]
-    warnings = [record.attrs["err"] for record in caplog.records if record.levelname == "WARNING"]
-    assert warnings == ([error] if error else [])
+    with one_receiver(extra={"announce_acknowledgements": True}, history=tmp_path) as nodes:
+        fire(nodes, "a")
+        nodes.hosts["service"].respond(outcome)
+        acknowledge(nodes, "a")
+        nodes.pass_s(15)
+        (entry,) = notices(nodes)
+        assert entry["notice"]["headline"].startswith("ann has acknowledged")
+        assert error in entry["error"] if error else "error" not in entry
+        assert ("mayHaveArrived" in entry) == (outcome is HANGS)
+        counted = nodes.metric(
+            "amfast_notices_total", integration="slack", result="failed" if error else "delivered"
+        )
+        assert (counted, nodes.metric("amfast_notices_total")) == (1, 1)
+        warnings = [
+            record.attrs["err"] for record in caplog.records if record.message == "A notice has failed"
+        ]
+        assert warnings == ([entry["error"]] if error else [])
 
 
 @pytest.fixture(params=[1, 2], ids=["alone", "cluster"])

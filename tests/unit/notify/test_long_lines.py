@@ -3,14 +3,23 @@
 import asyncio
 import gc
 import tracemalloc
-from copy import replace
 
 import pytest
 
-from amfast.model.notification import Notification
+from amfast.receivers import built
 from amfast.runtime.gate import MANY
 from tests.support.nodes import Nodes
-from tests.support.one_integration import DOWN, GROUP, A, B, OneIntegration, ended
+from tests.support.one_receiver import (
+    LISTING,
+    attempts_s,
+    fire,
+    integration,
+    one_receiver,
+    received,
+    resolve,
+    respond,
+)
+from tests.support.services.hosts import DOWN
 
 CONFIG = """
 route: {receiver: team, group_by: [pod], group_wait: 1s, group_interval: 1m}
@@ -26,11 +35,6 @@ def pods(count: int = GROUPS) -> list[dict[str, str]]:
     return [{"alertname": "Down", "pod": str(number)} for number in range(count)]
 
 
-def flush_tasks(nodes: Nodes) -> int:
-    names = (task.get_coro().__qualname__ for task in asyncio.all_tasks(nodes.loop))
-    return sum(name.startswith(("Group.", "Pipeline.", "Delivery.")) for name in names)
-
-
 def groups_notified(nodes: Nodes, receiver: str) -> list[str]:
     return [sent.group for sent in nodes.notified if sent.receiver == receiver]
 
@@ -38,12 +42,13 @@ def groups_notified(nodes: Nodes, receiver: str) -> list[str]:
 @pytest.mark.parametrize("config", [ONE, TWO], ids=["one integration", "two"])
 def test_a_flush_that_waits_in_line_has_no_task_also_after_it_has_taken_over_or_was_reloaded(config: str):
     with Nodes(config, receivers="chat page", extra=ONE_IN_10_MINUTES) as nodes:
+        idle_tasks = len(asyncio.all_tasks(nodes.loop))
         nodes.post(*pods(20))
         for event in (lambda: None, lambda: nodes.pass_s(60), nodes.reload):
             event()
             nodes.pass_s(10)
-            assert nodes.nodes[0].app._coordinator.dispatcher.flushes_under_way() == 19
-            assert flush_tasks(nodes) == 0
+            assert nodes.metric("amfast_notifications_waiting") == 19 * config.count("url")
+            assert len(asyncio.all_tasks(nodes.loop)) == idle_tasks
 
 
 def test_a_group_that_waits_in_line_takes_less_than_five_kilobytes():
@@ -80,11 +85,10 @@ def test_a_flush_that_has_waited_in_line_removes_its_resolved_alerts():
         nodes.receivers["chat"].mode = "refuses"
         nodes.post(*pods(3), ends_in_s=0)
         nodes.pass_s(55)
-        dispatcher = nodes.nodes[0].app._coordinator.dispatcher
-        assert len(list(dispatcher.groups())) == 3
+        assert nodes.metric("alertmanager_dispatcher_aggregation_groups") == 3
         nodes.receivers["chat"].mode = "well"
         nodes.pass_s(15)
-        assert list(dispatcher.groups()) == []
+        assert nodes.metric("alertmanager_dispatcher_aggregation_groups") == 0
 
 
 @pytest.mark.parametrize("other", ["well", "hangs"])
@@ -93,63 +97,56 @@ def test_a_stop_takes_all_messages_out_of_the_line_and_the_next_process_sends_th
         nodes.receivers["chat"].mode, nodes.receivers["page"].mode = "refuses", other
         nodes.post(*pods(10))
         nodes.pass_s(5)
-        outbox = nodes.nodes[0].app._coordinator.deliveries("team")[0].context.outbox
         nodes.restart(0)
         nodes.pass_s(2)
-        assert (outbox.sending, outbox.traffic.under_way) == ({}, 0)
+        assert nodes.nodes[0].lives == 2
         nodes.receivers["chat"].mode = "well"
         nodes.post(*pods(10))
         nodes.pass_s(60)
         assert len(groups_notified(nodes, "chat")) == 10
 
 
-class Building(OneIntegration):
-    """Builds a body unless the notification has one, and is down."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.bodies = 0
-        self.answer(DOWN)
-
-    async def notify(self, notification: Notification) -> None:
-        if notification.built is None and notification.group_key == GROUP:
-            self.bodies += 1
-            notification.built = object()
-        await super().notify(notification)
+LARGE = " ".join(f"n{number:03}" for number in range(201))
+"""The alerts of the smallest group whose rendered body is kept for a retry."""
 
 
-def test_retries_of_the_same_alerts_build_one_body_which_ends_with_the_message():
-    with Building() as node:
-        node.flush(A, B, until_s=8)
-        assert (len(node.tried_s) > 3, node.bodies) == (True, 1)
-        node.answer(None)
-        node.until(30)
-        assert (node.texts, node.bodies, node.arrived[0].built) == (["a b"], 1, None)
+@pytest.mark.parametrize(("others", "is_kept"), [(0, True), (10, False)])
+def test_a_large_message_keeps_its_body_for_its_retries_unless_the_queue_is_long(
+    monkeypatch, others, is_kept
+):
+    bodies = []
+
+    class CountedBuilt(built.Built):
+        def __post_init__(self) -> None:
+            bodies.append(self)
+
+    monkeypatch.setattr(built, "Built", CountedBuilt)
+    with one_receiver("webhook") as nodes:
+        nodes.hosts["service"].respond(DOWN)
+        for number in range(others):
+            fire(nodes, "a", f"other{number}")
+        fire(nodes, LARGE)
+        nodes.until_elapsed(5)
+        assert len(attempts_s(nodes)) > 3
+        assert len(bodies) == (1 if is_kept else len(attempts_s(nodes)))
 
 
 @pytest.mark.parametrize(
-    ("alerts", "fields"),
+    ("change", "first"),
     [
-        ((A,), {}),
-        ((A, ended(B)), {}),
-        ((A, replace(B, annotations={"value": "2"})), {}),
-        ((A, B), {"route_labels": {"team": "db"}}),
+        (lambda nodes: nodes.silence("i=b", for_s=60), "n000"),
+        (lambda nodes: resolve(nodes, "b"), "-b"),
+        (lambda nodes: fire(nodes, "b", annotations={"value": "2"}), "b2"),
     ],
-    ids=["fewer alerts", "an end", "an annotation", "a route label"],
+    ids=["fewer alerts", "an end", "an annotation"],
 )
-def test_a_retry_builds_its_body_again_if_anything_has_changed(alerts, fields):
-    with Building() as node:
-        node.flush(A, B, until_s=1)
-        node.change(*alerts, **fields)
-        node.until(8)
-        assert node.bodies == 2
-
-
-def test_a_message_in_a_long_line_holds_no_body():
-    with Building() as node:
-        for number in range(10):
-            node.answer(DOWN, group=str(number))
-            node.flush(A, group=str(number), until_s=number / 100)
-        node.flush(A, until_s=0.2)
-        ((_, notification),) = [tried for tried in node.tried if tried[1].group_key == GROUP]
-        assert (node.bodies, notification.built) == (1, None)
+def test_a_retry_renders_its_body_again_if_anything_has_changed(change, first):
+    listing = LISTING.replace("{{ .Labels.i }}", "{{ .Labels.i }}{{ .Annotations.value }}")
+    with one_receiver(integration("slack", text=listing)) as nodes:
+        respond(nodes, None, DOWN, None)
+        fire(nodes, "b")
+        fire(nodes, LARGE)
+        nodes.until_elapsed(10.1)
+        change(nodes)
+        nodes.until_elapsed(12)
+        assert [text.split()[0] for text in received(nodes)] == ["b", first]

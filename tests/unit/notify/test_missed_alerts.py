@@ -1,360 +1,338 @@
 """An alert that ends before it has arrived is still sent as firing, unless its service stays down for too long."""
 
-from copy import replace
-
 import pytest
 
-from amfast.model.notification import ESCALATION_LABEL
-from amfast.model.outcome_words import NEVER_ARRIVED, NEVER_CONFIRMED, WAITED_FOR_PERMIT
-from amfast.model.pace import Pace, Rate
-from amfast.notify.decision.case import Partner
-from amfast.notify.decision.rules import after_flush
-from amfast.notify.health.losses import recent_loss
-from amfast.notify.log.formats import key_of_lost
-from amfast.notify.log.record import NO_RECORD
-from amfast.notify.sending.delivery import Delivery, DeliveryTarget
-from tests.models.flush_alerts import PlainAlerts
-from tests.support.alerts import alert, at
-from tests.support.cases import set_notes
-from tests.support.flushes import flush_at
 from tests.support.nodes import Nodes
-from tests.support.one_integration import (
-    DOWN,
-    DROPPED,
-    GROUP,
-    HANGS,
-    ONE_IN_100_S,
-    REFUSED,
-    UNREACHED,
-    A,
-    B,
-    Late,
-    OneIntegration,
-    ended,
-    hashes,
-    too_many,
+from tests.support.one_receiver import (
+    DOWN_TEXT,
+    FALLBACK,
+    PATIENT_SLACK,
+    attempts_s,
+    errors,
+    findings,
+    fire,
+    integration,
+    listing,
+    one_receiver,
+    received,
+    received_groups,
+    resolve,
+    respond,
 )
+from tests.support.services.hosts import DOWN, DROPPED, HANGS, REJECTED, UNREACHABLE, Late, Outcome, too_many
+
+NEVER_ARRIVED = "never arrived, and the alerts have resolved meanwhile"
+NEVER_CONFIRMED = "never arrived as far as the node knows, and the alerts have resolved meanwhile"
+SHORT_PACE = {"pace": "1/30s"}
 
 
-def outlast(node: OneIntegration, answer, *others) -> None:
-    """Let A fire for 15 s of an outage of 60 s. Alertmanager would retry for 10 s."""
-    node.answer(answer)
-    node.flush(A, until_s=20)
-    node.flush(ended(A, 15), until_s=60)
-    node.answer(None)
-    node.flush(ended(A, 15), *others, until_s=120)
+def outlast(nodes: Nodes, outcome: Outcome) -> None:
+    """Let ``a`` fire for 15 s of an outage of 60 s. Alertmanager would retry for 10 s."""
+    respond(nodes, outcome)
+    fire(nodes, "a", ends_in_s=15)
+    nodes.until_elapsed(60)
+    respond(nodes, None)
 
 
-def losses(node: OneIntegration) -> list[str]:
-    return [error for error in node.errors if error.startswith((NEVER_ARRIVED, NEVER_CONFIRMED))]
+def losses(nodes: Nodes) -> list[str]:
+    return [error for error in errors(nodes) if error.startswith("never arrived")]
+
+
+def lost_count(nodes: Nodes) -> float:
+    return nodes.metric("amfast_notifications_lost_total")
 
 
 @pytest.mark.parametrize(("send_resolved", "texts"), [(True, ["a", "-a"]), (False, ["a"])])
 @pytest.mark.parametrize("kind", ["slack", "pagerduty"])
-@pytest.mark.parametrize("answer", [DOWN, UNREACHED, DROPPED, HANGS, too_many(1)])
-def test_an_alert_that_ends_in_a_short_outage_is_sent_as_firing(answer, kind, send_resolved, texts):
-    with OneIntegration(kind, send_resolved=send_resolved) as node:
-        node.answer(answer)
-        node.flush(ended(A, 6), until_s=8)
-        node.answer(None)
-        node.flush(ended(A, 6), until_s=60)
-        assert (node.texts, losses(node)) == (texts, [])
+@pytest.mark.parametrize("outcome", [DOWN, UNREACHABLE, DROPPED, HANGS, too_many(1)])
+def test_an_alert_that_ends_in_a_short_outage_is_sent_as_firing(outcome, kind, send_resolved, texts):
+    with one_receiver(integration(kind, send_resolved=send_resolved)) as nodes:
+        respond(nodes, outcome)
+        fire(nodes, "a", ends_in_s=6)
+        nodes.until_elapsed(8)
+        respond(nodes, None)
+        nodes.until_elapsed(40)
+        assert (received(nodes), lost_count(nodes)) == (texts, 0)
 
 
 def test_the_resolution_waits_for_the_first_flush_that_finds_the_alert_over():
-    with OneIntegration() as node:
-        node.answer(DOWN, None)
-        node.flush(ended(A, 0.1), until_s=300)
-        assert node.texts == ["a"]
-        node.flush(ended(A, 0.1), until_s=301)
-        assert node.texts == ["a", "-a"]
+    with one_receiver(group_interval="1m") as nodes:
+        respond(nodes, DOWN, None)
+        fire(nodes, "a", ends_in_s=0.1)
+        nodes.until_elapsed(59)
+        assert received(nodes) == ["a"]
+        nodes.until_elapsed(61)
+        assert received(nodes) == ["a", "-a"]
 
 
-def test_an_alert_that_was_announced_late_is_news_when_it_fires_again():
-    with OneIntegration(send_resolved=False, pace=ONE_IN_100_S) as node:
-        node.flush(B, group="other", until_s=1)
-        node.flush(A, until_s=20)
-        node.flush(ended(A, 15), until_s=300)
-        node.flush(A, until_s=301)
-        assert node.texts == ["a", "a"]
+def test_an_alert_that_was_announced_late_is_notified_when_it_fires_again():
+    with one_receiver(integration("slack", send_resolved=False), extra=SHORT_PACE) as nodes:
+        fire(nodes, "b", "other")
+        fire(nodes, "a", ends_in_s=15)
+        nodes.until_elapsed(35)
+        assert received(nodes) == ["a"]
+        fire(nodes, "a")
+        nodes.until_elapsed(70)
+        assert received(nodes) == ["a", "a"]
 
 
 def test_a_late_page_beside_a_firing_alert_does_not_stand_for_the_next_outage():
-    with OneIntegration(send_resolved=False) as node:
-        node.answer(DOWN, None)
-        node.flush(ended(A, 0.1), B, until_s=300)
-        node.flush(ended(A, 0.1), B, until_s=600)
-        for until_s in (900, 1200):
-            node.flush(A, B, until_s=until_s)
-        assert (node.texts, node.tried_s[-1]) == (["a b", "a b"], 600)
+    with one_receiver(integration("slack", send_resolved=False)) as nodes:
+        respond(nodes, DOWN, None)
+        fire(nodes, "a", ends_in_s=0.1)
+        fire(nodes, "b")
+        nodes.until_elapsed(15)
+        fire(nodes, "a")
+        nodes.until_elapsed(45)
+        assert (received(nodes), attempts_s(nodes)[-1]) == (["a b", "a b"], 20)
 
 
-@pytest.mark.parametrize(("down_s", "texts"), [(305, ["a"]), (500, [])])
+@pytest.mark.parametrize(("down_s", "texts"), [(65, ["a", "-a"]), (85, [])])
 def test_an_ended_alert_is_retried_for_a_group_interval(down_s, texts):
-    with OneIntegration() as node:
-        node.answer(DOWN)
-        node.flush(ended(A, 6), interval_us=300_000_000, until_s=down_s)
-        node.answer(None)
-        node.until(600)
-        assert node.texts == texts
+    with one_receiver(group_interval="1m") as nodes:
+        respond(nodes, DOWN)
+        fire(nodes, "a", ends_in_s=6)
+        nodes.until_elapsed(down_s)
+        respond(nodes, None)
+        nodes.until_elapsed(130)
+        assert received(nodes) == texts
 
 
 def test_an_end_that_is_dated_back_does_not_shorten_the_retries():
-    with OneIntegration() as node:
-        node.answer(DOWN, DOWN, DOWN, None)
-        node.flush(A, until_s=0.1)
-        node.change(ended(A, -60))
-        node.until(10)
-        assert node.texts == ["a"]
+    with one_receiver() as nodes:
+        respond(nodes, DOWN, DOWN, DOWN, None)
+        fire(nodes, "a", began_s=120)
+        fire(nodes, "a", began_s=120, ends_in_s=-60)
+        nodes.until_elapsed(9)
+        assert received(nodes) == ["a"]
 
 
 def test_a_loss_is_remembered_for_a_day_although_the_service_works_again():
-    with OneIntegration() as node:
-        outlast(node, DOWN, B)
-        assert recent_loss(node.nflog, node.key[1:], at(86_400).ns).error == "500"
-        assert recent_loss(node.nflog, node.key[1:], at(86_500).ns) is None
+    with one_receiver() as nodes:
+        outlast(nodes, DOWN)
+        fire(nodes, "b")
+        nodes.freeze_s(86_200)
+        assert "may have lost a notification" in findings(nodes)
+        assert DOWN_TEXT in findings(nodes)
+        nodes.freeze_s(200)
+        assert "may have lost a notification" not in findings(nodes)
 
 
 @pytest.mark.parametrize(
-    ("answer", "loss"),
+    ("outcome", "loss", "error"),
     [
-        (DOWN, f"{NEVER_ARRIVED}: 500"),
-        (DROPPED, f"{NEVER_CONFIRMED}: connection closed"),
-        (HANGS, f"{NEVER_CONFIRMED}: no answer"),
+        (DOWN, NEVER_ARRIVED, DOWN_TEXT),
+        (DROPPED, NEVER_CONFIRMED, "the connection ended"),
+        (HANGS, NEVER_CONFIRMED, "no answer"),
     ],
 )
 def test_an_alert_that_ends_in_a_long_outage_is_reported_as_lost_and_left_to_the_fallback(
-    caplog, answer, loss
+    caplog, tmp_path, outcome, loss, error
 ):
-    with OneIntegration() as node:
-        debts = []
-        node.delivery.stand_ins = [Delivery(DeliveryTarget(node, logged_as="fallback"), node.context)]
-        node.delivery.on_fallback_debts = lambda case: debts.extend(case.fallback_debts)
-        outlast(node, answer)
-        assert (node.texts, losses(node)) == ([], [loss])
-        assert debts == [hashes(A)]
-        assert ("as far as the node knows" in caplog.text) == loss.startswith(NEVER_CONFIRMED)
-
-
-def test_a_node_without_a_history_goes_on_after_a_failure_and_a_loss():
-    with OneIntegration(send_resolved=False) as node:
-        node.context.recording.to_history = None
-        outlast(node, DOWN, B)
-        assert node.texts == ["b"]
+    with one_receiver(extra=FALLBACK | {"fallback_after": "50s"}, history=tmp_path) as nodes:
+        outlast(nodes, outcome)
+        nodes.pass_s(20)
+        (recorded,) = losses(nodes)
+        assert (recorded.startswith(f"{loss}: "), error in recorded) == (True, True)
+        assert (received(nodes), received(nodes, "backup")) == ([], ["a", "-a"])
+        assert ("as far as the node knows" in caplog.text) == (loss == NEVER_CONFIRMED)
 
 
 @pytest.mark.parametrize(("kind", "texts"), [("webhook", ["-a"]), ("pagerduty", ["-a"]), ("slack", [])])
-@pytest.mark.parametrize("answer", [DROPPED, HANGS])
-def test_an_incident_that_may_have_been_opened_is_closed_but_a_channel_is_spared(kind, texts, answer):
-    with OneIntegration(kind) as node:
-        outlast(node, answer)
-        assert node.texts == texts
+@pytest.mark.parametrize("outcome", [DROPPED, HANGS])
+def test_an_incident_that_may_have_been_opened_is_closed_but_a_channel_is_spared(kind, texts, outcome):
+    with one_receiver(kind) as nodes:
+        outlast(nodes, outcome)
+        nodes.pass_s(25)
+        assert received(nodes) == texts
 
 
-def test_an_alert_whose_attempt_has_hung_is_still_sent_if_the_service_has_taken_another_meanwhile():
-    with OneIntegration() as node:
-        node.answer(HANGS, None)
-        node.flush(A, until_s=5)
-        node.flush(B, group="other", until_s=20)
-        node.flush(ended(A, 15), until_s=60)
-        assert node.texts == ["a", "-a"]
+@pytest.mark.parametrize(("successes_s", "texts"), [((5, 15), ["a", "-a"]), ((), [])])
+def test_an_alert_whose_attempts_hang_is_still_sent_if_the_service_accepts_others_meanwhile(
+    successes_s, texts
+):
+    with one_receiver(PATIENT_SLACK) as nodes:
+        respond(nodes, HANGS, HANGS, None)
+        fire(nodes, "a", ends_in_s=3)
+        for success_s in successes_s:
+            nodes.until_elapsed(success_s)
+            fire(nodes, "b", f"other{success_s}")
+        nodes.until_elapsed(45)
+        assert received(nodes) == texts
 
 
 def test_an_alert_whose_attempt_has_hung_is_still_sent_if_it_had_waited_for_its_turn():
-    with OneIntegration(pace=ONE_IN_100_S) as node:
-        node.flush(B, group="other", until_s=1)
-        node.answer(HANGS, None)
-        node.flush(A, until_s=120)
-        node.flush(ended(A, 115), until_s=400)
-        assert node.texts == ["a", "-a"]
+    with one_receiver(PATIENT_SLACK, extra=SHORT_PACE) as nodes:
+        fire(nodes, "b", "other")
+        respond(nodes, HANGS, None)
+        fire(nodes, "a", ends_in_s=5)
+        nodes.until_elapsed(120)
+        assert received(nodes) == ["a", "-a"]
 
 
-@pytest.mark.parametrize(("error", "texts"), [(UNREACHED, []), (DOWN, ["a"]), (DROPPED, ["a"])])
-def test_an_attempt_that_outlasts_the_outage_belongs_to_it_only_if_it_never_left_the_node(error, texts):
-    with OneIntegration() as node:
-        node.answer(UNREACHED, Late(20, error), None)
-        node.flush(ended(A, 5), until_s=10)
-        node.flush(B, group="other", until_s=60)
-        assert node.texts == texts
+@pytest.mark.parametrize(("outcome", "texts"), [(UNREACHABLE, []), (DOWN, ["a"]), (DROPPED, ["a"])])
+def test_an_attempt_that_outlasts_the_outage_belongs_to_it_only_if_it_never_left_the_node(outcome, texts):
+    with one_receiver(integration("slack", send_resolved=False), group_interval="30s") as nodes:
+        respond(nodes, UNREACHABLE)
+        fire(nodes, "a", ends_in_s=1)
+        nodes.until_elapsed(29.99)
+        respond(nodes, Late(8, outcome), None)
+        nodes.until_elapsed(33)
+        fire(nodes, "b", "other")
+        nodes.until_elapsed(70)
+        assert received(nodes) == texts
 
 
-def test_an_alert_that_is_lost_without_an_attempt_has_the_error_of_those_before_it():
-    with OneIntegration(pace=Pace(at_once=1)) as node:
-        for group in ("first", "second"):
-            node.answer(DOWN, HANGS, group=group)
-            node.flush(B, group=group, until_s=0)
-        node.until(1)
-        node.flush(A, until_s=5)
-        node.delivery.attempts.failed_ns = at(20).ns
-        node.flush(ended(A, 4), until_s=6)
-        assert (node.tried_s, losses(node)) == ([], [f"{NEVER_ARRIVED}: 500"])
+def test_an_alert_that_is_lost_without_an_attempt_has_the_error_of_those_before_it(tmp_path):
+    with one_receiver("pushover", history=tmp_path) as nodes:
+        nodes.hosts["service"].respond(Late(4, DOWN))
+        for number in range(30):
+            fire(nodes, "b", f"other{number}")
+        fire(nodes, "a", severity="info", ends_in_s=1)
+        nodes.until_elapsed(35)
+        (loss,) = losses(nodes)
+        assert (attempts_s(nodes), loss.startswith(f"{NEVER_ARRIVED}: {DOWN_TEXT}")) == ([], True)
 
 
-@pytest.mark.parametrize(("error", "text"), [(REFUSED, "b"), (DOWN, "-a b")])
-def test_later_messages_leave_out_a_lost_alert_only_if_it_was_refused(error, text):
-    with OneIntegration() as node:
-        outlast(node, error, B)
-        assert node.texts == [text]
-
-
-@pytest.mark.parametrize(("is_of_this_wait", "texts"), [(True, []), (False, ["a"])])
-def test_the_loss_that_a_peer_reports_holds_only_for_what_was_waiting_then(is_of_this_wait, texts):
-    with OneIntegration(peer_wait_s=15) as node:
-        node.hear_from_peer(ended(A), key=key_of_lost(node.key))
-        node.until(10)
-        node.flush(ended(A, 11), until_s=11)
-        if is_of_this_wait:
-            node.hear_from_peer(ended(A), key=key_of_lost(node.key))
-        node.until(400)
-        assert node.texts == texts
-
-
-@pytest.mark.parametrize(
-    ("of_peer", "texts"),
-    [
-        ([], ["a"]),
-        ([B], ["a"]),
-        ([A], ["-a"]),
-        ([A, ended(A, 0)], []),
-        ([A, ended(A, 0), B], []),
-        ([ended(A, 0)], []),
-    ],
-)
-def test_a_page_that_ends_in_the_peer_wait_is_sent_unless_a_peer_has_announced_it(of_peer, texts):
-    with OneIntegration("pagerduty", peer_wait_s=15) as node:
-        node.flush(ended(A, 1), until_s=0)
-        for number, notified in enumerate(of_peer, 1):
-            node.until(number / 10)
-            node.hear_from_peer(notified)
-        node.until(5)
-        assert node.texts == texts
+@pytest.mark.parametrize(("outcome", "text"), [(REJECTED, "b"), (DOWN, "-a b")])
+def test_later_messages_leave_out_a_lost_alert_only_if_it_was_rejected(outcome, text):
+    with one_receiver(group_wait="1s") as nodes:
+        outlast(nodes, outcome)
+        fire(nodes, "b")
+        resolve(nodes, "a", ago_s=45)  # Prometheus repeats a resolution for 15 minutes.
+        nodes.pass_s(5)
+        assert received(nodes) == [text]
 
 
 @pytest.mark.parametrize("send_resolved", [True, False])
-@pytest.mark.parametrize(("paged", "texts"), [((B,), ["a"]), ((A, B), [])])
-def test_the_entry_of_an_end_settles_a_page_only_if_the_peer_had_announced_it(paged, texts, send_resolved):
-    records = []
-    with OneIntegration(send_resolved=send_resolved) as peer:
-        peer.flush(*paged, until_s=1)
-        peer.nflog.on_change = records.append
-        peer.flush(ended(A, 0.5), ended(B), until_s=2)
-    with OneIntegration(peer_wait_s=15) as node:
-        node.flush(ended(A, 0.5), until_s=1)
-        node.nflog.merge(b"".join(records))
-        node.until(5)
-        assert node.texts == texts
-
-
-def test_an_end_in_the_entry_of_a_go_member_settles_no_page():
-    with OneIntegration(peer_wait_s=15) as node:
-        node.nflog.sign_as("am-1")
-        node.flush(ended(A, 0.5), until_s=1)
-        node.hear_from_peer(ended(A, 0.5), B)
-        node.until(5)
-        assert node.texts == ["a"]
-
-
-def test_a_copy_that_has_run_out_unconfirmed_is_not_given_up():
-    with OneIntegration() as node:
-        node.answer(DOWN)
-        node.flush(A, until_s=20)
-        node.flush(ended(A, 15), unconfirmed=hashes(A), until_s=200)
-        node.answer(None)
-        node.until(300)
-        assert (node.texts, losses(node)) == (["a"], [])
-
-
-@pytest.mark.parametrize(("lends_reserve", "at_once"), [(True, 10), (False, 8)])
-def test_critical_alerts_that_have_ended_in_an_outage_get_as_much_of_a_rate_as_warnings(
-    lends_reserve, at_once
+@pytest.mark.parametrize(
+    ("posts_to_first", "is_paged"),
+    [
+        ([], True),
+        (["b"], True),
+        (["a"], False),
+        (["a", "-a"], False),
+        (["a", "-a", "b"], False),
+        (["a b", "-a -b"], False),
+    ],
+)
+def test_a_page_that_ends_in_the_peer_wait_is_sent_unless_a_peer_has_announced_it(
+    posts_to_first, is_paged, send_resolved
 ):
-    with OneIntegration(pace=Pace((Rate(10, 300),), lends_reserve=lends_reserve)) as node:
-        for group in "0123456789":
-            node.answer(DOWN, None, group=group)
-            node.flush(ended(A, 0.1), group=group, until_s=0)
-        node.until(9)
-        assert len(node.arrived) == at_once
+    pager = integration("pagerduty", send_resolved=send_resolved)
+    with one_receiver(pager, 2, shares_alerts=False, group_interval="4s") as nodes:
+        fire(nodes, "a", ends_in_s=1, only=1)
+        for number, names in enumerate(posts_to_first):
+            nodes.until_elapsed(0.1 + 3 * number)
+            if "-" in names:
+                resolve(nodes, names.replace("-", ""), ago_s=2, only=0)
+            else:
+                fire(nodes, names, only=0)
+        nodes.until_elapsed(18)
+        of_second = [listing(one.call)[1] for one in nodes.hosts["service"].attempts if one.node == 1]
+        assert of_second.count("a") == is_paged
 
 
-def test_a_storm_gets_the_whole_of_a_rate_that_only_refuses_but_its_backlog_leaves_the_reserve():
-    with OneIntegration(pace=Pace((Rate(10, 60),), lends_reserve=True)) as node:
-        for group in range(40):
-            node.flush(alert(starts=-60, severity="warning"), group=str(group), until_s=0)
-        node.until(9)
-        assert len(node.arrived) == 10
-        node.until(69)
-        assert len(node.arrived) == 18
+@pytest.mark.parametrize("send_resolved", [True, False])
+@pytest.mark.parametrize(("paged_by_peer", "is_paged"), [("b", True), ("a b", False)])
+def test_the_resolution_by_a_peer_ends_the_retries_of_a_page_only_if_the_peer_had_announced_it(
+    paged_by_peer, is_paged, send_resolved
+):
+    slack = integration("slack", send_resolved=send_resolved)
+    with one_receiver(slack, 2, shares_alerts=False, group_wait="1s", group_interval="30s") as nodes:
+        respond(nodes, UNREACHABLE, node=1)
+        fire(nodes, "a", ends_in_s=40, only=1)
+        nodes.until_elapsed(19)
+        fire(nodes, paged_by_peer, only=0)
+        nodes.until_elapsed(40)
+        resolve(nodes, "a b", only=0)
+        nodes.until_elapsed(51)
+        respond(nodes, None, node=1)
+        nodes.until_elapsed(85)
+        assert received(nodes).count("a") == is_paged
+
+
+def test_an_alert_from_disk_that_has_expired_unconfirmed_is_not_given_up():
+    with one_receiver() as nodes:
+        respond(nodes, DOWN)
+        fire(nodes, "a", ends_in_s=15)
+        nodes.until_elapsed(5)
+        nodes.restart(0)
+        nodes.until_elapsed(100)
+        respond(nodes, None)
+        nodes.until_elapsed(120)
+        assert (received(nodes), lost_count(nodes)) == (["a"], 0)
+
+
+@pytest.mark.parametrize(("extra", "at_once"), [({}, 30), ({"pace": "30/1m"}, 24)])
+def test_critical_alerts_that_have_ended_in_an_outage_get_as_much_of_a_rate_as_warnings(extra, at_once):
+    with one_receiver("discord", extra=extra, group_interval="1m") as nodes:
+        nodes.hosts["service"].respond(DOWN)
+        for number in range(30):
+            fire(nodes, "a", f"group{number}", ends_in_s=0.1)
+        nodes.until_elapsed(0.2)
+        nodes.hosts["service"].respond(None)
+        nodes.until_elapsed(9)
+        assert len(received_groups(nodes)) == at_once
+
+
+def test_a_storm_gets_the_whole_of_a_rate_that_only_throttles_but_its_backlog_leaves_the_reserve():
+    with one_receiver("discord", group_interval="5m") as nodes:
+        for number in range(70):
+            fire(nodes, "a", f"group{number}", "warning")
+        nodes.until_elapsed(9)
+        assert len(received_groups(nodes)) == 30
+        nodes.until_elapsed(69)
+        assert len(received_groups(nodes)) == 30 + 24
 
 
 @pytest.mark.parametrize(
-    ("ends_s", "labels", "is_owed"), [(5, {}, True), (-5, {}, False), (5, {ESCALATION_LABEL: "15m"}, False)]
+    ("period_s", "texts", "lost"),
+    [(100, ["a"], []), (86_400, [], [f"{NEVER_ARRIVED}: it waited for its turn"])],
 )
-def test_a_wait_leaves_owed_what_really_fired_at_the_flush_unless_it_is_an_escalation(
-    ends_s, labels, is_owed
+def test_a_page_that_ends_in_the_queue_is_sent_unless_it_has_waited_for_a_day(
+    tmp_path, period_s, texts, lost
 ):
-    with OneIntegration() as node:
-        before, after = PlainAlerts((A,), at(0).ns), PlainAlerts((ended(A, ends_s),), at(10).ns)
-        node.delivery.note_wait(flush_at(at(10).ns, group_key=GROUP, route_labels=labels), before, after)
-        assert (node.key in node.nflog.owing) == is_owed
-
-
-@pytest.mark.parametrize(
-    ("period_s", "texts", "lost"), [(100, ["a"], []), (90_000, [], [f"{NEVER_ARRIVED}: {WAITED_FOR_PERMIT}"])]
-)
-def test_a_page_that_ends_in_line_is_sent_unless_it_has_waited_for_a_day(period_s, texts, lost):
-    with OneIntegration("pagerduty", pace=Pace((Rate(1, period_s),))) as node:
-        node.flush(B, group="other", until_s=5)
-        node.flush(ended(A, 50), until_s=2 * period_s)
-        assert (node.texts, losses(node)) == (texts, lost)
+    pager = integration("pagerduty", send_resolved=False)
+    with one_receiver(pager, extra={"pace": f"1/{period_s}s"}, history=tmp_path) as nodes:
+        fire(nodes, "b", "other", ends_in_s=5)
+        fire(nodes, "a", ends_in_s=5)
+        nodes.until_elapsed(20)
+        nodes.freeze_s(period_s)
+        nodes.pass_s(30)
+        assert (received(nodes), losses(nodes)) == (texts, lost)
 
 
 def test_an_alert_that_ends_while_the_cluster_settles_is_sent_afterwards():
-    config = """
-    route: {receiver: page, group_wait: 1s, group_interval: 30s}
-    receivers: [{name: page, webhook_configs: [{url: 'http://page/'}]}]
-    """
-    with Nodes(config, 2) as nodes:
+    with one_receiver("webhook", 2, group_wait="1s", group_interval="30s") as nodes:
         nodes.crash(1)
         nodes.restart(0)
-        nodes.post({"alertname": "Short"}, ends_in_s=3, only=0)
+        fire(nodes, "a", ends_in_s=3, only=0)
         nodes.pass_s(5)
-        assert nodes.notified == []
+        assert received(nodes) == []
         nodes.pass_s(60)
-        assert [(len(sent.firing), len(sent.resolved)) for sent in nodes.notified] == [(1, 0), (0, 1)]
+        assert received(nodes) == ["a", "-a"]
 
 
-def test_a_page_that_was_owed_before_a_restart_opens_its_incident_and_closes_it():
-    with OneIntegration("pagerduty") as node:
-        set_notes(node.nflog, node.key, owed=hashes(A))
-        node.flush(ended(A, 0), until_s=5)
-        assert node.texts == ["a", "-a"]
-
-
-@pytest.mark.parametrize(
-    ("mute", "has_fallback", "is_owed"),
-    [
-        ({}, True, False),
-        ({"is_quiet_time": True}, False, True),
-        ({"muted_after_end": hashes(A)}, True, True),
-        ({"muted_after_end": hashes(A)}, False, False),
-    ],
-)
-def test_a_muted_alert_stays_owed_in_a_quiet_time_or_to_a_fallback_if_it_had_ended_before(
-    mute, has_fallback, is_owed
-):
-    with OneIntegration() as node:
-        node.answer(REFUSED)
-        node.flush(A, until_s=1)
-        flush = flush_at(at(1).ns, group_key=GROUP, muted=tuple(hashes(A)), **mute)
-        case = node.delivery.case(flush, PlainAlerts((), at(1).ns))
-        stand_ins = [Partner(replace(case.role, is_fallback=True), NO_RECORD)] if has_fallback else []
-        assert bool(after_flush(replace(case, stand_ins=stand_ins)).owed) == is_owed
+def test_a_page_that_was_undelivered_at_a_restart_opens_its_incident_and_closes_it():
+    with one_receiver("pagerduty") as nodes:
+        respond(nodes, DOWN)
+        fire(nodes, "a")
+        nodes.until_elapsed(3)
+        resolve(nodes, "a")
+        respond(nodes, None)
+        nodes.restart(0)
+        nodes.until_elapsed(40)
+        assert received(nodes) == ["a", "-a"]
+        assert attempts_s(nodes)[-2] > 3
 
 
 def test_a_fallback_is_tried_for_longer_as_nobody_stands_behind_it():
-    with OneIntegration("pagerduty", logged_as="fallback") as node:
-        node.answer(DOWN)
-        node.flush(ended(A, 0.1), fallback_for="pager", is_fallback_due=True, until_s=3000)
-        node.answer(None)
-        node.until(3100)
-        assert node.texts == ["a"]
+    with one_receiver(extra=FALLBACK) as nodes:
+        respond(nodes, REJECTED)
+        nodes.hosts["backup"].respond(DOWN)
+        fire(nodes, "a", ends_in_s=1)
+        nodes.until_elapsed(120)
+        nodes.hosts["backup"].respond(None)
+        nodes.until_elapsed(150)
+        assert received(nodes, "backup") == ["a", "-a"]

@@ -1,152 +1,168 @@
-"""What a notification on its way tells the fallback and the health check about its delay."""
+"""What the fallback, the health check and the history learn of a notification that is late."""
 
 import pytest
 
-from amfast.model.notification import NotifyError
-from amfast.model.pace import Pace
-from tests.support.one_integration import (
-    DOWN,
-    HANGS,
-    ONE_IN_100_S,
-    REFUSED,
-    UNREACHED,
-    WRONG_PASSWORD,
-    A,
-    B,
-    Late,
-    OneIntegration,
-    ended,
-    too_many,
+from tests.support.nodes import Nodes
+from tests.support.one_receiver import (
+    FALLBACK,
+    PATIENT_SLACK,
+    attempts_s,
+    fire,
+    history_of,
+    listing,
+    one_receiver,
+    received,
+    resolve,
+    respond,
 )
+from tests.support.services.base import as_json
+from tests.support.services.hosts import DOWN, HANGS, REJECTED, UNREACHABLE, Late, too_many
 
-PATIENCE_US = 10_000_000
-NO_SUCH_USER = NotifyError("550", retry=True, reason="clientError", after_s=60)
+ONE_IN_100_S = {"pace": "1/100s"}
 
 
-def why(node: OneIntegration) -> tuple[str, str] | None:
-    failure = node.outgoing.failure(PATIENCE_US)
-    return failure and (failure.sign, failure.error)
+def reason(nodes: Nodes) -> str:
+    """Why the main group has gone to the fallback; empty if it has not."""
+    calls = [call for call in nodes.hosts["backup"].service.calls if listing(call)[0] == "main"]
+    return calls[0].json()["routeLabels"]["amfast_fallback_reason"] if calls else ""
 
 
 @pytest.mark.parametrize(
-    ("answer", "after_s", "reason"),
+    ("outcomes", "of_new_alert", "of_repeat"),
     [
-        (None, 20, None),
-        (DOWN, 1, ("error", "500")),
-        (HANGS, 9, None),
-        (HANGS, 11, ("no answer", "no answer")),
-        (too_many(5), 1, None),
-        (too_many(60), 1, ("error", "429")),
+        ([None], "", ""),
+        ([DOWN], "503", "503"),
+        ([HANGS], "no answer", "no answer"),
+        ([too_many(5), None], "", ""),
+        ([too_many(60)], "429", ""),
     ],
 )
 @pytest.mark.parametrize("is_repeat", [False, True])
-def test_an_error_is_a_failure_at_once_and_silence_after_a_while(answer, after_s, reason, is_repeat):
-    with OneIntegration() as node:
-        if is_repeat:
-            node.hear_from_peer(A)
-        node.until(4000)
-        node.answer(answer)
-        node.flush(A, until_s=4000 + after_s)
-        is_only_a_late_repeat = is_repeat and reason == ("error", "429")
-        assert why(node) == (None if is_only_a_late_repeat else reason)
+def test_the_fallback_gets_the_error_but_no_repeat_that_is_only_throttled(
+    outcomes, of_new_alert, of_repeat, is_repeat
+):
+    with one_receiver(PATIENT_SLACK, extra=FALLBACK, group_interval="1m", repeat_interval="1m") as nodes:
+        respond(nodes, *[None] * is_repeat, *outcomes)
+        fire(nodes, "a")
+        nodes.until_elapsed(60 * is_repeat + 40)
+        expected = of_repeat if is_repeat else of_new_alert
+        assert expected in reason(nodes) if expected else not reason(nodes)
+
+
+@pytest.mark.parametrize(
+    ("earlier", "outcomes", "after_s"),
+    [
+        (DOWN, [DOWN], [0]),
+        (DOWN, [HANGS], [10]),
+        (DOWN, [too_many(5), None], []),
+        (REJECTED, [DOWN], [30]),
+    ],
+)
+def test_in_an_older_outage_an_error_is_a_failure_at_once_and_no_response_after_ten_seconds(
+    earlier, outcomes, after_s
+):
+    with one_receiver(PATIENT_SLACK, extra=FALLBACK, group_interval="5m") as nodes:
+        respond(nodes, earlier, group="other")
+        fire(nodes, "b", "other")
+        nodes.until_elapsed(40)
+        respond(nodes, *outcomes)
+        fire(nodes, "a")
+        nodes.until_elapsed(80)
+        assert [at_s - 40 for at_s in attempts_s(nodes, "backup")] == pytest.approx(after_s, abs=1)
 
 
 def test_an_attempt_that_hangs_is_no_failure_once_a_peer_has_delivered():
-    with OneIntegration() as node:
-        node.answer(HANGS)
-        node.flush(A, until_s=20)
-        node.hear_from_peer(A)
-        assert why(node) is None
+    with one_receiver(PATIENT_SLACK, 2, extra=FALLBACK, group_interval="5m") as nodes:
+        respond(nodes, HANGS, node=0)
+        fire(nodes, "a")
+        nodes.until_elapsed(60)
+        assert (received(nodes), received(nodes, "backup")) == (["a"], [])
+
+
+@pytest.mark.parametrize(("outcome", "fallback_s"), [(REJECTED, 0), (UNREACHABLE, 30), (too_many(60), 30)])
+def test_only_a_rejection_reaches_the_fallback_at_once(outcome, fallback_s):
+    with one_receiver(extra=FALLBACK, group_interval="5m") as nodes:
+        respond(nodes, outcome)
+        fire(nodes, "a")
+        nodes.until_elapsed(40)
+        assert attempts_s(nodes, "backup") == pytest.approx([fallback_s], abs=1)
+
+
+def test_a_wrong_token_that_is_retried_counts_as_a_rejection_from_the_third_attempt():
+    with one_receiver("telegram", extra=FALLBACK, group_interval="5m") as nodes:
+        respond(nodes, Late(2, as_json(401, {"ok": False, "error_code": 401, "description": "Unauthorized"})))
+        fire(nodes, "a")
+        nodes.until_elapsed(20)
+        (fallback_s,) = attempts_s(nodes, "backup")
+        assert attempts_s(nodes)[2] < fallback_s < 12
 
 
 @pytest.mark.parametrize(
-    ("answers", "is_final"),
+    ("extra", "outcomes", "words"),
     [
-        ([REFUSED], True),
-        ([NO_SUCH_USER], True),
-        ([UNREACHED], False),
-        ([too_many(60)], False),
-        ([Late(4, WRONG_PASSWORD)], False),
-        ([WRONG_PASSWORD], True),
+        (ONE_IN_100_S, [None], "it waits for the rate limit of the service"),
+        ({}, [HANGS], "it waits for its turn"),
+        ({}, [DOWN, HANGS], "503"),
     ],
 )
-def test_a_refusal_is_final_and_a_wrong_password_becomes_so_when_it_is_repeated(answers, is_final):
-    with OneIntegration() as node:
-        node.answer(*answers)
-        node.flush(A, until_s=5)
-        assert node.outgoing.failure(PATIENCE_US).is_final == is_final
+def test_a_notification_without_an_attempt_names_what_holds_it_up(extra, outcomes, words):
+    with one_receiver(
+        "pushover", extra=FALLBACK | extra | {"fallback_after": "5s"}, group_interval="5m"
+    ) as nodes:
+        nodes.hosts["service"].respond(*outcomes)
+        for group in ("first", "second"):
+            fire(nodes, "b", group)
+        nodes.until_elapsed(1)
+        fire(nodes, "a")
+        nodes.until_elapsed(9)
+        assert (attempts_s(nodes), words in reason(nodes)) == ([], True)
+
+
+def test_the_wait_for_a_rate_limit_counts_from_the_first_flush():
+    with one_receiver(extra=FALLBACK | ONE_IN_100_S, group_interval="27s") as nodes:
+        fire(nodes, "b", "other")
+        fire(nodes, "a")
+        nodes.until_elapsed(45)
+        assert attempts_s(nodes, "backup") == pytest.approx([30], abs=1)
 
 
 @pytest.mark.parametrize(
-    ("pace", "answers", "reason"),
-    [
-        (ONE_IN_100_S, [None], ("pace", "it waits for the rate limit of the service")),
-        (Pace(at_once=1), [HANGS], ("pace", "it waits for its turn")),
-        (Pace(at_once=1), [DOWN, HANGS], ("no answer", "500")),
-    ],
+    ("is_new", "at_s", "is_queued", "is_backlog"),
+    [(True, 40, True, False), (True, 90, True, True), (False, 90, True, False), (True, 108, False, False)],
 )
-def test_a_notification_without_an_attempt_names_what_holds_it_up(pace, answers, reason):
-    with OneIntegration(pace=pace) as node:
-        node.answer(*answers, group="other")
-        node.flush(B, group="other", until_s=1)
-        node.flush(A, until_s=5)
-        failure = node.outgoing.failure(patience_us=0)
-        assert (failure.sign, failure.error) == reason
+def test_a_backlog_is_a_new_alert_that_is_still_queued_after_a_minute(is_new, at_s, is_queued, is_backlog):
+    with one_receiver(extra=ONE_IN_100_S) as nodes:
+        respond(nodes, None, HANGS)
+        fire(nodes, "a")
+        if is_new:
+            fire(nodes, "b")
+        else:
+            resolve(nodes, "a")
+        nodes.until_elapsed(at_s + 1)
+        kinds = [warning["kind"] for warning in nodes.get("cluster")["warnings"]]
+        assert (nodes.metric("amfast_notifications_waiting"), "backlog" in kinds) == (is_queued, is_backlog)
 
 
-def test_a_wait_counts_from_the_first_flush_as_soon_as_the_next_has_to_stand_in_line_too():
-    with OneIntegration(pace=ONE_IN_100_S) as node:
-        node.flush(B, group="other", until_s=1)
-        node.flush(A, until_s=50)
-        node.flush(A, until_s=50.1)
-        assert why(node) is None
-        node.until(51)
-        assert node.outgoing.failure(PATIENCE_US).since_us == node.clock.us_at(1)
+@pytest.mark.parametrize(("outcome", "waited_s"), [(None, 90), (DOWN, 0), (too_many(60), 150)])
+def test_a_delay_counts_as_a_wait_only_if_the_queue_or_throttling_caused_it(tmp_path, outcome, waited_s):
+    with one_receiver(extra=ONE_IN_100_S, history=tmp_path, group_interval="5m") as nodes:
+        fire(nodes, "b", "other")
+        nodes.until_elapsed(10)
+        respond(nodes, outcome, None)
+        fire(nodes, "a")
+        nodes.until_elapsed(170)
+        (notified,) = history_of(nodes, "notified")
+        assert notified.get("waitedSeconds", 0) == pytest.approx(waited_s, abs=3)
 
 
-@pytest.mark.parametrize(
-    ("alerts", "at_s", "is_in_line", "is_backlog"),
-    [
-        ((A, B), 30, True, False),
-        ((A, B), 90, True, True),
-        ((ended(A),), 90, True, False),
-        ((A, B), 105, False, False),
-    ],
-)
-def test_a_backlog_is_a_new_alert_that_is_still_in_line_after_a_minute(alerts, at_s, is_in_line, is_backlog):
-    with OneIntegration(pace=ONE_IN_100_S) as node:
-        node.answer(None, HANGS)
-        node.flush(A, until_s=1)
-        node.flush(*alerts, until_s=at_s)
-        assert (node.outgoing.is_in_line, node.outgoing.is_backlog) == (is_in_line, is_backlog)
-
-
-@pytest.mark.parametrize(
-    ("answer", "at_s", "has_failed"),
-    [
-        (HANGS, 9, False),
-        (HANGS, 10, True),
-        (DOWN, 0.1, True),
-        (REFUSED, 20, False),
-        (too_many(5), 1, False),
-        (None, 20, False),
-    ],
-)
-def test_an_attempt_has_failed_if_it_hangs_or_has_an_error_that_a_retry_can_mend(answer, at_s, has_failed):
-    with OneIntegration() as node:
-        node.answer(answer)
-        node.flush(A, until_s=at_s)
-        assert node.outgoing.failed_attempt_us == (node.clock.us_at(0) if has_failed else 0)
-
-
-@pytest.mark.parametrize(
-    ("answer", "fallback_for", "waited_s"),
-    [(None, "", 90), (DOWN, "", 0), (too_many(60), "", 150), (None, "pager", 0)],
-)
-def test_a_delay_counts_as_a_wait_only_if_the_line_or_throttling_caused_it(answer, fallback_for, waited_s):
-    with OneIntegration(pace=ONE_IN_100_S) as node:
-        node.flush(B, group="other", until_s=10)
-        node.answer(answer, None)
-        node.flush(A, fallback_for=fallback_for, until_s=200)
-        assert node.texts == ["a"]
-        assert node.outgoing.waited_us / 1e6 == pytest.approx(waited_s, abs=3)
+def test_the_delay_of_a_fallback_does_not_count_as_a_wait(tmp_path):
+    nodes = one_receiver(history=tmp_path, group_interval="5m")
+    nodes.extra = "receivers: {team: {fallback: backup}, backup: {pace: 1/30s}}"
+    with nodes:
+        nodes.hosts["service"].respond(REJECTED)
+        fire(nodes, "b", "other")
+        nodes.until_elapsed(2)
+        fire(nodes, "a")
+        nodes.until_elapsed(40)
+        (notified,) = history_of(nodes, "notified")
+        assert (attempts_s(nodes, "backup")[0] >= 30, "waitedSeconds" in notified) == (True, False)
