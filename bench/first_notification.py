@@ -22,7 +22,8 @@ from processes import Machine, MeasuredNode, get, say, wait_for
 from amfast.config.receivers import BUILT
 from tests.blackbox.kinds import COSTLY
 from tests.support.certificates import Authority
-from tests.support.every_kind import ACCEPTED, FriendlyMail, entry
+from tests.support.every_kind import ACCEPTED, entry
+from tests.support.mail_server import Mailbox
 from tests.support.recording_server import Neighbourhood, RecordingServer, Reply
 from tests.support.services.base import Call
 from tests.support.services.sns import SnsService
@@ -59,7 +60,7 @@ class _Service(RecordingServer):
         return ACCEPTED
 
 
-class _MailService(FriendlyMail):
+class _MailService(Mailbox):
     """Accepts every mail, and notes when it came."""
 
     def __init__(self) -> None:

@@ -7,6 +7,7 @@ with a receiver of its own. What we say is rendered from the configuration as we
 import json
 import time
 from collections.abc import Iterator
+from contextlib import closing
 from dataclasses import dataclass
 from email.message import EmailMessage
 from typing import Any
@@ -21,10 +22,12 @@ from amfast.model.notification import Notification
 from amfast.model.timestamp import NS, ZERO, Time
 from amfast.template.data import Data, data_of
 from tests.models.flush_alerts import PlainAlerts
-from tests.support.plain_mail_server import PostOffice
+from tests.support.mail_server import Mailbox
+from tests.support.recording_server import Neighbourhood
 from tests.support.reference import StableAlertmanager
 from tests.support.sink import Sink
 from tests.support.templates import Mail, renderer
+from tests.support.waiting import wait_until
 
 KINDS = ("slack", "pagerduty", "opsgenie", "email")
 SUBJECT = '{{ template "email.default.subject" . }}'
@@ -124,25 +127,21 @@ class Received:
 
 @pytest.fixture(scope="module")
 def received(tmp_path_factory: pytest.TempPathFactory) -> Received:
-    sink, office = Sink(), PostOffice()
-    try:
-        text = configuration(sink.url(""), office.address)
-        alertmanager = StableAlertmanager(tmp_path_factory.mktemp("am"), text)
-        try:
+    mailbox = Mailbox()
+    mails = mailbox.handler.mails
+    with closing(Sink()) as sink, closing(Neighbourhood([mailbox])):
+        text = configuration(sink.url(""), f"127.0.0.1:{mailbox.port}")
+        with closing(StableAlertmanager(tmp_path_factory.mktemp("am"), text)) as alertmanager:
             alertmanager.post_alerts(list(_posted(ended=False)))
             sink.posts(3 * len(CASES))
-            office.wait_for(len(CASES))
+            wait_until(lambda: len(mails) >= len(CASES), "mails of firing alerts are missing")
             alertmanager.post_alerts(list(_posted(ended=True)))
-            posts, mails = sink.posts(3 * POSTS), office.wait_for(POSTS)
-        finally:
-            alertmanager.close()
-    finally:
-        sink.close()
-        office.close()
+            posts = sink.posts(3 * POSTS)
+            wait_until(lambda: len(mails) >= POSTS, "mails of resolved alerts are missing")
     by_kind = {tuple(path.split("/")[1:3]): json.loads(body) for path, body in posts}
     return Received(
         {(kind, name): body for (kind, name), body in by_kind.items()},
-        {to.partition("@")[0]: mail for to, mail in mails},
+        {mail.recipients[-1].partition("@")[0]: mail.message for mail in mails},
         loads(text, "alertmanager.yml", KINDS),
     )
 

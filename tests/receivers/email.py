@@ -1,10 +1,89 @@
 """What the comparison sends by mail."""
 
+import base64
+import hashlib
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from email.header import decode_header, make_header
+from email.message import EmailMessage
 from typing import Any
 
 from tests.receivers.alerts import ALERTS
-from tests.support.scripted_mail_server import MailCase, MailPlace
+from tests.support import mail_server
+from tests.support.receivers import Case, Place
 from tests.support.templates import Mail
+
+_KEPT_CHARS = 3000
+
+
+@dataclass(frozen=True)
+class MailCase(Case):
+    """``offers`` are the lines of the answer to EHLO."""
+
+    offers: Sequence[str] = ("8BITMIME", "SMTPUTF8")
+
+
+@dataclass
+class MailPlace(mail_server.Mailbox, Place):
+    """The mail server of one case. It accepts everything."""
+
+    def __post_init__(self) -> None:
+        self.handler.offers = self.case.offers
+
+    def event_of(self, mail: mail_server.Mail) -> dict[str, Any]:
+        return event_of(list(_talk(mail.commands)), mail.message, is_own_html="html:" in self.case.config)
+
+
+def _talk(commands: Sequence[str]) -> Iterator[str]:
+    """Decode the responses of a login, and drop the options of MAIL and RCPT, as our messages need no extension."""
+    is_in_login = False
+    for line in commands:
+        if line.startswith(("MAIL ", "RCPT ")):
+            is_in_login = False
+            yield line.partition(">")[0] + ">"
+        elif line.startswith("AUTH "):
+            is_in_login = True
+            _, mechanism, *responses = line.split(" ")
+            yield f"AUTH {mechanism}"
+            yield from (base64.b64decode(one).decode() for one in responses)
+        else:
+            yield base64.b64decode(line).decode() if is_in_login else line
+
+
+def event_of(talk: Sequence[str], mail: EmailMessage, *, is_own_html: bool) -> dict[str, Any]:
+    """Return the commands and the content of a mail in a form that can be compared."""
+    parts = [part for part in mail.walk() if part.get_content_maintype() == "text" and part.get_content()]
+    return {
+        "request": "a mail",
+        "headers": sorted([name.lower(), _decoded(name, value)] for name, value in mail.raw_items()),
+        "body": {"talk": list(talk), "parts": [_part(part, is_own_html=is_own_html) for part in parts]},
+    }
+
+
+def _decoded(name: str, value: str) -> str:
+    """Decode a header to one line, and normalize the spelling of its addresses."""
+    text = " ".join(str(make_header(decode_header(value.replace("\r\n", "")))).split())
+    return (
+        re.sub(r"(^|, )<([^<>]+)>", r"\1\2", text.replace('"', "")) if name in ("To", "From", "Cc") else text
+    )
+
+
+def _part(part: EmailMessage, *, is_own_html: bool) -> dict[str, Any]:
+    """Return the content of a part. Of the default HTML only text and links count, as our markup differs."""
+    head = {"type": part["Content-Type"], "encoding": part["Content-Transfer-Encoding"]}
+    text = part.get_content().replace("\r\n", "\n")
+    if part.get_content_subtype() == "html" and not is_own_html:
+        mail = Mail.read(text)
+        return head | {"text": _short(mail.text), "links": mail.links}
+    return head | {"text": _short(text)}
+
+
+def _short(text: str) -> str:
+    if len(text) <= _KEPT_CHARS:
+        return text
+    return f"{text[:_KEPT_CHARS]}… {len(text)} characters, {hashlib.sha256(text.encode()).hexdigest()}"
+
 
 PLACE = MailPlace
 GLOBAL = """

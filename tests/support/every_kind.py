@@ -1,10 +1,10 @@
 """A receiver of every kind, with the smallest configuration that works."""
 
-import asyncio
 import json
 from collections.abc import Mapping
 from typing import Any, Final
 
+from tests.support.mail_server import Mailbox
 from tests.support.recording_server import RecordingServer, Reply
 
 _ENTRIES: Final[Mapping[str, str]] = {
@@ -55,22 +55,6 @@ class Friendly(RecordingServer):
         return ACCEPTED
 
 
-class FriendlyMail(RecordingServer):
-    """A server that accepts mails."""
-
-    async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        writer.write(b"220 here\r\n")
-        try:
-            while True:
-                command = await reader.readuntil(b"\r\n")
-                if command[:4].upper() == b"DATA":
-                    writer.write(b"354 go on\r\n")
-                    self.seen.append({"body": (await reader.readuntil(b"\r\n.\r\n")).decode()})
-                writer.write(b"250 yes\r\n")
-        except asyncio.IncompleteReadError, OSError:
-            writer.close()
-
-
 def friendly(kind: str, **more: Any) -> RecordingServer:
     """The server for a kind; ``more`` is as for any :class:`RecordingServer`."""
-    return (FriendlyMail if kind == "email" else Friendly)(**more)
+    return (Mailbox if kind == "email" else Friendly)(**more)

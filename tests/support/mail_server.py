@@ -4,7 +4,7 @@ import asyncio
 import hmac
 import ssl
 import warnings
-from collections.abc import AsyncIterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 from email import message_from_bytes, policy
@@ -12,6 +12,8 @@ from email.message import EmailMessage
 from typing import Any
 
 from aiosmtpd.smtp import SMTP, AuthResult, LoginPassword
+
+from tests.support.recording_server import RecordingServer
 
 USER, PASSWORD, CRAM_SECRET = "ops", "pass wörd", "shared-secret"
 _USED_UP = "554 5.7.0 enough for one connection"
@@ -31,6 +33,8 @@ class Mail:
     """These are the options of ``MAIL FROM``."""
     client: str = ""
     """This is the name in the client's certificate."""
+    commands: list[str] = field(default_factory=list)
+    """These are the client's lines before the first mail of the connection, and then those of this mail."""
 
     @property
     def message(self) -> EmailMessage:
@@ -73,6 +77,9 @@ class MailServer:
     """If this is set, the server refuses a larger message although it has not named that limit."""
     token: str = ""
     """If this is set, the server offers XOAUTH2 and accepts this token."""
+    offers: Sequence[str] | None = None
+    """If this is set, the reply to EHLO names only these extensions, and the server accepts any login and long lines."""
+    on_mail: Callable[[Mail], None] = lambda _mail: None
     _open: set[asyncio.BaseTransport] = field(default_factory=set)
     disconnected: asyncio.Event = field(default_factory=asyncio.Event)
     """This is set when a client has disconnected."""
@@ -99,7 +106,10 @@ class MailServer:
         session.host_name = hostname
         if 0 < self.connections_max < server.number:
             return ["421 4.7.0 mail.example Error: too many connections from 127.0.0.1"]
-        return [answers[0], "250-PIPELINING", *answers[1:]]
+        if self.offers is None:
+            return [answers[0], "250-PIPELINING", *answers[1:]]
+        offers = [one for one in self.offers if one != "STARTTLS" or session.ssl is None]
+        return [answers[0], *(f"250-{one}" for one in offers), answers[-1]]
 
     async def handle_QUIT(self, _server: SMTP, _session: Any, _envelope: Any) -> str:  # noqa: N802
         self.quits += 1
@@ -137,7 +147,7 @@ class MailServer:
             return answer
         return answer.pop(0) if answer else "250 yes"
 
-    async def handle_DATA(self, server: SMTP, session: Any, envelope: Any) -> str:  # noqa: N802
+    async def handle_DATA(self, server: _Conversation, session: Any, envelope: Any) -> str:  # noqa: N802
         if self._is_used_up(session, "DATA"):
             return _USED_UP
         if 0 < self.hidden_size_max < len(envelope.content):
@@ -148,7 +158,11 @@ class MailServer:
         fields = (envelope.mail_from, envelope.rcpt_tos, envelope.content)
         shown = server.transport.get_extra_info("peercert")
         client = shown["subject"][0][0][1] if shown else ""
-        self.mails.append(Mail(*fields, user, is_tls, session.host_name, envelope.mail_options, client))
+        mail = Mail(
+            *fields, user, is_tls, session.host_name, envelope.mail_options, client, server.commands()
+        )
+        self.mails.append(mail)
+        self.on_mail(mail)
         if self.silent:
             self.silent -= 1
             await self.disconnected.wait()
@@ -168,10 +182,37 @@ class MailServer:
         response = await server.challenge_auth(challenge)
         user, _, digest = bytes(response).partition(b" ")
         expected = hmac.new(CRAM_SECRET.encode(), challenge, "md5").hexdigest()
-        return AuthResult(success=digest.decode() == expected, auth_data=user.decode(), handled=False)
+        is_right = self.offers is not None or digest.decode() == expected
+        return AuthResult(success=is_right, auth_data=user.decode(), handled=False)
+
+    def check_password(self, *arguments: Any) -> AuthResult:
+        given: LoginPassword = arguments[-1]
+        user = given.login.decode()
+        is_right = self.offers is not None or (user, given.password.decode()) == (USER, PASSWORD)
+        return AuthResult(success=is_right, auth_data=user, handled=False)
 
 
 class _Conversation(SMTP):
+    _heard = b""
+    _is_in_message = False
+
+    def data_received(self, data: bytes) -> None:
+        if not self._is_in_message:
+            self._heard += data
+        super().data_received(data)
+
+    async def smtp_DATA(self, arg: str) -> None:  # noqa: N802
+        self._is_in_message = True
+        try:
+            await super().smtp_DATA(arg)
+        finally:
+            self._is_in_message = False
+
+    def commands(self) -> list[str]:
+        opening, _, _ = self._heard.partition(b"\r\nMAIL ")
+        _, separator, last_mail = self._heard.rpartition(b"\r\nMAIL ")
+        return (opening + separator + last_mail).decode().splitlines()
+
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         super().connection_made(transport)
         self._mine = transport
@@ -182,9 +223,40 @@ class _Conversation(SMTP):
         self.event_handler.on_disconnect(self._mine)
 
 
-def _check(_server: Any, _session: Any, _envelope: Any, _mechanism: str, data: LoginPassword) -> AuthResult:
-    good = (data.login.decode(), data.password.decode()) == (USER, PASSWORD)
-    return AuthResult(success=good, auth_data=data.login.decode(), handled=False)
+class _LenientConversation(_Conversation):
+    """Alertmanager knows no other prompts, and does not fold a long subject."""
+
+    AuthLoginUsernameChallenge, AuthLoginPasswordChallenge = "Username:", "Password:"
+    line_length_limit = 1 << 20
+
+
+async def _listen(
+    handler: MailServer, *, tls: ssl.SSLContext | None = None, begins_with_tls: bool = False,
+    users: bool = False, without: Sequence[str] = (), size_max: int = 1 << 25, utf8: bool = True, relays: bool = False,
+) -> asyncio.Server:  # fmt: skip
+    loop = asyncio.get_running_loop()
+    kind = _Conversation if handler.offers is None else _LenientConversation
+
+    def conversation() -> SMTP:
+        with warnings.catch_warnings(action="ignore"):  # aiosmtpd warns of logins without TLS.
+            return kind(
+                handler,
+                hostname="mail.example",
+                loop=loop,
+                data_size_limit=size_max,
+                enable_SMTPUTF8=utf8,
+                tls_context=None if begins_with_tls else tls,
+                authenticator=handler.check_password if users else None,
+                auth_required=users and not relays,
+                auth_require_tls=False,
+                auth_exclude_mechanism=[
+                    *(without if users else ("CRAM-MD5", "LOGIN", "PLAIN")),
+                    *(() if handler.token else ("XOAUTH2",)),
+                ],
+            )
+
+    implicit_tls = tls if begins_with_tls else None
+    return await loop.create_server(conversation, "127.0.0.1", handler.port, ssl=implicit_tls)
 
 
 @asynccontextmanager
@@ -197,30 +269,31 @@ async def mail_server(
     With ``users`` the server requires a login, unless it ``relays`` for anybody.
     """
     handler = MailServer(**more)
-    loop = asyncio.get_running_loop()
-
-    def conversation() -> SMTP:
-        with warnings.catch_warnings(action="ignore"):  # aiosmtpd warns of logins without TLS.
-            return _Conversation(
-                handler,
-                hostname="mail.example",
-                loop=loop,
-                data_size_limit=size_max,
-                enable_SMTPUTF8=utf8,
-                tls_context=None if begins_with_tls else tls,
-                authenticator=_check if users else None,
-                auth_required=users and not relays,
-                auth_require_tls=False,
-                auth_exclude_mechanism=[
-                    *(without if users else ("CRAM-MD5", "LOGIN", "PLAIN")),
-                    *(() if handler.token else ("XOAUTH2",)),
-                ],
-            )
-
-    server = await loop.create_server(conversation, "127.0.0.1", 0, ssl=tls if begins_with_tls else None)
+    server = await _listen(
+        handler, tls=tls, begins_with_tls=begins_with_tls, users=users, without=without, size_max=size_max,
+        utf8=utf8, relays=relays,
+    )  # fmt: skip
     handler.port = server.sockets[0].getsockname()[1]
     try:
         yield handler
     finally:
         handler.close_connections()
         server.close()
+
+
+@dataclass
+class Mailbox(RecordingServer):
+    """Puts the server into a ``Neighbourhood``. By default it offers no extension."""
+
+    handler: MailServer = field(default_factory=lambda: MailServer(offers=()))
+
+    async def listen(self, port: int, tls: ssl.SSLContext | None) -> asyncio.Server:
+        self.handler.port = port
+        self.handler.on_mail = lambda mail: self.seen.append(self.event_of(mail))
+        return await _listen(
+            self.handler, tls=self.tls, begins_with_tls=tls is not None, users=True, relays=True
+        )
+
+    def event_of(self, mail: Mail) -> dict[str, Any]:
+        """Return what ``seen`` keeps of a mail."""
+        return {"body": mail.content.decode()}

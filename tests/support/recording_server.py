@@ -33,6 +33,9 @@ class RecordingServer:
     _tokens: int = 0
     _others: int = 0
 
+    async def listen(self, port: int, tls: ssl.SSLContext | None) -> asyncio.Server:
+        return await asyncio.start_server(self.serve, "127.0.0.1", port, ssl=tls)
+
     async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         try:
             first = await reader.readexactly(1)
@@ -128,12 +131,10 @@ class Neighbourhood:
         self._places = places
 
     async def _start(self, place: RecordingServer) -> list[asyncio.Server]:
-        servers = [await asyncio.start_server(place.serve, "127.0.0.1", place.port)]
+        servers = [await place.listen(place.port, None)]
         place.port = servers[0].sockets[0].getsockname()[1]
         if place.tls is not None:
-            servers.append(
-                await asyncio.start_server(place.serve, "127.0.0.1", place.tls_port, ssl=place.tls)
-            )
+            servers.append(await place.listen(place.tls_port, place.tls))
             place.tls_port = servers[1].sockets[0].getsockname()[1]
         return servers
 

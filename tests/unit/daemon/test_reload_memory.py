@@ -1,13 +1,12 @@
 """A reload gives back all of the configuration that it replaces, without the help of the cycle collector."""
 
-import asyncio
 import gc
 import json
 import logging
 import ssl
 from collections import Counter
 from collections.abc import Iterator, Mapping
-from contextlib import closing, contextmanager, suppress
+from contextlib import closing, contextmanager
 from pathlib import Path
 
 import pytest
@@ -194,15 +193,6 @@ class Refusing(Friendly):
         return int(self.replies[0][0]), {}, "no"
 
 
-class RefusingMail(RecordingServer):
-    async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        writer.write(b"220 here\r\n")
-        with closing(writer), suppress(OSError):
-            while command := await reader.readline():
-                self.seen.append({"body": command})
-                writer.write(b"%d so\r\n" % (self.replies[0][0] if command.startswith(b"RCPT") else 250))
-
-
 @pytest.mark.parametrize("answer", ["accepts", "400", "503", "is down"])
 def test_nothing_stays_of_any_kind_of_receiver(
     answer: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
@@ -212,11 +202,12 @@ def test_nothing_stays_of_any_kind_of_receiver(
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(*authority.sign("outside", dns=("api.pushover.net",)))
     servers: dict[str, RecordingServer] = {kind: friendly(kind, tls=tls) for kind in KINDS}
+    mail = servers["email"].handler
     if answer.isdigit():
         servers |= {
             kind: Refusing(tls=tls, replies=[(int(answer), {}, "")]) for kind in KINDS if kind != "email"
         }
-        servers["email"] = RefusingMail(replies=[(550 if answer == "400" else 451, {}, "")])
+        mail.refused = {"a@b.example": "550 no" if answer == "400" else "451 later"}
     node = RunningNode(tmp_path, monkeypatch, caplog)
 
     async def try_all() -> None:
@@ -225,7 +216,10 @@ def test_nothing_stays_of_any_kind_of_receiver(
             await node.hurried(node.pass_s(0.2))
             receivers = json.loads((await node.ask("GET", "/api/v2/receivers")).body)
             times = [one["lastNotifyAttempt"] for receiver in receivers for one in receiver["integrations"]]
-            is_heard = all(any("body" in event for event in server.seen) for server in servers.values())
+            is_heard = all(
+                any("body" in event for event in server.seen) or (kind == "email" and mail.refusals)
+                for kind, server in servers.items()
+            )
             if all(time and time > "2000" for time in times) and (is_heard or answer == "is down"):
                 return
         raise AssertionError(f"not all have tried: {receivers}")

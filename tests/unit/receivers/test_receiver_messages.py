@@ -21,6 +21,7 @@ from amfast.config.receivers.email import EmailConfig
 from amfast.model.timestamp import NS
 from amfast.receivers.mail.client import Format, Mail
 from tests.receivers.alerts import ALERTS
+from tests.receivers.email import event_of
 from tests.support.alert_restarts import Life, People
 from tests.support.aws import environment
 from tests.support.receivers import (
@@ -36,7 +37,6 @@ from tests.support.receivers import (
     unintended,
 )
 from tests.support.recording_server import TOKEN_PATH
-from tests.support.scripted_mail_server import event_of
 from tests.support.virtual import VirtualClock, run_virtual
 
 ELSEWHERE = ("host", "authorization", "proxy-authorization", "transfer-encoding", "x-amz-date")
