@@ -8,7 +8,9 @@ from pathlib import Path
 import pytest
 
 from amfast.programs.tool.__main__ import main
+from tests.support.nodes import Nodes
 from tests.support.reference import OurAlertmanager
+from tests.support.tool_on_nodes import AT_NODE, connect_tool
 
 MEANT = 'No alert has alertname="Dsk". Did you mean alertname="Disk"?'
 CROWD, NOTE_BYTES = 1000, 20_000
@@ -25,12 +27,15 @@ def crowded(tmp_path_factory: pytest.TempPathFactory) -> Iterator[OurAlertmanage
         yield node
 
 
-def test_a_misspelt_alert_gets_near_names(tmp_path: Path, capsysbinary: pytest.CaptureFixture[bytes]) -> None:
+def test_a_misspelt_alert_gets_near_names(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsysbinary: pytest.CaptureFixture[bytes]
+) -> None:
     def run(*words: str) -> tuple[int, str]:
-        return main([f"--alertmanager.url={node.url}", *words]), capsysbinary.readouterr().err.decode()
+        return main([AT_NODE, *words]), capsysbinary.readouterr().err.decode()
 
-    with closing(OurAlertmanager(tmp_path, "route: {receiver: a}\nreceivers: [{name: a}]")) as node:
-        node.post_alerts([{"labels": {"alertname": "Disk"}}])
+    nodes = Nodes("route: {receiver: a}\nreceivers: [{name: a}]").with_histories(tmp_path)
+    with connect_tool(nodes, monkeypatch):
+        nodes.post({"alertname": "Disk"})
         for command, expected in (("ack", 1), ("unack", 1), ("history", 0)):
             status, error = run(command, "Dsk")
             assert status == expected, error

@@ -1,4 +1,4 @@
-"""``amfast-tool replay`` against a real node, which then really reloads."""
+"""``amfast-tool replay`` against whole nodes, one of which then really reloads."""
 
 import json
 import time
@@ -10,9 +10,11 @@ import pytest
 from amfast.model.timestamp import Time, format_nano
 from amfast.programs.tool.__main__ import main
 from amfast.programs.tool.api import Api, ApiError
+from tests.support.nodes import Nodes
 from tests.support.ports import free_port
 from tests.support.reference import OurAlertmanager
 from tests.support.sink import Sink
+from tests.support.tool_on_nodes import AT_NODE, connect_tool
 from tests.support.waiting import wait_until
 
 CONFIG = """
@@ -79,11 +81,11 @@ def test_a_replay_foresees_the_page_of_a_reload_and_admits_what_it_does_not_know
 
 
 def test_a_slack_app_is_compared_although_the_node_prints_keys_that_no_file_may_have(
-    tmp_path: Path, capsysbinary: pytest.CaptureFixture[bytes]
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsysbinary: pytest.CaptureFixture[bytes]
 ) -> None:
     config = "route: {receiver: a}\nreceivers: [{name: a, slack_configs: [{app_token: t, channel: c}]}]\n"
-    with closing(OurAlertmanager(tmp_path, config)) as node:
-        words = ["replay", f"--alertmanager.url={node.url}", f"--config.file={tmp_path / 'new.yml'}"]
+    with connect_tool(Nodes(config).with_histories(tmp_path), monkeypatch):
+        words = ["replay", AT_NODE, f"--config.file={tmp_path / 'new.yml'}"]
         (tmp_path / "new.yml").write_text(f"# A comment\n{config}")
         assert main(words) == 0
         (tmp_path / "new.yml").write_text(config.replace("channel: c", "channel: d"))
@@ -116,15 +118,15 @@ def test_a_node_without_a_history_is_asked_for_its_alerts_and_the_tool_needs_non
 
 
 def test_an_empty_list_of_times_which_the_node_does_not_print_is_not_taken_for_all_times(
-    tmp_path: Path, capsysbinary: pytest.CaptureFixture[bytes]
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsysbinary: pytest.CaptureFixture[bytes]
 ) -> None:
     config = """
 route: {receiver: a, routes: [{mute_time_intervals: [never]}]}
 receivers: [{name: a}]
 time_intervals: [{name: never, time_intervals: [{times: []}]}]
 """
-    with closing(OurAlertmanager(tmp_path, config)) as node:
-        words = ["replay", f"--alertmanager.url={node.url}", f"--config.file={tmp_path / 'new.yml'}"]
+    with connect_tool(Nodes(config).with_histories(tmp_path), monkeypatch):
+        words = ["replay", AT_NODE, f"--config.file={tmp_path / 'new.yml'}"]
         (tmp_path / "new.yml").write_text(f"# A comment\n{config}")
         assert main(words) == 0
         (tmp_path / "new.yml").write_text(config.replace("times: []", ""))
@@ -133,23 +135,23 @@ time_intervals: [{name: never, time_intervals: [{times: []}]}]
 
 
 def test_a_template_with_which_the_reload_would_fail_is_an_error(
-    tmp_path: Path, capsysbinary: pytest.CaptureFixture[bytes]
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsysbinary: pytest.CaptureFixture[bytes]
 ) -> None:
     config = "route: {receiver: a}\nreceivers: [{name: a}]\ntemplates: [own.tmpl]\n"
     (new := tmp_path / "new").mkdir()
     (new / "a.yml").write_text(config)
     (new / "own.tmpl").write_text('{{ define "x" }}{{ oops {{ end }}')
-    with closing(OurAlertmanager(tmp_path, config)) as node:
-        assert main(["replay", f"--alertmanager.url={node.url}", f"--config.file={new / 'a.yml'}"]) == 1
+    with connect_tool(Nodes(config).with_histories(tmp_path), monkeypatch):
+        assert main(["replay", AT_NODE, f"--config.file={new / 'a.yml'}"]) == 1
     assert b"own.tmpl" in capsysbinary.readouterr().err
 
 
 def test_a_shorter_name_of_a_secret_file_is_not_taken_for_the_same(
-    tmp_path: Path, capsysbinary: pytest.CaptureFixture[bytes]
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsysbinary: pytest.CaptureFixture[bytes]
 ) -> None:
     config = f"route: {{receiver: a}}\nreceivers: [{{name: a, webhook_configs: [{{url_file: {tmp_path}/db/url}}]}}]"
-    with closing(OurAlertmanager(tmp_path, config)) as node:
-        words = ["replay", f"--alertmanager.url={node.url}", f"--config.file={tmp_path / 'new.yml'}"]
+    with connect_tool(Nodes(config).with_histories(tmp_path), monkeypatch):
+        words = ["replay", AT_NODE, f"--config.file={tmp_path / 'new.yml'}"]
         (tmp_path / "new.yml").write_text(f"# A comment\n{config}")
         assert main(words) == 0
         (tmp_path / "new.yml").write_text(config.replace(f"{tmp_path}/", ""))
@@ -188,6 +190,6 @@ def test_a_replay_gives_no_verdict_if_one_of_its_questions_to_the_history_fails(
     monkeypatch.setattr(Api, "get", get_unless_busy)
     config = CONFIG.replace("URL", "http://hook.invalid/")
     (tmp_path / "new.yml").write_text(config)
-    with closing(OurAlertmanager(tmp_path, config)) as node:
-        assert main(["replay", f"--alertmanager.url={node.url}", f"--config.file={tmp_path}/new.yml"]) == 1
+    with connect_tool(Nodes(config).with_histories(tmp_path), monkeypatch):
+        assert main(["replay", AT_NODE, f"--config.file={tmp_path}/new.yml"]) == 1
     assert b"the search took too long" in capsysbinary.readouterr().err

@@ -3,21 +3,21 @@
 Debian's amtool 0.25 is the partner unless ``AMFAST_AMTOOL`` names another one, and ``AMFAST_ALERTMANAGER`` the server.
 """
 
+import io
 import os
 import re
 import subprocess
-import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from contextlib import redirect_stdout
 from pathlib import Path
 
 import pytest
 
+from amfast.programs.tool.__main__ import main
 from tests.support.amtool import CannedNode, noted, prepare, run
 from tests.support.partners import go_program
 from tests.support.reference import OurAlertmanager, ReferenceAlertmanager
 
-ROOT = Path(__file__).parents[2]
-OURS = (sys.executable, "-m", "amfast.programs.tool")
 CONFIG = """\
 route:
   receiver: default
@@ -67,18 +67,23 @@ def url(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
     server.close()
 
 
-def printed(program: tuple[str, ...], url: str, *words: str, status: int = 0) -> str:
-    environment = {name: value for name, value in os.environ.items() if "proxy" not in name.lower()}
+def by_amtool(*words: str) -> tuple[int, str]:
     done = subprocess.run(
-        [*program, f"--alertmanager.url={url}", "--no-version-check", *words],
-        capture_output=True,
-        check=False,
-        text=True,
-        env={**environment, "HOME": "/nowhere", "TZ": "UTC", "PYTHONPATH": str(ROOT)},
-        timeout=60,
+        [go_program("amtool"), *words], stdout=subprocess.PIPE, check=False, text=True, timeout=60
     )
-    assert done.returncode == status, done.stderr
-    return done.stdout
+    return done.returncode, done.stdout
+
+
+def by_our_tool(*words: str) -> tuple[int, str]:
+    output = io.BytesIO()
+    with redirect_stdout(io.TextIOWrapper(output, write_through=True)):
+        return main(words), output.getvalue().decode()
+
+
+def printed(tool: Callable[..., tuple[int, str]], url: str, *words: str, status: int = 0) -> str:
+    exit_status, output = tool(f"--alertmanager.url={url}", "--no-version-check", *words)
+    assert exit_status == status
+    return output
 
 
 def test_what_either_tool_did_both_print_alike(
@@ -86,7 +91,10 @@ def test_what_either_tool_did_both_print_alike(
 ) -> None:
     (tmp_path / "am.yml").write_text(CONFIG)
     monkeypatch.chdir(tmp_path)
-    both = (go_program("amtool"),), OURS
+    monkeypatch.setenv("HOME", "/nowhere")
+    for variable in [name for name in os.environ if "proxy" in name.lower()]:
+        monkeypatch.delenv(variable)
+    both = by_amtool, by_our_tool
     for number, tool in enumerate(both):
         for words in (
             ("High", "instance=a", "team=db", "severity=page"),

@@ -78,7 +78,7 @@ class MailServer:
     token: str = ""
     """If this is set, the server offers XOAUTH2 and accepts this token."""
     offers: Sequence[str] | None = None
-    """If this is set, the reply to EHLO names only these extensions, and the server accepts any login and long lines."""
+    """If this is set, the server names only these extensions, and accepts any login and long lines."""
     on_mail: Callable[[Mail], None] = lambda _mail: None
     _open: set[asyncio.BaseTransport] = field(default_factory=set)
     disconnected: asyncio.Event = field(default_factory=asyncio.Event)

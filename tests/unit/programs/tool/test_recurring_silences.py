@@ -1,8 +1,8 @@
-"""The silence commands of amfast-tool against a real node, for a recurring silence whose window runs."""
+"""The silence commands of amfast-tool against a whole node, for a recurring silence whose window runs."""
 
 import json
 from collections.abc import Callable, Iterator
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 from pathlib import Path
 from tempfile import NamedTemporaryFile
 from typing import Any
@@ -12,34 +12,33 @@ import pytest
 from amfast.model.timestamp import NS, Time
 from amfast.programs.tool import times
 from amfast.programs.tool.__main__ import main
-from tests.e2e.node import RestartableNode
-from tests.support.programs import Programs
-from tests.support.waiting import eventually
+from tests.support.nodes import Nodes
+from tests.support.tool_on_nodes import AT_NODE, connect_tool, tool_time
 
 Run = Callable[..., str]
 
 
 @pytest.fixture
-def run(tmp_path: Path, capsysbinary: pytest.CaptureFixture[bytes]) -> Iterator[Run]:
-    programs = Programs(tmp_path)
-    node = RestartableNode(programs, "a", "amfast", "{route: {receiver: a}, receivers: [{name: a}]}")
+def nodes(monkeypatch: pytest.MonkeyPatch) -> Iterator[Nodes]:
+    """It is Friday, 08:00 UTC."""
+    with connect_tool(Nodes("{route: {receiver: a}, receivers: [{name: a}]}"), monkeypatch) as started:
+        yield started
 
+
+@pytest.fixture
+def run(nodes: Nodes, capsysbinary: pytest.CaptureFixture[bytes]) -> Run:
     def run(*words: str) -> str:
-        status = main([f"--alertmanager.url={node.api.base_url}", "--no-version-check", "silence", *words])
+        nodes.pass_s(0.01)
+        status = main([AT_NODE, "--no-version-check", "silence", *words])
         said = b"".join(capsysbinary.readouterr()).decode()
         assert status == 0, said
         return said
 
-    try:
-        node.start([])
-        node.wait_ready(1)
-        yield run
-    finally:
-        programs.stop()
+    return run
 
 
 def add(run: Run) -> str:
-    now = datetime.now(UTC)
+    now = tool_time()
     repeat = f"daily {now - timedelta(hours=1):%H:%M}-{now + timedelta(hours=1):%H:%M} UTC"
     return run("add", "job=a", f"--repeat={repeat}", "--until=2199-01-01", "-c", "x").split()[0]
 
@@ -59,7 +58,7 @@ def test_windows_are_skipped_and_finished_and_the_end_of_the_recurring_silence_i
 
 
 def test_a_last_day_before_the_next_window_says_that_the_recurring_silence_has_ended(run: Run) -> None:
-    until = f"--until={datetime.now(UTC) + timedelta(days=1):%Y-%m-%d}"
+    until = f"--until={tool_time() + timedelta(days=1):%Y-%m-%d}"
     recurring_id = run(
         "add", "job=a", "--repeat=daily 02:00-02:01 UTC", "--until=2199-01-01", "-c", "x"
     ).split()[0]
@@ -108,13 +107,16 @@ def test_a_file_restores_one_recurring_silence_when_forced_and_when_its_windows_
 
 
 @pytest.mark.usefixtures("terminal")
-def test_an_update_reaches_the_recurring_silence_when_its_first_window_is_over(run: Run) -> None:
+def test_an_update_reaches_the_recurring_silence_when_its_first_window_is_over(
+    nodes: Nodes, run: Run
+) -> None:
     recurring_id = add(run)
     assert "exists already" in run("add", "job=a", *schedule_flags(exported(run)[0]), "-c", "x")
     run("update", recurring_id, "--until=2198-01-01")
     assert [window["annotations"]["amfast_until"] for window in exported(run)] == ["2198-01-01"] * 2
     run("finish", recurring_id)
-    eventually(lambda: len(exported(run)) == 1, "the window has ended")
+    nodes.pass_s(3)
+    assert len(exported(run)) == 1, "the window has ended"
     assert "The times are for the next window" in run("update", recurring_id, "-c", "newer", "--duration=3h")
     (window,) = exported(run)
     length = datetime.fromisoformat(window["endsAt"]) - datetime.fromisoformat(window["startsAt"])
@@ -141,13 +143,14 @@ def schedule_flags(window: dict[str, Any]) -> list[str]:
     return [f"--{name}={window['annotations'][f'amfast_{name}']}" for name in ("repeat", "until")]
 
 
-def test_a_query_by_any_id_shows_the_recurring_silence_until_it_has_ended(run: Run) -> None:
+def test_a_query_by_any_id_shows_the_recurring_silence_until_it_has_ended(nodes: Nodes, run: Run) -> None:
     recurring_id = add(run)
     next_id = exported(run)[1]["id"]
     assert " repeats daily" in run("query", f"--id={next_id}")
     assert run("query", "-q", f"--id={next_id}").split() == [next_id]
     run("finish", recurring_id)
-    eventually(lambda: len(exported(run)) == 1, "the window has ended")
+    nodes.pass_s(3)
+    assert len(exported(run)) == 1, "the window has ended"
     for name in recurring_id, recurring_id[:8]:
         assert f"{next_id} of the series {recurring_id} repeats daily" in run("query", f"--id={name}")
     assert json.loads(run("query", "--output=json", f"--id={recurring_id}")) == exported(run)
@@ -170,7 +173,7 @@ def test_a_query_finds_a_recurring_silence_whose_first_window_is_no_longer_store
     }
     file = tmp_path / "silences.json"
     file.write_text(
-        json.dumps([window | {"id": window_id, "endsAt": f"{datetime.now(UTC) + timedelta(hours=1):%FT%TZ}"}])
+        json.dumps([window | {"id": window_id, "endsAt": f"{tool_time() + timedelta(hours=1):%FT%TZ}"}])
     )
     run("import", str(file))
     assert recurring_id not in run("query", "-q") + run("query", "-q", "--expired")
@@ -229,20 +232,22 @@ def test_an_import_restores_an_ended_recurring_silence_whose_window_was_moved_bu
         assert [window["endsAt"] for window in exported(run)] == [window["endsAt"] for window in before]
 
 
-def let_a_window_run_out(run: Run, window_id: str) -> None:
+def let_a_window_run_out(nodes: Nodes, run: Run, window_id: str) -> None:
     run("update", window_id, "--start=now", "--duration=4s")
-    eventually(lambda: len(exported(run)) == 2, "the next window is made")
-    eventually(lambda: len(exported(run)) == 1, "the window has ended")
+    nodes.pass_s(2)
+    assert len(exported(run)) == 2, "the next window is made"
+    nodes.pass_s(3)
+    assert len(exported(run)) == 1, "the window has ended"
 
 
 @pytest.mark.parametrize("longer", ["--duration=20m", "--duration=8d", "--end=in 20m"])
 def test_the_id_of_a_recurring_silence_prolongs_a_later_window_that_the_work_has_overrun(
-    run: Run, longer: str
+    nodes: Nodes, run: Run, longer: str
 ) -> None:
-    start = datetime.now(UTC) + timedelta(days=2)
+    start = tool_time() + timedelta(days=2)
     recurring_id = run(*_WEEKLY[:2], f"--repeat={start:%a} 02:00-04:00 UTC", *_WEEKLY[3:]).split()[0]
-    let_a_window_run_out(run, recurring_id)
-    let_a_window_run_out(run, exported(run)[0]["id"])
+    let_a_window_run_out(nodes, run, recurring_id)
+    let_a_window_run_out(nodes, run, exported(run)[0]["id"])
     (next_window,) = exported(run)
     said = run("update", recurring_id, longer)
     running, pending = exported(run)
@@ -250,22 +255,26 @@ def test_the_id_of_a_recurring_silence_prolongs_a_later_window_that_the_work_has
     assert (running["status"]["state"], pending["startsAt"]) == ("active", next_window["startsAt"])
 
 
-def test_a_prolonged_window_can_be_shortened_again_and_finished(run: Run) -> None:
+def test_a_prolonged_window_can_be_shortened_again_and_finished(nodes: Nodes, run: Run) -> None:
     recurring_id = add(run)
     run("update", recurring_id, "--end=in 4s")
-    eventually(lambda: len(exported(run)) == 1, "the window has ended")
+    nodes.pass_s(5)
+    assert len(exported(run)) == 1, "the window has ended"
     run("update", recurring_id, "--end=in 2h")
     run("update", recurring_id, "--end=in 10m")
     running, _ = exported(run)
-    assert datetime.fromisoformat(running["endsAt"]) < datetime.now(UTC) + timedelta(minutes=11)
+    assert datetime.fromisoformat(running["endsAt"]) < tool_time() + timedelta(minutes=11)
     assert run("finish", recurring_id).startswith("Finished")
 
 
-def test_hours_after_a_window_an_end_is_for_the_next_one(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_hours_after_a_window_an_end_is_for_the_next_one(
+    nodes: Nodes, run: Run, monkeypatch: pytest.MonkeyPatch
+) -> None:
     recurring_id = add(run)
     run("update", recurring_id, "--end=in 4s")
-    eventually(lambda: len(exported(run)) == 1, "the window has ended")
-    hours_later = datetime.now(UTC) + timedelta(hours=4)
+    nodes.pass_s(5)
+    assert len(exported(run)) == 1, "the window has ended"
+    hours_later = tool_time() + timedelta(hours=4)
     monkeypatch.setattr(times, "now", lambda: Time(int(hours_later.timestamp()) * NS))
     said = run("update", recurring_id, f"--end={hours_later - timedelta(hours=1):%H:%M} UTC")
     assert "The times are for the next window" in said
@@ -280,20 +289,21 @@ def test_hours_after_a_window_an_end_is_for_the_next_one(run: Run, monkeypatch: 
 def test_a_time_without_a_day_is_on_the_day_of_the_window(
     run: Run, flags: list[str], hours: tuple[int, int]
 ) -> None:
-    day = datetime.now(UTC) + timedelta(days=3)
+    day = tool_time() + timedelta(days=3)
     recurring_id = run(*_WEEKLY[:2], f"--repeat={day:%a} 21:00-23:00 UTC", *_WEEKLY[3:]).split()[0]
     assert "It lasts from" in run("update", recurring_id, *flags)
     (window,) = exported(run)
     assert [window[edge][:13] for edge in ("startsAt", "endsAt")] == [f"{day:%F}T{hour}" for hour in hours]
 
 
-def test_a_time_that_has_just_passed_is_not_taken_for_tomorrow_s(run: Run) -> None:
-    recurring_id, now = add(run), datetime.now(UTC)
+def test_a_time_that_has_just_passed_is_not_taken_for_tomorrow_s(nodes: Nodes, run: Run) -> None:
+    recurring_id, now = add(run), tool_time()
     passed, later = (f"{now + timedelta(minutes=minutes):%H:%M} UTC" for minutes in (-2, 90))
     run("update", recurring_id, f"--start={passed}", f"--end={later}")
     assert exported(run)[0]["status"]["state"] == "active"
     run("update", recurring_id, f"--end={passed}")
-    eventually(lambda: [window["status"]["state"] for window in exported(run)] == ["pending"], "it has ended")
+    nodes.pass_s(3)
+    assert [window["status"]["state"] for window in exported(run)] == ["pending"], "it has ended"
 
 
 @pytest.mark.usefixtures("terminal")
@@ -313,7 +323,7 @@ def test_a_weekday_that_makes_a_window_last_for_days_is_taken_with_a_warning(run
 
 
 def test_a_moved_window_that_another_schedule_makes_a_silence_of_its_own_is_named(run: Run) -> None:
-    first, added, later = (datetime.now(UTC) + timedelta(days=ahead) for ahead in (2, 3, 4))
+    first, added, later = (tool_time() + timedelta(days=ahead) for ahead in (2, 3, 4))
     times = "02:00-04:00 UTC"
     recurring_id = run(
         "add", "job=a", f"--repeat={first:%a} {times}", "--until=2199-01-01", "-c", "x"
@@ -325,7 +335,7 @@ def test_a_moved_window_that_another_schedule_makes_a_silence_of_its_own_is_name
 
 
 def test_a_last_day_before_any_window_ends_the_recurring_silence_unless_it_is_long_past(run: Run) -> None:
-    today = datetime.now(UTC)
+    today = tool_time()
     repeat = f"--repeat={today + timedelta(days=4):%a} 02:00-04:00 UTC"
     recurring_id = run("add", "job=a", repeat, "--until=2199-01-01", "-c", "x").split()[0]
     with pytest.raises(AssertionError, match="no window"):
@@ -341,13 +351,11 @@ def test_the_id_of_an_ended_recurring_silence_names_the_window_that_still_runs(r
         json.dump([running], file)
         file.flush()
         run("import", file.name)
-    run("update", recurring_id, f"--until={datetime.now(UTC):%F}")
-    if len(exported(run)) > 1:  # Just after midnight the next window begins on the same day.
-        run("skip", recurring_id)
+    run("update", recurring_id, f"--until={tool_time():%F}")
     (running,) = exported(run)
     assert running["id"] != recurring_id
     assert running["id"] in run("query", f"--id={recurring_id}")
-    end = f"{datetime.now(UTC) + timedelta(minutes=10):%FT%T}"
+    end = f"{tool_time() + timedelta(minutes=10):%FT%T}"
     run("update", recurring_id, f"--end={end}Z")
     assert [(window["id"], window["endsAt"][:19]) for window in exported(run)] == [(running["id"], end)]
     with pytest.raises(AssertionError, match="names no recurring silence that goes on"):
@@ -356,39 +364,39 @@ def test_the_id_of_an_ended_recurring_silence_names_the_window_that_still_runs(r
 
 def test_a_recurring_silence_that_is_planned_again_while_its_last_window_runs_stays_one(run: Run) -> None:
     recurring_id = add(run)
-    run("update", recurring_id, f"--until={datetime.now(UTC):%F}")
-    if len(exported(run)) > 1:
-        run("skip", recurring_id)
+    run("update", recurring_id, f"--until={tool_time():%F}")
     assert add(run) == recurring_id
     assert [window["status"]["state"] for window in exported(run)] == ["active", "pending"]
     run("expire", recurring_id)
     assert exported(run) == []
 
 
-def test_a_last_window_that_is_extended_after_its_end_stays_in_its_recurring_silence(run: Run) -> None:
+def test_a_last_window_that_is_extended_after_its_end_stays_in_its_recurring_silence(
+    nodes: Nodes, run: Run
+) -> None:
     recurring_id = add(run)
-    run("update", recurring_id, f"--until={datetime.now(UTC):%F}")
-    if len(exported(run)) > 1:
-        run("skip", recurring_id)
+    run("update", recurring_id, f"--until={tool_time():%F}")
     run("finish", recurring_id)
-    eventually(lambda: exported(run) == [], "the window is over")
+    nodes.pass_s(3)
+    assert exported(run) == [], "the window is over"
     for minutes in 20, 10:
-        end = f"{datetime.now(UTC) + timedelta(minutes=minutes):%FT%T}"
+        end = f"{tool_time() + timedelta(minutes=minutes):%FT%T}"
         run("update", recurring_id, f"--end={end}Z")
         assert [window["endsAt"][:19] for window in exported(run)] == [end]
     run("expire", recurring_id)
     assert exported(run) == []
 
 
-def test_the_id_of_a_recurring_silence_that_is_over_names_its_last_window(run: Run) -> None:
+def test_the_id_of_a_recurring_silence_that_is_over_names_its_last_window(nodes: Nodes, run: Run) -> None:
     recurring_id = add(run)
     with NamedTemporaryFile("w") as file:
         json.dump([exported(run)[0] | {"matchers": [{"name": "job", "value": "b", "isRegex": False}]}], file)
         file.flush()
         run("import", file.name)
-    eventually(lambda: exported(run)[0]["startsAt"] < f"{datetime.now(UTC):%FT%T}", "the window has run")
+    nodes.pass_s(3)
+    assert exported(run)[0]["startsAt"] < f"{tool_time():%FT%T}", "the window has run"
     run("expire", recurring_id)
-    run("update", recurring_id, f"--end={datetime.now(UTC) + timedelta(minutes=10):%FT%T}Z")
+    run("update", recurring_id, f"--end={tool_time() + timedelta(minutes=10):%FT%T}Z")
     assert [silence["matchers"][0]["value"] for silence in exported(run)] == ["b"]
 
 
@@ -401,8 +409,6 @@ def test_an_update_that_brings_an_ended_recurring_silence_back_says_so(run: Run)
 
 def test_a_window_that_is_moved_back_leaves_the_others_skipped(run: Run) -> None:
     recurring_id = run(*_WEEKLY).split()[0]
-    if exported(run)[0]["status"]["state"] == "active":
-        run("finish", recurring_id)
     run("skip", recurring_id)
     first = exported(run)[-1]
     run("skip", recurring_id)
@@ -415,7 +421,7 @@ def test_a_window_that_is_moved_back_leaves_the_others_skipped(run: Run) -> None
 
 
 def test_any_window_is_skipped_moved_and_brought_back_by_its_day_or_a_time_in_it(run: Run) -> None:
-    first, second, third, far = (datetime.now(UTC).date() + timedelta(days=days) for days in (3, 10, 17, 703))
+    first, second, third, far = (tool_time().date() + timedelta(days=days) for days in (3, 10, 17, 703))
     schedule = f"--repeat={first:%a} 02:00-04:00 UTC", "--until=2199-01-01"
     recurring_id = run("add", "job=a", *schedule, "-cx").split()[0]
     assert run("skip", recurring_id, f"--window={second}").startswith(f"Skipped the window {second} 02:00")

@@ -1,30 +1,34 @@
-"""How the tool prints large acknowledgements and long matchers, against a real node."""
+"""How the tool prints large acknowledgements and long matchers, against a whole node."""
 
 import json
 from collections.abc import Callable, Iterator
-from contextlib import closing
 from pathlib import Path
 
 import pytest
 
 from amfast.programs.tool.__main__ import main
-from tests.support.reference import OurAlertmanager
+from tests.support.nodes import Nodes
+from tests.support.tool_on_nodes import AT_NODE, connect_tool
 
 Tool = Callable[..., str]
 HOSTS = "|".join(f"web-{number}" for number in range(300))
 
 
 @pytest.fixture
-def tool(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> Iterator[Tool]:
+def tool(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> Iterator[Tool]:
     """Runs a command at a node with more crashing pods than one silence can name, and gives its output."""
 
     def run(*words: str) -> str:
-        assert main([f"--alertmanager.url={node.url}", *words]) == 0
+        nodes.pass_s(0.01)
+        assert main([AT_NODE, *words]) == 0
         return capsys.readouterr().out
 
-    with closing(OurAlertmanager(tmp_path, "{route: {receiver: a}, receivers: [{name: a}]}")) as node:
+    nodes = Nodes("{route: {receiver: a}, receivers: [{name: a}]}").with_histories(tmp_path)
+    with connect_tool(nodes, monkeypatch):
         labels = {"alertname": "Crash", "team": "shop"}
-        node.post_alerts([{"labels": labels | {"pod": f"cart-{number:03}"}} for number in range(230)])
+        nodes.post(*(labels | {"pod": f"cart-{number:03}"} for number in range(230)))
         yield run
 
 
