@@ -10,8 +10,9 @@ from amfast.config.load import loads
 from amfast.model.severity import rank_of
 from amfast.receivers.destinations import destination_of
 from amfast.receivers.payload import retry_after_s
-from tests.support.one_integration import DOWN, DROPPED, ONE_IN_100_S, A, B, Late, OneIntegration, too_many
+from tests.support.nodes import Nodes
 from tests.support.services.base import Rate, as_json, as_text
+from tests.support.services.hosts import DROPPED, HANGS, Late, too_many
 from tests.support.services.on_call import PushoverService
 from tests.support.services.slack import SlackService
 from tests.support.services.teams import WorkflowService
@@ -21,6 +22,8 @@ from tests.support.templates import renderer
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.destinations import (
     DISCORD,
+    DOWN,
+    KEYS,
     SLACK,
     TEAMS,
     TELEGRAM,
@@ -33,6 +36,7 @@ from tests.unit.notify.destinations import (
     groups,
 )
 
+ONE_IN_100_S = "receivers: {one: {pace: 1/100s}}"
 WECHAT = "wechat_configs: [{api_url: 'http://chat/', api_secret: s, corp_id: c, agent_id: '1', %s}]"
 SLACK_EDITS = (
     "slack_configs: [{api_url: 'https://slack.com/api/chat.postMessage', channel: '#ops', update_message: true,"
@@ -164,11 +168,12 @@ def test_pushover_is_asked_once_in_a_flush_when_the_quota_of_the_month_is_used_u
     [("webhook", 2, 2), ("webhook", 30, 30), ("webhook", 90, 60), ("jira", 30, 0)],
 )
 def test_a_named_time_delays_a_first_notification_only_until_alertmanager_would_try(kind, flush_s, retry_s):
-    with OneIntegration(kind) as node:
-        node.answer(too_many(60), None)
-        node.flush(A, until_s=flush_s)
-        node.flush(A, until_s=100)
-        assert retry_s <= node.tried_s[1] < retry_s + 1
+    with Nodes(config(f"{kind}_configs: [{{{KEYS[kind]}}}]", f"{flush_s}s")) as nodes:
+        nodes.serve("chat", Hook)
+        nodes.hosts["chat"].respond(too_many(60), HANGS)
+        nodes.post(*alerts(1, severity="critical"))
+        nodes.pass_s(61)
+        assert retry_s <= nodes.hosts["chat"].attempts[1].at_s < retry_s + 1
 
 
 @pytest.mark.parametrize(("nodes", "stall_s"), [(1, 4), (1, 50), (3, 4), (3, 50)])
@@ -193,22 +198,27 @@ def test_a_message_and_its_unanswered_attempts_spend_one_permit(severity, room, 
 
 
 def test_a_spent_permit_outlasts_an_error_and_a_flush_and_then_counts_from_the_success():
-    with OneIntegration(pace=ONE_IN_100_S) as node:
-        node.answer(Late(20, DROPPED), DOWN, Late(1000), None)
-        node.flush(A, until_s=1)
-        node.flush(B, group="other", until_s=40)
-        node.flush(A, until_s=139)
-        assert (node.tried_s[-1], len(node.arrived)) == (pytest.approx(40, abs=0.1), 1)
-        node.until(141)
-        assert len(node.arrived) == 2
+    with Nodes(config(WEBHOOK, "40s"), extra=ONE_IN_100_S) as nodes:
+        hook = nodes.serve("chat", Hook)
+        nodes.hosts["chat"].respond(Late(20, DROPPED), DOWN, HANGS, None, containing="g0g")
+        nodes.post(*alerts(1, severity="critical"))
+        nodes.pass_s(1)
+        nodes.post(*alerts(1, 1, severity="critical"))
+        nodes.until_elapsed(150)
+        first_s, second_s = (arrival.at_s for arrival in hook.arrived)
+        assert groups(hook) == [0, 1]
+        assert (first_s, second_s - first_s) == (pytest.approx(40, abs=1), pytest.approx(100, abs=1))
 
 
 def test_a_message_that_never_gets_an_answer_does_not_occupy_a_rate_for_ever():
-    with OneIntegration(pace=ONE_IN_100_S) as node:
-        node.answer(Late(5, DROPPED))
-        node.flush(A, until_s=1)
-        node.flush(B, group="other", until_s=110)
-        assert [message.group_key for message in node.arrived] == ["other"]
+    with Nodes(config(WEBHOOK), extra=ONE_IN_100_S) as nodes:
+        hook = nodes.serve("chat", Hook)
+        nodes.hosts["chat"].respond(Late(5, DROPPED), containing="g0g")
+        nodes.post(*alerts(1, severity="critical"))
+        nodes.pass_s(1)
+        nodes.post(*alerts(1, 1, severity="critical"))
+        nodes.until_elapsed(110)
+        assert groups(hook) == [1]
 
 
 def test_requests_that_hang_at_a_failing_service_delay_a_new_warning_by_two_seconds_at_most():
