@@ -1,22 +1,31 @@
-"""Cases for the rules of delivery, without a log or a clock. Alerts are written as in ``deliveries.py``."""
+"""Inputs for the pure rules of delivery, and for the stored forms of the notification log.
+
+Alerts are named by letters. ``"a -b"`` stands for ``a`` firing and ``b`` resolved.
+"""
 
 from collections.abc import Iterable
 from copy import replace
 
+from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.timestamp import NS
 from amfast.notify.decision.case import Case, IntegrationRole, NodeFacts
-from amfast.notify.log.log_keys import Key
+from amfast.notify.log.log_keys import Key, log_key
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.record import NO_RECORD, Record
 from amfast.notify.view.restored_alerts import NOTHING_RESTORED
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert, at
-from tests.support.deliveries import KEY, hashes
-from tests.support.flushes import flush_at
+from tests.support.flushes import HOUR_NS, flush_at
+from tests.support.states import marshalled
 
+KEY = log_key("{}:{}", "team", "webhook", 0)
 NOW_NS = at(100_000).ns
 NODE = NodeFacts(NOTHING_RESTORED, at(0).ns, *[lambda _: False] * 4)
+
+
+def hashes(letters: str) -> frozenset[int]:
+    return frozenset(alert_hash({"i": letter}) for letter in letters)
 
 
 def alerts_of(text: str) -> PlainAlerts:
@@ -44,6 +53,38 @@ def case_of(
     role = IntegrationRole("webhook", send_resolved, is_fallback=is_fallback)
     age_ns = 0 if record.entry is None else NOW_NS - record.at_ns
     return Case(KEY, flush_at(NOW_NS, **fields), alerts_of(text), role, record, NODE, NOW_NS, age_ns)
+
+
+class SteppedClock:
+    """A clock for code that never waits. Time passes only when the test says so."""
+
+    def __init__(self) -> None:
+        self.skew_ns = 0
+        self._elapsed_ns = 0
+
+    def now_ns(self) -> int:
+        return at(0).ns + self._elapsed_ns + self.skew_ns
+
+    def monotonic_us(self) -> int:
+        return 10**12 + self._elapsed_ns // 1000
+
+    def pass_s(self, seconds: float) -> None:
+        self._elapsed_ns += round(seconds * NS)
+
+
+def new_log(writer: str = "", clock: SteppedClock | None = None) -> NotificationLog:
+    """An empty log. Without a writer, its entries look like those of Alertmanager."""
+    nflog = NotificationLog(clock=clock or SteppedClock(), retention_ns=120 * HOUR_NS)
+    if writer:
+        nflog.sign_as(writer)
+    return nflog
+
+
+def entry_of_peer(clock: SteppedClock, firing: str, resolved: str) -> bytes:
+    """The entry that another member writes and gossips now."""
+    peer_log = new_log("peer", clock)
+    peer_log.record(KEY, hashes(firing), hashes(resolved), HOUR_NS)
+    return marshalled(peer_log)
 
 
 def set_notes(

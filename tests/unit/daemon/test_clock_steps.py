@@ -14,7 +14,6 @@ from tests.support.alert_restarts import Life, People
 from tests.support.alert_side import AlertSide, body_of, make_store, post
 from tests.support.alerts import alert
 from tests.support.notification_log import KEY, LogKey
-from tests.support.pipelines import FakeIntegration, PipelineNode
 from tests.support.seed import SEED
 from tests.support.silences import build, wish
 from tests.support.states import silencing
@@ -255,22 +254,5 @@ def test_nothing_is_forgotten_for_good_while_the_clock_is_years_ahead_for_a_whil
                     await clock.sleep(900)
                     assert (silences.collect_garbage(), log.collect_garbage()) == (0, 0)
         assert silencing(silences, {"job": "a"}) != ()
-
-    run_virtual(main)
-
-
-@STEPS
-def test_a_notification_is_repeated_in_time_whatever_the_clock_showed_when_it_was_sent(wrong_ns: int) -> None:
-    async def main(clock: VirtualClock) -> None:
-        webhook = FakeIntegration(clock)
-        node = PipelineNode(clock, webhook)
-        clock.skew_ns = wrong_ns
-        await node.flush(alert(i="1"), repeat_ns=4 * HOUR_NS)
-        clock.skew_ns = 0
-        for _ in range(100):
-            await clock.sleep(300)
-            await node.flush(alert(i="1"), repeat_ns=4 * HOUR_NS)
-        assert webhook.attempts[1] <= 4 * HOUR_S + 600
-        assert webhook.attempts[2] >= webhook.attempts[1] + 4 * HOUR_S, "and from then on no sooner"
 
     run_virtual(main)

@@ -12,7 +12,7 @@ from amfast.notify.log.receiver_data import UNHEARD, listed_text, with_texts
 from amfast.notify.log.record import NO_RECORD, Lost, Partial, Record
 from amfast.notify.log.writer import signature
 from tests.support.alerts import at
-from tests.support.deliveries import KEY, team_with
+from tests.support.cases import KEY, hashes, new_log, told
 from tests.support.flushes import HOUR_NS, flush_at
 from tests.support.states import marshalled
 
@@ -46,13 +46,12 @@ RECORDS = st.builds(
     st.data(),
 )
 def test_the_same_entries_in_any_order_and_repeated_give_the_same_entry(entries, data):
-    with team_with() as team:
-        here, there = team.new_log("here"), team.new_log("there")
-        for nflog, heard in (here, entries), (there, data.draw(st.permutations(entries * 2))):
-            for entry in heard:
-                nflog.merge(encode_entry(entry, entry.expires_at_ns))
-        assert here.record_of(KEY).entry == there.record_of(KEY).entry == there.peek(KEY)
-        assert here.record_of(KEY).at_ns == max(entry.timestamp_ns for entry in entries)
+    here, there = new_log("here"), new_log("there")
+    for nflog, heard in (here, entries), (there, data.draw(st.permutations(entries * 2))):
+        for entry in heard:
+            nflog.merge(encode_entry(entry, entry.expires_at_ns))
+    assert here.record_of(KEY).entry == there.record_of(KEY).entry == there.peek(KEY)
+    assert here.record_of(KEY).at_ns == max(entry.timestamp_ns for entry in entries)
 
 
 @CHEAP
@@ -88,6 +87,13 @@ def test_the_last_word_on_an_alert_is_that_of_the_new_entry_or_else_of_the_one_b
     assert merged.recovered_ns(resolved).keys() == resolved - merged.told
 
 
+def test_an_unconfirmed_resolution_says_nothing_of_an_entry_that_lacks_the_alert():
+    record = told("a")
+    record = record.with_ends(hashes("a"), record.at_ns + READING_STEP_NS)
+    assert record.unlogged_ends == hashes("a")
+    assert replace(record, entry=record.entry._replace(firing=())).unlogged_ends == hashes("")
+
+
 @CHEAP
 @given(st.integers(1, 3), st.integers(1, 3), st.integers(1, 80))
 def test_the_notes_stay_bounded_however_many_new_alerts_the_entries_have(firing, resolved, messages):
@@ -103,11 +109,11 @@ def test_the_notes_stay_bounded_however_many_new_alerts_the_entries_have(firing,
 @given(HASHES, HASHES, TIMES)
 def test_a_restart_gets_the_notes_back_from_the_rows_and_is_unsure_of_the_pending(pending, owed, resolved_ns):
     record = Record(pending=pending, owed=owed, resolved_ns=resolved_ns)
-    with team_with() as team:
-        team.nflog.keep(KEY, record)
-        restarted = team.new_log()
-        restarted.restore_rows(json.loads(json.dumps(list(team.nflog.rows()))), NOW_NS)
-        assert restarted.record_of(KEY) == replace(record, maybe_fired=pending)
+    nflog = new_log("here")
+    nflog.keep(KEY, record)
+    restarted = new_log()
+    restarted.restore_rows(json.loads(json.dumps(list(nflog.rows()))), NOW_NS)
+    assert restarted.record_of(KEY) == replace(record, maybe_fired=pending)
 
 
 @CHEAP
@@ -128,20 +134,20 @@ def test_a_peer_and_a_restart_get_the_notes_from_the_side_entries(
         lost=Lost(lost, NOW_NS, is_refused),
         last_partial=Partial(recipients, mail.firing, mail.resolved, NOW_NS, mail.timestamp_ns),
     )
-    with team_with() as team:
-        team.nflog.keep(KEY, record, flush_at(NOW_NS))
-        peer, restarted = team.new_log("peer"), team.new_log("here")
-        peer.merge(marshalled(team.nflog))
-        restarted.load(marshalled(team.nflog))
-        assert team.nflog.record_of(KEY) == peer.record_of(KEY) == restarted.record_of(KEY) == record
+    nflog = new_log("here")
+    nflog.keep(KEY, record, flush_at(NOW_NS))
+    peer, restarted = new_log("peer"), new_log("here")
+    peer.merge(marshalled(nflog))
+    restarted.load(marshalled(nflog))
+    assert nflog.record_of(KEY) == peer.record_of(KEY) == restarted.record_of(KEY) == record
 
 
 @CHEAP
 @given(st.frozensets(HASH, min_size=1), HASHES, HASHES)
 def test_a_node_that_stops_hands_over_the_debts_of_all_groups_in_one_entry(owed, also_owed, pending):
-    with team_with() as team:
-        team.nflog.keep(KEY, Record(owed=owed))
-        team.nflog.keep((b"other", *KEY[1:]), Record(owed=also_owed, pending=pending))
-        team.nflog.hand_over()
-        entry = team.nflog.peek(key_of_hand_over(KEY))
-        assert handed_over_in(entry.receiver_data) == Record(owed=owed | also_owed, pending=pending)
+    nflog = new_log("here")
+    nflog.keep(KEY, Record(owed=owed))
+    nflog.keep((b"other", *KEY[1:]), Record(owed=also_owed, pending=pending))
+    nflog.hand_over()
+    entry = nflog.peek(key_of_hand_over(KEY))
+    assert handed_over_in(entry.receiver_data) == Record(owed=owed | also_owed, pending=pending)

@@ -6,7 +6,7 @@ import pytest
 
 from amfast._ext.codec.pb import EntryFields, decode_entries
 from amfast.notify.log.record import NO_RECORD, Lost, Partial, Record
-from tests.support.deliveries import KEY, team_with
+from tests.support.cases import KEY, new_log
 from tests.support.flushes import HOUR_NS, flush_at
 from tests.support.states import marshalled
 
@@ -17,8 +17,7 @@ MAIL = Record(last_partial=Partial(frozenset({"bob", "ann"}), (26,), (27,), NOW_
 
 @pytest.fixture
 def nflog():
-    with team_with() as team:
-        yield team.new_log()
+    return new_log()
 
 
 def stored(name: str, data: bytes = b"", *, hours: int = 2, **fields) -> EntryFields:
@@ -63,6 +62,12 @@ def stored(name: str, data: bytes = b"", *, hours: int = 2, **fields) -> EntryFi
 def test_a_side_entry_keeps_its_form(nflog, record, entry):
     nflog.keep(KEY, record, flush_at(NOW_NS))
     assert decode_entries(marshalled(nflog)) == [entry]
+
+
+def test_a_further_end_with_the_time_of_an_entry_of_yesterday_displaces_no_other(nflog):
+    for ended in ((26,), (26, 27)):
+        nflog.keep(KEY, Record(ended_ns=dict.fromkeys(ended, NOW_NS - 25 * HOUR_NS)), flush_at(NOW_NS))
+    assert nflog.record_of(KEY).ended_ns.keys() == {26, 27}
 
 
 def test_an_empty_side_entry_withdraws_a_mail_to_some_recipients(nflog):

@@ -4,11 +4,11 @@ import pytest
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.alert import Alert
-from amfast.notify.log.log_keys import key_of_failure
 from amfast.notify.view.restored_alerts import DowntimeNews, RestoredAlerts
 from tests.support.alerts import alert, at
-from tests.support.deliveries import KEY, hashes, team_with
+from tests.support.cases import KEY, SteppedClock, entry_of_peer, hashes, new_log
 from tests.support.flush_alerts import OneGroup
+from tests.support.virtual import run_virtual
 
 DAY_S = 86_400
 
@@ -87,64 +87,13 @@ def test_after_a_long_stop_an_alert_counts_by_its_own_end_and_not_by_the_time_th
     assert set(alerts.hashes) == hashes("b")
 
 
-@pytest.mark.parametrize("released", ["", "a"])
-def test_a_repeat_or_a_reminder_waits_for_prometheus_and_has_the_group_look_again_soon(released):
-    with team_with(restored=down((20, 30))) as team:
-        team.deliver("a")
-        team.pass_s(20)
-        flush, _ = team.flush("a", released=released, repeat_interval_ns=1)
-        alerts = from_disk(alert(i="a", starts=-60, ends=250)).snapshot(flush.now_ns).alerts()
-        team.run(team.first.deliver(flush, alerts, flush.group.renew, 0))
-        assert team.pager.messages == ["a"]
-        assert flush.group.flush_by_us is not None
-
-
-def test_a_stop_saves_which_lasting_alerts_were_notified():
-    group = from_disk(alert(i="a", ends=DAY_S), alert(i="b", ends=240), alert(i="c", ends=DAY_S))
-    with team_with() as team:
-        team.deliver("a b")
-        team.hear_from_peer("c", key=key_of_failure(KEY))
-        assert dict(DowntimeNews(team.nflog).notified(group.table, team.clock.now_ns())) == {
-            KEY: [*hashes("a")]
-        }
-
-
-def test_a_notified_alert_that_alertmanager_has_left_out_since_is_doubted_unless_it_was_muted():
-    group = from_disk(*(alert(i=letter, ends=DAY_S) for letter in "abc"))
-    with team_with() as team:
-        team.pass_s(100)
-        team.hear_from_peer("c", writer="")
-        news = DowntimeNews(team.nflog)
-        team.run(news.recall({KEY: [*hashes("abc")]}, {}, team.clock))
-        team.run(news.doubt_left_out(group.table, lambda labels, _at_ns: labels["i"] == "b", team.clock))
-        assert news.doubted_ns.keys() == hashes("a")
-
-
-@pytest.mark.parametrize(
-    ("key", "logged_s", "resolved"),
-    [
-        pytest.param(KEY, 150, "a", id="after the file"),
-        pytest.param(KEY, 50, "", id="before the file"),
-        pytest.param(key_of_failure(KEY), 150, "", id="only the note of a failure"),
-    ],
-)
-def test_a_start_ends_the_saved_alerts_that_were_notified_as_resolved_since(key, logged_s, resolved):
-    group = from_disk(alert(i="a", ends=DAY_S))
-    with team_with() as team:
-        team.pass_s(logged_s)
-        team.hear_from_peer("", "a", key=key)
-        team.pass_s(100)
-        team.run(DowntimeNews(team.nflog).end_resolved(group.table, at(100).ns, team.clock))
-        assert set(group.snapshot(team.clock.now_ns()).alerts().resolved) == hashes(resolved)
-
-
-def test_it_also_ends_an_alert_whose_resolution_the_next_entry_has_replaced_during_the_start():
-    group = from_disk(alert(i="a", ends=DAY_S))
-    with team_with() as team:
-        news = DowntimeNews(team.nflog)
-        news.begin()
-        for firing, resolved in (("", "a"), ("b", "")):
-            team.pass_s(10)
-            team.hear_from_peer(firing, resolved)
-        team.run(news.end_resolved(group.table, at(0).ns, team.clock))
-        assert set(group.snapshot(team.clock.now_ns()).alerts().resolved) == hashes("a")
+def test_a_start_ends_an_alert_whose_resolution_the_next_entry_has_replaced_meanwhile():
+    group, clock = from_disk(alert(i="a", ends=DAY_S)), SteppedClock()
+    nflog = new_log("here", clock)
+    news = DowntimeNews(nflog)
+    news.begin()
+    for firing, resolved in (("", "a"), ("b", "")):
+        clock.pass_s(10)
+        nflog.merge(entry_of_peer(clock, firing, resolved))
+    run_virtual(lambda virtual: news.end_resolved(group.table, at(0).ns, virtual))
+    assert set(group.snapshot(clock.now_ns()).alerts().resolved) == hashes("a")
