@@ -59,11 +59,11 @@ def test_a_message_lists_an_acknowledged_alert_unless_that_would_escalate_it(rol
         assert received(nodes) == [text]
 
 
-@pytest.mark.parametrize(("extra", "text"), [({}, "-a -b"), (ESCALATION, "-a")])
-def test_an_escalation_resolves_only_what_it_has_announced(extra, text):
-    with one_receiver(extra=extra, group_wait="10s") as nodes:
+@pytest.mark.parametrize(("extra", "second_s", "text"), [({}, 11, "-a -b"), (ESCALATION, 2, "-a")])
+def test_an_escalation_resolves_only_what_it_has_announced(extra, second_s, text):
+    with one_receiver(extra=extra) as nodes:
         fire(nodes, "a")
-        nodes.until_elapsed(11)
+        nodes.until_elapsed(second_s)
         fire(nodes, "b")
         nodes.until_elapsed(18)
         resolve(nodes, "a b")

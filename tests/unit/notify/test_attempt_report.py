@@ -77,8 +77,10 @@ def test_an_error_that_comes_after_a_peer_has_delivered_begins_no_outage():
 def test_the_health_check_warns_of_the_first_node_when_peers_have_twice_delivered_for_it(
     failing, outages, warns
 ):
-    with one_receiver("slack", 2, group_interval="30s") as nodes:
-        respond(nodes, Late(20), node=0)
+    nodes = one_receiver("slack", 2, group_interval="30s")
+    nodes.flags["cluster_peer_timeout_s"] = 2.0
+    with nodes:
+        respond(nodes, Late(4), node=0)
         respond(nodes, UNREACHABLE, node=failing)
         for name in "ab"[:outages]:
             fire(nodes, name)

@@ -121,18 +121,15 @@ def test_a_node_that_has_become_the_first_notifies_the_fallback_without_its_old_
         assert attempts_s(nodes, "backup")[0] == pytest.approx(150, abs=2)
 
 
-def test_what_was_queued_before_a_restart_goes_before_what_has_come_since():
+def test_what_was_queued_before_an_edit_of_the_groups_goes_before_the_copies_that_the_edit_causes():
     with one_receiver(extra={"pace": "1/1m"}, group_interval="5m") as nodes:
         fire(nodes, "b", "first")
         fire(nodes, "a")
-        nodes.until_elapsed(1)
-        nodes.restart(0)
-        while nodes.nodes[0].lives < 2:
-            nodes.pass_s(0.1)
-        later = {"labels": {"g": "later", "i": "c", "severity": "critical"}}
-        assert nodes.request("POST", "/alerts", [later])[0] == 200
+        nodes.until_elapsed(5)
+        nodes.config = nodes.config.replace('["g"]', '["g", "severity"]')
+        nodes.reload()
         nodes.until_elapsed(140)
-        assert received_groups(nodes) == ["first", "main", "later"]
+        assert received_groups(nodes) == ["first", "main", "first"]
 
 
 @pytest.mark.parametrize(

@@ -56,6 +56,11 @@ def test_a_muted_alert_stays_due_in_a_quiet_time_or_to_a_fallback_if_it_had_ende
     assert bool(after_flush(replace(case, stand_ins=stand_ins)).owed) == is_owed
 
 
+@pytest.mark.parametrize(("role", "resolved"), [({}, "ab"), (ESCALATION, "a")])
+def test_an_escalation_gets_no_resolution_of_an_alert_that_has_not_reached_this_integration(role, resolved):
+    assert set(decide(case_of("-a -b", told("a"), **role)).due.resolved) == hashes(resolved)
+
+
 # The node has just started after 200 s, and the ends of its alerts include the 200 s that the start has lent them.
 
 LAPSED, UNREPEATED, LASTING = "l", "u", "z"
