@@ -1,19 +1,21 @@
 """One night on call: page, escalation, acknowledgement, a new host, a dead node, the resolution, and the way back."""
 
 import datetime as dt
-import subprocess
-import sys
 from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from tests.support.programs import alertmanager_command, environment
+from amfast.programs.tool.__main__ import main
+from tests.support.programs import alertmanager_command
 from tests.support.waiting import eventually
 
 from .api import alert, in_seconds
 from .cluster import ProcessCluster
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+    from pathlib import Path
+
     from tests.support.programs import Programs
     from tests.support.sink import Sink
 
@@ -34,18 +36,20 @@ receivers:
 """
 
 
-def tool(node: RestartableNode, *words: str) -> str:
-    command = [
-        sys.executable,
-        "-m",
-        "amfast.programs.tool",
-        f"--alertmanager.url={node.api.base_url}",
-        *words,
-    ]
-    home = environment(node.config_file.parent)
-    done = subprocess.run(command, env=home, capture_output=True, text=True, timeout=60, check=False)
-    assert done.returncode == 0, done.stderr
-    return done.stdout
+@pytest.fixture
+def tool(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsysbinary: pytest.CaptureFixture[bytes]
+) -> Callable[..., str]:
+    """Runs ``amfast-tool`` against a node, and returns its output."""
+    monkeypatch.setenv("HOME", str(tmp_path))
+
+    def run(node: RestartableNode, *words: str) -> str:
+        status = main([f"--alertmanager.url={node.api.base_url}", *words])
+        output, errors = capsysbinary.readouterr()
+        assert status == 0, errors
+        return output.decode()
+
+    return run
 
 
 def wait_notified(sink: Sink, receiver: str, host: str, status: str) -> None:
@@ -88,7 +92,9 @@ def roll_back(node: RestartableNode, members: int) -> None:
 
 
 @pytest.mark.parametrize("third", ["amfast", "go"])
-def test_a_night_on_call(third: str, programs: Programs, sink: Sink, amtool: Amtool) -> None:
+def test_a_night_on_call(
+    third: str, programs: Programs, sink: Sink, amtool: Amtool, tool: Callable[..., str]
+) -> None:
     cluster = start(programs, sink)
     ours = cluster.by_position()[-1]
     now = dt.datetime.now(dt.UTC)

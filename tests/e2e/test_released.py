@@ -5,7 +5,6 @@
 
 import json
 import re
-import shlex
 import subprocess
 import sys
 import tarfile
@@ -17,8 +16,9 @@ from tempfile import TemporaryDirectory
 import pytest
 
 from amfast.cli.flags import FLAGS
+from amfast.programs.tool.__main__ import main
 from tests.support.manual import ROOT
-from tests.support.programs import AMFAST, TOOL, Programs, environment
+from tests.support.programs import AMFAST, Programs, environment
 from tests.support.sink import Sink
 from tests.support.waiting import stays_quiet
 
@@ -32,18 +32,8 @@ REVISIONS = {"0.3.0": "948426e2", "0.4.0": "5dbea762", "0.7.0": "c960063b"}
 """The examples of 0.5.0, 0.6.0 and 0.8.0 have the configurations and tests of 0.7.0."""
 
 
-def output(command, words, folder, status=0):
-    run = subprocess.run(
-        [*command, *shlex.split(words)],
-        cwd=folder,
-        env=environment(folder),
-        stdin=subprocess.DEVNULL,
-        capture_output=True,
-        text=True,
-        check=False,
-    )
-    assert run.returncode == status, f"{words}: {run.stdout}{run.stderr}"
-    return run.stdout
+def help_of(command, folder):
+    return subprocess.check_output([*command, "--help"], cwd=folder, env=environment(folder), text=True)
 
 
 def paths_in(document, path=""):
@@ -58,7 +48,7 @@ def paths_in(document, path=""):
 def public_names(programs, sink):
     """The flags of the programs, and the metrics and the fields of a node that has a peer and has notified."""
     names = {
-        name: set(re.findall(r"--(?:\[no-\])?([\w.-]*\w)", output(command, "--help", programs.folder)))
+        name: set(re.findall(r"--(?:\[no-\])?([\w.-]*\w)", help_of(command, programs.folder)))
         for name, command in COMMANDS.items()
     }
     # The help leaves out the flags without effect, which have to stay accepted all the same.
@@ -96,6 +86,21 @@ def examples(tmp_path_factory):
     return folder
 
 
+@pytest.fixture
+def tool(examples, monkeypatch, capsysbinary):
+    """Runs ``amfast-tool`` in the directory of an example, and returns its output."""
+    monkeypatch.setenv("HOME", str(examples))
+
+    def run(example, words, status=0):
+        monkeypatch.chdir(examples / example)
+        ended_with = main(words.split())
+        output, errors = capsysbinary.readouterr()
+        assert ended_with == status, output + errors
+        return output.decode()
+
+    return run
+
+
 @pytest.mark.parametrize(
     ("example", "words", "verdict"),
     [
@@ -116,13 +121,13 @@ def examples(tmp_path_factory):
         ("0.7.0/tests", "test incidents.test.yml", "6 passed"),
     ],
 )
-def test_the_examples_of_releases_pass_with_this_version(examples, example, words, verdict):
-    assert verdict in output(TOOL, words, examples / example)
+def test_the_examples_of_releases_pass_with_this_version(tool, example, words, verdict):
+    assert verdict in tool(example, words)
 
 
-def test_the_incidents_example_of_0_4_0_differs_only_as_the_upgrade_notes_say(examples):
+def test_the_incidents_example_of_0_4_0_differs_only_as_the_upgrade_notes_say(tool):
     """A short alert now reaches the fallback as firing before it does as resolved."""
-    shown = output(TOOL, "test incidents.test.yml", examples / "0.4.0/tests", status=1)
+    shown = tool("0.4.0/tests", "test incidents.test.yml", status=1)
     assert "5 passed, 1 failed" in shown
     assert "a notification to sms came at 2m30s, and must not come before 3m20s" in shown
 

@@ -6,6 +6,9 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from amfast.cluster.address import format_address
+from amfast.cluster.advertise import NoAddressError, advertise_ip
+from amfast.cluster.interfaces import interface_addresses
 from tests.e2e.api import alert, call, matcher, silence
 from tests.e2e.node import Place, RestartableNode
 from tests.e2e.settings import config_text
@@ -70,6 +73,9 @@ LAYOUTS = {
         "10.1.0.7", [PUBLIC], "eth0=172.32.0.7/16; eth1=10.1.0.7/24; route add default via 172.32.0.1"),
     "the flag allows no address that is not routed": (None, [PUBLIC], "eth0=169.254.0.7/16,240.1.0.7/24"),
 }  # fmt: skip
+WITH_A_PROCESS = {"a public address needs the flag", "the flag allows a public address of IPv6"}
+"""These show that a real node obeys the flag and the choice. A process costs a second, so the others do without."""
+assert LAYOUTS.keys() >= WITH_A_PROCESS
 
 
 @pytest.fixture
@@ -116,13 +122,23 @@ def advertised(programs: Programs, machine: Host, kind: str, flags: list[str]) -
     return address.removesuffix(":9094")
 
 
+def discovered(flags: list[str]) -> str | None:
+    """The same as ``advertised``, from the code of a node in this process, whose main thread is on the machine."""
+    try:
+        ip = advertise_ip(bytes(4), "", interface_addresses, allow_public=PUBLIC in flags)
+    except NoAddressError:
+        return None
+    return format_address(ip, 9094).removesuffix(":9094")
+
+
 @pytest.mark.parametrize("layout", LAYOUTS)
 def test_a_node_advertises_what_alertmanager_does(machine: Host, programs: Programs, layout: str) -> None:
     alertmanager_command("go")  # skips here, before anything runs
     expected, flags, commands = LAYOUTS[layout]
     lay_out(machine, commands)
-    chosen = {kind: advertised(programs, machine, kind, flags) for kind in ("go", "amfast")}
-    assert chosen == {"go": expected, "amfast": expected}
+    assert (advertised(programs, machine, "go", flags), discovered(flags)) == (expected, expected)
+    if layout in WITH_A_PROCESS:
+        assert advertised(programs, machine, "amfast", flags) == expected
 
 
 def test_a_node_that_sees_neither_sys_nor_more_of_proc_than_processes_loses_nothing(
