@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from tests.support.waiting import eventually
+from tests.support.waiting import eventually, stays_quiet
 
 from .chaos import GROUP_INTERVAL_S, Chaos, Listener, Prometheus, Rule, copies, is_right, missed, promises
 from .settings import config_text
@@ -71,5 +71,5 @@ def _live(rules: list[Rule], chaos: Chaos, draw: random.Random) -> None:
             draw.choice(rules).toggle()
             next_change_s = now_s + draw.uniform(1, 5)
         chaos.mend()
-        time.sleep(0.1)
+        stays_quiet(0.1)
     chaos.mend(everything=True)

@@ -5,15 +5,15 @@ import http.client
 import os
 import random
 import threading
-import time
 from typing import TYPE_CHECKING
 
 import pytest
 
 from tests.support.sink import Answer
-from tests.support.waiting import eventually, stays_quiet
+from tests.support.waiting import eventually, stays_quiet, wait_until
 
 from .api import alert, in_seconds, matcher, silence
+from .cluster import ProcessCluster
 from .node import RestartableNode
 from .settings import config_text, quiet_s
 
@@ -21,9 +21,7 @@ if TYPE_CHECKING:
     from tests.support.programs import Programs
     from tests.support.sink import Sink
 
-    from .cluster import StartCluster
-
-LIVES = int(os.environ.get("AMFAST_E2E_LIVES", "4"))
+LIVES = int(os.environ.get("AMFAST_E2E_LIVES", "3"))
 REPEATED_S = 240
 """An alert that a Prometheus repeats every minute holds for this long."""
 
@@ -101,20 +99,23 @@ class Silencer(threading.Thread):
 def test_whenever_a_node_is_killed_it_has_what_it_answered(programs: Programs, sink: Sink) -> None:
     node = lone_node(programs, sink, "--data.maintenance-interval=1s")
     answered: dict[str, str] = {}
+    start(node)
     for life in range(LIVES):
-        start(node)
-        stored = {one: silence["status"]["state"] for one, silence in node.api.silences().items()}
-        assert {one: stored.get(one) for one in answered} == answered, f"after {life} kills"
         silencers = [Silencer(node, number) for number in range(4)]
         for silencer in silencers:
             silencer.start()
-        time.sleep(random.Random(life).uniform(0.5, 2.5))
+        for silencer in silencers:
+            wait_until(lambda silencer=silencer: len(silencer.states) > 3, "the node accepts no silences")
+        stays_quiet(random.Random(life).uniform(0.2, 1.2))  # The kill may meet any phase of the maintenance.
         node.kill()
         for silencer in silencers:
             silencer.join()
             answered |= silencer.states
             if silencer.states.get(silencer.asked) == "active":
                 del answered[silencer.asked]  # it may have ended or not
+        start(node)
+        stored = {one: silence["status"]["state"] for one, silence in node.api.silences().items()}
+        assert {one: stored.get(one) for one in answered} == answered, f"after {life + 1} kills"
     assert len(answered) > LIVES * 10
     assert not list(node.data_folder.glob("*.damaged-*"))
 
@@ -156,11 +157,10 @@ def test_a_notification_that_a_dead_receiver_did_not_take_is_delivered_once_afte
 
 @pytest.mark.parametrize("end", ["terminate", "kill"])
 def test_a_notification_in_its_peer_wait_is_delivered_once_after_the_restart(
-    start_cluster: StartCluster, sink: Sink, end: str
+    programs: Programs, sink: Sink, end: str
 ) -> None:
-    cluster = start_cluster(["amfast", "amfast"], config_text(sink.url()))
+    cluster = ProcessCluster(programs, ["amfast", "amfast"], config_text(sink.url()))
     for node in cluster:
-        node.terminate()
         node.flags = ("--data.maintenance-interval=1s", "--cluster.peer-timeout=8s")
     cluster.start()
     first, second = cluster.by_position()

@@ -4,10 +4,12 @@ import contextlib
 import logging
 import random
 import socket
-import time
+from itertools import batched
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 from tests.support.seed import SEED
+from tests.support.waiting import eventually, wait_until
 
 from .api import alert, matcher, silence
 from .hostile import packets, streams
@@ -21,8 +23,13 @@ if TYPE_CHECKING:
 
 _PACKETS_PER_NODE = 650
 _STREAMS_PER_NODE = 60
-_EXPANDING_S = 10
-_PAUSE_S = 0.002  # leaves the nodes' socket buffers room for their own packets
+_PACKETS_AT_ONCE = 10  # leaves the nodes' socket buffers room for their own packets
+
+
+def _has_read_all_packets(node: RestartableNode) -> bool:
+    sockets = map(str.split, Path("/proc/self/net/udp").read_text().splitlines())
+    queues = [row[4] for row in sockets if row[1].endswith(f":{node.gossip_port:04X}")]
+    return all(queue.endswith(":00000000") for queue in queues)
 
 
 def _pelt(node: RestartableNode, chance: random.Random) -> None:
@@ -32,9 +39,10 @@ def _pelt(node: RestartableNode, chance: random.Random) -> None:
             with contextlib.suppress(OSError):  # refused half way: its good right
                 stream.sendall(first_bytes)
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as datagrams:
-            for packet in packets(chance, _PACKETS_PER_NODE):
-                datagrams.sendto(packet, ("127.0.0.1", node.gossip_port))
-                time.sleep(_PAUSE_S)
+            for batch in batched(packets(chance, _PACKETS_PER_NODE), _PACKETS_AT_ONCE, strict=True):
+                for packet in batch:
+                    datagrams.sendto(packet, ("127.0.0.1", node.gossip_port))
+                wait_until(lambda: _has_read_all_packets(node), f"{node.name} reads no packets")
 
 
 def _silence_spreads(cluster: ProcessCluster, case: str) -> None:
@@ -60,14 +68,13 @@ def test_rubbish_at_the_gossip_ports_neither_stops_nor_swells_nor_splits_a_clust
         assert node.program.is_running, f"{node.name} ended"
         assert node.api.members() == members, f"{node.name} sees other members"
     _silence_spreads(cluster, "after")
-    # The last node may still be expanding compressed streams, one at a time. That memory must come back.
-    until_s = time.monotonic() + _EXPANDING_S
-    while True:
+
+    def has_not_grown() -> bool:
         growth_kib = [node.resident_kib() - old for node, old in zip(cluster, before_kib, strict=True)]
-        if max(growth_kib) < RSS_GROWTH_MAX_KIB or time.monotonic() > until_s:
-            break
-        logging.getLogger(__name__).warning("resident memory has grown by %s KiB so far", growth_kib)
-        time.sleep(0.2)
-    assert max(growth_kib) < RSS_GROWTH_MAX_KIB, f"resident memory grew by {growth_kib} KiB"
+        assert max(growth_kib) < RSS_GROWTH_MAX_KIB, f"resident memory grew by {growth_kib} KiB"
+        return True
+
+    # The last node may still be expanding compressed streams, one at a time.
+    eventually(has_not_grown, "the memory comes back")
     cluster.post_alert(alert("still awake"))
     sink.wait_for("still awake")

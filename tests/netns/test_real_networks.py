@@ -30,6 +30,7 @@ GOSSIP_TO_DEAD_S = 30.0
 """For this long memberlist sends news to dead nodes, too. Alertmanager sends each log entry three times only, so until
 then the one living node among four may miss it, and notifies again when its turn comes (3 of 100 times).
 """
+FLAP_S = 1.5
 LIFE_S = 20.0
 """The alert of a node that is cut off outlasts the time in which that gives up its two peers."""
 HEAL_S = 20.0
@@ -71,7 +72,7 @@ def test_both_halves_of_a_cut_cluster_notify_and_agree_again_after_healing(
     network.switch.cut(network.hosts[:2], network.hosts[2:])
     all_see(small, 2, DEATH_S)
     all_see(large, 3, DEATH_S)
-    time.sleep(GOSSIP_TO_DEAD_S)
+    stays_quiet(GOSSIP_TO_DEAD_S)
 
     post(nodes, alert("cut"))
     network.sink.wait_for("cut", 2)
@@ -123,10 +124,10 @@ def test_a_node_on_a_flapping_link_is_found_again_and_misses_nothing(
         flapping.unplug()
         silences.add(steady[round_number % 4].api.add_silence(silence(matcher("round", str(round_number)))))
         post(steady, alert(f"flap {round_number}"))
-        time.sleep(1.5)
+        stays_quiet(FLAP_S)
         flapping.plug()
         network.sink.wait_for(f"flap {round_number}")
-        time.sleep(1.5)
+        stays_quiet(FLAP_S)
     agree(nodes, silences)
     post(nodes, alert("steady again"))
     network.sink.wait_for("steady again")

@@ -52,5 +52,5 @@ def eventually[T](poll: Callable[[], T], what: str, within_s: float = PATIENCE_S
 
 
 def stays_quiet(seconds: float) -> None:
-    """Let the time pass in which something that must not happen would happen."""
+    """Let real time pass where it is the subject: how long a fault lasts, or when a duplicate would have come."""
     time.sleep(seconds)
