@@ -47,7 +47,6 @@ def _known(target: str) -> Iterator[bytes]:
                 size + (head + b"abcde") * 3 + chunked + head.replace(b"5", b"0") + b"GET / HTTP/1.1\r\n\r\n"
             )
         return
-        return
     if target == "expressions":
         yield from _expressions()
         return

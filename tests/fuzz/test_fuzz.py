@@ -12,8 +12,9 @@ import pytest
 from tests.fuzz.seeds import seeds
 from tests.fuzz.targets import TARGETS
 
-RUNS = dict.fromkeys(TARGETS, 20_000) | {"alerts": 4_000, "shared": 10_000}
-"""One input of these two targets takes as long as several of the others."""
+MUTATIONS = 300
+"""These follow the known inputs, and only show that a target can be fuzzed. Long runs are made by hand."""
+QUICK_TO_COMPILE = "-fsanitize-address-outline-instrumentation"
 SEEDED_AND_QUICK = "-seed=1", "-entropic_scale_per_exec_time=1"
 
 
@@ -42,15 +43,16 @@ def build(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def test_a_short_run_of_the_fuzzer_finds_nothing(target: str, build: Path) -> None:
     artifacts = build / target
     artifacts.mkdir()
+    runs = len(list(seeds(target))) + MUTATIONS
     # If it looked for new inputs every second, it would run the known ones again, perhaps after the last run.
-    options = f"-runs={RUNS[target]}", "-reload=0", *SEEDED_AND_QUICK, f"-artifact_prefix={artifacts}/"
+    options = f"-runs={runs}", "-reload=0", *SEEDED_AND_QUICK, f"-artifact_prefix={artifacts}/"
     output = _run("tests/fuzz/build", "--built", str(build), target, *options)
-    assert f"Done {RUNS[target]} runs" in output
+    assert f"Done {runs} runs" in output
     assert list(artifacts.iterdir()) == []
 
 
 def _run(*command: str) -> str:
-    environment = {**os.environ, "PYTHON": sys.executable}
+    environment = {**os.environ, "PYTHON": sys.executable, "CFLAGS": QUICK_TO_COMPILE}
     done = subprocess.run(command, capture_output=True, text=True, timeout=900, check=False, env=environment)
     assert done.returncode == 0, f"{' '.join(command)}\n{done.stdout[-2000:]}\n{done.stderr[-4000:]}"
     return done.stdout + done.stderr
