@@ -98,6 +98,8 @@ COSTLY_QUERIES = {
     "/api/v2/history/counts": ("group={id}",),
     "/api/v2/explain": ("filter=alertname%3DUnknown",),
 }
+HISTORY_TIMEOUT = b'503 "the search takes too long, the disk is slow, or others ask for much"'
+"""The history gives up a query after ten seconds of real time, which a busy machine can exceed."""
 
 
 def begin_to_get(node, target):
@@ -106,12 +108,15 @@ def begin_to_get(node, target):
     return connection
 
 
-def status_of(node, target):
+def failure_of(node, target):
+    """The body of a response with a server error, or None."""
     with closing(begin_to_get(node, target)) as connection:
         answer = connection.getresponse()
+        if answer.status >= 500:
+            return b"%d %s" % (answer.status, answer.read().strip())
         while answer.read(1 << 20):
             pass
-        return answer.status
+        return None
 
 
 def targets_of_all_routes(group_id):
@@ -138,5 +143,7 @@ def test_people_who_ask_every_route_of_a_full_node_leave_it_within_the_limit(tmp
             (group,) = json.load(connection.getresponse())["groups"]
         with closing(begin_to_get(node, "/api/v2/alerts/groups")):  # This client reads nothing.
             targets = list(targets_of_all_routes(group["id"]))
-            statuses = people.map(lambda target: status_of(node, target), targets)
-            assert [target for target, status in zip(targets, statuses, strict=True) if status >= 500] == []
+            failures = people.map(lambda target: failure_of(node, target), targets)
+            for target, failure in zip(targets, failures, strict=True):
+                assert failure in {None, HISTORY_TIMEOUT}, target
+            wait_until(lambda: failure_of(node, "/api/v2/history?limit=1") is None, "the history stays busy")
