@@ -15,14 +15,30 @@ from tests.e2e.api import Api
 from tests.support.programs import real_program
 from tests.support.waiting import PATIENCE_S, eventually
 
+from .hosts import Host, why_not
+
 if TYPE_CHECKING:
+    from collections.abc import Iterator
+
     from tests.support.programs import Programs
 
 
 EXAMPLE = Path(__file__).parents[2] / "examples" / "cluster"
 
 
-@pytest.mark.usefixtures("network")
+@pytest.fixture
+def own_host() -> Iterator[None]:
+    if (reason := why_not()) is not None:
+        pytest.skip(reason)
+    host = Host(1)
+    try:
+        with host.entered():
+            yield
+    finally:
+        host.remove()
+
+
+@pytest.mark.usefixtures("own_host")
 def test_an_alert_that_is_posted_to_one_node_is_on_all_three_and_the_user_reads_so(
     programs: Programs,
 ) -> None:
@@ -49,7 +65,7 @@ def test_an_alert_that_is_posted_to_one_node_is_on_all_three_and_the_user_reads_
     assert status == 0
 
 
-@pytest.mark.usefixtures("network")
+@pytest.mark.usefixtures("own_host")
 def test_the_demo_has_its_night_on_all_three_nodes(programs: Programs) -> None:
     command = [sys.executable, str(EXAMPLE / "run.py"), "--demo", "--cluster.gossip-interval=25ms"]
     example = programs.start("demo", command)
@@ -66,9 +82,19 @@ def test_the_demo_has_its_night_on_all_three_nodes(programs: Programs) -> None:
                 return json.load(answer)
 
         eventually(lambda: sum(asked("history/counts")["fired"]) >= 540, "the history counts their starts")
-        (explained,) = asked("explain?filter=alertname=PaymentsFailing")["alerts"]
-        assert "The fallback payments-sms/webhook[0] was notified" in " ".join(explained["sentences"])
-        first = asked("history?event=notice")["entries"][-1]
+
+        # On a busy machine, a response may lack the part of a member that was too slow.
+        def explanation() -> str:
+            (explained,) = asked("explain?filter=alertname=PaymentsFailing")["alerts"]
+            return " ".join(explained["sentences"])
+
+        def notices() -> list[Any]:
+            history = asked("history?event=notice")
+            return [] if history["cluster"]["unasked"] else history["entries"]
+
+        fallback = "The fallback payments-sms/webhook[0] was notified"
+        eventually(lambda: fallback in explanation(), "explain names the fallback")
+        first = eventually(notices, "the history has the notices of all members")[-1]
         assert first["receiver"] == {"name": "batch-chat"}
         assert first["notice"]["lines"][0].startswith("warning: BatchJobFailed")
         for line in (first["notice"]["headline"], *first["notice"]["lines"]):
