@@ -5,10 +5,10 @@ The time of the plan stands still while a node starts, until it is ready on both
 
 import asyncio
 import os
+import re
 import shutil
 import signal
 import subprocess
-import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import AsyncExitStack, suppress
 from math import inf
@@ -28,6 +28,7 @@ from tests.support.waiting import eventually
 
 _TICK_S = 0.5
 _START_S = 180
+_END_OF_SETTLING = re.compile("gossip settled|gossip not settled but continuing")
 
 
 def go_command() -> list[str]:
@@ -131,9 +132,9 @@ class _ComparedNode:
     def is_ready(self) -> bool:
         if not self.program.is_running:
             raise RuntimeError(f"{self.program.name} ended by itself:\n{self.program.log_tail}")
-        time.sleep(
-            _TICK_S / 2
-        )  # The status has the whole configuration, which a busy node should not print often.
+        # The status has the whole configuration, which a busy node should not print often.
+        if self._members > 1 and not _END_OF_SETTLING.search(self.program.log):
+            return False
         cluster = self.api.status()["cluster"]
         return self._members == 1 or (cluster["status"] == "ready" and len(cluster["peers"]) == self._members)
 

@@ -1,6 +1,5 @@
 """The manifests of examples/kubernetes: three nodes with exactly those arguments, on hosts named as the pods."""
 
-import time
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -8,6 +7,7 @@ import yaml
 
 from tests.support.gossip_key import make_shared_files
 from tests.support.programs import alertmanager_command
+from tests.support.waiting import wait_until
 
 from .pods import WITH_HOSTS, ask, members
 
@@ -43,10 +43,7 @@ def test_three_pods_find_one_another_by_name_and_are_ready(
             args = [arg.replace(text, value) for arg in args]
         unshared = ("unshare", "--mount", "sh", "-c", WITH_HOSTS, str(tmp_path / "hosts"))
         programs.start(name, [*host.prefix, *unshared, *alertmanager_command("amfast"), *args])
-    deadline_s = time.monotonic() + 60
-    while any(members(host) != set(pods) for host in pods.values()):
-        assert time.monotonic() < deadline_s
-        time.sleep(0.2)
+    wait_until(lambda: all(members(host) == set(pods) for host in pods.values()), "the pods form no cluster")
     for probe in ("startupProbe", "readinessProbe", "livenessProbe"):
         for host in pods.values():
             assert ask(host, container[probe]["httpGet"]["path"])[0] == 200
