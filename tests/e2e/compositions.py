@@ -15,4 +15,3 @@ _ALL_GO = [("go", "go", "go")] if REFERENCE else []
 SINGLE = _named(("amfast",), *([("go",)] if REFERENCE else []))
 HOMOGENEOUS = _named(("amfast", "amfast", "amfast"), *_ALL_GO)
 MIXED = _named(("amfast", "amfast", "go"), *_ALL_GO)
-EVERY = _named(("amfast", "amfast", "amfast"), ("amfast", "amfast", "go"), *_ALL_GO)

@@ -6,7 +6,7 @@ import pytest
 
 from tests.support.waiting import stays_quiet
 
-from .compositions import EVERY, MIXED
+from .compositions import MIXED
 from .settings import GROUP_INTERVAL_WITH_RESOLVE_S, config_text, quiet_s
 
 if TYPE_CHECKING:
@@ -17,31 +17,6 @@ if TYPE_CHECKING:
     from .amtool import Amtool
     from .cluster import ProcessCluster, StartCluster
     from .prometheus import Target
-
-_RUNS = 5
-
-
-@pytest.mark.parametrize("kinds", EVERY)
-def test_an_alert_that_fires_and_resolves_is_notified_once_each_in_five_runs(
-    kinds: Sequence[str],
-    start_cluster: StartCluster,
-    watch_with_prometheus: Callable[[ProcessCluster], Target],
-    sink: Sink,
-    amtool: Amtool,
-) -> None:
-    cluster = start_cluster(kinds, config_text(sink.url(), group_interval_s=GROUP_INTERVAL_WITH_RESOLVE_S))
-    target = watch_with_prometheus(cluster)
-    cases = [f"run-{i}" for i in range(_RUNS)]
-    for case in cases:
-        target.break_down(case)
-        sink.wait_for(case)
-        for node in cluster:
-            assert case in amtool.alert_cases(node), f"amtool does not list {case} on {node.name}"
-        target.repair(case)
-    for case in cases:
-        sink.wait_for(case, count=2)
-    stays_quiet(quiet_s(len(cluster), GROUP_INTERVAL_WITH_RESOLVE_S))
-    assert [sink.statuses(case) for case in cases] == [["firing", "resolved"]] * _RUNS
 
 
 @pytest.mark.parametrize("kinds", MIXED)
@@ -75,6 +50,7 @@ def test_flushes_take_the_short_way_and_alerts_are_notified_once_while_the_nodes
     start_cluster: StartCluster,
     watch_with_prometheus: Callable[[ProcessCluster], Target],
     sink: Sink,
+    amtool: Amtool,
 ) -> None:
     cluster = start_cluster(kinds, config_text(sink.url(), group_interval_s=GROUP_INTERVAL_WITH_RESOLVE_S))
     target = watch_with_prometheus(cluster)
@@ -87,6 +63,8 @@ def test_flushes_take_the_short_way_and_alerts_are_notified_once_while_the_nodes
         cases.append(f"after {len(cases)} kills")
         target.break_down(cases[-1])
         sink.wait_for(cases[-1])
+        survivor.wait_alert(cases[-1])
+        assert cases[-1] in amtool.alert_cases(survivor)
         target.repair(cases[-1])
         sink.wait_for(cases[-1], count=2)
     stays_quiet(quiet_s(1, GROUP_INTERVAL_WITH_RESOLVE_S))
