@@ -2,8 +2,9 @@
 
 import asyncio
 import gc
+import re
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from copy import replace
 from dataclasses import dataclass
 from pathlib import Path
@@ -61,11 +62,14 @@ def run(
     promises: Promises | None = None,
     watch: Callable[[ContractWorld], object] = id,
     history_folder: Path | None = None,
+    *,
+    stop_at: str | None = None,
 ) -> ContractResult:
     """Run a class of faults with settings drawn from the seed, or with these ``promises``.
 
     ``watch`` gets the simulation before it starts. With an empty ``history_folder``, the nodes keep their
-    histories there, and these are checked too. Raises AmfastError for an unknown class.
+    histories there, and these are checked too. The run ends early at a violation that matches the pattern
+    ``stop_at``. Raises AmfastError for an unknown class.
     """
     if faults not in NAMES:
         raise AmfastError(f"unknown faults {faults!r}; there are: {', '.join(NAMES)}")
@@ -82,15 +86,22 @@ def run(
         try:
             watch(world)
             defects.lines = world.failures
-            return _Run(world, faults, seed, history_folder).result()
+            return _Run(world, faults, seed, history_folder, stop_at).result()
         finally:
             world.close()
+
+
+class _StoppedError(Exception):
+    """The run has had the violation at which it is to stop."""
 
 
 class _Run:
     """A simulation with all checkers."""
 
-    def __init__(self, world: ContractWorld, faults: str, seed: int, history_folder: Path | None) -> None:
+    def __init__(
+        self, world: ContractWorld, faults: str, seed: int, history_folder: Path | None, stop_at: str | None
+    ) -> None:
+        self._stop_at = stop_at
         self._world = world
         self._faults = faults
         self._seed = seed
@@ -111,6 +122,11 @@ class _Run:
 
     def result(self) -> ContractResult:
         """Run to the end."""
+        with suppress(_StoppedError):
+            self._simulate()
+        return self._finish()
+
+    def _simulate(self) -> None:
         world = self._world
         promises = self._world.promises
         faults_end_s = FAULTS_S
@@ -137,7 +153,6 @@ class _Run:
         self._watch_until(mended_s + calm_s, mended_s)
         while self._agreement.equal_s is None and world.now_s < mended_s + promises.equal_s:
             self._watch_until(world.now_s + 1, mended_s)
-        return self._finish()
 
     def _watch_until(self, end_s: float, mended_s: float | None = None) -> None:
         world = self._world
@@ -152,6 +167,9 @@ class _Run:
             self._disks.poll()
             if mended_s is not None:
                 self._agreement.poll(mended_s)
+            texts = *self._violations.texts, *world.failures
+            if self._stop_at is not None and any(re.search(self._stop_at, text) for text in texts):
+                raise _StoppedError
 
     def _finish(self) -> ContractResult:
         world = self._world

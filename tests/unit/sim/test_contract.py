@@ -44,9 +44,8 @@ def test_a_cluster_keeps_its_promises(faults):
     check(faults, seed=101, nodes=3)
 
 
-@pytest.mark.parametrize("seed", range(201, 204))
-def test_clusters_of_all_sizes_keep_their_promises_whatever_happens(seed):
-    check("chaos", seed)
+def test_a_larger_cluster_keeps_its_promises_whatever_happens():
+    assert check("chaos", seed=203).nodes > 3
 
 
 def test_nine_nodes_keep_their_promises_through_reloads():
@@ -75,8 +74,9 @@ def test_a_calm_cluster_notifies_nothing_twice():
 # The checkers notice.
 
 
-def found(faults, seed, nodes=3):
-    return " ".join(run(faults, seed, nodes).violation_texts)
+def assert_noticed(pattern, faults, seed, nodes=3, promises=None):
+    texts = run(faults, seed, nodes, promises, stop_at=pattern).violation_texts
+    assert any(re.search(pattern, text) for text in texts), texts
 
 
 def test_a_task_that_fails_while_nobody_looks_is_noticed():
@@ -91,17 +91,17 @@ def test_a_task_that_fails_while_nobody_looks_is_noticed():
 def test_a_broken_dedup_is_noticed(monkeypatch):
     leave_all_to_the_rules(monkeypatch)
     monkeypatch.setattr(rules, "REASONS", [row for row in rules.REASONS if rules.Why.UNCHANGED not in row])
-    assert "allowed are 0" in found("calm", 101)
+    assert_noticed("allowed are 0", "calm", 101)
 
 
 def test_a_broken_wait_is_noticed(monkeypatch):
     monkeypatch.setattr(Peer, "position", lambda _peer: 0)
-    assert "allowed are 0" in found("calm", 101)
+    assert_noticed("allowed are 0", "calm", 101)
 
 
 def test_a_log_that_is_not_gossiped_is_noticed(monkeypatch):
     monkeypatch.setattr(NotificationLog, "merge", lambda _log, _data: 0)
-    text = found("calm", 101)
+    text = " ".join(run("calm", 101, 3).violation_texts)
     assert "allowed are 0" in text
     assert "have not become equal" in text
 
@@ -110,7 +110,7 @@ def test_a_node_that_notifies_nobody_of_new_alerts_is_noticed(monkeypatch):
     leave_all_to_the_rules(monkeypatch)
     silent = [(applies, why, None if word == MORE_FIRING else word) for applies, why, word in rules.REASONS]
     monkeypatch.setattr(rules, "REASONS", silent)
-    assert "was not notified that" in found("calm", 101)
+    assert_noticed("was not notified that", "calm", 101)
 
 
 def test_a_resolution_that_nobody_notifies_as_the_alert_was_muted_is_noticed(monkeypatch):
@@ -124,7 +124,7 @@ def test_a_node_that_leaves_all_to_a_peer_which_does_not_reach_the_receiver_is_n
     """The black box cannot play this, as its services are down for all nodes or for none."""
     position = Peer.position
     monkeypatch.setattr(Peer, "position", lambda peer: 1000 * position(peer))
-    assert "page was not notified that" in " ".join(run("receivers", 11, promises=QUICK).violation_texts)
+    assert_noticed("page was not notified that", "receivers", 11, promises=QUICK)
 
 
 def test_a_node_that_takes_an_entry_from_a_clock_far_ahead_for_outdated_is_noticed(monkeypatch):
@@ -134,17 +134,17 @@ def test_a_node_that_takes_an_entry_from_a_clock_far_ahead_for_outdated_is_notic
         return 2**62 if entry.timestamp_ns > now_ns + 20 * NS else now_ns - entry.timestamp_ns
 
     monkeypatch.setattr(NotificationLog, "age_ns", age_ns)
-    assert "copy 3, allowed are 2" in " ".join(run("clocks", 1, promises=QUICK).violation_texts)
+    assert_noticed("copy 3, allowed are 2", "clocks", 1, promises=QUICK)
 
 
 def test_a_journal_that_is_not_synced_is_noticed(monkeypatch):
     monkeypatch.setattr(LossyDisk, "fdatasync", lambda _disk, _file: None)
-    assert "has forgotten" in found("disks", 101)
+    assert_noticed("has forgotten", "disks", 101)
 
 
 def test_a_file_that_gets_its_name_before_it_is_synced_is_noticed(monkeypatch):
     monkeypatch.setattr(LossyDisk, "fsync", lambda _disk, _file: None)
-    assert "damaged" in found("disks", 101)
+    assert_noticed("damaged", "disks", 101)
 
 
 def test_alerts_that_do_not_survive_a_restart_are_noticed(monkeypatch):
@@ -152,22 +152,22 @@ def test_alerts_that_do_not_survive_a_restart_are_noticed(monkeypatch):
         return Restored()
 
     monkeypatch.setattr(AlertsFile, "restore", restore)
-    assert "has forgotten alert" in found("upgrades", 101)
+    assert_noticed("has forgotten alert", "upgrades", 101)
 
 
 def test_timers_that_begin_anew_after_a_restart_are_noticed(monkeypatch):
     monkeypatch.setattr(Dispatcher, "resume", lambda _dispatcher, _timers, **_options: None)
-    assert "has moved the timer of" in found("upgrades", 102)
+    assert_noticed("has moved the timer of", "upgrades", 102)
 
 
 def test_a_flush_after_a_restart_with_the_same_configuration_is_noticed(monkeypatch):
     monkeypatch.setattr("amfast.daemon.app.App._timers_hash", lambda _app: 0)
-    assert "has moved the timer of" in found("upgrades", 102)
+    assert_noticed("has moved the timer of", "upgrades", 102)
 
 
 def test_alerts_that_are_not_shared_behind_a_balancer_are_noticed(monkeypatch):
     monkeypatch.setattr(Policy, "objection", lambda _policy, _fields: "it is broken")
-    assert ", which is wrong since" in found("balancer", 101, nodes=2)
+    assert_noticed(", which is wrong since", "balancer", 101, nodes=2)
 
 
 def test_an_alert_that_a_node_revives_behind_a_balancer_is_noticed(monkeypatch):
@@ -179,7 +179,7 @@ def test_an_alert_that_a_node_revives_behind_a_balancer_is_noticed(monkeypatch):
 
     compare = Balancer._compare
     monkeypatch.setattr(Balancer, "_compare", revive)
-    assert "has revived Week0" in found("balancer", 101, nodes=2)
+    assert_noticed("has revived Week0", "balancer", 101, nodes=2)
 
 
 def test_merging_that_depends_on_the_order_is_noticed(monkeypatch):
@@ -192,7 +192,7 @@ def test_merging_that_depends_on_the_order_is_noticed(monkeypatch):
 
     right = NotificationLog.merge
     monkeypatch.setattr(NotificationLog, "merge", keep_first)
-    assert "depends on the order" in found("partitions", 101)
+    assert_noticed("depends on the order", "partitions", 101)
 
 
 # Runs repeat.

@@ -24,4 +24,5 @@ BROKEN = {
 def test_a_broken_promise_is_noticed(violation, monkeypatch):
     seed, *patch = BROKEN[violation]
     monkeypatch.setattr(*patch)
-    assert re.search(violation, "\n".join(run("oncall", seed, promises=PROMISES).violation_texts))
+    result = run("oncall", seed, promises=PROMISES, stop_at=violation)
+    assert re.search(violation, "\n".join(result.violation_texts))
