@@ -18,6 +18,8 @@ from tests.support.services.storm import KINDS
 
 GROUP_WAIT_S = 10
 FLUSH_S = BEGIN_S + GROUP_WAIT_S
+CLUSTER_KINDS = "dingtalk", "discord", "rocketchat", "slack", "email"
+"""One for each type of limit: a ban, a refusal, an announced rate, a pause, and a number of connections."""
 
 
 @pytest.fixture(autouse=True)
@@ -44,8 +46,9 @@ def arrivals_s(record: Record) -> dict[str, float]:
     }
 
 
-@pytest.mark.parametrize("nodes", [1, 3])
-@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize(
+    ("kind", "nodes"), [*((kind, 1) for kind in KINDS), *((kind, 3) for kind in CLUSTER_KINDS)]
+)
 def test_a_critical_alert_behind_a_hundred_warnings_arrives_within_15_s_and_nobody_is_banned(
     kind: str, nodes: int
 ) -> None:

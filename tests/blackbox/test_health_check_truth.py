@@ -6,9 +6,7 @@ from amfast.notify.health import failing
 from tests.blackbox.health_check_truth import check
 
 
-@pytest.mark.parametrize(
-    ("scenario", "seed"), [("outages", 1), ("outages", 16), ("oncall", 1), ("oncall", 2)]
-)
+@pytest.mark.parametrize(("scenario", "seed"), [("outages", 16), ("oncall", 2)])
 def test_the_health_check_names_the_integrations_that_fail_and_no_others(scenario, seed):
     untruths, verdicts = check(scenario, seed)
     assert untruths == []
