@@ -30,6 +30,12 @@ async def until(is_so: Callable[[], object], what: str = "it did not come about"
         await asyncio.sleep(_POLL_S)
 
 
+async def loop_iterations(count: int) -> None:
+    """Let the event loop run so many times, in each of which it serves all sockets that are ready."""
+    for _ in range(count):
+        await asyncio.sleep(0)
+
+
 def eventually[T](poll: Callable[[], T], what: str, within_s: float = PATIENCE_S) -> T:
     """The first true value `poll` returns; AssertionError naming `what` when `within_s` seconds pass first.
 

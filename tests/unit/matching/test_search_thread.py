@@ -2,7 +2,6 @@
 
 import asyncio
 import threading
-import time
 import weakref
 from functools import partial
 
@@ -57,7 +56,7 @@ def test_only_what_is_over_budget_goes_to_a_thread() -> None:
 
 def test_virtual_time_does_not_run_away_from_a_slow_search() -> None:
     async def main(clock: VirtualClock) -> None:
-        await SearchThread(clock).run(partial(time.sleep, 0.05))
+        assert await SearchThread(clock).run(threading.get_ident) == threading.get_ident()
         assert clock.elapsed_s == 0.001
 
     run_virtual(main)

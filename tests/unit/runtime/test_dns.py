@@ -17,7 +17,7 @@ from amfast.cluster.resolve import resolve, system_lookup
 from amfast.runtime import dns
 from tests.support.name_server import ASKING_IT, NameServer
 from tests.support.seclusion import seclude
-from tests.support.waiting import PATIENCE_S, wait_until
+from tests.support.waiting import PATIENCE_S, loop_iterations, until, wait_until
 
 
 def there(port):
@@ -91,7 +91,8 @@ def test_one_look_up_serves_all_ports_of_a_host_and_its_peers_in_the_cluster(ask
     async def body():
         tasks = [asyncio.create_task(addresses("silent", port)) for port in (80, 81, "443", "smtp")]
         tasks.append(asyncio.create_task(resolve("silent:9094", system_lookup, 10.0)))
-        await asyncio.sleep(0.05)
+        await until(lambda: asked)
+        await loop_iterations(20)
         assert not any(task.done() for task in tasks)
 
     uvloop.run(body())

@@ -1,6 +1,6 @@
 """The loop of the simulator keeps virtual time apart from real time."""
 
-import time
+import threading
 
 from amfast.programs.virtual.loop import VirtualLoop
 
@@ -11,7 +11,7 @@ def test_no_virtual_time_passes_during_work_that_is_meant_for_a_thread():
     async def work_aside() -> float:
         for second in range(1, 1000):
             loop.call_later(second, int)
-        await loop.run_in_executor(None, time.sleep, 0.05)
+        assert await loop.run_in_executor(None, threading.get_ident) == threading.get_ident()
         return loop.time()
 
     try:

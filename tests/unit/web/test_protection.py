@@ -23,7 +23,7 @@ from amfast.web.server.settings import WebSettings
 from amfast.web.server.streaming import Feed
 from tests.support.certificates import Authority
 from tests.support.protected_server import answer, basic, guarding, hashed, trusting
-from tests.support.waiting import PATIENCE_S
+from tests.support.waiting import PATIENCE_S, loop_iterations
 from tests.support.web import (
     LOG,
     Answer,
@@ -294,7 +294,7 @@ def test_the_last_answer_comes_whole_to_a_client_that_is_slow(
         closing(Client(server.port, trusting(authority))) as client,
     ):
         client.socket.sendall(request_bytes("GET", "/a"))
-        server.call(asyncio.sleep(0.2))  # all is written by then that the client's side takes
+        server.call(loop_iterations(200))  # By then the server has filled the socket.
         assert len(parse_answer(read_all(client.socket)).body) == size
 
 

@@ -5,7 +5,6 @@ import random
 import resource
 import socket
 import threading
-import time
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from pathlib import Path
@@ -23,7 +22,7 @@ from amfast.web.server.settings import WebSettings
 from amfast.web.server.sockets import split_address
 from tests.support.certificates import Authority
 from tests.support.seed import SEED
-from tests.support.waiting import PATIENCE_S, wait_until
+from tests.support.waiting import PATIENCE_S, loop_iterations, wait_until
 from tests.support.web import (
     LOG,
     FakeClock,
@@ -69,7 +68,7 @@ class Handler:
         return Response(200, f"{request.method} {request.path} ".encode() + request.body)
 
     async def _slow(self) -> Response:
-        await asyncio.sleep(0.05)
+        await loop_iterations(20)
         return Response(200, b"slow")
 
     async def _held(self) -> Response:
@@ -107,7 +106,7 @@ def send(server: ServerThread, *parts: bytes) -> bytes:
         for part in parts:
             connection.sendall(part)
             if len(parts) > 1:
-                time.sleep(0.002)
+                server.call(loop_iterations(3))
         return read_all(connection)
 
 
@@ -320,11 +319,16 @@ def test_a_client_that_goes_away_ends_the_work_for_it(server: ServerThread, hand
     assert handler.cancelled.wait(PATIENCE_S)
 
 
-def test_a_client_may_close_its_half_after_asking(server: ServerThread) -> None:
+def test_a_client_may_close_its_half_after_asking(server: ServerThread, handler: Handler) -> None:
+    async def answer_after_the_close() -> None:
+        await loop_iterations(20)
+        handler.may_end.set()
+
     with socket.create_connection(("127.0.0.1", server.port), timeout=PATIENCE_S) as connection:
-        connection.sendall(HELLO.replace(b"/hello", b"/slow"))
+        connection.sendall(HELLO.replace(b"/hello", b"/held"))
         connection.shutdown(socket.SHUT_WR)
-        assert bodies(read_all(connection)) == [b"slow"]
+        server.call(answer_after_the_close())
+        assert bodies(read_all(connection)) == [b"held"]
 
 
 def test_a_client_that_does_not_read_is_not_answered_further(server: ServerThread, handler: Handler) -> None:
@@ -351,7 +355,7 @@ def test_the_order_survives_back_pressure(server: ServerThread) -> None:
 def test_draining_lets_requests_finish_and_takes_no_new_ones(server: ServerThread, handler: Handler) -> None:
     async def stop() -> None:
         stopping = asyncio.ensure_future(server.server.stop(PATIENCE_S))
-        await asyncio.sleep(0.01)
+        await loop_iterations(20)
         handler.may_end.set()
         await stopping
 
@@ -392,7 +396,7 @@ def test_a_stop_ends_whenever_a_client_has_connected_before_it(loop_factory, ite
                 await asyncio.sleep(0)
             async with asyncio.timeout(PATIENCE_S):
                 await server.stop(0.05)
-            await asyncio.sleep(0.01)
+            await loop_iterations(20)
 
     with asyncio.Runner(loop_factory=loop_factory) as runner:
         runner.run(stop_after_a_connection())

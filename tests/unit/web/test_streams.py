@@ -19,7 +19,7 @@ from amfast.web.limits import RequestLimits
 from amfast.web.message import Handler, Response, WebRequest
 from amfast.web.server.connection import ServerConnection
 from amfast.web.server.context import ServerContext
-from tests.support.waiting import PATIENCE_S, wait_until
+from tests.support.waiting import PATIENCE_S, loop_iterations, wait_until
 from tests.support.web import (
     LOG,
     FakeClock,
@@ -197,7 +197,7 @@ def test_parts_are_made_only_as_the_client_reads(server: ServerThread, streams: 
     with connect(server) as connection:
         connection.sendall(ask("/endless"))
         wait_until(lambda: streams.parts)
-        time.sleep(0.1)
+        server.call(loop_iterations(200))
         assert exchange(server.port, ask("/plain", "Connection: close")).endswith(b"plain")
         asked = streams.parts[0].asked
         assert asked < 40

@@ -2,7 +2,7 @@
 
 import itertools
 import json
-import time
+import threading
 from pathlib import Path
 from xml.etree.ElementTree import fromstring
 
@@ -33,16 +33,18 @@ def test_a_start_may_be_written_as_yaml_libraries_and_date_write_it(run: Run, st
 def test_an_alert_whose_route_takes_long_to_find_is_notified_on_time(
     run: Run, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    search_to_end = Pattern._search_to_end
+    """Virtual time would run on during a search in another thread."""
+    search_to_end, threads = Pattern._search_to_end, set()
 
-    def on_a_busy_machine(*arguments):
-        time.sleep(0.2)
+    def record_thread(*arguments):
+        threads.add(threading.current_thread())
         return search_to_end(*arguments)
 
-    monkeypatch.setattr(Pattern, "_search_to_end", on_a_busy_machine)
+    monkeypatch.setattr(Pattern, "_search_to_end", record_thread)
     config = receiver_with(SLACK, "group_wait: 0s, routes: [{matchers: ['message=~\".*disk[0-9]+\"']}]")
     alerts = f"alerts: [{{labels: {{alertname: A, message: '{'it was closed; ' * 30_000}disk7'}}}}]"
     assert run(alerts, "notified: [{receiver: team, by: 1s}]", config=config) == PASSED
+    assert threads == {threading.current_thread()}
 
 
 def test_the_examples_pass_and_fit_the_schema(capsysbinary: pytest.CaptureFixture[bytes]) -> None:
