@@ -12,7 +12,7 @@ from amfast.config.schema import rows_of
 from amfast.config.tree import RouteBlock
 from amfast.model.errors import ConfigError
 from amfast.template.rendering import problem
-from tests.support.corpus import Case, amtool_verdicts, cases
+from tests.support.corpus import amtool_verdicts, cases
 from tests.support.nulls import with_nulls
 from tests.unit.config.differences import DIFFERENT
 
@@ -80,17 +80,17 @@ def test_the_corpus_is_large_and_its_titles_are_unique() -> None:
     assert len({case.title for case in CASES}) == len(CASES)
 
 
-@pytest.mark.parametrize("case", CASES, ids=str)
-def test_a_case_is_judged_as_it_should_be_and_a_bad_one_in_one_line(case: Case) -> None:
-    found = verdict(case.text)
-    if case.good:
-        assert found == ""
-    else:
-        (line,) = found.splitlines()
-        place, _, text = line.partition(": ")
-        assert place.startswith("am.yml:")
-        assert text.startswith(case.error)
-        assert "SECRET" not in line
+def test_a_case_is_judged_as_it_should_be_and_a_bad_one_in_one_line() -> None:
+    for case in CASES:
+        found = verdict(case.text)
+        if case.good:
+            assert found == "", case.title
+        else:
+            place, _, text = found.partition(": ")
+            assert len(found.splitlines()) == 1, case.title
+            assert place.startswith("am.yml:"), case.title
+            assert text.startswith(case.error), case.title
+            assert "SECRET" not in found, case.title
 
 
 def test_amtool_has_the_same_verdicts(amtool: str, tmp_path: Path) -> None:
@@ -121,13 +121,13 @@ def test_a_null_is_rejected_where_alertmanager_0_35_rejects_it() -> None:
     assert accepted == {"global.http_config"}
 
 
-@pytest.mark.parametrize("title", PRINTED)
-def test_a_configuration_is_printed_as_by_alertmanager_0_35(title: str) -> None:
+def test_a_configuration_is_printed_as_by_alertmanager_0_35() -> None:
     """The vectors were printed by its status API; the receiver ``r`` is not used, so that it is not built."""
-    ours = loads(PRINTED[title]["text"], "am.yml").original
-    assert "SECRET" not in ours
-    theirs = UNSET_NEW_KEYS.sub(r"\1", PRINTED[title]["printed"])
-    assert (ours == theirs) is (title not in PRINTED_DIFFERENTLY)
+    for title, vector in PRINTED.items():
+        ours = loads(vector["text"], "am.yml").original
+        assert "SECRET" not in ours, title
+        theirs = UNSET_NEW_KEYS.sub(r"\1", vector["printed"])
+        assert (ours == theirs) is (title not in PRINTED_DIFFERENTLY), title
 
 
 def test_every_accepted_case_is_printed_in_the_vectors() -> None:

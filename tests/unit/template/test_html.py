@@ -236,13 +236,13 @@ def test_very_long_texts_that_stay_open_are_refused(start, piece):
     assert "ends in a non-text context" in escaping_error(start + piece * 30_000)
 
 
-@pytest.mark.timeout(20)
+@pytest.mark.timeout(60)
 @pytest.mark.parametrize("context", ESCAPERS["contexts"])
-@pytest.mark.parametrize("piece", ["<", "\\", "\\3", "-", " ", "a,", "x ", "&", "%", "<a b='", "é", "\udcff"])
-def test_very_long_values_are_rendered(context, piece):
+def test_very_long_values_are_rendered(context):
     """A pattern that starts over at each character would need 80 billion steps, far beyond the timeout."""
     template = ESCAPERS["contexts"][context]["template"]
-    assert not rendered(template, piece * (400_000 // len(piece)) + "!").startswith("error: ")
+    for piece in ("<", "\\", "\\3", "-", " ", "a,", "x ", "&", "%", "<a b='", "é", "\udcff"):
+        assert not rendered(template, piece * (400_000 // len(piece)) + "!").startswith("error: "), piece
 
 
 # Whatever the values are.

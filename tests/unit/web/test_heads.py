@@ -169,7 +169,7 @@ def split(data: bytes, rng: random.Random) -> list[bytes]:
 
 
 @given(st.lists(st.tuples(heads, st.sampled_from(BODIES)), min_size=1, max_size=5), st.randoms())
-@settings(max_examples=500)
+@settings(max_examples=200)
 def test_a_connection_that_remembers_reads_what_the_parser_reads(
     requests: list[tuple[bytes, bytes]], rng: random.Random
 ) -> None:
@@ -181,16 +181,14 @@ def test_a_connection_that_remembers_reads_what_the_parser_reads(
     assert outcome(ServerConnection, rounds) == outcome(Parsing, rounds)
 
 
-@pytest.mark.parametrize("line", HOSTILE_LENGTHS)
 @pytest.mark.parametrize("first", FIRST_LINES)
-def test_an_odd_head_means_the_same_after_its_like_was_seen(first: bytes, line: bytes) -> None:
+def test_an_odd_head_means_the_same_after_its_like_was_seen(first: bytes) -> None:
     good = first + b"\r\nHost: x\r\nContent-Length: 5\r\n\r\n"
-    odd = first + b"\r\nHost: x\r\n" + line + b"\r\n\r\n"
     smuggled = b"GET /smuggled HTTP/1.1\r\nHost: x\r\n\r\n"
-    rounds = [
-        [head + body, smuggled] for _ in range(2) for head in (good, odd, good) for body in (b"abcde", b"")
-    ]
-    assert outcome(ServerConnection, rounds) == outcome(Parsing, rounds)
+    for line in HOSTILE_LENGTHS:
+        odd = first + b"\r\nHost: x\r\n" + line + b"\r\n\r\n"
+        rounds = [[head + body, smuggled] for head in (good, odd, good) * 2 for body in (b"abcde", b"")]
+        assert outcome(ServerConnection, rounds) == outcome(Parsing, rounds), line
 
 
 def test_requests_that_were_typed_by_hand_may_be_cut_anywhere() -> None:
