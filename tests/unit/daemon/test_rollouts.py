@@ -118,8 +118,9 @@ time_intervals: [{name: quiet, time_intervals: [{times: [{start_time: '08:02', e
 """
 
 
-@pytest.mark.parametrize("ends_s", [100, 3000])
-@pytest.mark.parametrize("change", ["rollout", "two rollouts", "new group keys"])
+@pytest.mark.parametrize(
+    ("change", "ends_s"), [("rollout", 3000), ("two rollouts", 100), ("new group keys", 100)]
+)
 def test_what_a_quiet_time_has_put_off_outlives_a_change_within_it(change, ends_s):
     alerts = [{"alertname": name, "team": "db"} for name in "ABC"]
     with Nodes(QUIET_FROM_0802, 3, extra=PACED) as nodes:

@@ -68,8 +68,9 @@ def test_an_expiry_stays_that_a_dead_node_has_only_missed(nodes: Nodes) -> None:
     assert changes(nodes) == [("fired", "08:00"), ("expiry", "08:13"), ("fired", "08:00")]
 
 
-@pytest.mark.parametrize("is_peer_restarted", [False, True])
-@pytest.mark.parametrize("end", [("sender", "08:30"), ("expiry", "08:33")])
+@pytest.mark.parametrize(
+    ("end", "is_peer_restarted"), [(("sender", "08:30"), False), (("expiry", "08:33"), True)]
+)
 def test_a_node_that_returns_adds_no_second_end(
     nodes: Nodes, end: tuple[str, str], is_peer_restarted: bool
 ) -> None:

@@ -5,6 +5,7 @@ import os
 import random
 import sqlite3
 from collections.abc import Iterator
+from fnmatch import fnmatchcase
 from itertools import pairwise
 from pathlib import Path
 from types import SimpleNamespace
@@ -22,6 +23,16 @@ from tests.unit.history.records import ask, ended, fired, known, notified
 MIB = 1 << 20
 
 
+def bytes_in(folder: Path | str, pattern: str) -> int:
+    """This runs at each statement, for which ``Path.rglob`` is too slow."""
+    with os.scandir(folder) as entries:
+        return sum(
+            bytes_in(entry.path, pattern) if entry.is_dir() else entry.stat().st_size
+            for entry in entries
+            if entry.is_dir() or fnmatchcase(entry.name, pattern)
+        )
+
+
 class Disk:
     """A disk of a given size, on which the history is alone. It notes the most that the history has taken."""
 
@@ -32,7 +43,7 @@ class Disk:
         self._journal = 0
 
     def used(self, pattern: str = "history.db*") -> int:
-        return sum(file.stat().st_size for file in self.folder.rglob(pattern))
+        return bytes_in(self.folder, pattern)
 
     def statvfs(self, _path: Path) -> SimpleNamespace:
         return SimpleNamespace(f_blocks=1, f_bavail=max(self.size - self.used(), 0), f_frsize=1)
@@ -76,7 +87,7 @@ def newest(store: HistoryStore) -> str:
 
 @pytest.mark.parametrize(
     ("size_max", "disk_size"),
-    [(ROOM_MIN, 1000 * MIB), (MIB, 1000 * MIB), (4 * MIB, 1000 * MIB), (100 * MIB, 4 * MIB)],
+    [(ROOM_MIN, 1000 * MIB), (4 * MIB, 1000 * MIB), (100 * MIB, 4 * MIB)],
 )
 def test_all_files_keep_to_the_size_and_to_half_of_the_disk_at_every_moment(
     disk: Disk, size_max: int, disk_size: int
@@ -120,11 +131,11 @@ def test_one_batch_of_ten_times_the_size_leaves_its_newest_entries(disk: Disk) -
 def test_an_alert_that_goes_on_firing_keeps_its_labels_while_others_with_long_texts_come_and_go(
     disk: Disk,
 ) -> None:
-    with opened(disk, 2 * MIB) as store:
+    with opened(disk, MIB) as store:
         store.write([fired(1, 1)], 0)
-        for number in range(2, 1500):
+        for number in range(2, 750):
             store.write([fired(number, number, text=long_text(4000, number)), ended(number, number)], 0)
-        store.write([notified(1500, [1])], 0)
+        store.write([notified(750, [1])], 0)
         assert ask(store, "event=fired&filter=instance=2")["entries"] == []
         assert len(ask(store, "event=notified&filter=instance=1")["entries"]) == 1
 

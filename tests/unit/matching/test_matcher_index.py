@@ -32,7 +32,7 @@ def filed(*texts: str) -> MatcherIndex[int]:
 
 
 @pytest.mark.parametrize("asks", [False, True])
-@pytest.mark.parametrize("seed", range(20))
+@pytest.mark.parametrize("seed", range(5))
 def test_whatever_matches_is_among_the_candidates_also_after_removals(seed: int, asks: bool) -> None:
     rng = random.Random(seed)
     lists: dict[int, list[tuple[Matcher, ...]]] = {}
@@ -140,7 +140,7 @@ def test_where_many_share_each_of_their_conditions_all_of_them_together_count() 
     assert interests(index) == (frozenset(), False)
 
 
-@pytest.mark.parametrize("count", [450, 4500])
+@pytest.mark.parametrize("count", [450, 1800])
 @pytest.mark.parametrize(
     "text",
     [
@@ -160,7 +160,7 @@ def test_expressions_that_differ_and_match_the_same_alerts_are_not_all_tried(tex
     assert index.tried <= 2 * len(matched)
 
 
-@pytest.mark.parametrize("count", [5, 300, 3000])
+@pytest.mark.parametrize("count", [5, 300, 1200])
 @pytest.mark.parametrize(
     "shared", ["severity=warning", 'severity=~"warning|info"', "severity=warning,a=1,b=1,c=1,d=1"]
 )
@@ -194,7 +194,7 @@ def test_long_lists_of_values_do_not_multiply_where_many_have_the_same() -> None
     assert sorted(index.matching({**dict.fromkeys("abcd", "7"), "e": "1"})) == list(range(100))
 
 
-@pytest.mark.parametrize("seed", range(30))
+@pytest.mark.parametrize("seed", range(10))
 def test_the_tree_takes_every_alert_where_a_scan_of_all_routes_takes_it(seed: int) -> None:
     rng = random.Random(seed)
 

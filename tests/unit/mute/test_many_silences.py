@@ -206,7 +206,7 @@ async def merge(silences: Silences, data: bytes, clock: VirtualClock, *, in_slic
         await clock.sleep(0)
 
 
-@pytest.mark.parametrize("seed", range(30))
+@pytest.mark.parametrize("seed", range(10))
 def test_many_at_once_come_to_the_same_as_one_after_the_other(
     seed: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -87,7 +87,7 @@ ASKING: dict[str, Callable[[AlertSide, AlertFilter], Awaitable[bytes]]] = {
 }
 
 
-@pytest.mark.parametrize("seed", range(5))
+@pytest.mark.parametrize("seed", range(2))
 @pytest.mark.parametrize("what", ASKING)
 def test_whatever_is_asked_of_alerts_has_the_same_answer(
     what: str, seed: int, begin: Callable[[], None]

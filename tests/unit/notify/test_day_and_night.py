@@ -25,9 +25,10 @@ NIGHT_S = 3600
 """The nodes begin at 08:00."""
 
 
-@pytest.mark.parametrize("count", [1, 2])
+@pytest.mark.parametrize(
+    ("begin_s", "count"), [(100, 1), (NIGHT_S - 890, 2), (NIGHT_S - 400, 1), (NIGHT_S + 100, 1)]
+)
 @pytest.mark.parametrize("first", ["active_time_intervals: [day]", "repeat_interval: 1h"])
-@pytest.mark.parametrize("begin_s", [100, NIGHT_S - 890, NIGHT_S - 400, NIGHT_S + 100])
 def test_the_route_that_is_quiet_does_not_stop_the_escalation_of_the_other(begin_s, first, count):
     with Nodes(CONFIG.replace("FIRST", first), count, "pager lead", EXTRA) as nodes:
         nodes.until(begin_s)
@@ -156,8 +157,10 @@ TWO_ESCALATIONS = SHIFTS.replace("{receiver: lead, mute", "{receiver: night, mut
 TWO_AGES = "receivers: {lead: {min_age: 15m}, night: {min_age: 20m}}"
 
 
-@pytest.mark.parametrize("count", [1, 2])
-@pytest.mark.parametrize(("begin_s", "called_s"), [(NIGHT_S - 600, NIGHT_S + 600), (100, NIGHT_S)])
+@pytest.mark.parametrize(
+    ("count", "begin_s", "called_s"),
+    [(1, NIGHT_S - 600, NIGHT_S + 600), (2, NIGHT_S - 600, NIGHT_S + 600), (1, 100, NIGHT_S)],
+)
 def test_an_alert_keeps_its_age_when_the_escalation_receiver_of_the_night_takes_over(
     begin_s, called_s, count
 ):

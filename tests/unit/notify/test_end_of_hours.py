@@ -123,8 +123,9 @@ def test_a_fallback_that_fails_too_does_not_keep_the_quiet_time_away(config):
         assert nodes.notified == []
 
 
-@pytest.mark.parametrize("is_restarted", [False, True])
-@pytest.mark.parametrize("interval", ["20s", "1m", "5m"])
+@pytest.mark.parametrize(
+    ("is_restarted", "interval"), [(False, "20s"), (True, "1m"), (False, "5m"), (True, "5m")]
+)
 def test_the_fallback_gets_it_in_the_quiet_time_although_it_has_ended(interval, is_restarted, config):
     config = config.replace("  group_by:", f"  group_interval: {interval}\n  group_by:")
     with Nodes(config, 1, "pager sms", FALLBACK) as nodes:

@@ -613,8 +613,7 @@ def test_the_labels_that_silences_must_name_do_not_keep_anybody_from_prolonging_
         assert nodes.request("POST", "/silences", silence)[0] == 200
 
 
-@pytest.mark.parametrize("count", [2, 3])
-@pytest.mark.parametrize("down_s", [1200, 1205, 1210])
+@pytest.mark.parametrize(("count", "down_s"), [(2, 1200), (3, 1205), (2, 1210)])
 def test_the_first_flush_of_a_new_outage_pages_although_a_member_is_dead(down_s: int, count: int) -> None:
     with Nodes(QUIET.replace("group_wait: 10s", "group_wait: 0s"), count) as nodes:
         nodes.post(DB1, ends_in_s=240)

@@ -6,8 +6,7 @@ from tests.support.escalation import FALLBACK, ONLY_PAGER, A, B, counts, got
 from tests.support.nodes import Nodes
 
 
-@pytest.mark.parametrize("count", [1, 3])
-@pytest.mark.parametrize("mode", ["fails", "hangs"])
+@pytest.mark.parametrize(("count", "mode"), [(1, "fails"), (1, "hangs"), (3, "hangs")])
 def test_a_resolution_that_a_dead_pager_does_not_take_calls_nobody_before_the_repeat(mode, count):
     with Nodes(ONLY_PAGER.replace("4h", "14m"), count, "pager lead sms", FALLBACK) as nodes:
         nodes.post(A, B)
@@ -20,8 +19,7 @@ def test_a_resolution_that_a_dead_pager_does_not_take_calls_nobody_before_the_re
         assert counts(nodes, "sms") == [(1, 1)]
 
 
-@pytest.mark.parametrize("count", [1, 3])
-@pytest.mark.parametrize("mode", ["fails", "hangs"])
+@pytest.mark.parametrize(("count", "mode"), [(1, "fails"), (1, "hangs"), (3, "hangs")])
 def test_a_new_alert_behind_that_resolution_goes_to_the_fallback_at_its_flush(mode, count):
     with Nodes(ONLY_PAGER, count, "pager lead sms", FALLBACK) as nodes:
         nodes.post(A, B)

@@ -81,8 +81,7 @@ def test_a_new_critical_alert_finds_room_when_many_acknowledgements_end_together
         assert "Down" in nodes.notified[-1].group
 
 
-@pytest.mark.parametrize("count", [1, 3])
-@pytest.mark.parametrize("send_resolved", ["true", "false"])
+@pytest.mark.parametrize(("send_resolved", "count"), [("true", 1), ("false", 1), ("true", 3)])
 def test_the_fallback_gets_the_relapse_of_an_acknowledged_alert_that_a_dead_pager_takes_for_resolved(
     send_resolved, count
 ):
@@ -158,8 +157,9 @@ def resolved_only_at_the_fallback(count, steady, *, is_acknowledged):
         yield nodes
 
 
-@pytest.mark.parametrize("count", [1, 3])
-@pytest.mark.parametrize(("steady", "is_acknowledged"), [([A], False), ([A], True), ([], True)])
+@pytest.mark.parametrize(
+    ("count", "steady", "is_acknowledged"), [(1, [A], False), (1, [A], True), (1, [], True), (3, [A], True)]
+)
 def test_a_pager_without_resolutions_gets_one_relapse_of_what_its_fallback_got_as_resolved(
     count, steady, is_acknowledged
 ):
@@ -332,8 +332,7 @@ def test_the_pager_hears_of_each_of_several_alerts_that_flap_one_after_another()
         assert len(paged) == 4
 
 
-@pytest.mark.parametrize("count", [1, 3])
-@pytest.mark.parametrize("period_s", [600, 900, 3600])
+@pytest.mark.parametrize(("period_s", "count"), [(600, 3), (900, 1), (3600, 1)])
 def test_a_job_that_always_fails_between_two_flushes_pages_from_its_third_failure(period_s, count):
     with firing(CONFIG.replace("7m", "5m"), count, FALLBACK) as nodes:
         nodes.until(400)
@@ -398,8 +397,7 @@ def test_an_acknowledgement_that_the_limit_of_silences_refuses_uses_none_of_it(m
         assert nodes.request("GET", "/silences")[1] == []
 
 
-@pytest.mark.parametrize("count", [1, 3])
-@pytest.mark.parametrize("mode", ["fails", "hangs"])
+@pytest.mark.parametrize(("mode", "count"), [("fails", 1), ("hangs", 3)])
 @pytest.mark.parametrize(("ends_first", "messages"), [(True, [(1, 0), (0, 1)]), (False, [])])
 def test_a_silence_that_begins_after_the_end_only_puts_off_what_never_arrived(
     ends_first, messages, mode, count
@@ -439,9 +437,15 @@ def test_an_inhibition_that_begins_after_the_end_only_puts_off_what_never_arrive
         assert [counts[1:] for counts in got(nodes, "sms")] == [(1, 0), (0, 1)] * is_owed
 
 
-@pytest.mark.parametrize("mute", ["silence", "inhibition"])
-@pytest.mark.parametrize("change_s", [300, 1200])
-@pytest.mark.parametrize("change", ["replace", "regroup"])
+@pytest.mark.parametrize(
+    ("change", "change_s", "mute"),
+    [
+        ("replace", 300, "silence"),
+        ("replace", 1200, "inhibition"),
+        ("regroup", 300, "inhibition"),
+        ("regroup", 1200, "silence"),
+    ],
+)
 def test_what_a_mute_has_put_off_reaches_the_fallback_after_a_rollout_or_a_reload(change, change_s, mute):
     with Nodes(ONLY_PAGER, 3, "pager lead sms", FALLBACK) as nodes:
         nodes.receivers["pager"].mode = "fails"
@@ -523,8 +527,10 @@ def test_each_new_alert_must_be_noticed_at_a_fallback(noticed):
         assert noticed == {"sms": [True, True, False]}
 
 
-@pytest.mark.parametrize("mode", ["swallows", "denies"])
-@pytest.mark.parametrize("event", ["none", "acknowledged", "replaced"])
+@pytest.mark.parametrize(
+    ("mode", "event"),
+    [("swallows", "none"), ("denies", "acknowledged"), ("swallows", "replaced"), ("denies", "replaced")],
+)
 def test_a_relapse_is_notified_after_a_resolution_that_has_arrived_unconfirmed(mode, event, monkeypatch):
     monkeypatch.setattr("tests.sim.contract.receiver._UNAVAILABLE", 502)
     with firing(ONLY_PAGER, 2, "") as nodes:

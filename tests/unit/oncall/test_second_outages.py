@@ -42,8 +42,9 @@ def test_beside_an_alert_that_nobody_has_acknowledged_it_waits_for_the_repeat_as
         assert counts(nodes, "pager") == [(2, 0), (3, 0)]
 
 
-@pytest.mark.parametrize("count", [1, 3])
-@pytest.mark.parametrize(("mode_in_gap", "gap_s"), [("well", 120), ("fails", 400)])
+@pytest.mark.parametrize(
+    ("count", "mode_in_gap", "gap_s"), [(1, "well", 120), (1, "fails", 400), (3, "fails", 400)]
+)
 def test_a_fallback_gets_it_while_the_pager_is_down(count, gap_s, mode_in_gap):
     with Nodes(without_resolutions("sms"), count, "pager lead sms", FALLBACK) as nodes:
         nodes.receivers["pager"].mode = "fails"

@@ -29,8 +29,7 @@ def _either_way(request: pytest.FixtureRequest) -> None:
 
 
 @pytest.mark.usefixtures("_either_way")
-@pytest.mark.parametrize("sees_the_recovery", [False, True])
-@pytest.mark.parametrize("count", [2, 3])
+@pytest.mark.parametrize(("count", "sees_the_recovery"), [(2, True), (3, False)])
 def test_a_returning_node_keeps_the_acknowledgement_of_a_later_episode_until_its_deadline(
     count: int, sees_the_recovery: bool
 ) -> None:

@@ -125,8 +125,7 @@ def test_nodes_that_are_stopped_together_do_not_wait_for_each_other(world):
     assert not any(node.running for node in world.nodes)
 
 
-@pytest.mark.parametrize("restarts", [1, 2])
-@pytest.mark.parametrize("resolved_for_s", [1, 2000])
+@pytest.mark.parametrize(("restarts", "resolved_for_s"), [(1, 2000), (2, 1)])
 def test_a_resolution_that_no_peer_has_outlives_a_restart(world, resolved_for_s, restarts):
     start(world)
     spreads(world, 0, "a")

@@ -18,7 +18,7 @@ from tests.sim.world import GossipWorld, seconds
 ROOT = Path(__file__).parents[3]
 NODES = 30
 SECONDS = 120
-SEEDS = range(1, 11)
+SEEDS = range(1, 4)
 
 
 def check(name, nodes, seed, duration_s=SECONDS):

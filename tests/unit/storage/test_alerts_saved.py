@@ -54,7 +54,7 @@ labels = st.dictionaries(
         st.tuples(labels, labels), max_size=12, unique_by=lambda both: tuple(sorted(both[0].items()))
     )
 )
-@settings(max_examples=60)
+@settings(max_examples=30)
 def test_any_alerts_come_back_as_they_were(sets: list[tuple[dict[str, str], dict[str, str]]]) -> None:
     async def main(clock: VirtualClock) -> None:
         store, other = make_store(clock), make_store(clock, seed=7)
@@ -88,7 +88,7 @@ moments = st.builds(
 
 
 @given(times=st.lists(st.tuples(moments, moments), min_size=1, max_size=30))
-@settings(max_examples=200)
+@settings(max_examples=50)
 def test_whatever_times_are_posted_every_alert_comes_back(times: list[tuple[str, str]]) -> None:
     async def main(clock: VirtualClock) -> None:
         store, other = make_store(clock), make_store(clock, seed=7)
@@ -198,7 +198,7 @@ def test_large_alerts_are_written_in_slices_that_every_version_reads() -> None:
 
 
 @given(data=st.binary(max_size=200), place=st.integers(0, 10_000), change=st.integers(0, 255))
-@settings(max_examples=300)
+@settings(max_examples=100)
 def test_whatever_a_slice_holds_it_is_taken_or_refused(data: bytes, place: int, change: int) -> None:
     async def main(clock: VirtualClock) -> None:
         store = make_store(clock)

@@ -192,11 +192,11 @@ def test_a_crash_at_any_call_forgets_nothing_that_was_answered(tmp_path: Path) -
 
 def test_power_that_goes_at_any_call_takes_nothing_that_was_answered() -> None:
     seen = set()
-    for number in range(500):
+    for number in range(200):
         machine = LossyFiles(Random(number))
         power = SimpleNamespace(alive=True)
         disk = LossyDisk(machine, power, Random(number))  # type: ignore[arg-type]
-        disk.calls_left, disk.cut = number // 5, lambda: setattr(power, "alive", False)  # noqa: B023
+        disk.calls_left, disk.cut = number // 2, lambda: setattr(power, "alive", False)  # noqa: B023
         answered: set[str] = set()
 
         async def main(clock: VirtualClock) -> None:

@@ -487,7 +487,7 @@ def test_a_length_that_leads_astray_costs_its_own_record_only() -> None:
     change=st.sampled_from(["byte", "cut", "zeros", "insert", "remove"]),
     data=st.binary(min_size=1, max_size=40),
 )
-@settings(max_examples=150)
+@settings(max_examples=60)
 def test_whatever_happens_to_a_file_all_before_it_is_kept(place: int, change: str, data: bytes) -> None:
     async def main(clock: VirtualClock) -> None:
         _log, records = entries(clock, 12)

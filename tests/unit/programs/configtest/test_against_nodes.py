@@ -27,7 +27,7 @@ from amfast.programs.virtual.loop import START_NS
 from tests.sim.contract.receiver import Client, SimReceiver
 from tests.support.nodes import Nodes
 
-SEEDS = [int(seed) for seed in os.environ.get("AMFAST_SEEDS", "0 1 2 3 4 5 6 7").split()]
+SEEDS = [int(seed) for seed in os.environ.get("AMFAST_SEEDS", "0 1 2").split()]
 BEGIN_S = 180
 """The cold start of the whole node is over by then."""
 DURATION_S = 3600

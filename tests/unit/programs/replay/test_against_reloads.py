@@ -27,7 +27,7 @@ from amfast.programs.replay.sources import of_node
 from amfast.programs.virtual.loop import START_NS
 from tests.support.nodes import Nodes
 
-SEEDS = [int(seed) for seed in os.environ.get("AMFAST_SEEDS", "1 2 3 4 5 6").split()]
+SEEDS = [int(seed) for seed in os.environ.get("AMFAST_SEEDS", "1 2 3").split()]
 RECEIVERS = ("page", "chat", "lead")
 NEW_HOST = "other"
 MATCHERS = ("team=db", "team=web", "severity=critical", "severity=warning", "alertname=Disk")

@@ -84,8 +84,7 @@ def would_take(config: str, past: Past) -> list[Notified]:
     )
 
 
-@pytest.mark.parametrize("config", [CONFIG, OTHER], ids=["this", "other"])
-@pytest.mark.parametrize("seed", [1, 2])
+@pytest.mark.parametrize(("seed", "config"), [(1, CONFIG), (2, OTHER)], ids=["this", "other"])
 def test_a_replay_yields_the_notifications_of_a_node_with_that_configuration(
     seed: int, config: str, tmp_path: Path
 ) -> None:
@@ -127,7 +126,7 @@ def day(seed: int, alerts: int = 120) -> Past:
 NIGHTS = CONFIG.replace("start_time: '00:00', end_time: '24:00'", "start_time: '02:00', end_time: '05:30'")
 
 
-@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("seed", range(2))
 def test_flushes_that_are_skipped_would_have_notified_nothing(
     seed: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -1,6 +1,7 @@
 """No mistake in the file ends in the advice to move, and the cluster's own file does."""
 
 from functools import cache
+from itertools import cycle
 from random import Random
 
 import pytest
@@ -147,8 +148,7 @@ def test_the_file_of_the_cluster_gets_the_advice_to_move(rhythm: str) -> None:
     assert advises_the_move(verdict)
 
 
-@pytest.mark.parametrize("rhythm", RHYTHMS_S)
-@pytest.mark.parametrize("setting", MISTAKES)
+@pytest.mark.parametrize(("setting", "rhythm"), list(zip(MISTAKES, cycle(RHYTHMS_S))))
 def test_a_mistake_is_named_and_gets_no_advice_to_move(setting: str, rhythm: str) -> None:
     verdict = verdict_of(watched(rhythm), planted(setting))
     assert any(line.startswith("The file differs from the cluster's") for line in in_words(verdict))

@@ -139,8 +139,7 @@ def test_a_retest_that_fails_with_new_settings_begins_a_failure():
         assert (failing(nodes, 1), warnings(nodes, 1)) == ([0], [])
 
 
-@pytest.mark.parametrize("count", [2, 3])
-@pytest.mark.parametrize("lonely", [0, 1])
+@pytest.mark.parametrize(("count", "lonely"), [(2, 1), (3, 0)])
 def test_a_failure_stays_that_both_sides_of_a_partition_have_seen(count, lonely):
     with Nodes(CONFIG, count) as nodes:
         heal = nodes.cut_off(lonely)

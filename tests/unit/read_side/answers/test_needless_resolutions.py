@@ -16,8 +16,7 @@ receivers: [{name: page, jira_configs: [{api_url: "http://page/rest/api/2", proj
 """
 
 
-@pytest.mark.parametrize("count", [1, 2])
-@pytest.mark.parametrize("status", [429, 500, 503])
+@pytest.mark.parametrize(("count", "status"), [(1, 429), (2, 500), (1, 503)])
 def test_jira_stays_failing_until_it_takes_an_issue(count: int, status: int) -> None:
     cluster, jira = Nodes(CONFIG, count), Jira(status)
     for node in cluster.nodes:

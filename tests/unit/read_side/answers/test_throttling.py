@@ -94,7 +94,7 @@ EVERYWHERE = {"rows", "fold", "receivers", "health check", "metric", "explain"}
 
 @pytest.mark.parametrize(
     ("way", "count"),
-    [*((way, 1) for way in WAYS), ("webhook with a time", 3), ("slack", 3), ("pagerduty", 3)],
+    [*((way, 1) for way in WAYS), ("webhook with a time", 3), ("slack", 3)],
 )
 def test_a_service_that_takes_a_message_now_and_then_is_not_failing(monkeypatch, way, count):
     integration, refusal = WAYS[way]

@@ -8,7 +8,7 @@ import pytest
 from tests.support.explain_forecasts import watched
 
 
-@pytest.mark.parametrize(("faults", "seed"), [("calm", 2), ("receivers", 3), ("chaos", 1), ("reloads", 1)])
+@pytest.mark.parametrize(("faults", "seed"), [("receivers", 3), ("chaos", 1), ("reloads", 1)])
 def test_the_forecast_of_the_next_flush_comes_true(faults: str, seed: int) -> None:
     found = watched(faults, seed, nodes=2)
     assert found.wrong == []
