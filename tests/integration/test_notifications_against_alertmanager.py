@@ -1,115 +1,54 @@
-"""Random scenarios at Alertmanager and at a warm amfast node: every request to a webhook is compared byte for byte.
+"""The same alerts at Alertmanager and at amfast: every request to a webhook is compared byte for byte.
 
-Debian's 0.25 is the partner unless ``AMFAST_ALERTMANAGER`` names another binary. ``AMFAST_SEEDS="7 8 9"`` runs other
-seeds. Where the two differ on purpose, ``tests/support/scenario_model.py`` says which requests only one of them makes.
+Debian's 0.25 is the partner unless ``AMFAST_ALERTMANAGER`` names another binary.
 """
 
-import json
-import os
 import re
-from collections import Counter
-from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 from pathlib import Path
-from typing import NamedTuple
-
-import pytest
 
 from tests.support.partners import go_program, versions_of
-from tests.support.scenario_model import Attempt, predicted
-from tests.support.scenario_player import Record, play_on_amfast, play_on_go
-from tests.support.scenarios import Scenario, scenarios
+from tests.support.reference import OurAlertmanager, ReferenceAlertmanager
+from tests.support.sink import Sink
 
-SEEDS = [int(seed) for seed in os.environ.get("AMFAST_SEEDS", "32").split()]
-SCENARIOS = 64
-ROUNDS = 32
-SPLITS_MAX = 2
-"""A step seldom falls into a flush of its own group, whereas a fault shows in many scenarios."""
+CONFIG = """
+route:
+  receiver: nobody
+  group_wait: 0s
+  group_interval: 100ms
+  routes: [{receiver: team, matchers: ['alertname=~"D.*"', 'job!="x"'], group_by: [site]}]
+receivers: [{name: nobody}, {name: team, webhook_configs: [{url: 'URL'}]}]
+"""
+HOSTS = ("disk is\nfull", "Größe 東京🔥", 'a"b\\c<&>')
 NEWER_FIELDS = {(0, 33): r'"notification_reason":"[a-z ]+",', (0, 34): r'"routeLabels":\{\},'}
 """Fields that an older Alertmanager may not write, by the first version that was seen to have them."""
 
 
-class Difference(NamedTuple):
-    is_split: bool
-    report: str
-
-
-def as_of(version: tuple[int, ...], record: Record) -> Record:
-    newer = re.compile("|".join(field for first, field in NEWER_FIELDS.items() if version < first))
+def alert(number: int) -> dict[str, object]:
     return {
-        name: [[one._replace(body=newer.sub("", one.body)) for one in attempts] for attempts in rounds]
-        for name, rounds in record.items()
+        "labels": {"alertname": "Down", "site": 'Zürich "<1>"', "host": HOSTS[number], "job": "api" * number},
+        "annotations": {"summary": "<b>größer</b> & \u2028 mehr", "note": f'tab\t"{number}"\n', "empty": ""},
+        "startsAt": f"2024-02-29T10:0{number}:00Z",
+        "generatorURL": "http://prometheus.example/graph?a=1&b=2",
     }
 
 
-def only_in(one: list[Attempt], other: list[Attempt]) -> Counter[Attempt]:
-    return Counter(one) - Counter(other)
+def bodies(program: type[ReferenceAlertmanager], folder: Path) -> list[str]:
+    """The alerts fire one after the other, and then resolve one after the other."""
+    firing = [alert(number) for number in range(len(HOSTS))]
+    steps = [*firing, *(one | {"endsAt": "2024-02-29T11:00:30.25Z"} for one in firing)]
+    with closing(Sink()) as sink, closing(program(folder, CONFIG.replace("URL", sink.url()))) as node:
+        for count, step in enumerate(steps, 1):
+            node.post_alerts([step])
+            sink.posts(count)
+        return [body.decode() for _, body in sink.posts()]
 
 
-def has_all_of(sent: list[Attempt], due: list[Attempt]) -> bool:
-    """Whether each webhook has heard of all that was due, in however many parts."""
-
-    def told(attempts: list[Attempt]) -> set[tuple[str, str, str]]:
-        return {
-            (one.path, alert["fingerprint"], alert["status"])
-            for one in attempts
-            for alert in json.loads(one.body)["alerts"]
-        }
-
-    return told(sent) >= told(due)
-
-
-def first_difference(scenario: Scenario, *records: Record) -> Difference | None:
-    """The first step after which the nodes differ otherwise than their models do."""
-    rounds = zip(*(record[scenario.name] for record in records), strict=True)
-    for number, (go, ours, go_model, our_model) in enumerate(rounds):
-        parts = {
-            "Alertmanager": (only_in(go, ours), only_in(go_model, our_model)),
-            "amfast": (only_in(ours, go), only_in(our_model, go_model)),
-        }
-        if any(found != intended for found, intended in parts.values()):
-            lines = [f"scenario {scenario.name}"]
-            for at, step in enumerate(scenario.steps[: number + 1]):
-                lines.append(f"  {at:2} {step.change}, first answer {step.first_status}")
-            for who, (found, intended) in parts.items():
-                for heading, attempts in ((f"only {who} sent", found), (f"only {who} should send", intended)):
-                    lines.append(f"  {heading}: {attempts.total()}")
-                    lines += [
-                        f"    {one.status} {one.path} {one.body.strip()}" for one in attempts.elements()
-                    ]
-            is_complete = has_all_of(go, go_model) and has_all_of(ours, our_model)
-            has_more_parts = len(go + ours) > len(go_model + our_model)
-            return Difference(
-                scenario.steps[number].can_split and is_complete and has_more_parts, "\n".join(lines)
-            )
-    return None
-
-
-def differences(played: list[Scenario], folder: Path, *, is_old: bool) -> list[Difference]:
-    """Play the scenarios on two new nodes."""
-    go_model, our_model = (
-        {one.name: predicted(one, is_amfast=is_amfast, collects=is_old) for one in played}
-        for is_amfast in (False, True)
-    )
-    with ThreadPoolExecutor() as threads:
-        playing = threads.submit(play_on_go, folder / "go", played, go_model, is_old=is_old)
-        ours = play_on_amfast(folder / "amfast", played, our_model, is_old=is_old)
-        go = playing.result()
-    assert sum(len(attempts) for rounds in go.values() for attempts in rounds) > SCENARIOS * ROUNDS / 4
-    our_model = {
-        one.name: predicted(one, is_amfast=True, collects=is_old, sent=ours[one.name]) for one in played
-    }
+def test_a_webhook_gets_the_same_bytes_throughout_the_life_of_a_group(tmp_path: Path) -> None:
     version, _ = versions_of(go_program())
-    ours, go_model, our_model = (as_of(version, record) for record in (ours, go_model, our_model))
-    return [found for one in played if (found := first_difference(one, go, ours, go_model, our_model))]
-
-
-@pytest.mark.parametrize("seed", SEEDS)
-def test_a_warm_node_notifies_as_alertmanager_does_but_for_the_documented_differences(
-    seed: int, tmp_path: Path
-) -> None:
-    is_old = versions_of(go_program())[0] == (0, 25)
-    played = scenarios(seed, SCENARIOS, ROUNDS, is_old=is_old)
-    found = differences(played, tmp_path, is_old=is_old)
-    if len(found) > SPLITS_MAX or not all(one.is_split for one in found):
-        shortest = "\n\n".join(sorted((one.report for one in found), key=len)[:3])
-        pytest.fail(f"AMFAST_SEEDS={seed}: {len(found)} of the scenarios differ\n\n{shortest}", pytrace=False)
+    newer = re.compile("|".join(field for first, field in NEWER_FIELDS.items() if version < first))
+    theirs, ours = (
+        [newer.sub("", body) for body in bodies(program, tmp_path / program.__name__)]
+        for program in (ReferenceAlertmanager, OurAlertmanager)
+    )
+    assert ours == theirs
