@@ -1,15 +1,19 @@
 """The tool and the load generator sign in, and say what the access rules do to a command."""
 
 import asyncio
+import io
 import json
 import os
 import sys
+from contextlib import redirect_stderr, redirect_stdout
 from functools import partial
 from pathlib import Path
 from subprocess import PIPE, STDOUT
+from unittest.mock import patch
 
 import pytest
 
+from amfast.programs.tool.__main__ import main
 from tests.support.guarded_node import (
     ADA,
     BOB,
@@ -26,6 +30,14 @@ from tests.support.running_node import NOBODY
 @pytest.fixture
 def node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture) -> GuardedNode:
     return GuardedNode(tmp_path, monkeypatch, caplog)
+
+
+async def run_tool(*words: str, token: str = "") -> tuple[int, str]:
+    """Run the tool in a thread, beside the node's event loop."""
+    output = io.TextIOWrapper(io.BytesIO(), write_through=True)
+    with patch.dict(os.environ, AMFAST_TOKEN=token), redirect_stdout(output), redirect_stderr(output):
+        status = await asyncio.to_thread(main, words)
+    return status, output.buffer.getvalue().decode()
 
 
 async def run_program(module: str, *words: str, token: str = "") -> tuple[int | None, str]:
@@ -48,9 +60,7 @@ def test_the_tool_takes_a_token_and_the_history_says_who_has_reloaded(node: Guar
         assert await node.status("POST /-/reload", [bearer("bot")]) == 200
         (node.folder / "amfast.yml").write_text("")
         assert await node.status("POST /-/reload", [bearer("prometheus")]) == 500
-        tool = partial(
-            run_program, "amfast.programs.tool", f"--alertmanager.url=http://127.0.0.1:{node.port}"
-        )
+        tool = partial(run_tool, f"--alertmanager.url=http://127.0.0.1:{node.port}")
         assert "--token-file" in (await tool("silence"))[1]
         assert (await tool("silence", token=f"{'bot':x<20}"))[0] == 0
         _, history = await tool("history", f"--token-file={node.folder / 'bot'}", token="the file counts")
@@ -77,8 +87,7 @@ def test_the_tool_warns_if_the_node_does_not_take_the_author_that_it_names(node:
     @node.with_rules(TWO_TOKENS)
     async def _() -> None:
         tool = partial(
-            run_program,
-            "amfast.programs.tool",
+            run_tool,
             f"--alertmanager.url=127.0.0.1:{node.port}",
             token=f"{'bot':x<20}",
         )
@@ -112,7 +121,6 @@ def test_check_config_warns_of_a_wrong_token_and_names_one_that_is_not_at_hand(n
     node.write(TWO_TOKENS)
     (config := node.folder / "checked.yml").write_text(NOBODY)
     check = (
-        "amfast.programs.tool",
         "check-config",
         "--strict",
         str(config),
@@ -122,11 +130,11 @@ def test_check_config_warns_of_a_wrong_token_and_names_one_that_is_not_at_hand(n
     @node.run
     async def _() -> None:
         (node.folder / "bot").unlink()
-        status, output = await run_program(*check)
+        status, output = await run_tool(*check)
         assert status == 0, output
         assert "A node does not start without them: bot" in output, output
         (node.folder / "bot").write_text("short")
-        status, output = await run_program(*check)
+        status, output = await run_tool(*check)
         assert status == 1, output
         assert "access.tokens.bot: its file must have" in output
 
@@ -139,8 +147,7 @@ def test_the_tool_says_what_the_rules_do_to_an_explanation_an_expiry_and_an_impo
     )
     async def _() -> None:
         tool = partial(
-            run_program,
-            "amfast.programs.tool",
+            run_tool,
             f"--alertmanager.url=127.0.0.1:{node.port}",
             token=f"{'bot':x<20}",
         )

@@ -6,8 +6,8 @@ The partners are Debian's 0.25 and the binary that ``AMFAST_ALERTMANAGER`` names
 
 import json
 import re
-import time
 from collections.abc import Iterator
+from functools import partial
 from typing import NamedTuple
 
 import pytest
@@ -15,6 +15,7 @@ import pytest
 from amfast.web.access.origins import AllowedOrigins
 from amfast.web.site_options import SiteOptions
 from tests.support.reference import PARTNERS, ReferenceAlertmanager
+from tests.support.waiting import wait_until
 from tests.support.web import BUILD, Answer, RealClock, ServerThread, StandIns, ask, make_site
 
 CONFIG = """
@@ -603,12 +604,9 @@ def test_a_listed_alert_looks_the_same(real: ReferenceAlertmanager, ours: int) -
     for port in (real.port, ours):
         assert ask(port, "POST", "/api/v2/alerts", json.dumps(posted)).status == 200
         answers = [ask(port, "GET", "/api/v2/alerts?filter=alertname=A%3C").text]
-        for _ in range(50):
-            groups = ask(port, "GET", "/api/v2/alerts/groups?filter=alertname=A%3C").text
-            if groups.count('"job"') == 3:
-                break
-            time.sleep(0.1)
-        answers.append(groups)
+        groups = partial(ask, port, "GET", "/api/v2/alerts/groups?filter=alertname=A%3C")
+        wait_until(lambda groups=groups: groups().text.count('"job"') == 3, "the alerts are not in a group")
+        answers.append(groups().text)
         if real.version < (0, 34):
             answers = [text.replace(',"routeLabels":{}', "") for text in answers]
         if real.is_old:

@@ -4,7 +4,6 @@ import gzip
 import json
 import re
 import socket
-import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from itertools import takewhile
@@ -433,7 +432,8 @@ def test_silences_are_sorted_by_state_and_time(node: ServedSite) -> None:
         silence_id = node.behind.silences.set(silence)
         if name.startswith("e"):
             node.behind.silences.expire(silence_id)
-            time.sleep(0.01)
+            later_ns = node.clock.now_ns() + NS // 100
+            wait_until(lambda: node.clock.now_ns() > later_ns)
 
     for name, start_s, end_s in (
         ("e1", 0, 50), ("p2", 60, 70), ("a2", 0, 90), ("p1", 50, 90), ("e2", 0, 50), ("a1", 0, 80),

@@ -3,7 +3,6 @@
 import asyncio
 import re
 import signal
-import time
 
 import pytest
 
@@ -20,6 +19,7 @@ from tests.integration.go_peers import (
     until_true,
 )
 from tests.integration.peers import until
+from tests.support.waiting import stays_quiet
 
 
 def test_ours_joins_go_and_each_lists_the_other(world):
@@ -147,7 +147,7 @@ def test_a_stall_of_ours_makes_it_suspect_nobody_and_both_find_together_again(wo
         our = await start_our([go.cluster])
         await until_true(lambda: lists(go, our.peer.address))
         for _ in range(3):
-            time.sleep(0.9)  # noqa: ASYNC251 - the stall
+            stays_quiet(0.9)  # This blocks the event loop.
             await asyncio.sleep(0.3)
         await until_true(lambda: lists(go, our.peer.address))
         metrics = {family.name: dict(family.samples) for family in our.peer.metrics()}

@@ -23,6 +23,7 @@ from tests.integration.peers import QUICK, LoopbackPeer, hand_over_after_the_end
 from tests.integration.tls_peers import counts
 from tests.support.certificates import Authority
 from tests.support.ports import free_port
+from tests.support.waiting import stays_quiet
 
 LOG = logging.getLogger("test.cluster")
 
@@ -173,7 +174,7 @@ def test_after_a_stall_what_has_come_meanwhile_is_read_before_anybody_is_suspect
             await until(lambda: first.names == ["a", "b"])
             for _ in range(4):
                 await asyncio.sleep(0.13)
-                time.sleep(0.45)  # noqa: ASYNC251 - the stall: the answer comes while nobody looks
+                stays_quiet(0.45)  # This blocks the event loop while the answer comes.
         finally:
             await asyncio.to_thread(elsewhere.stop)
             await asyncio.get_running_loop().shutdown_default_executor()

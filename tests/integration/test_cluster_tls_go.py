@@ -3,7 +3,6 @@
 import asyncio
 import logging
 import signal
-import time
 
 import pytest
 
@@ -12,6 +11,7 @@ from tests.integration.go_peers import gone, has, lists, pinged_and_healthy, sil
 from tests.integration.peers import until
 from tests.support.certificates import Authority, tls_file
 from tests.support.partners import go_program, versions_of
+from tests.support.waiting import stays_quiet
 
 
 @pytest.fixture
@@ -151,7 +151,7 @@ def test_an_orderly_leave_is_noticed_in_both_directions(pair_up, world, file, ca
 def test_a_stall_of_ours_makes_it_suspect_nobody_and_both_find_together_again(pair_up):
     async def body(go, our, _start_our):
         for _ in range(3):
-            time.sleep(0.9)  # noqa: ASYNC251 - the stall
+            stays_quiet(0.9)  # This blocks the event loop.
             await asyncio.sleep(0.3)
         await until_true(lambda: lists(go, our.peer.address))
         metrics = {family.name: dict(family.samples) for family in our.peer.metrics()}

@@ -76,7 +76,9 @@ def test_sigterm_counts_before_all_modules_are_loaded_also_for_process_1(
 ) -> None:
     if wrapper and subprocess.run([*wrapper, "true"], check=False, capture_output=True).returncode:
         pytest.skip("no PID namespaces here")
-    (tmp_path / "uvloop.py").write_text("import time\nprint('loading', flush=True)\ntime.sleep(60)\n")
+    (tmp_path / "uvloop.py").write_text(
+        "import threading\nprint('loading', flush=True)\nthreading.Event().wait(60)\n"
+    )
     root = Path(__file__).parents[2]
     environment = os.environ | {"PYTHONPATH": f"{tmp_path}:{root}"}
     with closing(NodeProcess(tmp_path, command=[*wrapper, *AMFAST], env=environment)) as process:

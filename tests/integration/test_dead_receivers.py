@@ -109,7 +109,7 @@ def test_a_thousand_groups_of_a_dead_receiver_cost_little_and_delay_no_other(
             began_s = time.monotonic()
             post(port, "dead", GROUPS)
             post(port, "both", OTHERS)
-            time.sleep(2)  # by now all have tried, and many are about to try again
+            healthy.posts(OTHERS)  # All earlier groups have flushed, and retry while the next ones wait.
             post(port, "healthy", OTHERS)
             notified = {json.loads(body)["groupLabels"]["g"] for _, body in healthy.posts(2 * OTHERS)}
             lasted_s = time.monotonic() - began_s

@@ -27,7 +27,7 @@ from tests.e2e.api import matcher
 from tests.support.manual import ROOT
 from tests.support.reference import OurAlertmanager, ReferenceAlertmanager
 from tests.support.sink import Answer, Sink
-from tests.support.waiting import wait_until
+from tests.support.waiting import stays_quiet, wait_until
 
 FOLDER = ROOT / "examples" / "tests"
 IS_PUNCTUAL = "AMFAST_MINUTE_S" in os.environ
@@ -63,7 +63,7 @@ class Play:
 
     def reach(self, at_ns: int) -> None:
         """Wait for a time of the test, and for what is due by then."""
-        time.sleep(max(at_ns - self.now_ns, 0) * SCALE / 1e9)
+        stays_quiet(max(at_ns - self.now_ns, 0) * SCALE / 1e9)
         wait_until(lambda: not any("did not come" in text for text in self.problems(at_ns)), self.test.name)
 
     def run(self, node: ReferenceAlertmanager) -> list[str]:

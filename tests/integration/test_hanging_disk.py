@@ -3,7 +3,6 @@
 import http.client
 import json
 import signal
-import time
 from contextlib import closing
 from pathlib import Path
 
@@ -17,7 +16,7 @@ from tests.support.ports import free_port
 from tests.support.preloaded import library_of
 from tests.support.programs import environment
 from tests.support.sink import Answer, Sink
-from tests.support.waiting import PATIENCE_S, wait_until
+from tests.support.waiting import PATIENCE_S, stays_quiet, wait_until
 from tests.support.web import ask
 
 ROUTE = "route: {receiver: r, group_by: [case], group_wait: 0s}\n"
@@ -99,7 +98,7 @@ def test_a_page_waits_for_a_disk_that_is_only_slow_and_a_refusal_stays_final(tmp
         sink.plan(Answer(400))
         post(node, "slow")
         disk.wait_for_hanging_call()
-        time.sleep(3 * WAIT_MAX_S)
+        stays_quiet(3 * WAIT_MAX_S)
         disk.recover()
         assert sink.wait_for("slow").path == "/second"
         wait_until(lambda: "400" in node.log, "the refusal is not logged")

@@ -3,8 +3,7 @@
 import datetime as dt
 import json
 import random
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import ExitStack, closing
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -14,6 +13,7 @@ import pytest
 from tests.support.random_matchers import NAMES, any_labels, any_matchers
 from tests.support.reference import OurAlertmanager, ReferenceAlertmanager, StableAlertmanager
 from tests.support.sink import Sink
+from tests.support.waiting import eventually, wait_until
 
 RULES = [
     {
@@ -93,23 +93,10 @@ def notified(sink: Sink) -> set[str]:
     return {text_of(one["labels"]) for _, body in sink.posts() for one in json.loads(body)["alerts"]}
 
 
-def until(fulfilled: Callable[[], bool], within_s: float = 30.0) -> bool:
-    deadline_s = time.monotonic() + within_s
-    while not fulfilled():
-        if time.monotonic() > deadline_s:
-            return False
-        time.sleep(0.05)
-    return True
-
-
 def complete(program: ReferenceAlertmanager, count: int) -> dict[str, tuple[str, list[str]]]:
     """The state of each alert and what inhibits it, once all alerts are there."""
-    assert until(lambda: len(inhibited(program)) == count), (program.command(), inhibited(program))
+    wait_until(lambda: len(inhibited(program)) == count, f"{program.command()} lacks alerts")
     return inhibited(program)
-
-
-def came(sink: Sink, count: int) -> bool:
-    return until(lambda: len(notified(sink)) >= count)
 
 
 def test_the_same_alerts_are_inhibited_by_the_same_and_the_rest_is_notified(pair: Pair) -> None:
@@ -138,7 +125,9 @@ def test_the_same_alerts_are_inhibited_by_the_same_and_the_rest_is_notified(pair
 
     # The source is not posted again, it just ends.
     for program, sink in zip(pair.programs, pair.sinks, strict=True):
-        assert came(sink, count - 3), (program.command(), notified(sink))
+        wait_until(
+            lambda sink=sink: len(notified(sink)) >= count - 3, f"{program.command()} notifies too few"
+        )
         assert sum(bool(names) for _, names in inhibited(program).values()) == 3
     assert notified(pair.sinks[0]) == notified(pair.sinks[1])
     assert pair.programs[1].metric("alertmanager_inhibition_rules") == len(RULES)
@@ -166,4 +155,9 @@ def test_rules_by_chance_put_in_force_by_a_reload_inhibit_the_same_alerts(pair: 
 
     ours = states(pair.programs[1])
     assert len(ours) == len(texts)
-    assert until(lambda: states(pair.programs[0]) == ours), states(pair.programs[0])
+
+    def has_the_same_states() -> bool:
+        assert states(pair.programs[0]) == ours
+        return True
+
+    eventually(has_the_same_states, "Alertmanager inhibits the same alerts")

@@ -7,7 +7,6 @@ import signal
 import socket
 import subprocess
 import threading
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -18,9 +17,10 @@ import pytest
 from amfast.config.receivers import BLOCKS
 from amfast.programs.load.process import server_pid
 from amfast.programs.load.target import Target
-from tests.integration.loaded_servers import LOAD, OPENER, ROOT, counted, program, server
+from tests.integration.loaded_servers import LOAD, OPENER, ROOT, counted, load_here, program, server
 from tests.support.partners import go_program, versions_of
 from tests.support.ports import free_port
+from tests.support.waiting import stays_quiet
 
 SMALL = (
     "--alerts=20",
@@ -39,6 +39,14 @@ def outage(*flags: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False, timeout=120)
 
 
+def config_for(*flags: str) -> str:
+    return load_here("outage", *SMALL, *flags, "--print-config").stdout
+
+
+def go_flag() -> str:
+    return f"--program={shlex.join(program('go'))}"
+
+
 def runs(folder: Path) -> list[dict]:
     programs = json.loads((folder / "report.json").read_text())["programs"]
     return [run for tested in programs.values() for run in tested["runs"]]
@@ -47,7 +55,7 @@ def runs(folder: Path) -> list[dict]:
 @contextmanager
 def begun(*flags: str) -> Iterator[tuple[subprocess.Popen[str], list[int]]]:
     """The tool and the ids of its two nodes, when the alerts begin."""
-    command = [*LOAD, "outage", *SMALL, AMFAST, "--nodes=2", *flags]
+    command = [*LOAD, "outage", *SMALL, go_flag(), "--nodes=2", *flags]
     with subprocess.Popen(
         command, cwd=ROOT, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
     ) as tool:
@@ -97,9 +105,8 @@ def faulty_proxy(url: str) -> Iterator[str]:
 
 
 def test_amfast_and_alertmanager_pass_side_by_side(tmp_path):
-    go = f"--program={shlex.join(program('go'))}"
     done = outage(
-        AMFAST, go, "--name=ours", "--name=theirs", "--nodes=1", "--alerts=100", f"--report={tmp_path}"
+        AMFAST, go_flag(), "--name=ours", "--name=theirs", "--nodes=1", "--alerts=100", f"--report={tmp_path}"
     )
     assert done.returncode == 0, done.stdout + done.stderr
     assert "| measure | ours | theirs | ratio |" in done.stdout
@@ -122,9 +129,10 @@ def test_what_a_proxy_loses_delays_copies_and_alters_is_caught(tmp_path):
 
 def test_the_duplicates_of_alertmanager_are_counted_and_not_judged(tmp_path):
     address = f"127.0.0.1:{free_port()}"
-    go = f"--program={shlex.join(program('go'))}"
     with faulty_proxy(f"http://{address}/") as url:
-        outage(go, "--nodes=1", f"--receiver={address}", f"--receiver-url={url}", f"--report={tmp_path}")
+        outage(
+            go_flag(), "--nodes=1", f"--receiver={address}", f"--receiver-url={url}", f"--report={tmp_path}"
+        )
     [run] = runs(tmp_path)
     assert (run["failures"], run["duplicates"], run["copied"]) == (["1 missing", "1 late", "1 wrong"], 1, 1)
 
@@ -138,7 +146,7 @@ def test_a_rule_that_does_not_inhibit_is_caught(tmp_path):
         "--group-wait=3s",
         "--tolerance=30s",
     )
-    (tmp_path / "wrong.yml").write_text(outage(*flags, "--print-config").stdout.replace("eu-0", "eu-9"))
+    (tmp_path / "wrong.yml").write_text(config_for(*flags).replace("eu-0", "eu-9"))
     # The first flag that the tool adds names its own configuration.
     script = f'shift; exec {shlex.join(program("amfast"))} --config.file={tmp_path}/wrong.yml "$@"'
     done = outage(*flags, f"--program=sh -c {shlex.quote(script)} sh", "--nodes=1", f"--report={tmp_path}")
@@ -148,21 +156,23 @@ def test_a_rule_that_does_not_inhibit_is_caught(tmp_path):
 
 def test_a_running_node_passes_one_trial_after_another(tmp_path):
     receiver = f"--receiver=127.0.0.1:{free_port()}"
-    with server("amfast", tmp_path, outage(receiver, "--print-config").stdout) as port:
+    with server("amfast", tmp_path, config_for(receiver)) as port:
         done = outage(receiver, f"--target=127.0.0.1:{port}", "--search", "--max-alerts=40")
     assert done.returncode == 0, done.stdout + done.stderr
     assert "| largest outage that passed | 40 alerts |\n| smallest that failed | none |" in done.stdout
 
 
 def test_a_node_with_another_configuration_gets_no_alert_and_the_user_gets_the_right_one(tmp_path):
-    with server("amfast", tmp_path) as port:
+    with server("go", tmp_path) as port:
         done = outage(f"--receiver=127.0.0.1:{free_port()}", f"--target=127.0.0.1:{port}")
         assert (done.returncode, counted(port)) == (2, 0)
     assert "It needs this configuration:\n\nroute:" in done.stderr
 
 
 def test_a_node_that_cannot_reach_the_receiver_is_found_before_the_outage():
-    done = outage(AMFAST, "--nodes=1", "--tolerance=100ms", f"--receiver-url=http://127.0.0.1:{free_port()}/")
+    done = outage(
+        go_flag(), "--nodes=1", "--tolerance=100ms", f"--receiver-url=http://127.0.0.1:{free_port()}/"
+    )
     assert (done.returncode, done.stdout) == (2, "")
     assert "a first alert was not notified" in done.stderr
 
@@ -172,7 +182,7 @@ def test_a_dead_node_and_a_pause_of_the_tool_are_both_reported():
         os.kill(nodes[1], signal.SIGKILL)
         assert any("the alerts last" in line for line in tool.stderr)
         tool.send_signal(signal.SIGSTOP)
-        time.sleep(0.2)
+        stays_quiet(0.2)
         tool.send_signal(signal.SIGCONT)
         report, _ = tool.communicate(timeout=60)
     assert tool.returncode == 1
@@ -256,7 +266,7 @@ def test_a_program_that_brings_a_file_of_its_own_gets_no_alert_of_the_users(tmp_
     pager = f"http://127.0.0.1:{free_port()}/"
     config = {"route": {"receiver": "r"}, "receivers": [{"name": "r", "slack_configs": [{"api_url": pager}]}]}
     (tmp_path / "am.yml").write_text(json.dumps(config))
-    script = f'shift; exec {shlex.join(program("amfast"))} --config.file={tmp_path}/am.yml "$@"'
+    script = f'shift; exec {shlex.join(program("go"))} --config.file={tmp_path}/am.yml "$@"'
     done = outage(f"--config.file={tmp_path}/am.yml", f"--program=sh -c {shlex.quote(script)} sh")
     assert (done.returncode, done.stdout) == (2, "")
     assert "may page people" in done.stderr

@@ -7,7 +7,7 @@ import subprocess
 import pytest
 
 from amfast.programs.load.outage.scenario import OutageScenario
-from tests.integration.loaded_servers import CONFIG, LOAD, ROOT, counted, page, program, server
+from tests.integration.loaded_servers import CONFIG, LOAD, ROOT, counted, load_here, page, program, server
 from tests.support.node_process import NodeProcess
 from tests.support.ports import free_port
 
@@ -16,6 +16,8 @@ OUTAGE = ("outage", "--alerts=10", "--silences=1")
 
 
 def load(*flags: str) -> subprocess.CompletedProcess[str]:
+    if flags[0] != "outage":
+        return load_here(*flags)
     return subprocess.run([*LOAD, *flags], cwd=ROOT, capture_output=True, text=True, timeout=60, check=False)
 
 
@@ -37,7 +39,7 @@ def printed(address: str) -> str:
 def test_a_webhook_that_leads_elsewhere_gets_nothing_in_any_mode_without_the_flag(kind, tmp_path):
     tool, pager = f"127.0.0.1:{free_port()}", f"127.0.0.1:{free_port()}"
     (other := tmp_path / "other").mkdir()
-    with server(kind, tmp_path, printed(tool).replace(tool, pager)) as port, server(kind, other) as harmless:
+    with server(kind, tmp_path, printed(tool).replace(tool, pager)) as port, server("go", other) as harmless:
         paging, first = f"127.0.0.1:{port}", f"--target=127.0.0.1:{harmless}"
         for flags in (
             (*FEW, first, f"--target={paging}"),
@@ -65,13 +67,13 @@ def test_a_robot_in_the_extra_file_is_seen(tmp_path):
 
 
 def test_a_node_whose_status_cannot_be_read_is_refused(tmp_path):
-    with server("amfast", tmp_path) as port:
+    with server("go", tmp_path) as port:
         assert "status 404" in refusal([port], *FEW, f"--target=127.0.0.1:{port}/elsewhere")
 
 
 def test_a_program_that_brings_receivers_of_its_own_is_refused(tmp_path):
     (own := tmp_path / "own.yml").write_text(printed(f"127.0.0.1:{free_port()}"))
-    script = f'shift; exec {shlex.join(program("amfast"))} --config.file={own} "$@"'
+    script = f'shift; exec {shlex.join(program("go"))} --config.file={own} "$@"'
     assert "may page people" in refusal([], *OUTAGE, "--nodes=1", f"--program=sh -c {shlex.quote(script)} sh")
 
 

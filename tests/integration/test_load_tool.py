@@ -6,16 +6,16 @@ import shutil
 import signal
 import subprocess
 import sys
-import time
 
 import pytest
 
-from tests.integration.loaded_servers import CONFIG, LOAD, ROOT, counted, page, server
+from tests.integration.loaded_servers import CONFIG, LOAD, ROOT, counted, load_here, page, server
+from tests.support.waiting import wait_until
 
 
-def load(*flags: str, status: int = 0) -> subprocess.CompletedProcess[str]:
+def load(*flags: str) -> subprocess.CompletedProcess[str]:
     done = subprocess.run([*LOAD, *flags], cwd=ROOT, capture_output=True, text=True, timeout=60, check=False)
-    assert done.returncode == status, done.stderr
+    assert done.returncode == 0, done.stderr
     return done
 
 
@@ -52,14 +52,15 @@ def test_every_sender_sends_to_every_target(tmp_path):
     first, second = tmp_path / "1", tmp_path / "2"
     first.mkdir()
     second.mkdir()
-    with server("amfast", first) as one, server("amfast", second) as other:
-        load(
+    with server("go", first) as one, server("go", second) as other:
+        done = load_here(
             f"--target=127.0.0.1:{one}",
             f"--target=127.0.0.1:{other}",
             "--alerts=70",
             "--senders=3",
             "--rounds=2",
         )
+        assert done.returncode == 0, done.stderr
         assert counted(one) == counted(other) == 70 * 3 * 2
 
 
@@ -87,7 +88,7 @@ def test_open_pages_ask_when_an_event_comes_and_silences_mute_some_alerts(tmp_pa
 def test_a_signal_ends_it_with_the_report_of_what_was_done(tmp_path, number):
     command = [*LOAD, "--duration=1h", f"--report={tmp_path / 'out'}"]
     with (
-        server("amfast", tmp_path) as port,
+        server("go", tmp_path) as port,
         subprocess.Popen(
             ["env", "--default-signal=HUP", *command, f"--target=127.0.0.1:{port}"],  # nohup has it ignored
             cwd=ROOT,
@@ -97,9 +98,7 @@ def test_a_signal_ends_it_with_the_report_of_what_was_done(tmp_path, number):
         ) as process,
     ):
         try:
-            deadline = time.monotonic() + 60
-            while counted(port) < 2000 and time.monotonic() < deadline:
-                time.sleep(0.05)
+            wait_until(lambda: counted(port) >= 2000, "the alerts do not arrive")
             process.send_signal(number)
             out, err = process.communicate(timeout=60)
         finally:
@@ -110,16 +109,14 @@ def test_a_signal_ends_it_with_the_report_of_what_was_done(tmp_path, number):
 
 
 def test_a_server_that_goes_away_is_counted_and_the_exit_status_says_so(tmp_path):
-    with server("amfast", tmp_path) as port:
+    with server("go", tmp_path) as port:
         process = subprocess.Popen(
             [*LOAD, f"--target=127.0.0.1:{port}", "--duration=8s", "--alerts=200"],
             cwd=ROOT,
             stdout=subprocess.PIPE,
             text=True,
         )
-        deadline = time.monotonic() + 60
-        while counted(port) < 200 and time.monotonic() < deadline:
-            time.sleep(0.05)
+        wait_until(lambda: counted(port) >= 200, "the alerts do not arrive")
     out, _ = process.communicate(timeout=60)
     assert process.returncode == 1
     assert "connection lost" in out

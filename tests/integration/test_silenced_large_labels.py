@@ -15,8 +15,6 @@ from tests.support.waiting import eventually
 
 SILENCES = 300
 CHARS = 300_000
-LATER_S = 1.5
-"""This is time for three more flushes of each group."""
 CONFIG = {
     "route": {
         "receiver": "r",
@@ -55,7 +53,8 @@ def test_nobody_is_notified_of_an_alert_that_one_of_many_silences_mutes(
                 {"labels": {"alertname": f"Told{number}", "message": f"{message} {number} is slow"}},
             ])  # fmt: skip
         eventually(lambda: len(notified(sink)) == 4, "the others are notified")
-        time.sleep(LATER_S)
+        posts = len(sink.posts())
+        sink.posts(posts + 4)  # Before these repeats, each group has flushed twice more.
         assert notified(sink) == {f"Told{number}" for number in range(4)}
         silences = {one["labels"]["alertname"]: len(one["status"]["silencedBy"]) for one in node.alerts()}
         assert silences == {

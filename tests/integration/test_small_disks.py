@@ -51,6 +51,10 @@ class SmallDisk:
         finally:
             node.close()
 
+    def take(self, data: Path) -> None:
+        """Get the files of an earlier run."""
+        shutil.copytree(data, self.files, dirs_exist_ok=True)
+
     def used_by_history(self) -> int:
         return sum(file.stat().st_size for file in self.files.glob("history.db*"))
 
@@ -87,6 +91,21 @@ def fire(node: OurAlertmanager, name: str, mebibytes: int) -> None:
         ]
         node.post_alerts(alerts)
         newest_entry(node)
+
+
+@pytest.fixture(scope="module")
+def stopped_run(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    folder = tmp_path_factory.mktemp("earlier")
+    with contextlib.closing(OurAlertmanager(folder, CONFIG, more=["--no-storage.alerts"])) as node:
+        fire(node, "Old", 4)
+        fire(node, "New", 1)
+    return folder / "data"
+
+
+@pytest.fixture
+def earlier(stopped_run: Path, tmp_path: Path) -> Path:
+    """The data of a node whose history has old alerts and new ones, in a copy that the test may change."""
+    return shutil.copytree(stopped_run, tmp_path / "earlier")
 
 
 def newest_entry(node: OurAlertmanager, query: str = "") -> dict[str, Any]:
@@ -132,9 +151,10 @@ def test_on_a_disk_that_others_have_filled_silences_get_room_from_the_history(
 
 
 @pytest.mark.parametrize("size", ["100MB", "0"], ids=["on", "switched off"])
-def test_the_history_of_an_earlier_run_gives_room_from_the_first_moment(disk: SmallDisk, size: str) -> None:
-    with disk.node("--no-storage.alerts") as node:
-        fire(node, "Old", 2)
+def test_the_history_of_an_earlier_run_gives_room_from_the_first_moment(
+    disk: SmallDisk, earlier: Path, size: str
+) -> None:
+    disk.take(earlier)
     disk.fill()
     with disk.node(f"--history.size={size}", end=signal.SIGKILL) as node:
         made = make_silences(node)
@@ -144,14 +164,10 @@ def test_the_history_of_an_earlier_run_gives_room_from_the_first_moment(disk: Sm
 
 @pytest.mark.parametrize("version", AS_VERSION)
 def test_a_history_that_is_converted_on_a_full_disk_gives_room_and_keeps_its_newest_entries(
-    disk: SmallDisk, tmp_path: Path, version: int
+    disk: SmallDisk, earlier: Path, version: int
 ) -> None:
-    with disk.node("--no-storage.alerts") as node:
-        fire(node, "Old", 4)
-        fire(node, "New", 1)
-    shutil.copy(disk.files / "history.db", tmp_path)
-    make_old(tmp_path / "history.db", version)
-    shutil.copy(tmp_path / "history.db", disk.files)
+    make_old(earlier / "history.db", version)
+    disk.take(earlier)
     disk.fill()
     with disk.node("--no-storage.alerts", end=signal.SIGKILL) as node:
         made = make_silences(node)
@@ -161,17 +177,13 @@ def test_a_history_that_is_converted_on_a_full_disk_gives_room_and_keeps_its_new
 
 
 def test_a_history_whose_write_ahead_log_has_filled_the_disk_keeps_its_newest_entries(
-    disk: SmallDisk, tmp_path: Path
+    disk: SmallDisk, earlier: Path
 ) -> None:
     """Earlier versions leave such a log. SQLite can change nothing before it has copied that into the database."""
-    with disk.node("--no-storage.alerts") as node:
-        fire(node, "Old", 4)
-        fire(node, "New", 1)
-    shutil.copy(disk.files / "history.db", tmp_path)
-    with contextlib.closing(sqlite3.connect(tmp_path / "history.db")) as connection:
+    with contextlib.closing(sqlite3.connect(earlier / "history.db")) as connection:
         connection.executescript("PRAGMA journal_mode = WAL; CREATE TABLE grown AS SELECT zeroblob(100000)")
-        for name in ("history.db", "history.db-wal"):
-            shutil.copy(tmp_path / name, disk.files)
+        disk.take(earlier)
+        (disk.files / "history.db-shm").unlink()
     disk.fill()
     with disk.node("--no-storage.alerts", end=signal.SIGKILL) as node:
         made = make_silences(node)

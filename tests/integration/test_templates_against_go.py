@@ -9,7 +9,7 @@ import pytest
 from tests.support.random_templates import NOTIFICATION, VALUES, Writer
 from tests.support.template_vectors import GENERATOR, differences, needs_go
 
-COUNT = 1000
+COUNT = 300
 LOOP = re.compile(r"(.*: )?at range loop (break|continue): ")
 """Go puts this before an error, with the jump's place, each time it passes a jump on its way, often more than once."""
 

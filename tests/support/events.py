@@ -8,7 +8,6 @@ import json
 import re
 import sys
 import tempfile
-import time
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -16,10 +15,10 @@ from typing import Any
 
 from tests.support.reference import ReferenceAlertmanager
 from tests.support.sink import Sink
+from tests.support.waiting import eventually
 
 FACTS = Path(__file__).parents[1] / "vectors" / "events.json"
 UNNAMED_FACTS = FACTS.with_name("events_unnamed.json")
-_WITHIN_S = 60.0
 _ZERO = "0001-01-01T00:00:00Z"
 
 _CONFIG = """
@@ -71,10 +70,11 @@ def events_of(program: type[ReferenceAlertmanager], folder: Path, *, is_named: b
         return [json.loads(line) for line in file.read_text().rpartition("\n")[0].split("\n")]
 
     def wait_for(done: Callable[[list[Event]], bool]) -> None:
-        deadline = time.monotonic() + _WITHIN_S
-        while not done(lines()):
-            assert time.monotonic() < deadline, [next(iter(event["data"])) for event in lines()]
-            time.sleep(0.02)
+        def is_done() -> bool:
+            assert done(events := lines()), [next(iter(event["data"])) for event in events]
+            return True
+
+        eventually(is_done, "the events are recorded")
 
     try:
         config = _CONFIG.replace("URL", sink.url("/hook"))

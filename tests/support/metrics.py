@@ -6,7 +6,6 @@
 import json
 import sys
 import tempfile
-import time
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any, TypedDict
@@ -15,13 +14,13 @@ from tests.support.certificates import Authority, tls_file
 from tests.support.reference import ReferenceAlertmanager
 from tests.support.scrapes import families
 from tests.support.sink import Sink
+from tests.support.waiting import wait_until
 
 FACTS = Path(__file__).parents[1] / "vectors" / "metrics.json"
 FEATURES = {
     "plain": "event-recorder",
     "more labels": "event-recorder,receiver-name-in-metrics,group-key-in-metrics,alert-names-in-metrics",
 }
-_WITHIN_S = 60.0
 _LEFT_OUT = ("go_", "alertmanager_api_connect_")
 _TYPES = {0: "counter", 1: "gauge", 2: "summary", 4: "histogram"}
 
@@ -122,15 +121,13 @@ def _happen(node: ReferenceAlertmanager) -> None:
     names = ["Dead", "Muted", "Inactive", "Source", "Target", "Silenced", "Limited", "Limited"]
     node.post_alerts([{"labels": {"alertname": name, "i": str(i)}} for i, name in enumerate(names)])
     node.alerts()
-    deadline = time.monotonic() + _WITHIN_S
     series = {"alertmanager_notifications_suppressed_total": 4, "alertmanager_events_recorded_total": 14}
-    while any(
-        name not in found or len(found[name].metric) < count
-        for found in (families(node.scrape()),)
-        for name, count in series.items()
-    ):
-        assert time.monotonic() < deadline
-        time.sleep(0.1)
+
+    def has_all_series() -> bool:
+        found = families(node.scrape())
+        return all(name in found and len(found[name].metric) >= count for name, count in series.items())
+
+    wait_until(has_all_series, f"series are missing of {series}")
 
 
 def _fact(family: Any) -> Fact:

@@ -11,7 +11,6 @@ import re
 import ssl
 import sys
 import tempfile
-import time
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
@@ -24,6 +23,7 @@ from cryptography.hazmat.primitives.asymmetric import padding, rsa
 from tests.support.certificates import Authority
 from tests.support.recording_server import DONE, GRANTED, Neighbourhood, RecordingServer, Reply
 from tests.support.reference import ReferenceAlertmanager
+from tests.support.waiting import stays_quiet
 
 FACTS = Path(__file__).parents[1] / "vectors" / "outbound.json"
 
@@ -185,7 +185,7 @@ def run(
                 alerts = [(name, n) for name, n in alerts if n]
             alertmanager.post_alerts([{"labels": {"way": name, "n": str(n)}} for name, n in alerts])
             if expected is None:
-                time.sleep(4)
+                stays_quiet(4)  # Whoever records does not know how many requests will come.
             else:
                 outside.wait(lambda: all(len(places[n].seen) >= len(expected[n]) for n in places), 60)
         finally:

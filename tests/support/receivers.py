@@ -43,7 +43,6 @@ import ssl
 import sys
 import tempfile
 import textwrap
-import time
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -59,6 +58,7 @@ from tests.support.aws import environment
 from tests.support.certificates import Authority
 from tests.support.recording_server import DONE, Neighbourhood, RecordingServer, Reply
 from tests.support.reference import ReferenceAlertmanager
+from tests.support.waiting import stays_quiet, wait_until
 
 FOLDER = Path(__file__).parents[1]
 Seen = dict[str, list[list[dict[str, Any]]]]
@@ -308,7 +308,7 @@ def _go_through(
             outside.wait(
                 lambda wanted=wanted: all(len(places[k].requests()) >= wanted[k] for k in wanted), _WITHIN_S
             )
-            time.sleep(_EXTRA_S)
+            stays_quiet(_EXTRA_S)  # A request too many would come now.
         for key, place in taking_part.items():
             steps[key].append(place.requests()[before[key] :])
     return steps
@@ -331,10 +331,10 @@ def _post_together(alertmanager: ReferenceAlertmanager, alerts: list[dict[str, A
         }
     )
     alertmanager.post_alerts(alerts)
-    deadline = time.monotonic() + _WITHIN_S
-    while sum(len(group["alerts"]) for group in alertmanager.groups()) < len(alerts):
-        assert time.monotonic() < deadline, "the alerts are not in their groups"
-        time.sleep(0.05)
+    wait_until(
+        lambda: sum(len(group["alerts"]) for group in alertmanager.groups()) >= len(alerts),
+        "the alerts are not in their groups",
+    )
     alertmanager.expire_silence(silence)
 
 

@@ -9,7 +9,6 @@ import ssl
 import sys
 import tempfile
 import threading
-import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
@@ -167,7 +166,7 @@ tracing:
             alertmanager.post_alerts([{"labels": {"alertname": "A", "b": "1"}}])
             alertmanager.alerts()
             outside.wait(lambda: bool(place.seen), 60)
-            time.sleep(1)  # what comes after the webhook
+            collector.wait_for("dispatch.AggregationGroup.flush")
         finally:
             alertmanager.close()  # sends the rest
         assert collector.requests[0][0] == "/v1/traces"
