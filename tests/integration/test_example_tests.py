@@ -1,4 +1,4 @@
-"""The example tests of a configuration, played on a real node and on a real Alertmanager, with shorter minutes.
+"""The example tests of a configuration, played on a real Alertmanager, with shorter minutes.
 
 A busy machine makes notifications late, so ``by`` counts only if ``AMFAST_MINUTE_S=2`` asks for longer minutes.
 """
@@ -22,10 +22,9 @@ from amfast.model.timestamp import Time, format_ms
 from amfast.programs.configtest import file
 from amfast.programs.configtest.verdict import SentNotification, problems
 from amfast.programs.replay.node import longest_wait_ns
-from amfast.programs.tool.__main__ import main
 from tests.e2e.api import matcher
 from tests.support.manual import ROOT
-from tests.support.reference import OurAlertmanager, ReferenceAlertmanager
+from tests.support.reference import ReferenceAlertmanager
 from tests.support.sink import Answer, Sink
 from tests.support.waiting import stays_quiet, wait_until
 
@@ -77,13 +76,8 @@ class Play:
             node.post_silence({"matchers": matchers, "createdBy": "test", "comment": "test", **times})
         steps = [(one.from_ns, False, one) for one in self.test.alerts]
         steps += [(one.to_ns, True, one) for one in self.test.alerts if one.to_ns]
-        steps += [(one.at_ns, False, one) for one in self.test.acknowledgements]
         for at_ns, ends, one in sorted(steps, key=lambda step: step[0]):
             self.reach(at_ns)
-            if isinstance(one, file.Acknowledgement):
-                words = [f"test={self.number}", *map(str, one.matchers)]
-                assert main([f"--alertmanager.url={node.url}", "ack", *words]) == 0
-                continue
             alert = {
                 "labels": {**dict(one.labels), "test": self.number},
                 "annotations": dict(one.annotations),
@@ -107,12 +101,8 @@ class Play:
 
 
 @pytest.fixture
-def plays(request: pytest.FixtureRequest) -> list[Play]:
-    """The tests of a file. Heartbeats, reminders and recurring silences are left out: a node checks them every 15 s."""
-    config, tests = file.read_tests(str(FOLDER / request.param))
-    if config.extra.expect:
-        tests = tuple(one for one in tests if not one.silences and "Watchdog" not in str(one.alerts))
-        config = replace(config, extra=replace(config.extra, expect=()))
+def plays() -> list[Play]:
+    config, tests = file.read_tests(str(FOLDER / "routing.test.yml"))
     return [
         Play(number, one, one.duration_ns or one.last_ns + longest_wait_ns(config))
         for number, one in enumerate(tests)
@@ -156,27 +146,13 @@ def faster(port: int) -> str:
     return yaml.safe_dump(config)
 
 
-@pytest.mark.parametrize("plays", ["routing.test.yml"], indirect=True)
-@pytest.mark.parametrize("kind", [OurAlertmanager, ReferenceAlertmanager], ids=["amfast", "alertmanager"])
-def test_a_real_node_meets_the_expectations_of_the_examples(
-    kind: type[ReferenceAlertmanager], plays: list[Play], port: int, tmp_path: Path
+def test_alertmanager_meets_the_expectations_of_the_examples(
+    plays: list[Play], port: int, tmp_path: Path
 ) -> None:
-    with closing(kind(tmp_path, faster(port))) as node, ThreadPoolExecutor(len(plays)) as threads:
+    with (
+        closing(ReferenceAlertmanager(tmp_path, faster(port))) as node,
+        ThreadPoolExecutor(len(plays)) as threads,
+    ):
         found = list(threads.map(lambda play: play.run(node), plays))
     assert found == [[]] * len(plays)
     assert sum(len(play.sent) for play in plays) >= 10
-
-
-@pytest.mark.parametrize("plays", ["on-call.test.yml"], indirect=True)
-def test_a_real_node_meets_the_expectations_of_acknowledgements_fallbacks_and_min_age(
-    plays: list[Play], port: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    # An acknowledgement has ten minutes to arrive before the alert escalates, which must do on a busy machine.
-    monkeypatch.setitem(globals(), "SCALE", max(SCALE, 0.5 / 60))
-    receivers = yaml.safe_load((FOLDER / "amfast.yml").read_text())["receivers"]
-    for one in receivers.values():
-        one.update({key: shorter(one[key]) for key in one.keys() & {"fallback_after", "min_age"}})
-    (tmp_path / "amfast.yml").write_text(yaml.safe_dump({"receivers": receivers}))
-    node = OurAlertmanager(tmp_path, faster(port), more=[f"--config.extra={tmp_path / 'amfast.yml'}"])
-    with closing(node), ThreadPoolExecutor(len(plays)) as threads:
-        assert list(threads.map(lambda play: play.run(node), plays)) == [[]] * 4

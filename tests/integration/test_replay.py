@@ -11,7 +11,6 @@ from amfast.model.timestamp import Time, format_nano
 from amfast.programs.tool.__main__ import main
 from amfast.programs.tool.api import Api, ApiError
 from tests.support.nodes import Nodes
-from tests.support.ports import free_port
 from tests.support.reference import OurAlertmanager
 from tests.support.sink import Sink
 from tests.support.tool_on_nodes import AT_NODE, connect_tool
@@ -160,19 +159,17 @@ def test_a_shorter_name_of_a_secret_file_is_not_taken_for_the_same(
 
 
 def test_a_file_that_has_reached_only_the_asked_member_is_not_called_unchanged(
-    tmp_path: Path, capsysbinary: pytest.CaptureFixture[bytes]
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsysbinary: pytest.CaptureFixture[bytes]
 ) -> None:
-    config, gossip = "route: {receiver: a}\nreceivers: [{name: a}]\n", f"127.0.0.1:{free_port()}"
-    (other := tmp_path / "other").mkdir()
-    joining = "--cluster.listen-address=127.0.0.1:0", f"--cluster.peer={gossip}"
-    with (
-        closing(OurAlertmanager(tmp_path, config, more=[f"--cluster.listen-address={gossip}"])) as node,
-        closing(OurAlertmanager(other, config, more=joining)) as peer,
-    ):
-        words = ["replay", f"--alertmanager.url={node.url}", f"--config.file={tmp_path / 'alertmanager.yml'}"]
+    config = "route: {receiver: a}\nreceivers: [{name: a}]\n"
+    (tmp_path / "new.yml").write_text(config)
+    with connect_tool(Nodes(config, 2).with_histories(tmp_path), monkeypatch) as nodes:
+        words = ["replay", AT_NODE, f"--config.file={tmp_path / 'new.yml'}"]
         assert main(words) == 0
-        peer.reload(config.replace("receiver: a", "receiver: a, group_wait: 1m"))
-        wait_until(lambda: main(words) == 3)
+        nodes.config = config.replace("receiver: a", "receiver: a, group_wait: 1m")
+        nodes.restart(1)
+        nodes.pass_s(30)
+        assert main(words) == 3
         assert b"whether anything changes for the other members" in capsysbinary.readouterr().out
 
 

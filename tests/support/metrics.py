@@ -101,7 +101,7 @@ def metrics_of(program: type[ReferenceAlertmanager], folder: Path, features: str
             found = families(node.scrape())
             return {name: _fact(family) for name, family in found.items() if not name.startswith(_LEFT_OUT)}
         finally:
-            node.close()
+            node.kill()  # An orderly stop takes seconds here.
     finally:
         sink.close()
 
