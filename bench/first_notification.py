@@ -23,7 +23,7 @@ from amfast.config.receivers import BUILT
 from tests.blackbox.kinds import COSTLY
 from tests.support.certificates import Authority
 from tests.support.every_kind import ACCEPTED, entry
-from tests.support.mail_server import Mailbox
+from tests.support.mail_server import RecordingMailServer
 from tests.support.recording_server import Neighbourhood, RecordingServer, Reply
 from tests.support.services.base import Call
 from tests.support.services.sns import SnsService
@@ -60,7 +60,7 @@ class _Service(RecordingServer):
         return ACCEPTED
 
 
-class _MailService(Mailbox):
+class _MailService(RecordingMailServer):
     """Accepts every mail, and notes when it came."""
 
     def __init__(self) -> None:

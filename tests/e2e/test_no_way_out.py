@@ -13,7 +13,7 @@ import pytest
 from amfast.config.receivers import BUILT
 from tests.support.certificates import Authority
 from tests.support.every_kind import Friendly
-from tests.support.mail_server import Mailbox
+from tests.support.mail_server import RecordingMailServer
 from tests.support.name_server import ASKING_IT, NameServer
 from tests.support.ports import free_port
 from tests.support.recording_server import Neighbourhood
@@ -73,7 +73,7 @@ class FarAway:
     def __init__(self, names: NameServer, authority: Authority) -> None:
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         tls.load_cert_chain(*authority.sign("outside", dns=tuple(names.asked)))
-        self._web, self._mail = Friendly(tls=tls, tls_port=443), Mailbox(port=587)
+        self._web, self._mail = Friendly(tls=tls, tls_port=443), RecordingMailServer(port=587)
         self.close = Neighbourhood([self._web, self._mail]).close
         names.answers = True
 

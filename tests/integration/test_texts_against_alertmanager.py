@@ -22,7 +22,7 @@ from amfast.model.notification import Notification
 from amfast.model.timestamp import NS, ZERO, Time
 from amfast.template.data import Data, data_of
 from tests.models.flush_alerts import PlainAlerts
-from tests.support.mail_server import Mailbox
+from tests.support.mail_server import RecordingMailServer
 from tests.support.recording_server import Neighbourhood
 from tests.support.reference import StableAlertmanager
 from tests.support.sink import Sink
@@ -127,7 +127,7 @@ class Received:
 
 @pytest.fixture(scope="module")
 def received(tmp_path_factory: pytest.TempPathFactory) -> Received:
-    mailbox = Mailbox()
+    mailbox = RecordingMailServer()
     mails = mailbox.handler.mails
     with closing(Sink()) as sink, closing(Neighbourhood([mailbox])):
         text = configuration(sink.url(""), f"127.0.0.1:{mailbox.port}")

@@ -25,7 +25,7 @@ class MailCase(Case):
 
 
 @dataclass
-class MailPlace(mail_server.Mailbox, Place):
+class MailPlace(mail_server.RecordingMailServer, Place):
     """The mail server of one case. It accepts everything."""
 
     def __post_init__(self) -> None:

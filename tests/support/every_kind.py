@@ -4,7 +4,7 @@ import json
 from collections.abc import Mapping
 from typing import Any, Final
 
-from tests.support.mail_server import Mailbox
+from tests.support.mail_server import RecordingMailServer
 from tests.support.recording_server import RecordingServer, Reply
 
 _ENTRIES: Final[Mapping[str, str]] = {
@@ -57,4 +57,4 @@ class Friendly(RecordingServer):
 
 def friendly(kind: str, **more: Any) -> RecordingServer:
     """The server for a kind; ``more`` is as for any :class:`RecordingServer`."""
-    return (Mailbox if kind == "email" else Friendly)(**more)
+    return (RecordingMailServer if kind == "email" else Friendly)(**more)

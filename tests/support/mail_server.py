@@ -282,7 +282,7 @@ async def mail_server(
 
 
 @dataclass
-class Mailbox(RecordingServer):
+class RecordingMailServer(RecordingServer):
     """Puts the server into a ``Neighbourhood``. By default it offers no extension."""
 
     handler: MailServer = field(default_factory=lambda: MailServer(offers=()))
