@@ -85,7 +85,7 @@ class Play:
         for end in ends:
             end()
 
-    def go_on_by_chance(self) -> None:
+    def go_on_by_chance(self, is_enough: Callable[[], bool]) -> None:
         nodes, random = self._nodes, self._random
         # For each trouble, the chances that it begins and that it ends at a step.
         chances = {
@@ -95,7 +95,7 @@ class Play:
             self._cut: (0.1, 0.15),
         }
         under_way: dict[object, EndTrouble] = {}
-        while nodes.now_s < PLAY_S:
+        while nodes.now_s < PLAY_S and not is_enough():
             nodes.pass_s(random.uniform(5, 25))
             for name in random.sample(NAMES, 2):
                 self._post(name)
@@ -145,7 +145,21 @@ class Seen(NamedTuple):
     history: list[str]
 
 
-def play(folder: Path, seed: int) -> Seen:
+def messages_of(nodes: Nodes) -> list[tuple[object, ...]]:
+    return sorted(
+        (
+            sent.time_us // 10**6,
+            sent.receiver,
+            sent.group,
+            tuple(sorted(sent.firing)),
+            tuple(sorted(sent.resolved)),
+        )
+        for sent in nodes.notified
+    )
+
+
+def play(folder: Path, seed: int, expected: Seen | None = None) -> Seen:
+    """The play ends early after a message that ``expected`` lacks."""
     nodes = Nodes(json.dumps(CONFIG), 2, " ".join(HOSTS), json.dumps(EXTRA))
     nodes.with_equal_delays().without_probes().with_histories(folder)
     # The ways read the clock and draw random numbers in different orders, which must not move any time.
@@ -154,12 +168,8 @@ def play(folder: Path, seed: int) -> Seen:
     with patch.object(back_off, "BACKOFF_JITTER", 0), patch.object(sim_receiver, "_WORK_S_MAX", 0), nodes:
         troubles = Play(nodes, seed)
         troubles.mute_before_the_fallback_is_due()
-        troubles.go_on_by_chance()
-        messages = [
-            (sent.time_us // 10**6, sent.receiver, sent.group, sorted(sent.firing), sorted(sent.resolved))
-            for sent in nodes.notified
-        ]
-        return Seen(sorted(messages), sorted(history_of(nodes)))
+        troubles.go_on_by_chance(lambda: bool(expected and set(messages_of(nodes)) - set(expected.messages)))
+        return Seen(messages_of(nodes), sorted(history_of(nodes)))
 
 
 def history_of(nodes: Nodes) -> list[str]:
@@ -225,4 +235,4 @@ def test_both_ways_send_and_record_the_same_at_the_same_times(on_long_way, tmp_p
 def test_the_comparison_fails_if_the_short_way_omits(omission, on_long_way, monkeypatch, tmp_path):
     long = on_long_way(OMISSIONS_SEED)
     omit_from_short_way(monkeypatch, omission)
-    assert play(tmp_path, OMISSIONS_SEED) != long
+    assert play(tmp_path, OMISSIONS_SEED, long) != long
