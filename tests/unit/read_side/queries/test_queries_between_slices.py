@@ -12,6 +12,7 @@ from amfast.model.timestamp import NS, format_nano
 from amfast.web.ports import AlertFilter, LabelsAsked, SummaryPage
 from tests.support.alert_side import FAR_NS, AlertSide, Nobody
 from tests.support.alerts import at
+from tests.support.seed import SEED
 from tests.support.virtual import VirtualClock, run_virtual
 
 CONFIG = """
@@ -128,13 +129,12 @@ ASKING: dict[str, Callable[[Life], Awaitable[bytes]]] = {
 @pytest.mark.parametrize("what", ASKING)
 def test_each_answer_is_whole_whatever_happens_meanwhile(what: str) -> None:
     async def main(clock: VirtualClock) -> None:
-        for seed in range(2):
-            life = Life(clock, seed)
-            await life.side.dispatcher.run()
-            clock.sleep = life.between_slices  # type: ignore[method-assign]
-            for _ in range(2):
-                assert json.loads(await ASKING[what](life)) is not None
-            clock.sleep = life._slept  # type: ignore[method-assign]
-            await life.side.dispatcher.stop()
+        life = Life(clock, SEED)
+        await life.side.dispatcher.run()
+        clock.sleep = life.between_slices  # type: ignore[method-assign]
+        for _ in range(2):
+            assert json.loads(await ASKING[what](life)) is not None
+        clock.sleep = life._slept  # type: ignore[method-assign]
+        await life.side.dispatcher.stop()
 
     run_virtual(main)
