@@ -40,6 +40,8 @@ DIRECTIVES = {
 }
 
 sources = [] if VARIANT == "none" else sorted(Path("amfast/_ext").rglob("*.pyx"))
+# The largest come first, so that no core works long after the others.
+sources.sort(key=lambda source: -source.stat().st_size)
 extensions = [
     Extension(
         ".".join(source.with_suffix("").parts),
