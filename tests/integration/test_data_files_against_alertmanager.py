@@ -9,12 +9,13 @@ from typing import Any
 
 import pytest
 
+from amfast.programs.virtual.loop import START_NS
 from amfast.storage.recovery import record_end
-from tests.support.fallbacks import Site
+from tests.support.fallbacks import CONFIG as FALLBACK_CONFIG
+from tests.support.fallbacks import EXTRA, with_pager_down
+from tests.support.nodes import Nodes
 from tests.support.official_records import OFFICIAL, delimited, undelimited
 from tests.support.reference import PARTNERS, OurAlertmanager, ReferenceAlertmanager, StableAlertmanager
-from tests.support.states import marshalled
-from tests.support.virtual import VirtualClock, run_virtual
 
 CONFIG = "route: {receiver: d}\nreceivers: [{name: d}]\n"
 NOW_S = int(time.time())
@@ -163,12 +164,13 @@ def test_nothing_is_lost_on_the_way_from_one_program_to_the_other_and_back(
 def test_alertmanager_keeps_what_a_fallback_has_written_into_the_log(
     tmp_path: Path, partner: type[ReferenceAlertmanager]
 ) -> None:
-    async def main(clock: VirtualClock) -> bytes:
-        clock.skew_ns = NOW_S * 10**9 - clock.now_ns() - 200 * 10**9
-        async with Site(clock) as site:
-            site.post({"i": "a"})
-            await clock.sleep(130)
-            return marshalled(site.nodes[0].nflog)
+    nodes = Nodes(FALLBACK_CONFIG, extra=EXTRA)
+    nodes.nodes[0].wall.wrong_ns = (NOW_S - 200) * 10**9 - START_NS
+    with with_pager_down(nodes):
+        nodes.post({"i": "a"})
+        nodes.pass_s(130)
+        nodes.restart(0)
+        written = nodes.nodes[0].machine.names["nflog"].data
 
     def entries() -> dict[str, Any]:
         found = list(map(OFFICIAL["MeshEntry"].FromString, records(tmp_path / "data" / "nflog")))
@@ -177,7 +179,7 @@ def test_alertmanager_keeps_what_a_fallback_has_written_into_the_log(
         return {mesh.entry.receiver.group_name: mesh for mesh in found}
 
     (tmp_path / "data").mkdir()
-    (tmp_path / "data" / "nflog").write_bytes(run_virtual(main))
+    (tmp_path / "data" / "nflog").write_bytes(written)
     before = entries()
     # The second name keeps the inode in use, or a file that is written twice could get it again.
     (tmp_path / "ours").hardlink_to(tmp_path / "data" / "nflog")
@@ -185,4 +187,4 @@ def test_alertmanager_keeps_what_a_fallback_has_written_into_the_log(
         pass
     assert not (tmp_path / "data" / "nflog").samefile(tmp_path / "ours"), "it has written the file anew"
     assert entries() == before
-    assert before.keys() == {"pager (failing)", "pager (outage)", "sms (fallback of pager)"}
+    assert before.keys() == {"pager (failing)", "pager (outage)", "pager (owed)", "sms (fallback of pager)"}

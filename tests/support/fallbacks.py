@@ -1,19 +1,19 @@
-"""A node whose pager has a fallback, and ways to make that pager fail."""
+"""Nodes whose pager has a fallback, and the texts that a receiver of any kind gets."""
 
 import email
 import email.policy
-from collections.abc import Mapping
-from typing import Any
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from urllib.parse import unquote_plus
 
-from amfast.client.answers import Answer
+from amfast.config.receivers.robots import ROBOTS
 from amfast.model.notification import NotifyError
 from amfast.receivers.mail.client import Format, Mail
-from tests.support.every_kind import ACCEPTED
+from tests.support.every_kind import ACCEPTED, entry
+from tests.support.nodes import Nodes
 from tests.support.recording_server import Reply
-from tests.support.services.base import Call, as_text
-from tests.support.small_cluster import DeliveryCluster, Hook
-from tests.support.virtual import VirtualClock
+from tests.support.services.base import Call, Service, as_text
+from tests.support.services.hook import Hook
 
 CONFIG = """
 route: {receiver: pager, group_by: [g], group_wait: 0s, group_interval: 5m, repeat_interval: 1h}
@@ -25,44 +25,55 @@ inhibit_rules: [{source_matchers: [i=source], target_matchers: [i=a]}]
 """
 EXTRA = "receivers: {pager: {fallback: sms, fallback_after: 2m}, sms: {fallback: third, fallback_after: 10s}}"
 A, B = {"i": "a"}, {"i": "b"}
+OTHER = {"i": "b", "g": "other"}
 DOWN, REFUSED = as_text(503, "maintenance"), as_text(403, "wrong key")
 
 
-class Site(DeliveryCluster):
-    """A cluster whose pager is down."""
-
-    def __init__(
-        self,
-        clock: VirtualClock,
-        nodes: int = 1,
-        interval: str = "5m",
-        config: str = CONFIG,
-        extra: str = EXTRA,
-    ) -> None:
-        self.pager, self.sms, self.third = (Hook(lambda: clock.elapsed_s) for _ in range(3))
-        self.pager.outage = DOWN
-        services = {"pager": self.pager, "sms": self.sms, "third": self.third}
-        super().__init__(clock, config.replace("5m", interval), services, nodes, extra)
-
-    @property
-    def reason(self) -> str:
-        return self.sms.arrived[0].message["routeLabels"]["amfast_fallback_reason"]
+@contextmanager
+def with_pager_down(nodes: Nodes) -> Iterator[tuple[Nodes, Hook, Hook]]:
+    """Start nodes, and give them with the mocks of their pager, which is down, and of its fallback."""
+    pager, sms, _ = (nodes.serve(host, Hook) for host in ("pager", "sms", "third"))
+    pager.outage = DOWN
+    with nodes:
+        yield nodes, pager, sms
 
 
-class Everything:
-    """Takes the requests and mails of every kind, and keeps them as text."""
+def pager_down(size: int = 1, interval: str = "5m", config: str = CONFIG, extra: str = EXTRA):
+    return with_pager_down(Nodes(config.replace("5m", interval), size, extra=extra))
 
-    def __init__(self) -> None:
-        self.text = ""
 
-    async def request(self, _method: str, url: str, *, body: bytes | None, **_more: Any) -> Answer:
-        if url.startswith("http://pager"):
-            return Answer(403, b"wrong key", {})
-        self.text += unquote_plus(url + (body or b"").decode())
-        accepted = (
-            '{"code": 0}' if "msg_type" in self.text else ACCEPTED[2]
-        )  # Feishu has a verdict of its own.
-        return Answer(200, accepted.encode(), {"content-type": "application/json"})
+def reason(sms: Hook) -> str:
+    return sms.arrived[0].message["routeLabels"]["amfast_fallback_reason"]
+
+
+def fail_only_a(nodes: Nodes) -> None:
+    """Have the pager accept every message but those about the alert ``a``."""
+    nodes.hosts["pager"].service.outage = None
+    nodes.hosts["pager"].respond(as_text(500, "cannot store this"), containing='"i":"a"')
+
+
+def fail_once(nodes: Nodes, then_s: float) -> None:
+    """Have an alert fire for 20 s while the pager is down, and wait until so long after its start."""
+    nodes.post(A)
+    nodes.pass_s(20)
+    nodes.post(A, ends_in_s=0)
+    nodes.pass_s(then_s - 20)
+
+
+def regroup(nodes: Nodes) -> None:
+    nodes.config = nodes.config.replace("group_by: [g]", "group_by: [i]")
+    nodes.reload()
+
+
+class Everything(Service):
+    """Accepts the requests and mails of every kind, and keeps them as text."""
+
+    text = ""
+
+    def answer(self, call: Call) -> Reply:
+        self.text += " ".join(call.query.values()) + unquote_plus(call.body.decode())
+        is_feishu = "msg_type" in self.text
+        return 200, {"Content-Type": "application/json"}, '{"code": 0}' if is_feishu else ACCEPTED[2]
 
     async def send(self, _config: object, mail: Mail) -> Mapping[str, NotifyError]:
         message = email.message_from_bytes(await mail.render(Format()), policy=email.policy.default)
@@ -70,36 +81,25 @@ class Everything:
         return {}
 
 
-ROBOTS = ("dingtalk", "feishu", "wecom")
-OTHER = {"i": "b", "g": "other"}
+@contextmanager
+def of_kind(
+    kind: str, receiver: str, keys: str = "", extra: str = "", config: str = CONFIG
+) -> Iterator[tuple[Nodes, Everything]]:
+    """A node on which ``pager`` or ``sms`` is of this kind. For ``sms``, the pager rejects all and falls back to it.
 
-
-class Choosy(Hook):
-    """Takes every message but those about the alert ``a``."""
-
-    refusal = as_text(500, "cannot store this")
-
-    def answer(self, call: Call) -> Reply:
-        is_about_a = any(alert["labels"]["i"] == "a" for alert in call.json()["alerts"])
-        return self.refusal if is_about_a else super().answer(call)
-
-
-def choosy_pager(site: Site) -> Choosy:
-    pager = Choosy(lambda: site.clock.elapsed_s)
-    for node in site.nodes:
-        node.services["pager"] = pager
-    return pager
-
-
-async def fail_once(site: Site, then_s: float) -> None:
-    """Have an alert fire for 20 s while the pager is down, and wait until a time."""
-    site.post(A)
-    await site.clock.sleep(20)
-    site.post(A, is_resolved=True)
-    await site.clock.sleep(then_s - 20)
-
-
-async def regroup(site: Site) -> None:
-    site.config = site.config.replace("group_by: [g]", "group_by: [i]")
-    for node in site.nodes:
-        await node.coordinator.reload()
+    ``keys`` are for the integration, and ``extra`` is for its receiver in ``amfast.yml``.
+    """
+    own = ""
+    if kind in ROBOTS:
+        extra = f"{kind}_configs: [{{url: 'http://robot/'}}]"
+    else:
+        address = "token: t0k3n, user_key: us3r" if kind == "pushover" else entry(kind, 1, "")
+        own = f"{kind}_configs: [{{{address.replace('127.0.0.1', 'service')}, {keys}}}]"
+    fallback = "pager: {fallback: sms}, " if receiver == "sms" else ""
+    config = config.replace(f"webhook_configs: [{{url: 'http://{receiver}/'}}]", own).replace(": 5m", ": 5s")
+    nodes = Nodes(config, extra=f"receivers: {{{fallback}{receiver}: {{{extra}}}}}")
+    everything = nodes.mail = nodes.serve("service", Everything)
+    nodes.hosts["robot"] = nodes.hosts["api.pushover.net"] = nodes.hosts["service"]
+    nodes.serve("pager", Hook).outage = REFUSED
+    with nodes:
+        yield nodes, everything

@@ -13,7 +13,6 @@ from contextvars import ContextVar
 from itertools import count
 from pathlib import Path
 from random import Random
-from types import SimpleNamespace
 from typing import Any, Final, NamedTuple
 from unittest.mock import patch
 
@@ -24,7 +23,7 @@ from tests.blackbox.wire import Outside
 from tests.sim.contract import node as contract_node
 from tests.sim.contract.receiver import SimReceiver
 from tests.sim.network import SimNetwork
-from tests.support import nodes, small_cluster
+from tests.support import nodes
 from tests.support.attempts.files import ACCEPTED, RecordedAttempt, RecordedTest
 
 _NAME_MAX: Final = 100
@@ -90,9 +89,8 @@ def _steady_services(outside: Outside) -> None:
 class _Recorder:
     def __init__(self, attempts: list[RecordedAttempt]) -> None:
         self._attempts = attempts
-        self._clusters: dict[VirtualLoop | small_cluster.DeliveryCluster, int] = {}
-        self._places: dict[VirtualProcess | Integration, _Place] = {}
-        """Whole nodes are known by their process, and members of a small cluster by their integrations."""
+        self._clusters: dict[VirtualLoop, int] = {}
+        self._places: dict[VirtualProcess, _Place] = {}
         self._names: dict[int, str] = {}
         self._failures: Counter[tuple[int, str]] = Counter()
         self._last_ended_seed = ""
@@ -105,11 +103,6 @@ class _Recorder:
 
         return [
             *(patch.object(kind, "notify", self._watched(kind.notify)) for kind in _INTEGRATIONS.values()),
-            patch.dict(_INTEGRATIONS, {name: self._placing(kind) for name, kind in _INTEGRATIONS.items()}),
-            patch.object(
-                small_cluster, "random", SimpleNamespace(Random=lambda seed: self._steadied(Random(seed)))
-            ),
-            _after(small_cluster.DeliveryCluster, "__init__", self._number_of),
             patch.object(contract_node, "App", app),
             patch.object(asyncio.events, "TimerHandle", _TimerInOrder),
             patch.object(nodes, "_Ticking", _SteadyTicking),
@@ -124,36 +117,17 @@ class _Recorder:
         rng.random = lambda: Random(f"back-off {self._last_ended_seed}").random()
         return rng
 
-    def _number_of(self, cluster: VirtualLoop | small_cluster.DeliveryCluster) -> int:
-        return self._clusters.setdefault(cluster, len(self._clusters))
-
-    def _placing(self, kind: Callable[..., Integration]) -> Callable[..., Integration]:
-        def build(config: object, index: int, client: Any, *others: Any) -> Integration:
-            integration = kind(config, index, client, *others)
-            if isinstance(client, small_cluster.Member):
-                cluster, node = client._cluster, client.position
-            else:
-                # The members share their mail client, which leaves the node unknown.
-                owners = (one for one in reversed(self._clusters) if vars(one).get("mail", one) is client)
-                cluster, node = next(owners, None), -1
-            if cluster is not None:
-                self._places[integration] = _Place(
-                    self._number_of(cluster), node, lambda: cluster.clock.elapsed_s
-                )
-            return integration
-
-        return build
-
     def _on_start(self, node: contract_node.ContractNode) -> None:
         loop = node._context.loop
-        self._places[node.process] = _Place(self._number_of(loop), node.index, lambda: loop.now_us / 1e6)
+        cluster = self._clusters.setdefault(loop, len(self._clusters))
+        self._places[node.process] = _Place(cluster, node.index, lambda: loop.now_us / 1e6)
         node.disk._random.random = lambda: 0.5
 
     def _watched(self, usual: Callable[..., Any]) -> Callable[..., Any]:
         async def notify(integration: Integration, notification: Notification) -> None:
             process = _PROCESS.get(None)
-            place = self._places.get(process or integration)
-            if place is None or (process and not process.alive):
+            place = self._places.get(process)
+            if place is None or not process.alive:
                 await usual(integration, notification)
                 return
             attempt = self._attempt(place, integration, notification)

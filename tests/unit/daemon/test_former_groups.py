@@ -9,8 +9,6 @@ from amfast._ext.codec.pb import EntryFields, encode_entry
 from tests.support.edits import DB1, DB2, config, edit, end, fire_for, heard, hook
 from tests.support.nodes import Nodes
 from tests.support.services.on_call import OpsgenieService
-from tests.support.small_cluster import DeliveryCluster
-from tests.support.virtual import run_virtual
 
 PAGER = {"team": ["pager"]}
 BEFORE, WIDER = config(PAGER), config(PAGER, matcher="team=~db|cache")
@@ -209,23 +207,20 @@ def test_an_incident_is_not_closed_while_another_receiver_has_it_open_in_the_sam
             {"route": {"receiver": receiver, "group_by": ["alertname"]}, "receivers": receivers}
         )
 
-    async def main(clock):
-        genie = OpsgenieService(lambda: clock.elapsed_s)
-        async with DeliveryCluster(clock, handed_to("team"), {"genie": genie}) as cluster:
-            cluster.post(DB1)
-            await clock.sleep(60)
-            cluster.config = handed_to("ops")
-            await cluster.nodes[0].coordinator.reload()
-            cluster.post(DB2)
-            await clock.sleep(400)
-            cluster.post(DB1, is_resolved=True)
-            await clock.sleep(900)
-            assert not any(call.path.endswith("/close") for call in genie.calls)
-            cluster.post(DB2, is_resolved=True)
-            await clock.sleep(400)
-            assert genie.calls[-1].path.endswith("/close")
-
-    run_virtual(main)
+    with Nodes(handed_to("team")) as nodes:
+        genie = nodes.serve("genie", OpsgenieService)
+        nodes.post(DB1)
+        nodes.pass_s(60)
+        nodes.config = handed_to("ops")
+        nodes.reload()
+        nodes.post(DB2)
+        nodes.pass_s(400)
+        nodes.post(DB1, ends_in_s=0)
+        nodes.pass_s(900)
+        assert not any(call.path.endswith("/close") for call in genie.calls)
+        nodes.post(DB2, ends_in_s=0)
+        nodes.pass_s(400)
+        assert genie.calls[-1].path.endswith("/close")
 
 
 def test_a_peers_entries_with_many_alerts_are_examined_one_at_a_time() -> None:

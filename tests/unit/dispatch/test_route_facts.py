@@ -10,7 +10,7 @@ from amfast.dispatch.route_cache import RouteCache
 from amfast.dispatch.value_kinds import KINDS_MAX, ValueKinds
 from amfast.model.timestamp import NS
 from tests.support.alerts import alert
-from tests.support.small_cluster import DeliveryCluster
+from tests.support.nodes import Nodes
 from tests.support.virtual import run_virtual
 from tests.unit.dispatch.dispatchers import build, route
 
@@ -33,11 +33,8 @@ time_intervals: [{name: day, time_intervals: [{times: [{start_time: "08:00", end
 
 @pytest.fixture
 def dispatcher():
-    async def main(clock):
-        async with DeliveryCluster(clock, CONFIG, {}, extra="receivers: {lead: {min_age: 10m}}") as cluster:
-            return cluster.nodes[0].coordinator.dispatcher
-
-    return run_virtual(main)
+    with Nodes(CONFIG, extra="receivers: {lead: {min_age: 10m}}") as nodes:
+        yield nodes.nodes[0].app._coordinator.dispatcher
 
 
 def test_only_an_escalation_receiver_takes_the_timers_of_other_routes_and_it_is_relieved_by_no_pager_nor_itself(

@@ -1,15 +1,16 @@
 """Services that limit their rate or fail, and configurations and alerts for them."""
 
+import asyncio
 import re
+from collections.abc import Callable
+from itertools import chain, repeat
 
-from amfast.client.errors import HttpError
-from amfast.events import NotNotified
-from amfast.model.outcome_words import NEVER_ARRIVED, NEVER_CONFIRMED
+from tests.support.nodes import Nodes
 from tests.support.recording_server import Reply
 from tests.support.services.base import Arrival, Call, Rate, Refusal, Service, as_json, as_text, whole_seconds
+from tests.support.services.hook import Hook
+from tests.support.services.hosts import Host
 from tests.support.services.slack import SlackService
-from tests.support.small_cluster import DeliveryCluster, Hook
-from tests.support.virtual import VirtualClock
 
 SLACK = "slack_configs: [{api_url: 'http://chat/hook'}]"
 SLACK_RESOLVED = "slack_configs: [{api_url: 'http://chat/hook', send_resolved: true}]"
@@ -82,18 +83,18 @@ class StrictSlack(SlackService):
 class Chat(Service):
     """Answers as Telegram and Discord do, with the time to wait only in the body."""
 
-    def __init__(self, clock: VirtualClock, *rates: Rate) -> None:
-        super().__init__(lambda: clock.elapsed_s)
-        self._rates = rates
-
     def answer(self, call: Call) -> Reply:
-        self.keep_rate("chat", self._rates)
+        self.keep_rate("chat")
         self.arrive("chat", [call.body.decode()], None)
         return as_json(200, {"ok": True, "id": "1", "errcode": 0})
 
     def too_often(self, wait_s: float) -> Reply:
         wait = {"retry_after": whole_seconds(wait_s)}
         return as_json(429, {"ok": False, "error_code": 429, "parameters": wait, **wait})
+
+
+class LimitedChat(Chat):
+    rates = (Rate(20, 60),)
 
 
 class Closed(Hook):
@@ -114,31 +115,35 @@ NOTHING_ELSE = "webhook_configs: []"
 DOWN = as_text(503, "maintenance")
 
 
-def never_arrived(cluster: DeliveryCluster) -> list[str]:
+def unlimited[S: Service](mock: type[S]) -> Callable[[object], S]:
+    """For ``Nodes.serve``: a mock without a clock, which enforces no rate."""
+    return lambda _now_s: mock()
+
+
+def metrics(nodes: Nodes, name: str) -> list[float]:
+    """The value of a metric at each node."""
+    return [nodes.metric(name, node.index) for node in nodes.nodes]
+
+
+def lost(nodes: Nodes) -> float:
+    """How many notifications the cluster has given up."""
+    return sum(metrics(nodes, "amfast_notifications_lost_total"))
+
+
+def never_arrived(nodes: Nodes) -> list[str]:
     """The groups of which the history says that their notification never arrived."""
-    lost = [event for event in cluster.history if isinstance(event, NotNotified)]
-    return sorted(
-        event.group.labels["i"] for event in lost if event.error.startswith((NEVER_ARRIVED, NEVER_CONFIRMED))
-    )
+    failures = nodes.get("history?event=failed&limit=1000")["entries"]
+    return sorted(one["group"]["labels"]["i"] for one in failures if one["error"].startswith("never arrived"))
 
 
-def giving_up(clock: VirtualClock, after_s: float):
-    """No request reaches the service, and each ends without an answer."""
+def answer_late(host: Host, *delays_s: float) -> None:
+    """Have a service handle each request at once, and its answers take this long. The last delay is repeated."""
+    take, delays = host.take, chain(delays_s, repeat(delays_s[-1]))
 
-    async def unanswered(*_what: str, **_more: object) -> None:
-        if after_s:
-            await clock.sleep(after_s)
-        raise HttpError("no answer", lost=True)
+    async def late(node: int, call: Call) -> Reply:
+        delay_s = next(delays)
+        reply = await take(node, call)
+        await asyncio.sleep(delay_s)
+        return reply
 
-    return unanswered
-
-
-def answering_late(clock: VirtualClock, request, latency_s: float):
-    """The service gets a request at once, and its answer takes long."""
-
-    async def late(*what: str, **more: object):
-        answer = await request(*what, **more)
-        await clock.sleep(latency_s)
-        return answer
-
-    return late
+    host.take = late

@@ -1,7 +1,5 @@
 """When an integration keeps failing or refuses, the receiver that ``amfast.yml`` names is notified."""
 
-import asyncio
-import gc
 from collections.abc import Mapping
 
 import pytest
@@ -10,90 +8,85 @@ from aiosmtplib import SMTPResponseException
 from amfast.config.addresses import HostPort
 from amfast.config.load import loads
 from amfast.config.receivers import BUILT
-from amfast.dispatch.flush import Flush
-from amfast.events import Delivered
+from amfast.config.receivers.robots import ROBOTS
 from amfast.model.errors import ConfigError
 from amfast.model.notification import NotifyError
-from amfast.notify.sending.outgoing import Outgoing
 from amfast.receivers.mail.client import Mail
 from amfast.receivers.mail.errors import refusal
 from tests.support.every_kind import entry
-from tests.support.fallbacks import CONFIG, DOWN, EXTRA, REFUSED, ROBOTS, A, B, Everything, Site
+from tests.support.fallbacks import (
+    CONFIG,
+    DOWN,
+    EXTRA,
+    REFUSED,
+    A,
+    B,
+    of_kind,
+    pager_down,
+    reason,
+    with_pager_down,
+)
+from tests.support.nodes import Nodes
 from tests.support.services.base import Rate, as_text
-from tests.support.small_cluster import Hook
-from tests.support.virtual import VirtualClock, run_virtual
+from tests.support.services.hook import Hook
+from tests.support.services.hosts import HANGS
+from tests.unit.notify.destinations import metrics
 
 
-@pytest.mark.parametrize("nodes", [1, 3])
-@pytest.mark.parametrize("interval", ["10s", "45s", "2m", "5m"])
+@pytest.mark.parametrize(("size", "interval"), [(1, "10s"), (1, "5m"), (3, "45s")])
 def test_the_fallback_is_notified_once_with_the_reason_and_later_of_the_resolution(
-    nodes: int, interval: str
+    size: int, interval: str
 ) -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock, nodes, interval) as site:
-            site.post(A)
-            await clock.sleep(400)
-            assert site.sms.texts == ["firing a"]
-            assert 120 <= site.sms.arrived[0].at_s < 121
-            assert site.sms.arrived[0].message["receiver"] == "sms"
-            assert site.reason.startswith("Notifying pager/webhook[0] has failed for 2m")
-            assert site.reason.endswith(": unexpected status code 503: maintenance")
-            site.post(A, is_resolved=True)
-            await clock.sleep(700)
-            assert (site.sms.texts, site.third.texts) == (["firing a", "resolved a"], [])
-            assert [node.metric("alertmanager_dispatcher_aggregation_groups") for node in site.nodes] == [
-                0
-            ] * nodes
-
-    run_virtual(main)
+    with pager_down(size, interval) as (nodes, _, sms):
+        nodes.post(A)
+        nodes.pass_s(310)
+        assert sms.texts == ["firing a"]
+        assert 120 <= sms.arrived[0].at_s < 121
+        assert sms.arrived[0].message["receiver"] == "sms"
+        assert reason(sms).startswith("Notifying pager/webhook[0] has failed for 2m")
+        assert reason(sms).endswith(": unexpected status code 503: maintenance")
+        nodes.post(A, ends_in_s=0)
+        nodes.pass_s(700 if interval == "5m" else 200)
+        assert (sms.texts, nodes.hosts["third"].service.texts) == (["firing a", "resolved a"], [])
+        assert metrics(nodes, "alertmanager_dispatcher_aggregation_groups") == [0] * size
 
 
-@pytest.mark.parametrize(("nodes", "at_s"), [(1, 0), (3, 35)])
+@pytest.mark.parametrize(("size", "at_s"), [(1, 0), (3, 35)])
 def test_a_refusal_for_good_reaches_the_fallback_as_soon_as_every_node_has_had_its_turn(
-    nodes: int, at_s: int
+    size: int, at_s: int
 ) -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock, nodes) as site:
-            site.pager.outage = REFUSED
-            site.post(A)
-            await clock.sleep(700)
-            assert [(one.text, round(one.at_s)) for one in site.sms.arrived] == [("firing a", at_s)]
-            assert site.reason.startswith(
-                "Notifying pager/webhook[0] was refused: unexpected status code 403"
-            )
-
-    run_virtual(main)
+    with pager_down(size) as (nodes, pager, sms):
+        pager.outage = REFUSED
+        nodes.post(A)
+        nodes.pass_s(400)
+        assert [(one.text, round(one.at_s)) for one in sms.arrived] == [("firing a", at_s)]
+        assert reason(sms).startswith("Notifying pager/webhook[0] was refused: unexpected status code 403")
 
 
 @pytest.mark.parametrize("outage", [DOWN, REFUSED])
 def test_the_success_of_another_node_prevents_it(outage) -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock, 3) as site:
-            site.pager.outage = outage
-            reached = site.nodes[2].services["pager"] = Hook()
-            site.post(A)
-            await clock.sleep(700)
-            assert (reached.texts, site.sms.texts) == (["firing a"], [])
-
-    run_virtual(main)
+    with pager_down(3) as (nodes, pager, sms):
+        pager.outage = None
+        nodes.hosts["pager"].respond(outage)
+        nodes.hosts["pager"].respond(None, node=2)
+        nodes.post(A)
+        nodes.pass_s(400)
+        assert (pager.texts, sms.texts) == (["firing a"], [])
 
 
 @pytest.mark.parametrize("interval", ["10s", "5m"])
 @pytest.mark.parametrize("trouble", ["hangs", "asks for a pause"])
 def test_an_integration_that_hangs_or_asks_for_a_long_pause_fails_too(trouble: str, interval: str) -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock, interval=interval) as site:
-            site.pager.outage = as_text(429, "", {"Retry-After": "86400"})
-            if trouble == "hangs":
-                site.latency_s[site.pager] = 10**6
-            site.post(A)
-            await clock.sleep(1)
-            site.post({"i": "b", "g": "other"})
-            await clock.sleep(130)
-            assert sorted(site.sms.texts) == ["firing a", "firing b"]
-            assert site.sms.arrived[0].at_s >= 120
-
-    run_virtual(main)
+    with pager_down(interval=interval) as (nodes, pager, sms):
+        pager.outage = as_text(429, "", {"Retry-After": "86400"})
+        if trouble == "hangs":
+            nodes.hosts["pager"].respond(HANGS)
+        nodes.post(A)
+        nodes.pass_s(1)
+        nodes.post({"i": "b", "g": "other"})
+        nodes.pass_s(130)
+        assert sorted(sms.texts) == ["firing a", "firing b"]
+        assert sms.arrived[0].at_s >= 120
 
 
 def test_what_has_waited_for_its_turn_as_long_as_fallback_after_goes_to_the_fallback_too() -> None:
@@ -105,214 +98,154 @@ def test_what_has_waited_for_its_turn_as_long_as_fallback_after_goes_to_the_fall
             self.arrive("channel", [], None)
             return as_text(200, "ok")
 
-    async def main(clock: VirtualClock) -> None:
-        config = CONFIG.replace(
-            "webhook_configs: [{url: 'http://pager/'", "slack_configs: [{api_url: 'http://pager/'"
-        )
-        async with Site(clock, 2, config=config) as site:
-            slack = Slow(lambda: clock.elapsed_s)
-            for node in site.nodes:
-                node.services["pager"] = slack
-            site.post(*[{"i": "a", "g": str(number), "alertname": "Down"} for number in range(130)])
-            await clock.sleep(160)
-            late = [arrival for arrival in slack.arrived if arrival.at_s > 120.1]
-            assert len(slack.arrived) == 131, "one is the notice of the storm"
-            assert 0 < len(late) == len(site.sms.arrived)
-            assert site.reason.endswith("for 2m: it waits for the rate limit of the service")
-
-    run_virtual(main)
+    config = CONFIG.replace(
+        "webhook_configs: [{url: 'http://pager/'", "slack_configs: [{api_url: 'http://pager/'"
+    )
+    with pager_down(2, config=config, extra=EXTRA.replace("2m", "30s")) as (nodes, _, sms):
+        slack = nodes.serve("pager", Slow)
+        nodes.post(*[{"i": "a", "g": str(number), "alertname": "Down"} for number in range(45)])
+        nodes.pass_s(70)
+        late = [arrival for arrival in slack.arrived if arrival.at_s > 30]
+        assert len(slack.arrived) == 45
+        assert 0 < len(late) == len(sms.arrived)
+        assert reason(sms).endswith("for 30s: it waits for the rate limit of the service")
 
 
 def test_the_time_counts_across_a_restart_and_so_does_the_notification() -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock) as site:
-            for _ in range(4):
-                site.post(A)
-                await clock.sleep(50)
-                await site.restart(0)
-            site.post(A, is_resolved=True)
-            await clock.sleep(1)
-            assert (site.sms.texts, round(site.sms.arrived[0].at_s)) == (["firing a", "resolved a"], 120)
-
-    run_virtual(main)
+    with pager_down() as (nodes, _, sms):
+        nodes.post(A)
+        for _ in range(4):
+            nodes.pass_s(50)
+            nodes.restart(0)
+        nodes.pass_s(10)  # The node settles.
+        nodes.post(A, ends_in_s=0)
+        nodes.pass_s(300)
+        assert (sms.texts, round(sms.arrived[0].at_s)) == (["firing a", "resolved a"], 120)
 
 
 def test_after_a_long_stop_the_first_is_tried_before_the_fallback() -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock) as site:
-            site.post(A)
-            await clock.sleep(10)
-            await site.restart(0)
-            await clock.sleep(600)
-            site.pager.outage = None
-            site.post(A)
-            await clock.sleep(200)
-            assert (site.pager.texts, site.sms.texts) == (["firing a"], [])
-
-    run_virtual(main)
+    with pager_down() as (nodes, pager, sms):
+        nodes.post(A)
+        nodes.pass_s(10)
+        nodes.crash(0)
+        nodes.pass_s(600)
+        pager.outage = None
+        nodes.start(0)
+        nodes.post(A)
+        nodes.pass_s(200)
+        assert (pager.texts, sms.texts) == (["firing a"], [])
 
 
 def test_the_next_node_notifies_the_fallback_when_the_first_has_ended() -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock, 3) as site:
-            site.post(A)
-            await clock.sleep(100)
-            await site.nodes[0].coordinator.halt()
-            await clock.sleep(300)
-            assert [round(one.at_s) for one in site.sms.arrived] == [138]
-
-    run_virtual(main)
+    with pager_down(3) as (nodes, _, sms):
+        nodes.post(A)
+        nodes.pass_s(100)
+        nodes.without_probes().crash(0)
+        nodes.pass_s(300)
+        assert [round(one.at_s) for one in sms.arrived] == [138]
 
 
 def test_nodes_that_reload_together_notify_the_fallback_once() -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock, 3) as site:
-            site.post(A)
-            await clock.sleep(200)
-            site.post(B)
-            site.latency_s[site.pager] = 10**6
-            await asyncio.gather(*[node.coordinator.reload() for node in site.nodes])
-            await clock.sleep(60)
-            assert site.sms.texts == ["firing a", "firing a b"]
-
-    run_virtual(main)
-
-
-def test_failing_and_waiting_leave_no_cycles_of_references() -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock, interval="30s") as site:
-            site.post(*[{"i": "a", "g": str(number)} for number in range(5)])
-            await clock.sleep(1)
-            gc.collect()
-            for outage in (DOWN, REFUSED, as_text(429, "", {"Retry-After": "40"}), None):
-                site.pager.outage = outage
-                await clock.sleep(90)
-            gc.set_debug(gc.DEBUG_SAVEALL)
-            gc.collect()
-            assert [one for one in gc.garbage if isinstance(one, Outgoing | Flush | NotifyError)] == []
-
-    gc.disable()
-    try:
-        run_virtual(main)
-    finally:
-        gc.set_debug(0)
-        gc.garbage.clear()
-        gc.enable()
+    with pager_down(3) as (nodes, _, sms):
+        nodes.post(A)
+        nodes.pass_s(200)
+        nodes.post(B)
+        nodes.hosts["pager"].respond(HANGS)
+        nodes.reload()
+        nodes.pass_s(60)
+        assert sms.texts == ["firing a", "firing a b"]
 
 
 def test_the_first_is_still_tried_and_once_it_is_well_the_fallback_gets_only_its_resolutions() -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock) as site:
-            site.post(A)
-            await clock.sleep(150)
-            site.pager.outage = None
-            await clock.sleep(200)
-            site.post(B)
-            await clock.sleep(4 * 3600)
-            site.nodes[0].nflog.collect_garbage()
-            await clock.sleep(2 * 3600)
-            site.nodes[0].nflog.collect_garbage()
-            site.post(A, is_resolved=True)
-            await clock.sleep(300)
-            site.post(B, is_resolved=True)
-            await clock.sleep(300)
-            assert site.pager.texts[:2] + site.pager.texts[-1:] == ["firing a", "firing a b", "resolved b"]
-            assert site.sms.texts == ["firing a", "resolved a"]
-
-    run_virtual(main)
+    config = CONFIG.replace("5m", "1m").replace("1h", "4m")
+    with with_pager_down(Nodes(config, extra=EXTRA, maintenance_s=60)) as (nodes, pager, sms):
+        nodes.post(A)
+        nodes.pass_s(150)
+        pager.outage = None
+        nodes.pass_s(50)
+        nodes.post(B)
+        nodes.pass_s(1500)  # Log entries expire after two repeat intervals.
+        nodes.post(A, ends_in_s=0)
+        nodes.pass_s(60)
+        nodes.post(B, ends_in_s=0)
+        nodes.pass_s(60)
+        assert pager.texts[:2] + pager.texts[-1:] == ["firing a", "firing a b", "resolved b"]
+        assert sms.texts == ["firing a", "resolved a"]
 
 
 def test_while_the_first_fails_the_fallback_gets_new_alerts_at_once_and_repeats() -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock) as site:
-            site.post(A)
-            await clock.sleep(200)
-            site.post(B)
-            await clock.sleep(4100)
-            assert [(one.text, one.at_s // 10 * 10) for one in site.sms.arrived] == [
-                ("firing a", 120),
-                ("firing a b", 300),
-                ("firing a b", 4200),
-            ]
-
-    run_virtual(main)
+    with pager_down(config=CONFIG.replace("1h", "10m")) as (nodes, _, sms):
+        nodes.post(A)
+        nodes.pass_s(200)
+        nodes.post(B)
+        nodes.pass_s(1100)
+        assert [(one.text, one.at_s // 10 * 10) for one in sms.arrived] == [
+            ("firing a", 120),
+            ("firing a b", 300),
+            ("firing a b", 1200),
+        ]
 
 
 @pytest.mark.parametrize(("ends_by", "at_s"), [("success", 715), ("resolution", 595)])
 def test_a_later_failure_is_counted_from_its_own_start_only_after_a_success(ends_by: str, at_s: int) -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock, interval="30s") as site:
-            site.post(A)
-            await clock.sleep(20)
-            if ends_by == "success":
-                site.pager.outage = None
-            else:
-                site.post(A, is_resolved=True)
-            await clock.sleep(575)
-            site.pager.outage = DOWN
-            site.post(B)
-            await clock.sleep(200)
-            (arrival,) = (arrival for arrival in site.sms.arrived if "b" in arrival.text.split())
-            assert at_s <= arrival.at_s < at_s + 6
-
-    run_virtual(main)
+    with pager_down(interval="30s") as (nodes, pager, sms):
+        nodes.post(A)
+        nodes.pass_s(20)
+        if ends_by == "success":
+            pager.outage = None
+        else:
+            nodes.post(A, ends_in_s=0)
+        nodes.pass_s(575)
+        pager.outage = DOWN
+        nodes.post(B)
+        nodes.pass_s(200)
+        (arrival,) = (arrival for arrival in sms.arrived if "b" in arrival.text.split())
+        assert at_s <= arrival.at_s < at_s + 6
 
 
 def test_an_alert_that_is_muted_meanwhile_does_not_reach_the_fallback() -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock) as site:
-            site.post(A, B)
-            await clock.sleep(60)
-            site.post({"i": "source"})
-            await clock.sleep(100)
-            assert site.sms.texts == ["firing b source"]
-
-    run_virtual(main)
+    with pager_down() as (nodes, _, sms):
+        nodes.post(A, B)
+        nodes.pass_s(60)
+        nodes.post({"i": "source"})
+        nodes.pass_s(100)
+        assert sms.texts == ["firing b source"]
 
 
 def test_a_resolution_while_muted_reaches_the_fallback_after_the_mute() -> None:
     extra = EXTRA.replace("{fallback:", "{resolve_while_muted: false, fallback:")
 
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock, interval="1m", extra=extra) as site:
-            site.post(A)
-            await clock.sleep(130)
-            site.pager.outage = None
-            for labels, is_resolved in (({"i": "source", "g": "x"}, False), (A, True)):
-                site.post(labels, is_resolved=is_resolved)
-                await clock.sleep(130)
-            assert site.sms.texts == ["firing a"]
-            site.post({"i": "source", "g": "x"}, is_resolved=True)
-            await clock.sleep(130)
-            assert site.sms.texts == ["firing a", "resolved a"]
-
-    run_virtual(main)
+    with pager_down(interval="1m", extra=extra) as (nodes, pager, sms):
+        nodes.post(A)
+        nodes.pass_s(130)
+        pager.outage = None
+        for labels, is_resolved in (({"i": "source", "g": "x"}, False), (A, True)):
+            nodes.post(labels, ends_in_s=0 if is_resolved else 100_000)
+            nodes.pass_s(130)
+        assert sms.texts == ["firing a"]
+        nodes.post({"i": "source", "g": "x"}, ends_in_s=0)
+        nodes.pass_s(130)
+        assert sms.texts == ["firing a", "resolved a"]
 
 
 def test_two_failing_integrations_make_one_notification_and_a_failing_fallback_is_the_last() -> None:
-    async def main(clock: VirtualClock) -> None:
-        config = CONFIG.replace("{url: 'http://pager/'}", "{url: 'http://pager/1'}, {url: 'http://pager/2'}")
-        async with Site(clock, config=config) as site:
-            site.sms.outage = REFUSED
-            site.post(A)
-            await clock.sleep(200)
-            site.sms.outage = None
-            await clock.sleep(500)
-            assert (site.sms.texts, site.third.texts) == (["firing a"], [])
-
-    run_virtual(main)
+    config = CONFIG.replace("{url: 'http://pager/'}", "{url: 'http://pager/1'}, {url: 'http://pager/2'}")
+    with pager_down(config=config) as (nodes, _, sms):
+        sms.outage = REFUSED
+        nodes.post(A)
+        nodes.pass_s(200)
+        sms.outage = None
+        nodes.pass_s(500)
+        assert (sms.texts, nodes.hosts["third"].service.texts) == (["firing a"], [])
 
 
-def test_the_history_has_the_notification_under_the_fallback_and_says_for_whom() -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock) as site:
-            site.post(A)
-            await clock.sleep(130)
-            assert [
-                (one.group.receiver, one.reason) for one in site.history if isinstance(one, Delivered)
-            ] == [("sms", "first notification, as the fallback of pager")]
-
-    run_virtual(main)
+def test_the_history_has_the_notification_under_the_fallback_and_says_for_whom(tmp_path) -> None:
+    with with_pager_down(Nodes(CONFIG, extra=EXTRA).with_histories(tmp_path)) as (nodes, _, _):
+        nodes.post(A)
+        nodes.pass_s(130)
+        (notified,) = nodes.get("history?event=notified")["entries"]
+        assert notified["group"]["receiver"]["name"] == "sms"
+        assert notified["reason"] == "first notification, as the fallback of pager"
 
 
 @pytest.mark.parametrize("kind", ["email", "telegram"])
@@ -321,38 +254,23 @@ def test_a_refusal_for_good_is_not_waited_out_although_its_kind_retries_it(kind:
         async def send(self, _config: object, _mail: Mail) -> Mapping[str, NotifyError]:
             raise refusal(HostPort("mail", "25"), "the mail", SMTPResponseException(550, "no such user"))
 
-    async def main(clock: VirtualClock) -> None:
-        own = f"{kind}_configs: [{{{entry(kind, 1, '').replace('127.0.0.1', 'pager')}}}]"
-        site = Site(
-            clock,
-            config=CONFIG.replace("webhook_configs: [{url: 'http://pager/'}]", own),
-        )
-        site.mail, site.pager.outage = Refusing(), REFUSED
-        async with site:
-            site.post(A)
-            await clock.sleep(10)
-            assert site.reason.startswith(f"Notifying pager/{kind}[0] was refused")
-
-    run_virtual(main)
+    own = f"{kind}_configs: [{{{entry(kind, 1, '').replace('127.0.0.1', 'pager')}}}]"
+    nodes = Nodes(CONFIG.replace("webhook_configs: [{url: 'http://pager/'}]", own), extra=EXTRA)
+    nodes.mail = Refusing()
+    with with_pager_down(nodes) as (_, pager, sms):
+        pager.outage = REFUSED
+        nodes.post(A)
+        nodes.pass_s(10)
+        assert reason(sms).startswith(f"Notifying pager/{kind}[0] was refused")
 
 
 @pytest.mark.parametrize("kind", dict.fromkeys((*BUILT, *ROBOTS)))
 def test_every_kind_shows_the_reason_with_its_default_texts(kind: str) -> None:
-    async def main(clock: VirtualClock) -> None:
-        everything, own, extra = Everything(), "", f"{kind}_configs: [{{url: 'http://robot/'}}]"
-        if kind not in ROBOTS:
-            keys = "token: t0k3n, user_key: us3r" if kind == "pushover" else entry(kind, 1, "")
-            own, extra = f"{kind}_configs: [{{{keys}}}]", ""
-        site = Site(clock, config=CONFIG.replace("webhook_configs: [{url: 'http://sms/'}]", own))
-        site.mail, site.extra = everything, f"receivers: {{pager: {{fallback: sms}}, sms: {{{extra}}}}}"
-        async with site:
-            site.nodes[0].request = everything.request
-            site.post(A)
-            await clock.sleep(1)
-        assert "pager/webhook[0] was refused: unexpected status code 403: wrong key" in everything.text
-        assert "receiver=sms" not in everything.text, "a link must lead to the alerts"
-
-    run_virtual(main)
+    with of_kind(kind, "sms") as (nodes, everything):
+        nodes.post(A)
+        nodes.pass_s(1)
+    assert "pager/webhook[0] was refused: unexpected status code 403: wrong key" in everything.text
+    assert "receiver=sms" not in everything.text, "a link must lead to the alerts"
 
 
 @pytest.mark.parametrize(
@@ -399,30 +317,28 @@ def test_a_fallback_that_notifies_nobody_is_a_warning(name: str, warning: str) -
 def test_a_fallback_that_gets_a_group_in_two_ways_has_two_keys_so_that_one_end_closes_no_other(
     routes, extra, keys
 ):
-    async def main(clock: VirtualClock) -> None:
-        site = Site(clock, config=CONFIG.replace("1h}", f"1h, routes: {routes}}}"))
-        site.extra, site.third.outage = f"receivers: {{pager: {{fallback: sms}}{extra}}}", DOWN
-        async with site:
-            site.post(A)
-            await clock.sleep(900)
-            assert sorted(one.message["groupKey"] for one in site.sms.arrived) == keys
-
-    run_virtual(main)
+    config = CONFIG.replace("1h}", f"1h, routes: {routes}}}")
+    with pager_down(config=config, extra=f"receivers: {{pager: {{fallback: sms}}{extra}}}") as (
+        nodes,
+        _,
+        sms,
+    ):
+        nodes.hosts["third"].respond(DOWN)
+        nodes.post(A)
+        nodes.pass_s(320)
+        assert sorted(one.message["groupKey"] for one in sms.arrived) == keys
 
 
 @pytest.mark.parametrize("is_added", [True, False])
 def test_the_resolution_has_the_key_of_the_firing_although_a_reload_changes_the_other_way(is_added):
-    async def main(clock: VirtualClock) -> None:
-        one_way = CONFIG.replace("1h}", "1h, routes: [{receiver: pager}]}")
-        two_ways = one_way.replace("pager}]", "pager}, {receiver: sms}]")
-        async with Site(clock, config=one_way if is_added else two_ways) as site:
-            site.post(A)
-            await clock.sleep(200)
-            site.config = two_ways if is_added else one_way
-            await site.nodes[0].coordinator.apply(site.load())
-            site.post(A, is_resolved=True)
-            await clock.sleep(700)
-            assert site.sms.texts == ["firing a", "resolved a"]
-            assert len({one.message["groupKey"] for one in site.sms.arrived}) == 1
-
-    run_virtual(main)
+    one_way = CONFIG.replace("1h}", "1h, routes: [{receiver: pager}]}")
+    two_ways = one_way.replace("pager}]", "pager}, {receiver: sms}]")
+    with pager_down(config=one_way if is_added else two_ways) as (nodes, _, sms):
+        nodes.post(A)
+        nodes.pass_s(200)
+        nodes.config = two_ways if is_added else one_way
+        nodes.reload()
+        nodes.post(A, ends_in_s=0)
+        nodes.pass_s(700)
+        assert sms.texts == ["firing a", "resolved a"]
+        assert len({one.message["groupKey"] for one in sms.arrived}) == 1

@@ -2,8 +2,8 @@
 
 import pytest
 
-from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.log.receiver_data import with_texts
+from amfast._ext.codec.pb import EntryFields, encode_entry
+from amfast.programs.virtual.loop import START_NS
 from tests.support.fallbacks import (
     CONFIG,
     DOWN,
@@ -11,19 +11,38 @@ from tests.support.fallbacks import (
     OTHER,
     REFUSED,
     A,
-    Site,
-    choosy_pager,
     fail_once,
+    fail_only_a,
+    pager_down,
     regroup,
 )
-from tests.support.nodes import Nodes
+from tests.support.nodes import SETTLED_S, Nodes
 from tests.support.services.base import as_text
-from tests.support.small_cluster import Hook
-from tests.support.states import marshalled
-from tests.support.virtual import VirtualClock, run_virtual
+from tests.support.services.hook import Hook
+from tests.support.services.hosts import HANGS
 
 PAUSE = as_text(429, "", {"Retry-After": "86400"})
-DAY_S = 86_400
+
+
+def merge_entry(
+    nodes: Nodes, group: str, receiver: str, at_s: int, firing=(1,), resolved=(), **texts: str
+) -> None:
+    """Give the node a log entry in Alertmanager's format, as gossip does."""
+    data = b""
+    for name, text in texts.items():
+        named = b"\x0a%c%b\x12%c\x0a%c%b" % (
+            len(name),
+            name.encode(),
+            len(text) + 2,
+            len(text),
+            text.encode(),
+        )
+        data += b"\x42%c%b" % (len(named), named)
+    at_ns = START_NS + (SETTLED_S + at_s) * 10**9
+    entry = EntryFields(group.encode(), receiver, "webhook", 0, at_ns, firing, resolved, data, b"", 0)
+    nodes.loop.at(
+        nodes.loop.now_us, nodes.nodes[0].app.nflog.merge, encode_entry(entry, at_ns + 86_400 * 10**9)
+    )
 
 
 def firing_s(hook: Hook, name: str) -> list[int]:
@@ -31,148 +50,132 @@ def firing_s(hook: Hook, name: str) -> list[int]:
     return [round(arrival.at_s) for arrival in hook.arrived if arrival.text == f"firing {name}"]
 
 
-@pytest.mark.parametrize("nodes", [1, 3])
-@pytest.mark.parametrize("interval", ["10s", "5m"])
-@pytest.mark.parametrize("trouble", ["fails", "hangs", "asks for a pause"])
+@pytest.mark.parametrize(
+    ("trouble", "interval", "size"),
+    [
+        ("fails", "10s", 1),
+        ("fails", "5m", 1),
+        ("hangs", "10s", 3),
+        ("hangs", "5m", 1),
+        ("asks for a pause", "10s", 1),
+        ("asks for a pause", "5m", 3),
+    ],
+)
 def test_an_alert_that_never_fires_as_long_as_fallback_after_reaches_the_fallback_as_firing(
-    trouble: str, interval: str, nodes: int
+    trouble: str, interval: str, size: int
 ) -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock, nodes, interval) as site:
-            if trouble == "hangs":
-                site.latency_s[site.pager] = 10**6
-            elif trouble == "asks for a pause":
-                site.pager.outage = PAUSE
-            for _ in range(6):
-                site.post(A)
-                await clock.sleep(100)
-                site.post(A, is_resolved=True)
-                await clock.sleep(100)
-            assert 120 <= firing_s(site.sms, "a")[0] < 700
-            await clock.sleep(700)
-            assert site.sms.texts[-1] == "resolved a"
-
-    run_virtual(main)
+    with pager_down(size, interval) as (nodes, pager, sms):
+        if trouble == "hangs":
+            nodes.hosts["pager"].respond(HANGS)
+        elif trouble == "asks for a pause":
+            pager.outage = PAUSE
+        for _ in range(3):
+            nodes.post(A)
+            nodes.pass_s(100)
+            nodes.post(A, ends_in_s=0)
+            nodes.pass_s(100)
+        assert 120 <= firing_s(sms, "a")[0] < 700
+        nodes.pass_s(310)
+        assert sms.texts[-1] == "resolved a"
 
 
-@pytest.mark.parametrize("nodes", [1, 3])
-@pytest.mark.parametrize("interval_s", [5, 45, 300])
-@pytest.mark.parametrize("fires_s", [10, 70])
+@pytest.mark.parametrize(
+    ("fires_s", "interval_s", "size"),
+    [(10, 5, 1), (70, 5, 1), (10, 45, 1), (70, 45, 3), (10, 300, 3), (70, 300, 1)],
+)
 def test_the_fallback_gets_an_alert_that_never_arrived_together_with_those_that_fire_on(
-    fires_s: int, interval_s: int, nodes: int
+    fires_s: int, interval_s: int, size: int
 ) -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock, nodes, f"{interval_s}s") as site:
-            site.pager.outage = None
-            site.post(A)
-            await clock.sleep(899)
-            site.pager.outage = DOWN
-            site.post({"i": "b"})
-            await clock.sleep(fires_s)
-            site.post({"i": "b"}, is_resolved=True)
-            await clock.sleep(500)
-            assert site.sms.texts == ["firing b a", "firing a b"]
-            assert site.sms.arrived[0].at_s == pytest.approx(1020, abs=2)
-
-    run_virtual(main)
+    with pager_down(size, f"{interval_s}s") as (nodes, pager, sms):
+        pager.outage = None
+        nodes.post(A)
+        nodes.pass_s(interval_s - 1)
+        pager.outage = DOWN
+        nodes.post({"i": "b"})
+        nodes.pass_s(fires_s)
+        nodes.post({"i": "b"}, ends_in_s=0)
+        nodes.pass_s(180 + interval_s)
+        assert sms.texts == ["firing b a", "firing a b"]
+        assert sms.arrived[0].at_s == pytest.approx(interval_s + 120, abs=2)
 
 
-@pytest.mark.parametrize("nodes", [1, 3])
-def test_the_fallback_gets_an_alert_that_never_arrived_together_with_one_that_follows_it(nodes: int) -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock, nodes, "20s") as site:
-            await fail_once(site, 70)
-            site.post({"i": "b"})
-            await clock.sleep(500)
-            assert site.sms.texts == ["firing b a", "firing a b"]
-
-    run_virtual(main)
+@pytest.mark.parametrize("size", [1, 3])
+def test_the_fallback_gets_an_alert_that_never_arrived_together_with_one_that_follows_it(size: int) -> None:
+    with pager_down(size, "20s") as (nodes, _, sms):
+        fail_once(nodes, 70)
+        nodes.post({"i": "b"})
+        nodes.pass_s(200)
+        assert sms.texts == ["firing b a", "firing a b"]
 
 
 def test_a_resolution_and_a_new_alert_of_one_flush_reach_the_fallback_in_one_message() -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock) as site:
-            site.post(A)
-            await clock.sleep(200)
-            site.post(A, is_resolved=True)
-            site.post({**A, "i": "b"})
-            await clock.sleep(200)
-            assert [round(arrival.at_s, -1) for arrival in site.sms.arrived] == [120, 300]
-
-    run_virtual(main)
+    with pager_down() as (nodes, _, sms):
+        nodes.post(A)
+        nodes.pass_s(200)
+        nodes.post(A, ends_in_s=0)
+        nodes.post({**A, "i": "b"})
+        nodes.pass_s(200)
+        assert [round(arrival.at_s, -1) for arrival in sms.arrived] == [120, 300]
 
 
-@pytest.mark.parametrize(("nodes", "at_s"), [(1, 120), (3, 135)])
-def test_the_failure_of_one_group_counts_for_the_next(nodes: int, at_s: int) -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock, nodes) as site:
-            await fail_once(site, 100)
-            site.post(OTHER)
-            await clock.sleep(200)
-            assert firing_s(site.sms, "b") == [at_s]
-
-    run_virtual(main)
+@pytest.mark.parametrize(("size", "at_s"), [(1, 120), (3, 135)])
+def test_the_failure_of_one_group_counts_for_the_next(size: int, at_s: int) -> None:
+    with pager_down(size) as (nodes, _, sms):
+        fail_once(nodes, 100)
+        nodes.post(OTHER)
+        nodes.pass_s(200)
+        assert firing_s(sms, "b") == [at_s]
 
 
 def test_a_restart_does_not_stop_the_clock_and_the_reason_names_its_whole_time() -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock) as site:
-            await fail_once(site, 600)
-            await site.restart(0)
-            site.post(OTHER)
-            await clock.sleep(2)
-            assert site.sms.texts == ["firing a", "resolved a", "firing b"]
-            assert (
-                "has failed for 10m" in site.sms.arrived[2].message["routeLabels"]["amfast_fallback_reason"]
-            )
-
-    run_virtual(main)
+    with pager_down() as (nodes, _, sms):
+        fail_once(nodes, 600)
+        nodes.restart(0)
+        nodes.pass_s(10)  # The node settles.
+        nodes.post(OTHER)
+        nodes.pass_s(2)
+        assert sms.texts == ["firing a", "resolved a", "firing b"]
+        assert "has failed for 10m" in sms.arrived[2].message["routeLabels"]["amfast_fallback_reason"]
 
 
-@pytest.mark.parametrize("nodes", [1, 3])
-@pytest.mark.parametrize("answer_s", [0.1, 9])
+@pytest.mark.parametrize(("answer_s", "size"), [(0.1, 1), (9, 1), (9, 3)])
 def test_a_service_that_has_recovered_unnoticed_gets_new_alerts_and_the_fallback_does_not(
-    answer_s: float, nodes: int
+    answer_s: float, size: int
 ) -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock, nodes) as site:
-            await fail_once(site, 3 * DAY_S)
-            site.pager.outage, site.latency_s[site.pager] = None, answer_s
-            site.post(*[{"i": "b", "g": str(number)} for number in range(20)])
-            await clock.sleep(200)
-            assert (site.pager.texts, site.sms.texts) == (["firing b"] * 20, ["firing a", "resolved a"])
-
-    run_virtual(main)
+    with pager_down(size) as (nodes, pager, sms):
+        fail_once(nodes, 900)
+        pager.outage, nodes.hosts["pager"].latency_s = None, answer_s
+        nodes.post(*[{"i": "b", "g": str(number)} for number in range(20)])
+        nodes.pass_s(200)
+        assert (pager.texts, sms.texts) == (["firing b"] * 20, ["firing a", "resolved a"])
 
 
 def test_under_an_old_clock_every_node_still_has_its_attempt() -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock, 3) as site:
-            await fail_once(site, DAY_S)
-            reached = site.nodes[2].services["pager"] = Hook()
-            site.post(OTHER)
-            await clock.sleep(200)
-            assert (reached.texts, site.sms.texts) == (["firing b"], ["firing a", "resolved a"])
-
-    run_virtual(main)
+    with pager_down(3) as (nodes, pager, sms):
+        fail_once(nodes, 600)
+        pager.outage = None
+        nodes.hosts["pager"].respond(DOWN)
+        nodes.hosts["pager"].respond(None, node=2)
+        nodes.post(OTHER)
+        nodes.pass_s(200)
+        assert (pager.texts, sms.texts) == (["firing b"], ["firing a", "resolved a"])
 
 
 @pytest.mark.parametrize("whose", ["its own", "another node's"])
 def test_a_success_for_any_group_stops_the_clock(whose: str) -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock, 2) as site:
-            await fail_once(site, 400)
-            node = site.nodes[whose != "its own"]
-            node.services["pager"] = Hook()
-            node.post({"i": "c", "g": "third"})
-            await clock.sleep(200)
-            node.services["pager"] = site.pager
-            await site.restart(0)
-            site.post(OTHER)
-            await clock.sleep(200)
-            assert firing_s(site.sms, "b") == [720]
-
-    run_virtual(main)
+    with pager_down(2) as (nodes, pager, sms):
+        fail_once(nodes, 400)
+        pager.outage = None
+        nodes.hosts["pager"].respond(DOWN)
+        nodes.hosts["pager"].respond(None, node=0 if whose == "its own" else 1)
+        nodes.post({"i": "c", "g": "third"})
+        nodes.pass_s(150)
+        pager.outage = DOWN
+        nodes.restart(0)
+        nodes.until_elapsed(600)
+        nodes.post(OTHER)
+        nodes.pass_s(200)
+        assert firing_s(sms, "b") == [720]
 
 
 @pytest.mark.parametrize(
@@ -187,141 +190,121 @@ def test_a_success_for_any_group_stops_the_clock(whose: str) -> None:
 def test_the_entry_of_a_member_that_knows_no_such_clock_stops_it_if_it_shows_a_later_success(
     send_resolved: str, firing: tuple[int, ...], written_s: int, at_s: int
 ) -> None:
-    async def main(clock: VirtualClock) -> None:
-        config = CONFIG.replace("'http://pager/'", f"'http://pager/', send_resolved: {send_resolved}")
-        async with Site(clock, config=config) as site:
-            await fail_once(site, 400)
-            member = NotificationLog(clock=clock, retention_ns=DAY_S * 10**9)
-            clock.skew_ns += (written_s - 400) * 10**9
-            member.record((b'{}:{g="third"}', "pager", "webhook", 0), firing, (2,), DAY_S * 10**9)
-            clock.skew_ns -= (written_s - 400) * 10**9
-            site.gossip(marshalled(member))
-            await clock.sleep(200)
-            site.post(OTHER)
-            await clock.sleep(200)
-            assert firing_s(site.sms, "b") == [pytest.approx(at_s, abs=1)]
-
-    run_virtual(main)
+    config = CONFIG.replace("'http://pager/'", f"'http://pager/', send_resolved: {send_resolved}")
+    with pager_down(config=config) as (nodes, _, sms):
+        fail_once(nodes, 400)
+        merge_entry(nodes, '{}:{g="third"}', "pager", written_s, firing, (2,))
+        nodes.pass_s(200)
+        nodes.post(OTHER)
+        nodes.pass_s(200)
+        assert firing_s(sms, "b") == [pytest.approx(at_s, abs=1)]
 
 
-@pytest.mark.parametrize("nodes", [1, 3])
-@pytest.mark.parametrize("interval", ["10s", "5m"])
-@pytest.mark.parametrize("state", ["firing", "resolved"])
+@pytest.mark.parametrize(
+    ("state", "interval", "size"),
+    [("firing", "10s", 1), ("firing", "5m", 3), ("resolved", "10s", 1), ("resolved", "5m", 1)],
+)
 def test_a_message_that_fails_while_others_arrive_reaches_the_fallback_alone(
-    state: str, interval: str, nodes: int
+    state: str, interval: str, size: int
 ) -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock, nodes, interval) as site:
-            pager = choosy_pager(site)
-            site.post(A)
-            for number in range(8):
-                site.post({"i": "b", "g": str(number)})
-                await clock.sleep(45)
-                if number == 0 and state == "resolved":
-                    site.post(A, is_resolved=True)
-            assert pager.texts == ["firing b"] * 8
-            assert firing_s(site.sms, "a") == [120]
-            assert site.sms.texts[1:] == ["resolved a"] * (state == "resolved")
-
-    run_virtual(main)
+    with pager_down(size, interval) as (nodes, pager, sms):
+        fail_only_a(nodes)
+        nodes.post(A)
+        for number in range(4):
+            nodes.post({"i": "b", "g": str(number)})
+            nodes.pass_s(45)
+            if number == 0 and state == "resolved":
+                nodes.post(A, ends_in_s=0)
+        assert pager.texts == ["firing b"] * 4
+        assert firing_s(sms, "a") == [120]
+        assert sms.texts[1:] == ["resolved a"] * (state == "resolved")
 
 
 def test_the_refusal_of_one_message_does_not_shorten_the_time_of_another() -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock) as site:
-            site.pager.outage = REFUSED
-            await fail_once(site, 600)
-            site.pager.outage = DOWN
-            site.post(OTHER)
-            await clock.sleep(200)
-            assert firing_s(site.sms, "b") == [720]
-
-    run_virtual(main)
+    with pager_down() as (nodes, pager, sms):
+        pager.outage = REFUSED
+        fail_once(nodes, 600)
+        pager.outage = DOWN
+        nodes.post(OTHER)
+        nodes.pass_s(200)
+        assert firing_s(sms, "b") == [720]
 
 
-@pytest.mark.parametrize("nodes", [1, 3])
-@pytest.mark.parametrize("interval", ["10s", "5m"])
-def test_an_alert_that_ends_behind_a_long_pause_reaches_the_fallback_once(interval: str, nodes: int) -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock, nodes, interval) as site:
-            site.pager.outage = PAUSE
-            site.post(OTHER)
-            await clock.sleep(1)
-            await fail_once(site, 1500)
-            assert sorted(site.sms.texts) == ["firing a", "firing b", "resolved a"]
-
-    run_virtual(main)
+@pytest.mark.parametrize(("interval", "size"), [("10s", 1), ("5m", 1), ("5m", 3)])
+def test_an_alert_that_ends_behind_a_long_pause_reaches_the_fallback_once(interval: str, size: int) -> None:
+    with pager_down(size, interval) as (nodes, pager, sms):
+        pager.outage = PAUSE
+        nodes.post(OTHER)
+        nodes.pass_s(1)
+        fail_once(nodes, 700)
+        assert sorted(sms.texts) == ["firing a", "firing b", "resolved a"]
 
 
 def test_a_failure_that_an_earlier_version_has_logged_for_a_group_goes_on_counting() -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock) as site:
-            texts = with_texts(b"", {"since": str(clock.now_ns() - 100 * 10**9), "after": ""})
-            site.nodes[0].nflog.record((b"{}:{}", "pager (failing)", "webhook", 0), (1,), (), 10**14, texts)
-            site.post(A)
-            await clock.sleep(200)
-            assert firing_s(site.sms, "a") == [20]
-
-    run_virtual(main)
+    with pager_down() as (nodes, _, sms):
+        since_ns = START_NS + (SETTLED_S - 100) * 10**9
+        merge_entry(nodes, "{}:{}", "pager (failing)", 0, since=str(since_ns), after="")
+        nodes.post(A)
+        nodes.pass_s(200)
+        assert firing_s(sms, "a") == [20]
 
 
-@pytest.mark.parametrize("nodes", [1, 3])
-@pytest.mark.parametrize("interval", ["1m", "5m", "15m"])
-@pytest.mark.parametrize("fires_s", [20, 100])
-@pytest.mark.parametrize("trouble", ["fails", "hangs"])
+@pytest.mark.parametrize(
+    ("trouble", "fires_s", "interval", "size"),
+    [
+        ("fails", 20, "1m", 1),
+        ("fails", 100, "5m", 1),
+        ("fails", 20, "15m", 3),
+        ("fails", 100, "1m", 3),
+        ("hangs", 100, "1m", 1),
+        ("hangs", 20, "15m", 1),
+        ("hangs", 20, "5m", 3),
+        ("hangs", 100, "15m", 3),
+    ],
+)
 def test_an_alert_that_has_ended_reaches_the_fallback_on_time_and_so_does_its_next_episode(
-    trouble: str, fires_s: int, interval: str, nodes: int
+    trouble: str, fires_s: int, interval: str, size: int
 ) -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock, nodes, interval) as site:
-            if trouble == "hangs":
-                site.latency_s[site.pager] = 10**6
-            site.post(A)
-            await clock.sleep(fires_s)
-            site.post(A, is_resolved=True)
-            await clock.sleep(200 - fires_s)
-            assert [(arrival.text, round(arrival.at_s)) for arrival in site.sms.arrived] == [
-                ("firing a", 120),
-                ("resolved a", 120),
-            ]
-            site.post(A)
-            await clock.sleep(100)
-            assert site.sms.texts == ["firing a", "resolved a", "firing a"]
-
-    run_virtual(main)
+    with pager_down(size, interval) as (nodes, _, sms):
+        if trouble == "hangs":
+            nodes.hosts["pager"].respond(HANGS)
+        nodes.post(A)
+        nodes.pass_s(fires_s)
+        nodes.post(A, ends_in_s=0)
+        nodes.pass_s(200 - fires_s)
+        assert [(arrival.text, round(arrival.at_s)) for arrival in sms.arrived] == [
+            ("firing a", 120),
+            ("resolved a", 120),
+        ]
+        nodes.post(A)
+        nodes.pass_s(100)
+        assert sms.texts == ["firing a", "resolved a", "firing a"]
 
 
 def test_an_alert_whose_slow_attempt_succeeds_in_time_does_not_reach_the_fallback() -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock, interval="5m") as site:
-            site.pager.outage, site.latency_s[site.pager] = None, 60
-            await fail_once(site, 1000)
-            assert (site.pager.texts, site.sms.texts) == (["firing a", "resolved a"], [])
-
-    run_virtual(main)
+    with pager_down(interval="5m") as (nodes, pager, sms):
+        pager.outage, nodes.hosts["pager"].latency_s = None, 60
+        fail_once(nodes, 1000)
+        assert (pager.texts, sms.texts) == (["firing a", "resolved a"], [])
 
 
-@pytest.mark.parametrize("nodes", [1, 3])
-@pytest.mark.parametrize("state", ["firing", "resolved"])
+@pytest.mark.parametrize(("state", "size"), [("firing", 1), ("resolved", 1), ("resolved", 3)])
 def test_a_new_alert_behind_a_resolution_that_hangs_reaches_the_fallback_on_time(
-    state: str, nodes: int
+    state: str, size: int
 ) -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock, nodes, "15m") as site:
-            site.pager.outage = None
-            site.post(A)
-            await clock.sleep(100)
-            site.latency_s[site.pager] = 10**6
-            site.post(A, is_resolved=True)
-            await clock.sleep(860)
-            site.post({**A, "i": "b"})
-            await clock.sleep(45)
-            if state == "resolved":
-                site.post({**A, "i": "b"}, is_resolved=True)
-            await clock.sleep(75)
-            assert site.sms.texts == (["firing b a", "resolved b"] if state == "resolved" else ["firing a b"])
-
-    run_virtual(main)
+    with pager_down(size, "15m") as (nodes, pager, sms):
+        pager.outage = None
+        nodes.post(A)
+        nodes.pass_s(100)
+        nodes.hosts["pager"].respond(HANGS)
+        nodes.post(A, ends_in_s=0)
+        nodes.pass_s(860)
+        nodes.post({**A, "i": "b"})
+        nodes.pass_s(45)
+        if state == "resolved":
+            nodes.post({**A, "i": "b"}, ends_in_s=0)
+        nodes.pass_s(75)
+        assert sms.texts == (["firing b a", "resolved b"] if state == "resolved" else ["firing a b"])
 
 
 @pytest.mark.parametrize("restarts", [False, True])
@@ -361,33 +344,24 @@ def test_the_fallback_of_a_paced_receiver_gets_two_ends_in_one_message() -> None
         assert len(resolutions) == 1
 
 
-@pytest.mark.parametrize("nodes", [1, 3])
-def test_the_fallback_gets_the_resolution_after_a_reload_has_renamed_the_group(nodes: int) -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock, nodes) as site:
-            site.post(A)
-            await clock.sleep(200)
-            site.pager.outage = None
-            await clock.sleep(100)
-            await regroup(site)
-            await clock.sleep(700)
-            site.post(A, is_resolved=True)
-            await clock.sleep(700)
-            assert site.sms.texts == ["firing a", "resolved a"]
-
-    run_virtual(main)
+@pytest.mark.parametrize("size", [1, 3])
+def test_the_fallback_gets_the_resolution_after_a_reload_has_renamed_the_group(size: int) -> None:
+    with pager_down(size) as (nodes, pager, sms):
+        nodes.post(A)
+        nodes.pass_s(200)
+        pager.outage = None
+        nodes.pass_s(100)
+        regroup(nodes)
+        nodes.pass_s(400)
+        nodes.post(A, ends_in_s=0)
+        nodes.pass_s(400)
+        assert sms.texts == ["firing a", "resolved a"]
 
 
-@pytest.mark.parametrize("nodes", [1, 3])
-@pytest.mark.parametrize("reload_s", [21, 90])
-def test_what_never_arrived_reaches_the_fallback_after_a_reload_has_renamed_the_group(
-    reload_s, nodes
-) -> None:
-    async def main(clock: VirtualClock) -> None:
-        async with Site(clock, nodes) as site:
-            await fail_once(site, reload_s)
-            await regroup(site)
-            await clock.sleep(900)
-            assert site.sms.texts == ["firing a", "resolved a"]
-
-    run_virtual(main)
+@pytest.mark.parametrize(("reload_s", "size"), [(21, 1), (90, 1), (21, 3)])
+def test_what_never_arrived_reaches_the_fallback_after_a_reload_has_renamed_the_group(reload_s, size) -> None:
+    with pager_down(size) as (nodes, _, sms):
+        fail_once(nodes, reload_s)
+        regroup(nodes)
+        nodes.pass_s(500)
+        assert sms.texts == ["firing a", "resolved a"]

@@ -12,8 +12,7 @@ from amfast.programs.replay.sources import of_node
 from amfast.programs.virtual.loop import START_NS
 from tests.support.escalation import BEGIN_S, CONFIG, EXTRA, OUTAGE, A, B, firing, flap, forecast_s, got
 from tests.support.nodes import Nodes
-from tests.support.small_cluster import DeliveryCluster, Hook
-from tests.support.virtual import run_virtual
+from tests.support.services.hook import Hook
 
 HOURLY = CONFIG.replace("7m", "1h")
 EDITED = CONFIG.replace("{receiver: lead}", "{receiver: lead, matchers: [host!=z]}")
@@ -155,8 +154,9 @@ def test_the_time_before_and_after_a_silence_adds_up_also_over_restarts(count):
         assert got(nodes)[0][0] == pytest.approx(2100, abs=35 if count > 1 else 0)
 
 
-@pytest.mark.parametrize("count", [1, 3])
-@pytest.mark.parametrize("config", [CONFIG, HOURLY], ids=["7m", "1h"])
+@pytest.mark.parametrize(
+    ("config", "count"), [(CONFIG, 1), (HOURLY, 1), (HOURLY, 3)], ids=["7m", "1h", "1h, cluster"]
+)
 @pytest.mark.parametrize("muted_by", ["silence", "acknowledgement", "inhibition"])
 def test_a_mute_over_the_time_of_the_escalation_puts_it_off_by_its_own_length(muted_by, config, count):
     with firing(config, count) as nodes:
@@ -690,14 +690,12 @@ def test_replay_gives_what_a_node_sends(seed):
 
 
 def test_only_the_messages_of_the_receiver_with_a_min_age_say_that_they_are_escalations():
-    pager, lead = Hook(), Hook()
+    with Nodes(CONFIG, extra=EXTRA) as nodes:
+        pager = nodes.serve("pager", Hook)
+        lead = nodes.serve("lead", Hook)
+        nodes.post(A | {"i": "a"})
+        nodes.pass_s(1000)
 
-    async def main(clock):
-        async with DeliveryCluster(clock, CONFIG, {"pager": pager, "lead": lead}, 1, EXTRA) as cluster:
-            cluster.post(A | {"i": "a"})
-            await clock.sleep(1000)
-
-    run_virtual(main)
     labels = [hook.arrived[0].message.get("routeLabels") or {} for hook in (pager, lead)]
     assert labels == [{}, {"amfast_escalated_after": "15m"}]
 

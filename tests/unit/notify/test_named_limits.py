@@ -4,10 +4,10 @@ from email.utils import formatdate
 
 import pytest
 
+from tests.support.nodes import Nodes
 from tests.support.services.base import Rate, Refusal, as_json, as_text
 from tests.support.services.chats import DiscordService, RocketchatService
-from tests.support.small_cluster import DeliveryCluster
-from tests.support.virtual import START_NS, VirtualClock, run_virtual
+from tests.support.virtual import START_NS
 from tests.unit.notify.destinations import DISCORD, Chat, alerts, config, groups
 
 ROCKETCHAT = "rocketchat_configs: [{api_url: 'http://chat/', token: t0ken, token_id: 1d, channel: c}]"
@@ -25,78 +25,63 @@ def test_a_pause_that_discord_names_in_milliseconds_is_not_taken_for_seconds(is_
             body = {"message": "You are being rate limited.", "retry_after": after, "global": False}
             return as_json(429, body, {"Retry-After": str(wait_ms)})
 
-    async def main(clock: VirtualClock) -> None:
-        discord = Unversioned(lambda: clock.elapsed_s)
-        async with DeliveryCluster(clock, config(DISCORD), {"chat": discord}) as cluster:
-            cluster.post(*alerts(7))
-            await clock.sleep(4)
-            assert len(discord.arrived) == 7
-
-    run_virtual(main)
+    with Nodes(config(DISCORD)) as nodes:
+        discord = nodes.serve("chat", Unversioned)
+        nodes.post(*alerts(7))
+        nodes.pass_s(4)
+        assert len(discord.arrived) == 7
 
 
-@pytest.mark.parametrize("nodes", [1, 3])
-def test_a_new_critical_alert_is_tried_in_a_long_pause_and_its_success_ends_the_pause(nodes: int) -> None:
-    async def main(clock: VirtualClock) -> None:
-        chat = Chat(clock)
-        async with DeliveryCluster(clock, config(DISCORD), {"chat": chat}, nodes) as cluster:
-            chat.outage = as_text(429, "slow down", {"Retry-After": "3600"})
-            cluster.post(*alerts(1))
-            await clock.sleep(60)
-            chat.outage = None
-            cluster.post(*alerts(1, 1, severity="critical"))
-            await clock.sleep(2)
-            assert groups(chat) == [1, 0]
-            await clock.sleep(900)
-            assert groups(chat) == [1, 0]
-
-    run_virtual(main)
+@pytest.mark.parametrize("size", [1, 3])
+def test_a_new_critical_alert_is_tried_in_a_long_pause_and_its_success_ends_the_pause(size: int) -> None:
+    with Nodes(config(DISCORD), size) as nodes:
+        chat = nodes.serve("chat", Chat)
+        chat.outage = as_text(429, "slow down", {"Retry-After": "3600"})
+        nodes.post(*alerts(1))
+        nodes.pass_s(60)
+        chat.outage = None
+        nodes.post(*alerts(1, 1, severity="critical"))
+        nodes.pass_s(2)
+        assert groups(chat) == [1, 0]
+        nodes.pass_s(900)
+        assert groups(chat) == [1, 0]
 
 
 def test_each_critical_alert_of_a_storm_tries_a_paused_service_once() -> None:
-    async def main(clock: VirtualClock) -> None:
-        chat = Chat(clock)
-        async with DeliveryCluster(clock, config(DISCORD), {"chat": chat}) as cluster:
-            chat.outage = as_text(429, "slow down", {"Retry-After": "3600"})
-            cluster.post(*alerts(1))
-            await clock.sleep(5)
-            cluster.post(*alerts(100, 1, severity="critical"))
-            await clock.sleep(400)
-            assert len(chat.calls) == 1 + 100
-
-    run_virtual(main)
+    with Nodes(config(DISCORD)) as nodes:
+        chat = nodes.serve("chat", Chat)
+        chat.outage = as_text(429, "slow down", {"Retry-After": "3600"})
+        nodes.post(*alerts(1))
+        nodes.pass_s(5)
+        nodes.post(*alerts(100, 1, severity="critical"))
+        nodes.pass_s(400)
+        assert len(chat.calls) == 1 + 100
 
 
 def test_the_limit_of_rocket_chat_is_forgotten_when_its_answers_no_longer_name_one() -> None:
-    async def main(clock: VirtualClock) -> None:
-        rocketchat = RocketchatService(lambda: clock.elapsed_s)
-        async with DeliveryCluster(clock, config(ROCKETCHAT), {"chat": rocketchat}, 3) as cluster:
-            cluster.post(*alerts(1))
-            await clock.sleep(100)
-            rocketchat.rates = ()
-            cluster.post(*alerts(25, 1))
-            await clock.sleep(2)
-            assert len(rocketchat.arrived) == 26
-
-    run_virtual(main)
+    with Nodes(config(ROCKETCHAT), 3) as nodes:
+        rocketchat = nodes.serve("chat", RocketchatService)
+        nodes.post(*alerts(1))
+        nodes.pass_s(100)
+        rocketchat.rates = ()
+        nodes.post(*alerts(25, 1))
+        nodes.pass_s(2)
+        assert len(rocketchat.arrived) == 26
 
 
 def test_users_of_one_rocket_chat_server_share_its_limit_and_its_queue() -> None:
-    async def main(clock: VirtualClock) -> None:
-        rocketchat = RocketchatService(lambda: clock.elapsed_s)
-        text = config(ROCKETCHAT, other=OTHER_USER)
-        async with DeliveryCluster(clock, text, {"chat": rocketchat}) as cluster:
-            cluster.post(*alerts(8), *alerts(8, 8, to="two"))
-            await clock.sleep(6)
-            cluster.post(*alerts(1, 99, severity="critical"))
-            await clock.sleep(60)
-            assert (groups(rocketchat).index(99) <= 10, len(groups(rocketchat)), rocketchat.refused) == (
-                True,
-                17,
-                [],
-            )
-
-    run_virtual(main)
+    text = config(ROCKETCHAT, other=OTHER_USER)
+    with Nodes(text) as nodes:
+        rocketchat = nodes.serve("chat", RocketchatService)
+        nodes.post(*alerts(8), *alerts(8, 8, to="two"))
+        nodes.pass_s(6)
+        nodes.post(*alerts(1, 99, severity="critical"))
+        nodes.pass_s(60)
+        assert (groups(rocketchat).index(99) <= 10, len(groups(rocketchat)), rocketchat.refused) == (
+            True,
+            17,
+            [],
+        )
 
 
 def test_a_revoked_token_of_rocket_chat_delays_no_other_user() -> None:
@@ -106,19 +91,16 @@ def test_a_revoked_token_of_rocket_chat_delays_no_other_user() -> None:
                 raise Refusal("auth", as_json(401, {"status": "error", "message": "You must be logged in."}))
             return super().answer(call)
 
-    async def main(clock: VirtualClock) -> None:
-        rocketchat = Revoked(lambda: clock.elapsed_s)
-        text = config(ROCKETCHAT, other=OTHER_USER)
-        async with DeliveryCluster(clock, text, {"chat": rocketchat}) as cluster:
-            cluster.post(*alerts(1, 98, to="two"))
-            await clock.sleep(1)
-            cluster.post(*alerts(30))
-            await clock.sleep(6)
-            cluster.post(*alerts(1, 99, to="two"))
-            await clock.sleep(2)
-            assert groups(rocketchat) == [98, 99]
-
-    run_virtual(main)
+    text = config(ROCKETCHAT, other=OTHER_USER)
+    with Nodes(text) as nodes:
+        rocketchat = nodes.serve("chat", Revoked)
+        nodes.post(*alerts(1, 98, to="two"))
+        nodes.pass_s(1)
+        nodes.post(*alerts(30))
+        nodes.pass_s(6)
+        nodes.post(*alerts(1, 99, to="two"))
+        nodes.pass_s(2)
+        assert groups(rocketchat) == [98, 99]
 
 
 def test_the_limit_of_rocket_chat_has_the_period_that_its_server_is_set_to() -> None:
@@ -129,25 +111,19 @@ def test_the_limit_of_rocket_chat_has_the_period_that_its_server_is_set_to() -> 
             status, headers, body = super().handle(call)
             return status, {**headers, "Date": formatdate(START_NS / 1e9 + self.now_s(), usegmt=True)}, body
 
-    async def main(clock: VirtualClock) -> None:
-        rocketchat = EachFiveSeconds(lambda: clock.elapsed_s)
-        async with DeliveryCluster(clock, config(ROCKETCHAT), {"chat": rocketchat}) as cluster:
-            cluster.post(*alerts(24))
-            await clock.sleep(15)
-            assert (len(rocketchat.arrived), rocketchat.refused) == (24, [])
-
-    run_virtual(main)
+    with Nodes(config(ROCKETCHAT)) as nodes:
+        rocketchat = nodes.serve("chat", EachFiveSeconds)
+        nodes.post(*alerts(24))
+        nodes.pass_s(15)
+        assert (len(rocketchat.arrived), rocketchat.refused) == (24, [])
 
 
 def test_a_critical_alert_that_is_refused_again_and_again_does_not_fall_ever_further_behind() -> None:
-    async def main(clock: VirtualClock) -> None:
-        chat = Chat(clock)
-        async with DeliveryCluster(clock, config(DISCORD), {"chat": chat}) as cluster:
-            chat.outage = as_text(429, "slow down", {"Retry-After": "1"})
-            cluster.post(*alerts(1, severity="critical"))
-            await clock.sleep(150)
-            chat.outage = None
-            await clock.sleep(4)
-            assert groups(chat) == [0]
-
-    run_virtual(main)
+    with Nodes(config(DISCORD)) as nodes:
+        chat = nodes.serve("chat", Chat)
+        chat.outage = as_text(429, "slow down", {"Retry-After": "1"})
+        nodes.post(*alerts(1, severity="critical"))
+        nodes.pass_s(150)
+        chat.outage = None
+        nodes.pass_s(4)
+        assert groups(chat) == [0]

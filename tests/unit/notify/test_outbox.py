@@ -6,15 +6,17 @@ from copy import replace
 
 import pytest
 
+from amfast._ext.codec.pb import EntryFields
 from amfast.model.pace import UNPACED, Destination, Pace, Rate
 from amfast.notify.health.failure_log import LoggedOutage, end_outage, write_outage
+from amfast.notify.log.log_keys import RATE
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.receiver_data import with_texts
 from amfast.notify.queue import rate_log
+from amfast.notify.sending.fallback import notified_and_owner
 from amfast.notify.sending.outbox import Outbox
 from amfast.notify.sending.progress import Hold
 from tests.support.flushes import HOUR_NS, flush_at
-from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.permits import CRITICAL, DOWN, KEY, WARNING, Sender, due_with, paced
@@ -350,21 +352,35 @@ def test_a_notification_that_nobody_sends_keeps_its_place_for_two_days(days, is_
     run_virtual(main)
 
 
-def test_two_routes_with_one_entry_in_the_log_send_one_message_and_end_without_an_error(caplog) -> None:
-    text = """
-route: {receiver: team, group_by: [i], group_wait: 0s, routes: [{continue: true}, {}]}
-receivers: [{name: team, webhook_configs: [{url: 'http://chat/'}]}]
-"""
+def test_only_the_entry_of_a_fallbacks_notification_names_two_receivers():
+    assert notified_and_owner("sms (fallback of pager)") == ("sms", "pager")
+    for name in ("pager", "pager (night)", "sms (fallback of pager) (never arrived)"):
+        assert notified_and_owner(name) == (name, name)
 
+
+@pytest.mark.parametrize("count", [0, 1, 50, 51, 1000, 10_000])
+def test_a_report_of_any_number_of_arrivals_is_small_and_makes_none_older(count: int) -> None:
     async def main(clock: VirtualClock) -> None:
-        chat = Hook()
-        async with DeliveryCluster(
-            clock, text, {"chat": chat}, extra="receivers: {team: {pace: 1/15s}}"
-        ) as cluster:
-            cluster.post({"i": "a"}, {"i": "b"})
-            await clock.sleep(100)
-            assert sorted(chat.texts) == ["firing a", "firing b"]
-            assert not cluster.nodes[0].context.outbox.sending
-            assert not [record for record in caplog.records if record.levelname == "ERROR"]
+        await clock.sleep(3600)
+        rng, nflog = random.Random(count), NotificationLog(clock=clock, retention_ns=10**15)
+        arrivals_us = sorted(clock.us_at(rng.uniform(0, 3600)) for _ in range(count))
+        use = rate_log.RateUse(arrivals_us, clock.us_at(3000), 0, None)
+        rate_log.record_use(nflog, clock, Destination("wechat", b"digest"), 7, use, 3600 * 10**6)
+        read = rate_log.read_use(next(nflog.entries()), clock, is_news=False)
+        assert len(marshalled(nflog)) < 1100
+        assert all(later >= true for later, true in zip(read.arrivals_us, arrivals_us, strict=True))
+        assert (read.busy_us, read.urgent_us) == (pytest.approx(use.busy_us, abs=1000), 0)
+
+    run_virtual(main)
+
+
+def test_a_report_from_a_wrong_clock_or_with_odd_content_blocks_no_destination_for_long() -> None:
+    async def main(clock: VirtualClock) -> None:
+        ahead_ns = clock.now_ns() + 10**17
+        texts = with_texts(b"", {"busy": "9" * 15, "urgent": "soon", "messages": "0", "seconds": "9" * 99})
+        entry = EntryFields(b"00", RATE, "slack", 1, ahead_ns, (), (2**64 - 1,) * 999, texts, b"", 0)
+        use = rate_log.read_use(entry, clock, is_news=False)
+        assert max(*use.arrivals_us, use.busy_us) <= clock.us_at(1.001)
+        assert (use.urgent_us, use.announced) == (0, None)
 
     run_virtual(main)

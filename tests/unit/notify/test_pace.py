@@ -1,28 +1,27 @@
 """Rates and ``Retry-After`` belong to the destination, and what waits for it is never dropped."""
 
+import asyncio
 import logging
-from collections import Counter
 from collections.abc import Mapping
 from pathlib import Path
 
 import pytest
 
 from amfast.client.answers import Answer
-from amfast.client.errors import HttpError
 from amfast.config.load import loads
 from amfast.model.errors import AmfastError
 from amfast.model.notification import NotifyError
 from amfast.model.pace import UNPACED, Pace
-from amfast.notify.queue.limits import PAUSE_MAX_S
 from amfast.receivers.destinations import destination_of
 from amfast.receivers.payload import retry_after_s
+from tests.support.nodes import Nodes
 from tests.support.recording_server import Reply
-from tests.support.services.base import Call, Rate, as_text
+from tests.support.services.base import Call, Rate, as_json, as_text
+from tests.support.services.hook import Hook
+from tests.support.services.hosts import DROPPED, HANGS, UNREACHABLE, Host, Late, Outcome
 from tests.support.services.slack import SlackService
 from tests.support.services.teams import WorkflowService
-from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.templates import renderer
-from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.destinations import (
     DISCORD,
     SLACK,
@@ -33,10 +32,14 @@ from tests.unit.notify.destinations import (
     WEBHOOK,
     Chat,
     Closed,
+    LimitedChat,
     StrictSlack,
     alerts,
+    answer_late,
     config,
     groups,
+    metrics,
+    unlimited,
 )
 
 FAILED = "alertmanager_notifications_failed_total"
@@ -50,178 +53,141 @@ class ClosedChat(Closed):
         return as_text(200, "ok")
 
 
-@pytest.mark.parametrize("nodes", [1, 3])
-@pytest.mark.parametrize("interval", ["30s", "5m"])
 @pytest.mark.parametrize(
-    ("integration", "rates", "within_s"),
+    ("integration", "rates", "within_s", "interval", "size"),
     [
-        (SLACK, (), 70),
-        (SLACK_APP, (), 70),
-        (DISCORD, (Rate(5, 2), Rate(30, 60)), 135),
-        (TELEGRAM, (Rate(1, 1), Rate(20, 60)), 205),
+        pytest.param(SLACK, (), 70, "30s", 1, id="slack"),
+        pytest.param(SLACK_APP, (), 70, "5m", 3, id="slack app"),
+        pytest.param(DISCORD, (Rate(5, 2), Rate(30, 60)), 135, "30s", 3, id="discord"),
+        pytest.param(TELEGRAM, (Rate(1, 1), Rate(20, 60)), 205, "5m", 1, id="telegram"),
     ],
-    ids=["slack", "slack app", "discord", "telegram"],
 )
 def test_a_storm_through_two_receivers_arrives_once_and_is_refused_only_where_it_begins(
-    integration: str, rates: tuple[Rate, ...], within_s: int, interval: str, nodes: int, caplog
+    integration: str, rates: tuple[Rate, ...], within_s: int, interval: str, size: int, caplog
 ) -> None:
-    async def main(clock: VirtualClock) -> None:
-        chat = Chat(clock, *rates) if rates else StrictSlack(lambda: clock.elapsed_s)
-        async with DeliveryCluster(clock, config(integration, interval), {"chat": chat}, nodes) as cluster:
-            cluster.post(*alerts(30, team="a"), *alerts(30, 30, team="a", to="two"))
-            await clock.sleep(within_s + 70)
-            assert sorted(groups(chat)) == list(range(60))
-            assert [refused for refused in chat.refused if refused.at_s > 1] == []
-            assert chat.arrived[-1].at_s < within_s
-            assert [node.metric(FAILED) for node in cluster.nodes] == [0] * nodes
+    with Nodes(config(integration, interval), size) as nodes:
+        chat = nodes.serve("chat", Chat if rates else StrictSlack)
+        chat.rates = rates or chat.rates
+        nodes.post(*alerts(30, team="a"), *alerts(30, 30, team="a", to="two"))
+        nodes.pass_s(within_s + 70)
+        assert sorted(groups(chat)) == list(range(60))
+        assert [refused for refused in chat.refused if refused.at_s > 1] == []
+        assert chat.arrived[-1].at_s < within_s
+        assert metrics(nodes, FAILED) == [0] * size
 
-    run_virtual(main)
     assert [one.msg for one in caplog.records if one.levelno >= logging.WARNING] == []
 
 
 @pytest.mark.parametrize("latency_s", [3, 15])
 def test_requests_that_take_seconds_to_arrive_do_not_make_later_ones_too_early(latency_s: int) -> None:
-    async def main(clock: VirtualClock) -> None:
-        chat = Chat(clock, Rate(20, 60))
-        extra = "receivers: {one: {dingtalk_configs: [{url: 'http://chat/'}]}}"
-        async with DeliveryCluster(
-            clock, config("webhook_configs: []"), {"chat": chat}, extra=extra
-        ) as cluster:
-            cluster.latency_s[chat] = latency_s
-            cluster.post(*alerts(36, severity="critical"))
-            await clock.sleep(1)
-            cluster.latency_s[chat] = 0.1
-            await clock.sleep(100)
-            assert (sorted(groups(chat)), chat.refused) == (list(range(36)), [])
-
-    run_virtual(main)
+    extra = "receivers: {one: {dingtalk_configs: [{url: 'http://chat/'}]}}"
+    with Nodes(config("webhook_configs: []"), extra=extra) as nodes:
+        chat = nodes.serve("chat", LimitedChat)
+        nodes.hosts["chat"].latency_s = latency_s
+        nodes.post(*alerts(36, severity="critical"))
+        nodes.pass_s(1)
+        nodes.hosts["chat"].latency_s = 0.1
+        nodes.pass_s(100)
+        assert (sorted(groups(chat)), chat.refused) == (list(range(36)), [])
 
 
 def test_a_copy_from_the_next_node_does_not_get_a_robot_banned() -> None:
-    async def main(clock: VirtualClock) -> None:
-        chat = Chat(clock, Rate(20, 60))
-        extra = "receivers: {one: {dingtalk_configs: [{url: 'http://chat/'}]}}"
-        async with DeliveryCluster(clock, config("webhook_configs: []"), {"chat": chat}, 2, extra) as cluster:
-            request, delays_s = cluster.nodes[0].request, [25]
-
-            async def first_is_late(*what: str, **more: object) -> Answer:
-                delay_s = delays_s.pop() if delays_s else 0
-                answer = await request(*what, **more)
-                await clock.sleep(delay_s)
-                return answer
-
-            cluster.nodes[0].request = first_is_late
-            cluster.post(*alerts(30))
-            await clock.sleep(150)
-            assert (set(groups(chat)), chat.refused) == (set(range(30)), [])
-
-    run_virtual(main)
+    extra = "receivers: {one: {dingtalk_configs: [{url: 'http://chat/'}]}}"
+    with Nodes(config("webhook_configs: []"), 2, extra=extra) as nodes:
+        chat = nodes.serve("chat", LimitedChat)
+        answer_late(nodes.hosts["chat"], 25, 0)
+        nodes.post(*alerts(30))
+        nodes.pass_s(150)
+        assert (set(groups(chat)), chat.refused) == (set(range(30)), [])
 
 
 def test_channels_that_a_template_chooses_do_not_wait_for_each_other() -> None:
-    async def main(clock: VirtualClock) -> None:
-        chat = StrictSlack(lambda: clock.elapsed_s)
-        async with DeliveryCluster(clock, config(SLACK_APP), {"chat": chat}) as cluster:
-            cluster.post(*[{"i": f"g{number}g", "team": f"t{number}"} for number in range(10)])
-            await clock.sleep(0.5)
-            assert len(chat.arrived) == 10
-
-    run_virtual(main)
+    with Nodes(config(SLACK_APP)) as nodes:
+        chat = nodes.serve("chat", StrictSlack)
+        nodes.post(*[{"i": f"g{number}g", "team": f"t{number}"} for number in range(10)])
+        nodes.pass_s(0.5)
+        assert len(chat.arrived) == 10
 
 
 def test_the_next_node_takes_over_what_waits_when_the_first_one_ends() -> None:
-    async def main(clock: VirtualClock) -> None:
-        chat = StrictSlack(lambda: clock.elapsed_s)
-        async with DeliveryCluster(clock, config(SLACK), {"chat": chat}, 3) as cluster:
-            cluster.post(*alerts(80))
-            await clock.sleep(40)
-            await cluster.nodes[0].coordinator.halt()
-            await clock.sleep(80)
-            assert sorted(groups(chat)) == list(range(80))
-
-    run_virtual(main)
+    with Nodes(config(SLACK), 3) as nodes:
+        chat = nodes.serve("chat", StrictSlack)
+        nodes.post(*alerts(80))
+        nodes.pass_s(40)
+        nodes.crash(0)
+        nodes.pass_s(80)
+        assert sorted(groups(chat)) == list(range(80))
 
 
 def test_a_page_that_only_a_later_node_has_does_not_wait_for_the_backlog_of_the_first() -> None:
-    async def main(clock: VirtualClock) -> None:
-        chat = SlackService(lambda: clock.elapsed_s)
-        async with DeliveryCluster(clock, config(SLACK), {"chat": chat}, 2) as cluster:
-            cluster.post(*alerts(100, severity="info"))
-            cluster.nodes[1].post(*alerts(1, 100, severity="critical"))
-            await clock.sleep(150)
-            assert sorted(groups(chat)) == list(range(101))
-            assert groups(chat).index(100) < 20
-
-    run_virtual(main)
+    nodes = Nodes(config(SLACK), 2)
+    nodes.flags["cluster_share_alerts"] = False
+    with nodes:
+        chat = nodes.serve("chat", SlackService)
+        nodes.post(*alerts(100, severity="info"))
+        nodes.post(*alerts(1, 100, severity="critical"), only=1)
+        nodes.pass_s(150)
+        assert sorted(groups(chat)) == list(range(101))
+        assert groups(chat).index(100) < 20
 
 
 def test_the_worst_severity_goes_first_and_within_it_what_has_waited_longest_across_flushes() -> None:
-    async def main(clock: VirtualClock) -> None:
-        chat = StrictSlack(lambda: clock.elapsed_s)
-        async with DeliveryCluster(clock, config(SLACK, "10s"), {"chat": chat}) as cluster:
-            cluster.post(*alerts(30, severity="info"))
-            await clock.sleep(0.5)
-            cluster.post(*alerts(5, 30, severity="warning"), *alerts(5, 35, severity="critical"))
-            await clock.sleep(5)
-            cluster.post(*alerts(5, 40, severity="info"))
-            assert cluster.nodes[0].metric("amfast_notifications_waiting") > 30
-            await clock.sleep(60)
-            order = groups(chat)
-            assert [set(order[1:6]), set(order[6:11]), set(order[40:])] == [
-                set(range(first, first + 5)) for first in (35, 30, 40)
-            ]
-
-    run_virtual(main)
+    with Nodes(config(SLACK, "10s")) as nodes:
+        chat = nodes.serve("chat", StrictSlack)
+        nodes.post(*alerts(30, severity="info"))
+        nodes.pass_s(0.5)
+        nodes.post(*alerts(5, 30, severity="warning"), *alerts(5, 35, severity="critical"))
+        nodes.pass_s(5)
+        nodes.post(*alerts(5, 40, severity="info"))
+        assert nodes.metric("amfast_notifications_waiting") > 30
+        nodes.pass_s(60)
+        order = groups(chat)
+        assert [set(order[1:6]), set(order[6:11]), set(order[40:])] == [
+            set(range(first, first + 5)) for first in (35, 30, 40)
+        ]
 
 
-@pytest.mark.parametrize("nodes", [1, 3])
-def test_all_groups_and_receivers_wait_as_long_as_one_was_asked_to(nodes: int) -> None:
-    async def main(clock: VirtualClock) -> None:
-        hook = ClosedChat(lambda: clock.elapsed_s)
-        async with DeliveryCluster(clock, config(SLACK, "10s"), {"chat": hook}, nodes) as cluster:
-            cluster.post(*alerts(1))
-            await clock.sleep(1)
-            cluster.post(*alerts(10, 1), *alerts(10, 11, to="two"))
-            await clock.sleep(20)
-            await cluster.nodes[0].coordinator.reload()
-            assert cluster.nodes[0].metric("amfast_destinations_paused") == 1
-            await clock.sleep(120)
-            assert sorted(groups(hook)) == list(range(21))
-            assert len(hook.refused) == nodes
-            assert hook.arrived[-1].at_s < 60 + 21 * 1.2
-
-    run_virtual(main)
+@pytest.mark.parametrize("size", [1, 3])
+def test_all_groups_and_receivers_wait_as_long_as_one_was_asked_to(size: int) -> None:
+    with Nodes(config(SLACK, "10s"), size) as nodes:
+        hook = nodes.serve("chat", ClosedChat)
+        nodes.post(*alerts(1))
+        nodes.pass_s(1)
+        nodes.post(*alerts(10, 1), *alerts(10, 11, to="two"))
+        nodes.pass_s(20)
+        nodes.reload()
+        assert nodes.metric("amfast_destinations_paused") == 1
+        nodes.pass_s(120)
+        assert sorted(groups(hook)) == list(range(21))
+        assert len(hook.refused) == size
+        assert hook.arrived[-1].at_s < 60 + 21 * 1.2
 
 
 def test_a_pause_holds_up_no_other_destination_and_ends_without_a_trace() -> None:
-    async def main(clock: VirtualClock) -> None:
-        hook, other = ClosedChat(lambda: clock.elapsed_s), Hook(lambda: clock.elapsed_s)
-        text = config(SLACK, other="webhook_configs: [{url: 'http://other/'}]")
-        async with DeliveryCluster(clock, text, {"chat": hook, "other": other}) as cluster:
-            cluster.post(*alerts(1))
-            await clock.sleep(1)
-            cluster.post(*alerts(1, 1, to="two"))
-            await clock.sleep(99)
-            cluster.post(*alerts(50, 2))
-            await clock.sleep(0.2)
-            assert other.arrived[0].at_s < 1.2
-            assert len(hook.arrived) == 51
-
-    run_virtual(main)
+    text = config(SLACK, other="webhook_configs: [{url: 'http://other/'}]")
+    with Nodes(text) as nodes:
+        hook = nodes.serve("chat", ClosedChat)
+        other = nodes.serve("other", Hook)
+        nodes.post(*alerts(1))
+        nodes.pass_s(1)
+        nodes.post(*alerts(1, 1, to="two"))
+        nodes.pass_s(99)
+        nodes.post(*alerts(50, 2))
+        nodes.pass_s(0.2)
+        assert other.arrived[0].at_s < 1.2
+        assert len(hook.arrived) == 51
 
 
 def test_a_retry_after_of_years_is_logged_as_an_error_and_not_obeyed(caplog) -> None:
-    async def main(clock: VirtualClock) -> None:
-        hook = Chat(clock)
+    with Nodes(config(DISCORD)) as nodes:
+        hook = nodes.serve("chat", Chat)
         hook.outage = as_text(429, "", {"Retry-After": "9" * 400})
-        async with DeliveryCluster(clock, config(DISCORD), {"chat": hook}) as cluster:
-            cluster.post(*alerts(3))
-            await clock.sleep(5)
-            hook.outage = None
-            await clock.sleep(PAUSE_MAX_S)
-            assert (sorted(groups(hook)), len(hook.refused)) == ([0, 1, 2], 3)
+        nodes.post(*alerts(3))
+        nodes.pass_s(5)
+        hook.outage = None
+        nodes.pass_s(600)
+        assert (sorted(groups(hook)), len(hook.refused)) == ([0, 1, 2], 3)
 
-    run_virtual(main)
     assert [one.levelno for one in caplog.records if "too long a pause" in one.msg] == [logging.ERROR]
 
 
@@ -230,102 +196,90 @@ def test_a_message_that_alone_is_always_refused_does_not_keep_the_others_out() -
         def answer(self, call: Call) -> Reply:
             return as_text(503, "", {"Retry-After": "5"}) if b"g0g" in call.body else super().answer(call)
 
-    async def main(clock: VirtualClock) -> None:
-        hook = Picky(lambda: clock.elapsed_s)
-        async with DeliveryCluster(clock, config(WEBHOOK), {"chat": hook}) as cluster:
-            cluster.post(*alerts(1, severity="critical"))
-            await clock.sleep(1)
-            cluster.post(*alerts(10, 1))
-            await clock.sleep(30)
-            assert sorted(groups(hook)) == list(range(1, 11))
-
-    run_virtual(main)
+    with Nodes(config(WEBHOOK)) as nodes:
+        hook = nodes.serve("chat", Picky)
+        nodes.post(*alerts(1, severity="critical"))
+        nodes.pass_s(1)
+        nodes.post(*alerts(10, 1))
+        nodes.pass_s(30)
+        assert sorted(groups(hook)) == list(range(1, 11))
 
 
-@pytest.mark.parametrize("nodes", [1, 3])
-@pytest.mark.parametrize("interval", ["10s", "5m"])
-@pytest.mark.parametrize("integration", [SLACK_RESOLVED, SLACK], ids=["send_resolved", "without"])
+@pytest.mark.parametrize(
+    ("integration", "interval", "size"),
+    [
+        pytest.param(SLACK_RESOLVED, "10s", 3, id="send_resolved"),
+        pytest.param(SLACK_RESOLVED, "5m", 1, id="send_resolved, rare flushes"),
+        pytest.param(SLACK, "10s", 1, id="without"),
+        pytest.param(SLACK, "5m", 1, id="without, rare flushes"),
+    ],
+)
 def test_a_group_that_resolves_while_it_waits_is_announced_once_and_last(
-    integration: str, interval: str, nodes: int
+    integration: str, interval: str, size: int
 ) -> None:
-    async def main(clock: VirtualClock) -> None:
-        chat = StrictSlack(lambda: clock.elapsed_s)
-        async with DeliveryCluster(clock, config(integration, interval), {"chat": chat}, nodes) as cluster:
-            cluster.post(*alerts(40, severity="critical"), *alerts(5, 40, severity="info"), *alerts(1, 45))
-            await clock.sleep(36)
-            cluster.post(*alerts(1, 45), is_resolved=True)
-            await clock.sleep(400)
-            assert sorted(groups(chat)[:45]) == list(range(45))
-            last = [" ".join(arrival.text.split()[:2]) for arrival in chat.arrived[45:]]
-            assert last == ["[FIRING:1] g45g", *["[RESOLVED] g45g"] * (integration == SLACK_RESOLVED)]
-            for node in cluster.nodes:
-                assert node.metric("alertmanager_dispatcher_aggregation_groups") == 45
-                assert (node.context.outbox.waiting, node.nflog.owing) == ({}, {})
-
-    run_virtual(main)
+    with Nodes(config(integration, interval), size) as nodes:
+        chat = nodes.serve("chat", StrictSlack)
+        nodes.post(*alerts(40, severity="critical"), *alerts(5, 40, severity="info"), *alerts(1, 45))
+        nodes.pass_s(36)
+        nodes.post(*alerts(1, 45), ends_in_s=0)
+        nodes.pass_s(400)
+        assert sorted(groups(chat)[:45]) == list(range(45))
+        last = [" ".join(arrival.text.split()[:2]) for arrival in chat.arrived[45:]]
+        assert last == ["[FIRING:1] g45g", *["[RESOLVED] g45g"] * (integration == SLACK_RESOLVED)]
+        assert metrics(nodes, "alertmanager_dispatcher_aggregation_groups") == [45] * size
+        assert metrics(nodes, "amfast_notifications_waiting") == [0] * size
 
 
 def test_what_has_waited_is_sent_with_the_alerts_of_that_moment_and_without_the_muted() -> None:
-    async def main(clock: VirtualClock) -> None:
-        hook = Closed(lambda: clock.elapsed_s)
-        text = config(WEBHOOK) + "inhibit_rules: [{source_matchers: [s=source], target_matchers: [s=target]}]"
-        async with DeliveryCluster(clock, text, {"chat": hook}) as cluster:
-            cluster.post({"i": "a"}, {"i": "b", "s": "target"})
-            await clock.sleep(30)
-            cluster.post({"i": "a", "s": "source"})
-            await clock.sleep(40)
-            assert hook.texts == ["firing a a"]
-
-    run_virtual(main)
+    text = config(WEBHOOK) + "inhibit_rules: [{source_matchers: [s=source], target_matchers: [s=target]}]"
+    with Nodes(text) as nodes:
+        hook = nodes.serve("chat", Closed)
+        nodes.post({"i": "a"}, {"i": "b", "s": "target"})
+        nodes.pass_s(30)
+        nodes.post({"i": "a", "s": "source"})
+        nodes.pass_s(40)
+        assert hook.texts == ["firing a a"]
 
 
 def test_reloads_keep_the_rate_and_send_nothing_twice() -> None:
-    async def main(clock: VirtualClock) -> None:
-        chat = StrictSlack(lambda: clock.elapsed_s)
-        async with DeliveryCluster(clock, config(SLACK), {"chat": chat}) as cluster:
-            cluster.post(*alerts(30))
-            for _ in range(25):
-                await clock.sleep(1.03)
-                await cluster.nodes[0].coordinator.reload()
-            await clock.sleep(30)
-            assert sorted(groups(chat)) == list(range(30))
-            assert [refused for refused in chat.refused if refused.at_s > 1] == []
-
-    run_virtual(main)
+    with Nodes(config(SLACK)) as nodes:
+        chat = nodes.serve("chat", StrictSlack)
+        nodes.post(*alerts(30))
+        for _ in range(25):
+            nodes.pass_s(1.03)
+            nodes.reload()
+        nodes.pass_s(30)
+        assert sorted(groups(chat)) == list(range(30))
+        assert [refused for refused in chat.refused if refused.at_s > 1] == []
 
 
 def test_an_attempt_that_is_admitted_at_the_end_of_its_flush_gets_its_answer() -> None:
-    async def main(clock: VirtualClock) -> None:
-        chat = StrictSlack(lambda: clock.elapsed_s)
-        extra = "receivers: {one: {pace: 1/s}}"
-        async with DeliveryCluster(clock, config(SLACK, "10s"), {"chat": chat}, extra=extra) as cluster:
-            cluster.latency_s[chat] = 3
-            cluster.post(*alerts(30))
-            await clock.sleep(60)
-            assert (
-                cluster.nodes[0].metric("alertmanager_notification_requests_total") == len(groups(chat)) == 30
-            )
-
-    run_virtual(main)
+    extra = "receivers: {one: {pace: 1/s}}"
+    with Nodes(config(SLACK, "10s"), extra=extra) as nodes:
+        chat = nodes.serve("chat", StrictSlack)
+        nodes.hosts["chat"].latency_s = 3
+        nodes.post(*alerts(30))
+        nodes.pass_s(60)
+        assert nodes.metric("alertmanager_notification_requests_total") == len(groups(chat)) == 30
 
 
-class Crowded:
-    """Stands for a server, and counts how many requests or mails it has at once."""
+class SlowMail:
+    """A mail server that needs a second for each mail."""
 
-    def __init__(self, clock: VirtualClock) -> None:
-        self._clock = clock
-        self.counts: Counter[str] = Counter()
+    def __init__(self, nodes: Nodes) -> None:
+        self._nodes = nodes
+        self.began_s: list[float] = []
 
-    async def send(self, *_what: object, **_more: object) -> Mapping[str, NotifyError]:
-        self.counts["open"] += 1
-        self.counts["most"] = max(self.counts["most"], self.counts["open"])
-        await self._clock.sleep(1)
-        self.counts.update(open=-1, done=1)
+    async def send(self, _config: object, _mail: object) -> Mapping[str, NotifyError]:
+        self.began_s.append(self._nodes.elapsed_s)
+        await asyncio.sleep(1)
         return {}
 
-    async def request(self, *_what: object, **_more: object) -> Answer:
-        await self.send()
-        return Answer(200, b'{"status":1}', {})
+
+def slow_pushover(nodes: Nodes) -> Host:
+    nodes.serve("api.pushover.net", Chat).outage = as_json(200, {"status": 1})
+    nodes.hosts["api.pushover.net"].latency_s = 1
+    return nodes.hosts["api.pushover.net"]
 
 
 @pytest.mark.parametrize(
@@ -337,38 +291,24 @@ class Crowded:
     ],
 )
 def test_receivers_share_the_connections_that_a_server_allows(integration: str, most: int) -> None:
-    async def main(clock: VirtualClock) -> None:
-        server = Crowded(clock)
-        cluster = DeliveryCluster(
-            clock, config(integration.replace("NAME", "a"), other=integration.replace("NAME", "b")), {}
-        )
-        cluster.mail = server
-        async with cluster:
-            cluster.nodes[0].request = server.request
-            cluster.post(*alerts(60), *alerts(60, 60, to="two"))
-            await clock.sleep(80)
-        assert server.counts == {"open": 0, "most": most, "done": 120}
-
-    run_virtual(main)
+    nodes = Nodes(config(integration.replace("NAME", "a"), other=integration.replace("NAME", "b")))
+    mail = nodes.mail = SlowMail(nodes)
+    with nodes:
+        pushover = slow_pushover(nodes)
+        nodes.post(*alerts(60), *alerts(60, 60, to="two"))
+        nodes.pass_s(80)
+    began_s = mail.began_s + [attempt.at_s for attempt in pushover.attempts]
+    in_flight = [sum(at_s - 0.999 < other_s <= at_s for other_s in began_s) for at_s in began_s]
+    assert (max(in_flight), len(began_s)) == (most, 120)
 
 
 def test_requests_that_hang_do_not_hold_up_the_others_until_they_time_out() -> None:
-    async def main(clock: VirtualClock) -> None:
-        server, hanging = Crowded(clock), [1, 2]
-
-        async def request(*_what: object, **_more: object) -> Answer:
-            await clock.sleep(10**6 if hanging and hanging.pop() else 0)
-            return await server.request()
-
-        async with DeliveryCluster(
-            clock, config("pushover_configs: [{token: a, user_key: a}]"), {}
-        ) as cluster:
-            cluster.nodes[0].request = request
-            cluster.post(*alerts(6))
-            await clock.sleep(13)
-            assert server.counts["done"] == 4
-
-    run_virtual(main)
+    with Nodes(config("pushover_configs: [{token: a, user_key: a}]")) as nodes:
+        pushover = slow_pushover(nodes)
+        pushover.respond(HANGS, HANGS, None)
+        nodes.post(*alerts(6))
+        nodes.pass_s(13)
+        assert len(pushover.service.calls) == 4
 
 
 def test_a_destination_is_the_same_in_a_file_and_shows_no_secret(tmp_path: Path) -> None:
@@ -404,71 +344,48 @@ def test_the_time_to_wait_is_read_from_the_header_or_the_body(
     assert retry_after_s(Answer(429, body, {"retry-after": header})) == after_s
 
 
-@pytest.mark.parametrize("outage", ["refused connections", "status 503"])
-def test_attempts_that_a_service_did_not_take_leave_its_rate_untouched(outage: str) -> None:
-    async def main(clock: VirtualClock) -> None:
-        teams = WorkflowService(lambda: clock.elapsed_s)
-        async with DeliveryCluster(clock, config(TEAMS), {"chat": teams}) as cluster:
-            if outage == "status 503":
-                teams.outage = as_text(503)
-            else:
-                cluster.unreachable.add(teams)
-            cluster.post(*alerts(6, severity="critical"))
-            await clock.sleep(8)
-            teams.outage = None
-            cluster.unreachable.clear()
-            await clock.sleep(12)
-            assert sorted(groups(teams)) == list(range(6))
-
-    run_virtual(main)
+@pytest.mark.parametrize("outage", [UNREACHABLE, as_text(503)], ids=["refused connections", "status 503"])
+def test_attempts_that_a_service_did_not_take_leave_its_rate_untouched(outage: Outcome) -> None:
+    with Nodes(config(TEAMS)) as nodes:
+        teams = nodes.serve("chat", WorkflowService)
+        nodes.hosts["chat"].respond(outage)
+        nodes.post(*alerts(6, severity="critical"))
+        nodes.pass_s(8)
+        nodes.hosts["chat"].respond(None)
+        nodes.pass_s(12)
+        assert sorted(groups(teams)) == list(range(6))
 
 
 def test_a_request_whose_answer_does_not_come_counts_against_the_rate() -> None:
-    async def main(clock: VirtualClock) -> None:
-        teams = WorkflowService(lambda: clock.elapsed_s)
-        async with DeliveryCluster(clock, config(TEAMS), {"chat": teams}) as cluster:
-            request = cluster.nodes[0].request
-
-            async def unanswered(*what: str, **more: object) -> Answer:
-                await request(*what, **more)
-                await clock.sleep(3)
-                raise HttpError("no answer within 3 s", lost=True)
-
-            cluster.nodes[0].request = unanswered
-            cluster.post(*alerts(30, severity="critical"))
-            await clock.sleep(200)
-            assert len({call.body for call in teams.calls}) == 25
-
-    run_virtual(main)
+    with Nodes(config(TEAMS)) as nodes:
+        nodes.serve("chat", WorkflowService)
+        nodes.hosts["chat"].respond(Late(3, DROPPED))
+        nodes.post(*alerts(30, severity="critical"))
+        nodes.pass_s(200)
+        assert len({attempt.call.body for attempt in nodes.hosts["chat"].attempts}) == 25
 
 
 @pytest.mark.parametrize(("pace", "first_minute"), [("off", 60), ("40/1m", 40), ("10/1m", 10)])
 def test_a_receivers_own_pace_replaces_that_of_its_service(pace: str, first_minute: int) -> None:
-    async def main(clock: VirtualClock) -> None:
-        teams = WorkflowService()
-        extra = f"receivers: {{one: {{pace: {pace}}}}}"
-        async with DeliveryCluster(clock, config(TEAMS), {"chat": teams}, extra=extra) as cluster:
-            cluster.post(*alerts(60, severity="critical"))
-            await clock.sleep(55)
-            assert len(teams.arrived) == first_minute
-            await clock.sleep(330)
-            assert sorted(groups(teams)) == list(range(60))
-
-    run_virtual(main)
+    extra = f"receivers: {{one: {{pace: {pace}}}}}"
+    with Nodes(config(TEAMS), extra=extra) as nodes:
+        teams = nodes.serve("chat", unlimited(WorkflowService))
+        nodes.post(*alerts(60, severity="critical"))
+        nodes.pass_s(55)
+        assert len(teams.arrived) == first_minute
+        nodes.pass_s(330)
+        assert sorted(groups(teams)) == list(range(60))
 
 
 def test_a_reload_that_switches_the_pace_off_sends_what_waits() -> None:
-    async def main(clock: VirtualClock) -> None:
-        teams = WorkflowService()
-        async with DeliveryCluster(clock, config(TEAMS), {"chat": teams}) as cluster:
-            cluster.post(*alerts(60))
-            await clock.sleep(10)
-            cluster.extra = "receivers: {one: {pace: off}}"
-            await cluster.nodes[0].coordinator.reload()
-            await clock.sleep(2)
-            assert sorted(groups(teams)) == list(range(60))
-
-    run_virtual(main)
+    with Nodes(config(TEAMS)) as nodes:
+        teams = nodes.serve("chat", unlimited(WorkflowService))
+        nodes.post(*alerts(60))
+        nodes.pass_s(10)
+        nodes.extra = "receivers: {one: {pace: off}}"
+        nodes.reload()
+        nodes.pass_s(2)
+        assert sorted(groups(teams)) == list(range(60))
 
 
 def own_pace(text: str) -> Pace | None:

@@ -1,13 +1,16 @@
 """A notice tells only its own readers' alerts, at a size that the service behind the address takes."""
 
+from collections.abc import Callable
+from functools import partial
+
 import pytest
 
 from amfast.config.load import loads
 from amfast.receivers.destinations import channel_of
+from tests.support.nodes import Nodes
 from tests.support.services.base import Refusal, as_text
-from tests.support.small_cluster import DeliveryCluster, Hook
+from tests.support.services.hook import Hook
 from tests.support.templates import renderer
-from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.destinations import NOTICE, alerts, config
 
 AT = "'http://chat/hook'"
@@ -17,8 +20,8 @@ PACE = "receivers: {one: {pace: 10/1m}}"
 class Gateway(Hook):
     """Refuses a text of more than ``most`` characters, wherever a message in Slack's format has it."""
 
-    def __init__(self, most: int = 100_000) -> None:
-        super().__init__()
+    def __init__(self, now_s: Callable[[], float], most: int = 100_000) -> None:
+        super().__init__(now_s)
         self.most = most
         self.notices: list[tuple[str, str]] = []
 
@@ -36,19 +39,16 @@ def channel(integration: str):
 
 
 def test_teams_with_different_tokens_at_one_gateway_get_no_names_of_each_other():
-    async def main(clock: VirtualClock) -> None:
-        gateway = Gateway()
-        red, blue = (
-            f"discord_configs: [{{webhook_url: {AT}, http_config: {{bearer_token: {team}-token}}}}]"
-            for team in ("red", "blue")
-        )
-        async with DeliveryCluster(clock, config(red, other=blue), {"chat": gateway}) as cluster:
-            cluster.post(*alerts(80, alertname="RedDown"), *alerts(80, 80, alertname="BlueDown", to="two"))
-            await clock.sleep(100)
-        told = {("red-token" in who, "RedDown" in text, "BlueDown" in text) for who, text in gateway.notices}
-        assert told == {(True, True, False), (False, False, True)}
-
-    run_virtual(main)
+    red, blue = (
+        f"discord_configs: [{{webhook_url: {AT}, http_config: {{bearer_token: {team}-token}}}}]"
+        for team in ("red", "blue")
+    )
+    with Nodes(config(red, other=blue)) as nodes:
+        gateway = nodes.serve("chat", Gateway)
+        nodes.post(*alerts(80, alertname="RedDown"), *alerts(80, 80, alertname="BlueDown", to="two"))
+        nodes.pass_s(100)
+    told = {("red-token" in who, "RedDown" in text, "BlueDown" in text) for who, text in gateway.notices}
+    assert told == {(True, True, False), (False, False, True)}
 
 
 @pytest.mark.parametrize(
@@ -87,12 +87,9 @@ def test_other_credentials_or_readers_make_another_channel(integration):
 def test_a_notice_keeps_to_the_size_of_a_known_service_and_is_shortened_for_an_unknown_one(
     integration, most, refused
 ):
-    async def main(clock: VirtualClock) -> None:
-        gateway = Gateway(most)
-        services = dict.fromkeys(("chat", "discord.com", "hooks.slack.com"), gateway)
-        async with DeliveryCluster(clock, config(integration), services, extra=PACE) as cluster:
-            cluster.post(*[{"i": str(i), "alertname": f"KubeStatefulSetMismatch{i}"} for i in range(200)])
-            await clock.sleep(20)
-        assert (len(gateway.notices), len(gateway.refused)) == (1, refused)
-
-    run_virtual(main)
+    with Nodes(config(integration), extra=PACE) as nodes:
+        gateway = nodes.serve("chat", partial(Gateway, most=most))
+        nodes.hosts["discord.com"] = nodes.hosts["hooks.slack.com"] = nodes.hosts["chat"]
+        nodes.post(*[{"i": str(i), "alertname": f"KubeStatefulSetMismatch{i}"} for i in range(200)])
+        nodes.pass_s(20)
+    assert (len(gateway.notices), len(gateway.refused)) == (1, refused)

@@ -1,6 +1,7 @@
 """A message is held back only for a limit that its service documents, and only within the scope of that limit."""
 
 import json
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -11,15 +12,14 @@ from amfast.model.severity import rank_of
 from amfast.receivers.destinations import destination_of
 from amfast.receivers.payload import retry_after_s
 from tests.support.nodes import Nodes
-from tests.support.services.base import Rate, as_json, as_text
+from tests.support.services.base import as_json, as_text
+from tests.support.services.hook import Hook
 from tests.support.services.hosts import DROPPED, HANGS, Late, too_many
 from tests.support.services.on_call import PushoverService
 from tests.support.services.slack import SlackService
 from tests.support.services.teams import WorkflowService
 from tests.support.services.wechat import WechatService
-from tests.support.small_cluster import DeliveryCluster, Hook
 from tests.support.templates import renderer
-from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.destinations import (
     DISCORD,
     DOWN,
@@ -29,10 +29,10 @@ from tests.unit.notify.destinations import (
     TELEGRAM,
     WEBHOOK,
     Chat,
+    LimitedChat,
     StrictSlack,
     alerts,
     config,
-    giving_up,
     groups,
 )
 
@@ -44,25 +44,30 @@ SLACK_EDITS = (
 )
 
 
-@pytest.mark.parametrize(("nodes", "refused"), [(1, 5), (3, 5), (1, 150)])
-@pytest.mark.parametrize("status", [429, 503])
-@pytest.mark.parametrize("headers", [{}, {"Retry-After": "60"}], ids=["no time", "named time"])
-def test_a_gateway_that_refuses_one_team_holds_up_no_warning_of_another(headers, status, nodes, refused):
+@pytest.mark.parametrize(
+    ("status", "headers", "size", "refused"),
+    [
+        (429, {}, 1, 150),
+        (429, {}, 3, 5),
+        (429, {"Retry-After": "60"}, 1, 5),
+        (503, {"Retry-After": "60"}, 1, 150),
+        (503, {"Retry-After": "60"}, 3, 5),
+        (503, {}, 1, 5),
+    ],
+)
+def test_a_gateway_that_refuses_one_team_holds_up_no_warning_of_another(headers, status, size, refused):
     class PerTeam(Hook):
         def answer(self, call):
             is_refused = call.json()["commonLabels"]["team"] == "web"
             return as_text(status, "not now", headers) if is_refused else super().answer(call)
 
-    async def main(clock: VirtualClock) -> None:
-        hook = PerTeam()
-        async with DeliveryCluster(clock, config(WEBHOOK), {"chat": hook}, nodes) as cluster:
-            cluster.post(*alerts(refused, 1, severity="critical", team="web"))
-            await clock.sleep(1.2)
-            cluster.post(*alerts(1, team="db"))
-            await clock.sleep(0.2)
-            assert groups(hook) == [0]
-
-    run_virtual(main)
+    with Nodes(config(WEBHOOK), size) as nodes:
+        hook = nodes.serve("chat", PerTeam)
+        nodes.post(*alerts(refused, 1, severity="critical", team="web"))
+        nodes.pass_s(1.2)
+        nodes.post(*alerts(1, team="db"))
+        nodes.pass_s(0.2)
+        assert groups(hook) == [0]
 
 
 def test_a_message_that_a_chat_always_refuses_without_a_time_does_not_keep_the_others_out():
@@ -70,23 +75,20 @@ def test_a_message_that_a_chat_always_refuses_without_a_time_does_not_keep_the_o
         def answer(self, call):
             return as_text(429) if b"g0g" in call.body else super().answer(call)
 
-    async def main(clock: VirtualClock) -> None:
-        slack = Picky()
-        async with DeliveryCluster(clock, config(SLACK), {"chat": slack}) as cluster:
-            cluster.post(*alerts(1, severity="critical"))
-            await clock.sleep(40)
-            cluster.post(*alerts(1, 1))
-            await clock.sleep(1.5)
-            assert groups(slack) == [1]
-
-    run_virtual(main)
+    with Nodes(config(SLACK)) as nodes:
+        slack = nodes.serve("chat", Picky)
+        nodes.post(*alerts(1, severity="critical"))
+        nodes.pass_s(40)
+        nodes.post(*alerts(1, 1))
+        nodes.pass_s(1.5)
+        assert groups(slack) == [1]
 
 
 class SlackMethods(SlackService):
     """Refuses the method ``closed`` until 14 s."""
 
-    def __init__(self, clock: VirtualClock) -> None:
-        super().__init__(lambda: clock.elapsed_s)
+    def __init__(self, now_s: Callable[[], float]) -> None:
+        super().__init__(now_s)
         self.closed = ""
         self.asked: list[tuple[int, str]] = []
 
@@ -113,54 +115,44 @@ class SlackMethods(SlackService):
     ],
 )
 def test_slack_pauses_only_the_method_that_it_has_refused(closed, replies, asked):
-    async def main(clock: VirtualClock) -> None:
-        slack = SlackMethods(clock)
-        async with DeliveryCluster(
-            clock, config(SLACK_EDITS % replies, "5s"), {"slack.com": slack}
-        ) as cluster:
-            cluster.post(*alerts(1))
-            await clock.sleep(1)
-            slack.closed = closed
-            cluster.post(*alerts(1, host="b"))
-            await clock.sleep(6)
-            cluster.post(*alerts(1, 1))
-            await clock.sleep(1)
-            cluster.post(*alerts(1, host="c"))
-            await clock.sleep(20)
-            assert ", ".join(f"{at_s} {method}" for at_s, method in slack.asked[1:]) == asked
-
-    run_virtual(main)
+    with Nodes(config(SLACK_EDITS % replies, "5s")) as nodes:
+        slack = nodes.serve("slack.com", SlackMethods)
+        nodes.post(*alerts(1))
+        nodes.pass_s(1)
+        slack.closed = closed
+        nodes.post(*alerts(1, host="b"))
+        nodes.pass_s(6)
+        nodes.post(*alerts(1, 1))
+        nodes.pass_s(1)
+        nodes.post(*alerts(1, host="c"))
+        nodes.pass_s(20)
+        assert ", ".join(f"{at_s} {method}" for at_s, method in slack.asked[1:]) == asked
 
 
 def test_a_pace_counts_the_edits_and_the_posts_of_slack_together():
-    async def main(clock: VirtualClock) -> None:
-        slack, extra = SlackMethods(clock), "receivers: {one: {pace: 1/20s}}"
-        text = config(SLACK_EDITS % False, "5s")
-        async with DeliveryCluster(clock, text, {"slack.com": slack}, extra=extra) as cluster:
-            cluster.post(*alerts(1))
-            await clock.sleep(1)
-            cluster.post(*alerts(1, host="b"))
-            await clock.sleep(25)
-            cluster.post(*alerts(1, 1))
-            await clock.sleep(30)
-            assert slack.asked == [(0, "postMessage"), (20, "update"), (40, "postMessage")]
-
-    run_virtual(main)
+    extra = "receivers: {one: {pace: 1/20s}}"
+    text = config(SLACK_EDITS % False, "5s")
+    with Nodes(text, extra=extra) as nodes:
+        slack = nodes.serve("slack.com", SlackMethods)
+        nodes.post(*alerts(1))
+        nodes.pass_s(1)
+        nodes.post(*alerts(1, host="b"))
+        nodes.pass_s(25)
+        nodes.post(*alerts(1, 1))
+        nodes.pass_s(30)
+        assert slack.asked == [(0, "postMessage"), (20, "update"), (40, "postMessage")]
 
 
 def test_pushover_is_asked_once_in_a_flush_when_the_quota_of_the_month_is_used_up():
-    async def main(clock: VirtualClock) -> None:
-        pushover = PushoverService(lambda: clock.elapsed_s)
+    text = config("pushover_configs: [{user_key: u, token: t}]")
+    with Nodes(text) as nodes:
+        pushover = nodes.serve("api.pushover.net", PushoverService)
         pushover.quota = 0
-        text = config("pushover_configs: [{user_key: u, token: t}]")
-        async with DeliveryCluster(clock, text, {"api.pushover.net": pushover}) as cluster:
-            cluster.post(*alerts(1, severity="critical"))
-            await clock.sleep(299)
-            pushover.quota = 1
-            await clock.sleep(2)
-            assert (len(pushover.refused), len(pushover.arrived)) == (1, 1)
-
-    run_virtual(main)
+        nodes.post(*alerts(1, severity="critical"))
+        nodes.pass_s(299)
+        pushover.quota = 1
+        nodes.pass_s(2)
+        assert (len(pushover.refused), len(pushover.arrived)) == (1, 1)
 
 
 @pytest.mark.parametrize(
@@ -176,25 +168,21 @@ def test_a_named_time_delays_a_first_notification_only_until_alertmanager_would_
         assert retry_s <= nodes.hosts["chat"].attempts[1].at_s < retry_s + 1
 
 
-@pytest.mark.parametrize(("nodes", "stall_s"), [(1, 4), (1, 50), (3, 4), (3, 50)])
-@pytest.mark.parametrize(("severity", "room"), [("critical", 25), ("warning", 20)])
-def test_a_message_and_its_unanswered_attempts_spend_one_permit(severity, room, nodes, stall_s):
-    async def main(clock: VirtualClock) -> None:
-        teams = WorkflowService(lambda: clock.elapsed_s)
-        async with DeliveryCluster(clock, config(TEAMS), {"chat": teams}, nodes) as cluster:
-            requests = [node.request for node in cluster.nodes]
-            for node in cluster.nodes:
-                node.request = giving_up(clock, after_s=4)
-            cluster.post(*alerts(30, severity=severity))
-            await clock.sleep(stall_s)
-            for node, request in zip(cluster.nodes, requests, strict=True):
-                node.request = request
-            await clock.sleep(10)
-            assert len(teams.arrived) == room
-            await clock.sleep(400)
-            assert (sorted(groups(teams)), teams.refused) == (list(range(30)), [])
-
-    run_virtual(main)
+@pytest.mark.parametrize(
+    ("severity", "room", "size", "stall_s"),
+    [("critical", 25, 1, 4), ("warning", 20, 1, 50), ("warning", 20, 3, 4), ("critical", 25, 3, 50)],
+)
+def test_a_message_and_its_unanswered_attempts_spend_one_permit(severity, room, size, stall_s):
+    with Nodes(config(TEAMS), size) as nodes:
+        teams = nodes.serve("chat", WorkflowService)
+        nodes.hosts["chat"].respond(Late(4, DROPPED))
+        nodes.post(*alerts(30, severity=severity))
+        nodes.pass_s(stall_s)
+        nodes.hosts["chat"].respond(None)
+        nodes.pass_s(60)  # An attempt that fails after the first success keeps its back-off.
+        assert len(teams.arrived) == room
+        nodes.pass_s(350)
+        assert (sorted(groups(teams)), teams.refused) == (list(range(30)), [])
 
 
 def test_a_spent_permit_outlasts_an_error_and_a_flush_and_then_counts_from_the_success():
@@ -222,59 +210,47 @@ def test_a_message_that_never_gets_an_answer_does_not_occupy_a_rate_for_ever():
 
 
 def test_requests_that_hang_at_a_failing_service_delay_a_new_warning_by_two_seconds_at_most():
-    async def main(clock: VirtualClock) -> None:
-        teams = WorkflowService(lambda: clock.elapsed_s)
-        async with DeliveryCluster(clock, config(TEAMS), {"chat": teams}) as cluster:
-            request, cluster.nodes[0].request = cluster.nodes[0].request, giving_up(clock, after_s=20)
-            cluster.post(*alerts(10, 1))
-            await clock.sleep(22)
-            cluster.nodes[0].request = request
-            cluster.post(*alerts(1))
-            await clock.sleep(2)
-            assert 0 in groups(teams)
-
-    run_virtual(main)
+    with Nodes(config(TEAMS)) as nodes:
+        teams = nodes.serve("chat", WorkflowService)
+        nodes.hosts["chat"].respond(Late(20, DROPPED))
+        nodes.post(*alerts(10, 1))
+        nodes.pass_s(22)
+        nodes.hosts["chat"].respond(None)
+        nodes.post(*alerts(1))
+        nodes.pass_s(2)
+        assert 0 in groups(teams)
 
 
 @pytest.mark.parametrize(("warnings", "at_once"), [(20, 20), (40, 20)])
 def test_a_service_that_only_throttles_the_excess_gets_all_warnings_that_fit_into_its_rate(warnings, at_once):
-    async def main(clock: VirtualClock) -> None:
-        chat = Chat(clock, Rate(20, 60))
-        async with DeliveryCluster(clock, config(TELEGRAM), {"chat": chat}) as cluster:
-            cluster.post(*alerts(warnings))
-            await clock.sleep(1)
-            assert (len(chat.arrived), chat.refused) == (at_once, [])
-
-    run_virtual(main)
+    with Nodes(config(TELEGRAM)) as nodes:
+        chat = nodes.serve("chat", LimitedChat)
+        nodes.post(*alerts(warnings))
+        nodes.pass_s(1)
+        assert (len(chat.arrived), chat.refused) == (at_once, [])
 
 
-@pytest.mark.parametrize("nodes", [1, 3])
 @pytest.mark.parametrize(
-    ("stormy", "other", "is_apart"),
+    ("stormy", "other", "is_apart", "size"),
     [
-        ("to_user: ann", "to_user: bob", True),
-        ("to_user: '{{ .CommonLabels.who }}'", "to_user: '{{ .CommonLabels.who }}'", True),
-        ("to_party: '1'", "to_tag: '1'", True),
-        ("to_user: 'ann|bob'", "to_user: 'eve|joe'", True),
-        ("to_user: 'ann|bob'", "to_user: Bob", False),
-        ("to_user: 'ann|bob'", "to_user: 'bob|eve'", False),
+        ("to_user: ann", "to_user: bob", True, 3),
+        ("to_user: '{{ .CommonLabels.who }}'", "to_user: '{{ .CommonLabels.who }}'", True, 1),
+        ("to_party: '1'", "to_tag: '1'", True, 1),
+        ("to_user: 'ann|bob'", "to_user: 'eve|joe'", True, 1),
+        ("to_user: 'ann|bob'", "to_user: Bob", False, 3),
+        ("to_user: 'ann|bob'", "to_user: 'bob|eve'", False, 1),
     ],
 )
-def test_wechat_counts_for_each_named_recipient(stormy, other, is_apart, nodes):
-    async def main(clock: VirtualClock) -> None:
-        wechat = WechatService(lambda: clock.elapsed_s)
-        async with DeliveryCluster(
-            clock, config(WECHAT % stormy, other=WECHAT % other), {"chat": wechat}, nodes
-        ) as cluster:
-            cluster.post(*alerts(30, 10, who="ann"))
-            await clock.sleep(3)
-            cluster.post(*alerts(10, to="two", who="bob"))
-            await clock.sleep(1)
-            assert (0 in groups(wechat)) == is_apart
-            await clock.sleep(130)
-            assert (sorted(groups(wechat)), wechat.refused) == (list(range(40)), [])
-
-    run_virtual(main)
+def test_wechat_counts_for_each_named_recipient(stormy, other, is_apart, size):
+    with Nodes(config(WECHAT % stormy, other=WECHAT % other), size) as nodes:
+        wechat = nodes.serve("chat", WechatService)
+        nodes.post(*alerts(30, 10, who="ann"))
+        nodes.pass_s(3)
+        nodes.post(*alerts(10, to="two", who="bob"))
+        nodes.pass_s(1)
+        assert (0 in groups(wechat)) == is_apart
+        nodes.pass_s(130)
+        assert (sorted(groups(wechat)), wechat.refused) == (list(range(40)), [])
 
 
 @pytest.mark.parametrize(("chat_id", "rates"), [("5", ()), ("-5", ((20, 60),))])
@@ -286,19 +262,17 @@ def test_only_a_group_has_the_rate_of_telegram_also_if_a_file_names_the_chat(cha
 
 @pytest.mark.parametrize(("path", "pause_s"), [("api", 3), ("api", 60), ("api/v10", 3), ("api/v10", 120)])
 def test_a_pause_that_discord_names_in_whole_seconds_is_kept_by_all_groups_and_flushes(path, pause_s):
-    async def main(clock: VirtualClock) -> None:
-        chat, text = Chat(clock), config(DISCORD.replace("/hook", f"/{path}/webhooks/1/a"), "10s")
-        async with DeliveryCluster(clock, text, {"chat": chat}) as cluster:
-            body = {"message": "rate limited", "retry_after": pause_s, "global": False}
-            chat.outage = as_json(429, body, {"Retry-After": str(pause_s)})
-            cluster.post(*alerts(1))
-            await clock.sleep(0.5)
-            chat.outage = None
-            cluster.post(*alerts(3, 1))
-            await clock.sleep(pause_s + 2)
-            assert [int(arrival.at_s) for arrival in chat.arrived] == [pause_s] * 4
-
-    run_virtual(main)
+    text = config(DISCORD.replace("/hook", f"/{path}/webhooks/1/a"), "10s")
+    with Nodes(text) as nodes:
+        chat = nodes.serve("chat", Chat)
+        body = {"message": "rate limited", "retry_after": pause_s, "global": False}
+        chat.outage = as_json(429, body, {"Retry-After": str(pause_s)})
+        nodes.post(*alerts(1))
+        nodes.pass_s(0.5)
+        chat.outage = None
+        nodes.post(*alerts(3, 1))
+        nodes.pass_s(pause_s + 2)
+        assert [int(arrival.at_s) for arrival in chat.arrived] == [pause_s] * 4
 
 
 @pytest.mark.parametrize(

@@ -7,10 +7,10 @@ from amfast.config.receivers import BUILT
 from amfast.config.receivers.robots import ROBOTS
 from amfast.model.pace import UNPACED
 from amfast.receivers.destinations import destination_of
+from tests.support.nodes import Nodes
 from tests.support.services.base import as_text
-from tests.support.small_cluster import DeliveryCluster, Hook
+from tests.support.services.hook import Hook
 from tests.support.templates import renderer
-from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.destinations import KEYS, Chat, alerts, config, singles
 
 WORKFLOW = "https://x.api.powerplatform.com/powerautomate/automations/direct/workflows/1/triggers/manual/paths/invoke?sig=s"
@@ -28,20 +28,17 @@ def robot(kind: str, url: str):
 
 
 def test_both_kinds_for_teams_together_post_no_more_than_a_workflow_takes():
-    async def main(clock: VirtualClock) -> None:
-        workflow = Chat(clock)
-        old, new = (
-            f"{kind}_configs: [{{webhook_url: 'http://chat/workflows/1/triggers/manual'}}]"
-            for kind in ("msteams", "msteamsv2")
-        )
-        async with DeliveryCluster(clock, config(old, other=new), {"chat": workflow}) as cluster:
-            cluster.post(*alerts(30), *alerts(30, 30, to="two"))
-            await clock.sleep(290)
-            assert 20 <= len(workflow.arrived) <= 25
-            await clock.sleep(1200)
-            assert len(singles(workflow)) == 60
-
-    run_virtual(main)
+    old, new = (
+        f"{kind}_configs: [{{webhook_url: 'http://chat/workflows/1/triggers/manual'}}]"
+        for kind in ("msteams", "msteamsv2")
+    )
+    with Nodes(config(old, other=new)) as nodes:
+        workflow = nodes.serve("chat", Chat)
+        nodes.post(*alerts(30), *alerts(30, 30, to="two"))
+        nodes.pass_s(290)
+        assert 20 <= len(workflow.arrived) <= 25
+        nodes.pass_s(1200)
+        assert len(singles(workflow)) == 60
 
 
 @pytest.mark.parametrize(
@@ -162,19 +159,17 @@ def test_retry_after_pauses_as_long_and_as_much_as_the_service_documents(kind, e
             asked_s.append(int(self.now_s()))
             return as_text(429, "slow down", {"Retry-After": "30"})
 
-    async def main(clock: VirtualClock) -> None:
-        integration, service = f"{kind}_configs: [{{{KEYS[kind]}}}]", Throttling(lambda: clock.elapsed_s)
-        extra = f"receivers: {{one: {{{integration}}}}}" if kind in ROBOTS else None
-        text = config("webhook_configs: []" if extra else integration)
-        async with DeliveryCluster(
-            clock, text, {"chat": service, "api.pushover.net": service}, extra=extra
-        ) as cluster:
-            cluster.post(*alerts(1))
-            await clock.sleep(5)
-            cluster.post(*alerts(1, 1))
-            await clock.sleep(25.9)
+    integration = f"{kind}_configs: [{{{KEYS[kind]}}}]"
+    extra = f"receivers: {{one: {{{integration}}}}}" if kind in ROBOTS else ""
+    text = config("webhook_configs: []" if extra else integration)
+    with Nodes(text, extra=extra) as nodes:
+        nodes.serve("chat", Throttling)
+        nodes.hosts["api.pushover.net"] = nodes.hosts["chat"]
+        nodes.post(*alerts(1))
+        nodes.pass_s(5)
+        nodes.post(*alerts(1, 1))
+        nodes.pass_s(25.9)
 
-    run_virtual(main)
     if expected in BEGINS_S:
         assert sorted(set(asked_s)) == BEGINS_S[expected]
     else:

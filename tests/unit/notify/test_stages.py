@@ -1,5 +1,7 @@
 """What single stages let pass and note for the deliveries. Times are seconds after 08:00, and night begins at 60."""
 
+import logging
+from random import Random
 from types import SimpleNamespace
 
 import pytest
@@ -11,14 +13,17 @@ from amfast.model.shift import Rota, Shift
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.mute.intervals import IntervalsByName
 from amfast.mute.silences import Silences
+from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.health.metrics import NotifyCounts
+from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.view.shifts import Stops
 from amfast.notify.view.stages import ActiveIntervals, MuteIntervals, Muters, SilenceStage
 from tests.support.alerts import alert, at
 from tests.support.flush_alerts import OneGroup, flushed_alerts
 from tests.support.flushes import HOUR_NS, flush_at, silencer
-from tests.support.small_cluster import LOG, DeliveryCluster, Member
 from tests.support.virtual import run_virtual
 
+LOG = logging.getLogger("test")
 CONFIG = """
 route: {receiver: team}
 receivers: [{name: team}]
@@ -107,7 +112,8 @@ def test_the_first_flush_of_a_group_notes_a_silence_that_began_after_an_alert_en
         )
         silences.set(silence)
         await clock.sleep(100)
-        context = Member(DeliveryCluster(clock, CONFIG, {}), 0).context
+        nflog = NotificationLog(clock=clock, retention_ns=HOUR_NS)
+        context = DeliveryContext(clock, Random(1), LOG, nflog, NotifyCounts(), lambda: 0.0, "http://am:9093")
         stage = SilenceStage(BY_TIME._replace(silences=silencer(silences, clock)), context)
         alerts = flushed_alerts(alert(name="a", ends=ends_s), now_ns=clock.now_ns())
         noted = await stage.annotate(flush_at(clock.now_ns(), number=1), alerts)

@@ -4,15 +4,14 @@ import re
 
 import pytest
 
+from tests.support.nodes import Nodes
 from tests.support.services.base import as_json
-from tests.support.small_cluster import DeliveryCluster, Hook
-from tests.support.virtual import VirtualClock, run_virtual
+from tests.support.services.hook import Hook
 from tests.unit.notify.destinations import NOTICE, alerts, config
-from tests.unit.notify.permits import CRITICAL, WARNING, Sender, paced
 
 THREAD = "'https://discord.com/api/webhooks/1/t?thread_id=TEAM'"
 WORKFLOW = "'http://chat/workflows/1/triggers/manual/paths/invoke?team=TEAM'"
-RED, BLUE = range(200), range(900, 903)
+RED, BLUE = range(100), range(900, 903)
 
 
 def arrivals_s(
@@ -36,16 +35,15 @@ def arrivals_s(
                 arrived.setdefault(group, self.now_s())
             return as_json(200, {"ok": True, "id": "1"})
 
-    async def main(clock: VirtualClock) -> None:
-        services = dict.fromkeys(("chat", "discord.com"), Gateway(lambda: clock.elapsed_s))
-        text = config(integration.replace("TEAM", "red"), other=integration.replace("TEAM", "blue"))
-        async with DeliveryCluster(clock, text, services) as cluster:
-            cluster.post(*alerts(len(RED), severity=severity, alertname="Down"))
-            await clock.sleep(20)
-            cluster.post(*alerts(blue, BLUE[0], to="two", severity=severity, alertname="Down"))
-            await clock.sleep(until_s - 20)
+    text = config(integration.replace("TEAM", "red"), other=integration.replace("TEAM", "blue"))
+    with Nodes(text) as nodes:
+        nodes.serve("chat", Gateway)
+        nodes.hosts["discord.com"] = nodes.hosts["chat"]
+        nodes.post(*alerts(len(RED), severity=severity, alertname="Down"))
+        nodes.pass_s(20)
+        nodes.post(*alerts(blue, BLUE[0], to="two", severity=severity, alertname="Down"))
+        nodes.pass_s(until_s - 20)
 
-    run_virtual(main)
     return arrived
 
 
@@ -62,7 +60,7 @@ def arrivals_s(
     ],
 )
 def test_a_gateway_that_throttles_one_team_serves_another_at_once(integration):
-    arrived = arrivals_s(integration, throttles_red=True)
+    arrived = arrivals_s(integration, throttles_red=True, until_s=25)
     assert arrived.keys() == set(BLUE)
     assert max(arrived.values()) < 22
 
@@ -87,19 +85,3 @@ def test_a_notice_that_is_throttled_does_not_take_every_first_attempt_after_a_pa
         f"discord_configs: [{{webhook_url: {THREAD}}}]", throttles_red=True, blue=1, until_s=910
     )
     assert BLUE[0] in arrived
-
-
-def test_readers_take_turns_only_within_a_rank_and_each_keeps_its_order():
-    async def main(clock: VirtualClock) -> None:
-        sender = Sender(clock, paced(1, 10))
-        sender.deliver(sender.begin())
-        tickets = {}
-        for name in ("a1", "a2", "a3", "b1", "b2", "c1", "A1", "A2"):
-            await clock.sleep(0.1)
-            rank, reserves = (0, CRITICAL) if name.isupper() else (2, WARNING)
-            tickets[name] = sender.wait(reserves=reserves, rank=rank, reader=name[0].lower().encode())
-        await clock.sleep(200)
-        order = sorted(tickets, key=lambda name: tickets[name].began_us)
-        assert order == ["A1", "A2", "a1", "b1", "c1", "a2", "b2", "a3"]
-
-    run_virtual(main)

@@ -12,6 +12,7 @@ from tests.support.alerts import alert
 from tests.support.aws import environment
 from tests.support.every_kind import entry
 from tests.support.http import notify
+from tests.support.nodes import Nodes
 from tests.support.services.base import Service, as_json, as_text
 from tests.support.services.by_kind import SERVICES, integration
 from tests.support.services.chats import DiscordService
@@ -19,8 +20,6 @@ from tests.support.services.on_call import NO_DEVICES
 from tests.support.services.outage import pod, pods, pods_omitted, pods_shown
 from tests.support.services.teams import ConnectorService, failed
 from tests.support.services.wechat import GONE
-from tests.support.small_cluster import DeliveryCluster
-from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.destinations import singles
 
 TEXT_KEYS = {
@@ -332,14 +331,10 @@ route: {{receiver: team, group_by: [i], group_wait: 0s}}
 receivers: [{{name: team, {kind}_configs: [{{{settings}}}]}}]
 """
 
-    async def main(clock: VirtualClock) -> Service:
-        service = SERVICES[kind](lambda: clock.elapsed_s)
-        async with DeliveryCluster(clock, config, {"chat": service}) as cluster:
-            cluster.post(*[{"i": f"group{number}"} for number in range(40)])
-            await clock.sleep(290)
-        return service
-
-    service = run_virtual(main)
+    with Nodes(config) as nodes:
+        service = nodes.serve("chat", SERVICES[kind])
+        nodes.post(*[{"i": f"group{number}"} for number in range(40)])
+        nodes.pass_s(290)
     assert len({one.text for one in singles(service)}) == len(singles(service)) == 40
     assert len(service.refused) <= refusals
 

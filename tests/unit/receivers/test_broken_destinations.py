@@ -8,9 +8,9 @@ import yaml
 
 from tests.support.aws import environment
 from tests.support.every_kind import entry
+from tests.support.nodes import Nodes
 from tests.support.services import storm
-from tests.support.small_cluster import DeliveryCluster, Hook
-from tests.support.virtual import VirtualClock, run_virtual
+from tests.support.services.hook import Hook
 
 KEYS = [
     ("email", "to"),
@@ -43,16 +43,12 @@ def test_the_fallback_is_notified_at_once_and_the_reason_names_the_key(
     ]
     config = json.dumps({"route": {"receiver": "team", "group_wait": "0s"}, "receivers": receivers})
 
-    async def main(clock: VirtualClock) -> Hook:
-        sms, service = Hook(), storm.services(lambda: clock.elapsed_s).get(kind, Hook())
-        services = {"sms": sms, "127.0.0.1": service, "api.pushover.net": service}
-        async with DeliveryCluster(
-            clock, config, services, extra="receivers: {team: {fallback: sms}}"
-        ) as cluster:
-            cluster.post({"i": "a"})
-            await clock.sleep(5)
-        assert service.arrived == []
-        return sms
-
-    (arrival,) = run_virtual(main).arrived
+    with Nodes(config, extra="receivers: {team: {fallback: sms}}") as nodes:
+        sms = nodes.serve("sms", Hook)
+        service = nodes.serve("127.0.0.1", lambda now_s: storm.services(now_s).get(kind, Hook()))
+        nodes.hosts["api.pushover.net"] = nodes.hosts["127.0.0.1"]
+        nodes.post({"i": "a"})
+        nodes.pass_s(5)
+    assert service.arrived == []
+    (arrival,) = sms.arrived
     assert key in arrival.message["routeLabels"]["amfast_fallback_reason"]

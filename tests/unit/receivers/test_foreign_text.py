@@ -1,16 +1,14 @@
 """The text that amfast adds to a message carries no markup of strangers, and Alertmanager's text keeps its own."""
 
 import re
-from typing import Any
 
 import pytest
 
-from amfast.client.answers import Answer
 from amfast.config.receivers import BUILT
+from amfast.config.receivers.robots import ROBOTS
 from amfast.receivers.factory import _INTEGRATIONS
-from tests.support.every_kind import entry
-from tests.support.fallbacks import CONFIG, ROBOTS, A, Everything, Site
-from tests.support.virtual import VirtualClock, run_virtual
+from tests.support.fallbacks import A, of_kind
+from tests.support.services.base import as_text
 
 FOREIGN = "<!channel> @all [a](//x) [~bob] [b|//x] !i.png! {code} the end"
 MARKDOWN = ("<!channel", "@all", "[a](")
@@ -22,36 +20,16 @@ PLAIN = ("incidentio", "pagerduty", "pushover", "sns", "victorops", "webhook")
 REMINDER = {"alertname": "SilenceEndsSoon", "silence_id": "1"}
 
 
-class BehindRudePager(Everything):
-    async def request(self, method: str, url: str, *, body: bytes | None, **more: Any) -> Answer:
-        if url.startswith("http://pager"):
-            return Answer(400, FOREIGN.encode(), {})
-        return await super().request(method, url, body=body, **more)
-
-
 def sent(kind: str, *alerts: dict[str, str], to: str = "pager", keys: str = "", extra: str = "") -> str:
     """Return what a kind gets after the last of the alerts. As the receiver ``sms`` it is the fallback."""
-    services = BehindRudePager() if to == "sms" else Everything()
-    own = ""
-    if kind in ROBOTS:
-        extra = f"{kind}_configs: [{{url: 'http://robot/'}}]"
-    else:
-        address = "token: t0k3n, user_key: us3r" if kind == "pushover" else entry(kind, 1, "")
-        own = f"{kind}_configs: [{{{address}, {keys}}}]"
-    fallback = "pager: {fallback: sms}, " if to == "sms" else ""
+    with of_kind(kind, to, keys, extra) as (nodes, everything):
+        nodes.hosts["pager"].respond(as_text(400, FOREIGN))
+        for labels in alerts:
+            everything.text = ""
+            nodes.post(A | labels)
+            nodes.pass_s(6)
 
-    async def main(clock: VirtualClock) -> None:
-        site = Site(clock, config=CONFIG.replace(f"webhook_configs: [{{url: 'http://{to}/'}}]", own))
-        site.mail, site.extra = services, f"receivers: {{{fallback}{to}: {{{extra}}}}}"
-        async with site:
-            site.nodes[0].request = services.request
-            for labels in alerts:
-                services.text = ""
-                site.post(A | labels)
-                await clock.sleep(301)
-
-    run_virtual(main)
-    return re.sub(r"\\u00(..)", lambda escape: chr(int(escape[1], 16)), services.text)
+    return re.sub(r"\\u00(..)", lambda escape: chr(int(escape[1], 16)), everything.text)
 
 
 def markup_in(text: str, kind: str) -> list[str]:

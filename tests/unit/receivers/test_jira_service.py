@@ -1,6 +1,7 @@
 """The life of an issue in a Jira whose search lags, which has limits, and in which people work too."""
 
 import asyncio
+from functools import partial
 from typing import Any
 
 import pytest
@@ -13,12 +14,12 @@ from amfast.receivers.jira import Jira
 from amfast.template.gotime import GoTime
 from tests.support.alerts import alert
 from tests.support.http import at_once, notification
+from tests.support.nodes import Nodes
 from tests.support.services.base import Rate, ServiceHttp, as_text
 from tests.support.services.jira import JiraService
 from tests.support.services.outage import pods, pods_omitted, pods_shown
-from tests.support.small_cluster import DeliveryCluster
 from tests.support.templates import renderer
-from tests.support.virtual import START_NS, VirtualClock, run_virtual
+from tests.support.virtual import START_NS
 
 WARNING = alert(alertname="X", severity="warning")
 CRITICAL = alert(alertname="X", severity="critical")
@@ -116,45 +117,37 @@ receivers:
 
 
 def test_a_reload_after_a_gateway_timeout_opens_no_second_issue() -> None:
-    async def main(clock: VirtualClock) -> None:
-        jira = JiraService(lambda: clock.elapsed_s, lag_s=30)
+    with Nodes(JIRA) as nodes:
+        jira = nodes.serve("jira", partial(JiraService, lag_s=30))
         jira.after_creating = as_text(504)
-        async with DeliveryCluster(clock, JIRA, {"jira": jira}) as cluster:
-            cluster.post({"alertname": "X"})
-            for _ in range(3):
-                await clock.sleep(5)
-                await cluster.nodes[0].coordinator.reload()
-            await clock.sleep(300)
-            assert jira.categories == {"OPS-1": "new"}
-
-    run_virtual(main)
+        nodes.post({"alertname": "X"})
+        for _ in range(3):
+            nodes.pass_s(5)
+            nodes.reload()
+        nodes.pass_s(300)
+        assert jira.categories == {"OPS-1": "new"}
 
 
 def test_a_peer_opens_no_second_issue_after_a_gateway_timeout() -> None:
-    async def main(clock: VirtualClock) -> None:
-        jira = JiraService(lambda: clock.elapsed_s, lag_s=30)
+    with Nodes(JIRA, 2) as nodes:
+        jira = nodes.serve("jira", partial(JiraService, lag_s=30))
         jira.after_creating = as_text(504)
-        async with DeliveryCluster(clock, JIRA, {"jira": jira}, 2) as cluster:
-            cluster.post({"alertname": "X"})
-            await clock.sleep(200)
-            assert jira.categories == {"OPS-1": "new"}
-
-    run_virtual(main)
+        nodes.post({"alertname": "X"})
+        nodes.pass_s(200)
+        assert jira.categories == {"OPS-1": "new"}
 
 
 def test_a_second_issue_that_is_opened_because_the_search_lags_for_minutes_is_closed_too(caplog) -> None:
-    async def main(clock: VirtualClock) -> None:
-        jira = JiraService(lambda: clock.elapsed_s, lag_s=150)
+    with Nodes(JIRA, 2) as nodes:
+        jira = nodes.serve("jira", partial(JiraService, lag_s=150))
         jira.after_creating = as_text(504)
-        async with DeliveryCluster(clock, JIRA, {"jira": jira}, 2) as cluster:
-            cluster.post({"alertname": "X"})
-            await clock.sleep(400)
-            assert jira.categories == {"OPS-1": "new", "OPS-2": "new"}
-            cluster.post({"alertname": "X"}, is_resolved=True)
-            await clock.sleep(200)
-            assert jira.categories == {"OPS-1": "done", "OPS-2": "done"}
+        nodes.post({"alertname": "X"})
+        nodes.pass_s(400)
+        assert jira.categories == {"OPS-1": "new", "OPS-2": "new"}
+        nodes.post({"alertname": "X"}, ends_in_s=0)
+        nodes.pass_s(200)
+        assert jira.categories == {"OPS-1": "done", "OPS-2": "done"}
 
-    run_virtual(main)
     assert any("OPS-1 is a second issue" in str(getattr(one, "attrs", "")) for one in caplog.records)
 
 
@@ -167,17 +160,12 @@ def test_a_subject_in_the_fields_arrives_as_a_text() -> None:
 
 
 def test_more_groups_than_jira_takes_in_a_second_get_one_issue_each() -> None:
-    async def main(clock: VirtualClock) -> None:
-        jira = JiraService(lambda: clock.elapsed_s)
+    with Nodes(JIRA.replace("group_wait", "group_by: [i], group_wait")) as nodes:
+        jira = nodes.serve("jira", JiraService)
         jira.rates = (Rate(10, 1.0),)
-        async with DeliveryCluster(
-            clock, JIRA.replace("group_wait", "group_by: [i], group_wait"), {"jira": jira}
-        ) as cluster:
-            cluster.post(*[{"i": str(number)} for number in range(30)])
-            await clock.sleep(30)
-            assert (len(jira.issues), list(jira.causes)) == (30, ["rate"])
-
-    run_virtual(main)
+        nodes.post(*[{"i": str(number)} for number in range(30)])
+        nodes.pass_s(30)
+        assert (len(jira.issues), list(jira.causes)) == (30, ["rate"])
 
 
 def test_an_expired_token_is_a_failure_and_not_an_empty_search() -> None:

@@ -16,9 +16,8 @@ from tests.support.http import notification
 from tests.support.nodes import Nodes
 from tests.support.services.any_kind import KINDS, change, posted, receiver_of, seen_by_people
 from tests.support.services.base import as_text
+from tests.support.services.hook import Hook
 from tests.support.services.outage import pod, pods, pods_shown
-from tests.support.small_cluster import DeliveryCluster, Hook
-from tests.support.virtual import VirtualClock, run_virtual
 
 WITH_ONE_INCIDENT = ("incidentio", "jira", "opsgenie", "pagerduty", "victorops")
 FOR_PEOPLE = pytest.mark.parametrize("kind", sorted(set(KINDS) - {*WITH_ONE_INCIDENT, "webhook"}))
@@ -134,40 +133,35 @@ def test_the_key_is_refused_where_slack_overwrites_its_message_but_not_where_it_
 
 
 def test_a_cluster_sends_all_then_the_changes_and_all_again_in_the_repeat() -> None:
-    hook = Hook()
+    extra = "receivers: {team: {only_changes: true}}"
+    with Nodes(CONFIG, 3, extra=extra) as nodes:
+        hook = nodes.serve("team", Hook)
+        nodes.post({"i": "a"}, {"i": "b"})
+        nodes.pass_s(50)
+        nodes.post({"i": "c"})
+        nodes.pass_s(60)
+        nodes.post({"i": "a"}, ends_in_s=0)
+        nodes.pass_s(800)
+        nodes.post({"i": "b"}, {"i": "c"}, ends_in_s=0)
+        nodes.pass_s(120)
 
-    async def main(clock: VirtualClock) -> None:
-        extra = "receivers: {team: {only_changes: true}}"
-        async with DeliveryCluster(clock, CONFIG, {"team": hook}, 3, extra) as cluster:
-            cluster.post({"i": "a"}, {"i": "b"})
-            await clock.sleep(50)
-            cluster.post({"i": "c"})
-            await clock.sleep(60)
-            cluster.post({"i": "a"}, is_resolved=True)
-            await clock.sleep(800)
-            cluster.post({"i": "b"}, {"i": "c"}, is_resolved=True)
-            await clock.sleep(120)
-
-    run_virtual(main)
     assert hook.texts == ["firing a b", "firing c", "firing a", "firing b c", "resolved b c"]
 
 
 def test_a_fallback_gets_the_whole_group_first_and_a_receiver_that_is_back_all_that_it_has_missed() -> None:
-    team, spare = Hook(), Hook()
+    extra = "receivers: {team: {only_changes: true, fallback: spare}, spare: {only_changes: true}}"
+    with Nodes(CONFIG, extra=extra) as nodes:
+        team = nodes.serve("team", Hook)
+        spare = nodes.serve("spare", Hook)
+        nodes.post({"i": "a"})
+        nodes.pass_s(50)
+        team.outage = as_text(400)
+        for name in "bc":
+            nodes.post({"i": name})
+            nodes.pass_s(60)
+        team.outage = None
+        nodes.pass_s(120)
 
-    async def main(clock: VirtualClock) -> None:
-        extra = "receivers: {team: {only_changes: true, fallback: spare}, spare: {only_changes: true}}"
-        async with DeliveryCluster(clock, CONFIG, {"team": team, "spare": spare}, 1, extra) as cluster:
-            cluster.post({"i": "a"})
-            await clock.sleep(50)
-            team.outage = as_text(400)
-            for name in "bc":
-                cluster.post({"i": name})
-                await clock.sleep(60)
-            team.outage = None
-            await clock.sleep(120)
-
-    run_virtual(main)
     assert spare.texts == ["firing b a", "firing c"]
     assert team.texts == ["firing a", "firing b c"]
 
@@ -219,61 +213,50 @@ def test_recoveries_that_are_cut_do_not_say_all_clear_either() -> None:
     assert "All resolved" not in text
 
 
-@pytest.mark.parametrize("nodes", [1, 3])
-def test_a_flapping_alert_does_not_suppress_the_reminders_even_over_restarts(nodes: int) -> None:
-    hook = Hook()
+@pytest.mark.parametrize("size", [1, 3])
+def test_a_flapping_alert_does_not_suppress_the_reminders_even_over_restarts(size: int) -> None:
+    extra = "receivers: {team: {only_changes: true}}"
+    with Nodes(CONFIG, size, extra=extra) as nodes:
+        hook = nodes.serve("team", Hook)
+        nodes.post({"i": "db"})
+        nodes.pass_s(50)
+        for turn in range(8):
+            if turn == 2:
+                nodes.restart(0)
+            nodes.post({"i": "db"})
+            nodes.post({"i": "web"}, ends_in_s=0 if turn % 2 == 1 else 100_000)
+            nodes.pass_s(180)
 
-    async def main(clock: VirtualClock) -> None:
-        extra = "receivers: {team: {only_changes: true}}"
-        async with DeliveryCluster(clock, CONFIG, {"team": hook}, nodes, extra) as cluster:
-            cluster.post({"i": "db"})
-            await clock.sleep(50)
-            for turn in range(8):
-                if turn == 2:
-                    await cluster.restart(0)
-                cluster.post({"i": "db"})
-                cluster.post({"i": "web"}, is_resolved=turn % 2 == 1)
-                await clock.sleep(180)
-
-    run_virtual(main)
     flapping = ["firing web"] * 4
     assert hook.texts[:10] == ["firing db", *flapping, "firing db", *flapping[1:], "firing db web"]
 
 
-@pytest.mark.parametrize("nodes", [1, 3])
-def test_a_message_about_a_change_does_not_put_off_the_repeat_of_the_others(nodes: int) -> None:
-    hook = Hook()
-
-    async def main(clock: VirtualClock) -> None:
-        extra = "receivers: {team: {only_changes: true}}"
-        async with DeliveryCluster(clock, CONFIG, {"team": hook}, nodes, extra) as cluster:
-            cluster.post({"i": "db"})
-            await clock.sleep(500)
-            cluster.post({"i": "web"})
-            await clock.sleep(200)
-            assert hook.texts == ["firing db", "firing web", "firing db web"]
-            await clock.sleep(500)
-            assert len(hook.texts) == 3
-
-    run_virtual(main)
+@pytest.mark.parametrize("size", [1, 3])
+def test_a_message_about_a_change_does_not_put_off_the_repeat_of_the_others(size: int) -> None:
+    extra = "receivers: {team: {only_changes: true}}"
+    with Nodes(CONFIG, size, extra=extra) as nodes:
+        hook = nodes.serve("team", Hook)
+        nodes.post({"i": "db"})
+        nodes.pass_s(500)
+        nodes.post({"i": "web"})
+        nodes.pass_s(200)
+        assert hook.texts == ["firing db", "firing web", "firing db web"]
+        nodes.pass_s(500)
+        assert len(hook.texts) == 3
 
 
 def test_a_receiver_that_gives_up_only_changes_gets_one_repeat_and_no_more() -> None:
-    hook = Hook()
-
-    async def main(clock: VirtualClock) -> None:
-        extra = "receivers: {team: {only_changes: true}}"
-        async with DeliveryCluster(clock, CONFIG, {"team": hook}, 1, extra) as cluster:
-            cluster.post({"i": "db"})
-            await clock.sleep(500)
-            cluster.post({"i": "web"})
-            await clock.sleep(60)
-            cluster.extra = ""
-            await cluster.nodes[0].coordinator.reload()
-            await clock.sleep(600)
-            assert hook.texts == ["firing db", "firing web", "firing db web"]
-
-    run_virtual(main)
+    extra = "receivers: {team: {only_changes: true}}"
+    with Nodes(CONFIG, extra=extra) as nodes:
+        hook = nodes.serve("team", Hook)
+        nodes.post({"i": "db"})
+        nodes.pass_s(500)
+        nodes.post({"i": "web"})
+        nodes.pass_s(60)
+        nodes.extra = ""
+        nodes.reload()
+        nodes.pass_s(600)
+        assert hook.texts == ["firing db", "firing web", "firing db web"]
 
 
 URGENT_WHILE_FIRING = {"priority": '{{ if eq .Status "firing" }}urgent{{ end }}'}

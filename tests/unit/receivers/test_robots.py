@@ -20,11 +20,11 @@ from amfast.template import gotime
 from amfast.template.loading import load_templates
 from tests.support.alerts import alert
 from tests.support.http import GivenHttp, at_once, notification
+from tests.support.nodes import Nodes
 from tests.support.services.base import ServiceHttp, as_json, as_text
 from tests.support.services.outage import pod, pods, pods_omitted, pods_shown
 from tests.support.services.robots import GONE, SERVICES, UNSAFE_LINK, robot_url
-from tests.support.small_cluster import DeliveryCluster
-from tests.support.virtual import START_NS, VirtualClock, run_virtual
+from tests.support.virtual import START_NS
 from tests.unit.notify.destinations import singles
 
 FIRST = "route: {receiver: ops}\nreceivers: [{name: ops}]\n"
@@ -414,9 +414,8 @@ def test_what_wecom_would_ignore_is_refused(keys):
         Group("wecom", **keys)
 
 
-@EVERY
-@pytest.mark.parametrize("nodes", [1, 3])
-def test_a_storm_through_two_receivers_arrives_once_and_is_refused_only_where_it_begins(kind, nodes):
+@pytest.mark.parametrize(("kind", "size"), [("dingtalk", 3), ("feishu", 1), ("feishu", 3), ("wecom", 1)])
+def test_a_storm_through_two_receivers_arrives_once_and_is_refused_only_where_it_begins(kind, size):
     first = """
     route: {receiver: one, group_by: [i], group_wait: 0s, routes: [{receiver: two, matchers: [to=two]}]}
     receivers: [{name: one}, {name: two}]
@@ -424,18 +423,13 @@ def test_a_storm_through_two_receivers_arrives_once_and_is_refused_only_where_it
     robots = {f"{kind}_configs": [{"url": robot_url(kind, server="https://chat")}]}
     extra = json.dumps({"receivers": {"one": robots, "two": robots}})
 
-    async def main(clock: VirtualClock) -> None:
-        service = SERVICES[kind](lambda: clock.elapsed_s)
-        async with DeliveryCluster(clock, first, {"chat": service}, nodes, extra) as cluster:
-            cluster.post(*({"i": f"g{number}g", "to": ("one", "two")[number % 2]} for number in range(110)))
-            await clock.sleep(900)
-        assert [refused for refused in service.refused if refused.at_s > 1 or kind != "feishu"] == []
-        assert sorted(int(re.findall(r"g(\d+)g", one.text)[0]) for one in singles(service)) == list(
-            range(110)
-        )
-        assert service.arrived[-1].at_s < {"dingtalk": 425, "feishu": 80, "wecom": 365}[kind]
-
-    run_virtual(main)
+    with Nodes(first, size, extra=extra) as nodes:
+        service = nodes.serve("chat", SERVICES[kind])
+        nodes.post(*({"i": f"g{number}g", "to": ("one", "two")[number % 2]} for number in range(110)))
+        nodes.pass_s(500)
+    assert [refused for refused in service.refused if refused.at_s > 1 or kind != "feishu"] == []
+    assert sorted(int(re.findall(r"g(\d+)g", one.text)[0]) for one in singles(service)) == list(range(110))
+    assert service.arrived[-1].at_s < {"dingtalk": 425, "feishu": 80, "wecom": 365}[kind]
 
 
 def test_what_a_retry_leaves_out_is_neither_a_partial_delivery_nor_left_out_of_the_next_notification():

@@ -1,6 +1,5 @@
 """2,000 alerts in 100 groups go through all kinds on three nodes, to mocks that enforce limits and rates."""
 
-import json
 from collections import Counter
 from collections.abc import Mapping
 from email import message_from_bytes, policy
@@ -12,12 +11,11 @@ from amfast.config.receivers.email import EmailConfig
 from amfast.model.notification import NotifyError
 from amfast.receivers.mail.client import Format, Mail
 from tests.support.aws import environment
+from tests.support.nodes import Nodes
 from tests.support.services import storm
-from tests.support.services.base import Service
-from tests.support.small_cluster import DeliveryCluster
-from tests.support.virtual import VirtualClock, run_virtual
+from tests.support.services.hosts import Host
+from tests.unit.notify.destinations import metrics
 
-DAY_NS = 86_400 * 10**9
 MAIL_BYTES = 200_000
 
 
@@ -45,20 +43,18 @@ def test_every_group_arrives_once_in_every_kind(monkeypatch: pytest.MonkeyPatch,
         config, extra = (text.replace(f"127.0.0.1:{port}", f"{kind}:80") for text in (config, extra))
     mailbox = Mailbox()
 
-    async def main(clock: VirtualClock) -> Mapping[str, Service]:
-        services = storm.services(lambda: clock.elapsed_s)
-        cluster = DeliveryCluster(
-            clock, config, {**services, "api.pushover.net": services["pushover"]}, 3, extra
-        )
-        cluster.mail = mailbox
-        async with cluster:
-            for node in cluster.nodes:
-                node.store.post(json.dumps(storm.alerts()).encode(), DAY_NS)
-            await clock.sleep(1700)  # Teams needs six periods for the messages and their notice.
-            assert [node.context.outbox.waiting for node in cluster.nodes] == [{}] * 3
-        return services
-
-    services = run_virtual(main)
+    nodes = Nodes(config, 3, extra=extra)
+    nodes.mail = mailbox
+    services = storm.services(lambda: nodes.elapsed_s)
+    nodes.hosts |= {kind: Host(service, service.now_s) for kind, service in services.items()}
+    nodes.hosts["api.pushover.net"] = nodes.hosts["pushover"]
+    with nodes:
+        lasting = {"startsAt": "2027-01-15T08:00:30Z", "endsAt": "2100-01-01T00:00:00Z"}
+        alerts = [alert | lasting for alert in storm.alerts()]
+        for node in range(3):
+            assert nodes.request("POST", "/alerts", alerts, node)[0] == 200
+        nodes.pass_s(1700)  # Teams needs six periods for the messages and their notice.
+        assert metrics(nodes, "amfast_notifications_waiting") == [0] * 3
     texts = {kind: [one.text for one in service.arrived] for kind, service in services.items()}
     texts["email"] = mailbox.subjects
     assert (len(texts), sum(storm.SIZES)) == (21, 2000)
