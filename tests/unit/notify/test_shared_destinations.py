@@ -528,3 +528,14 @@ def test_a_pace_counts_apart_for_the_urls_that_a_template_picks() -> None:
         nodes.post(*alerts(20, team="web"), *alerts(20, 20, team="db"))
         nodes.pass_s(50)
         assert len(hook.arrived) == 2 * 4
+
+
+def test_members_notify_once_of_an_alert_that_is_posted_with_an_end_and_no_start() -> None:
+    """Its start is then its end, so it lies after every entry of the notification log."""
+    with Nodes(config(SLACK), 3) as nodes:
+        slack = nodes.serve("chat", StrictSlack)
+        alert = {"labels": {"i": "g0g"}, "endsAt": "2100-01-01T00:00:00Z"}
+        for node in range(3):
+            assert nodes.request("POST", "/alerts", [alert], node)[0] == 200
+        nodes.pass_s(40)
+        assert groups(slack) == [0]
