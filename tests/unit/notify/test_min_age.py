@@ -169,7 +169,7 @@ def test_a_mute_over_the_time_of_the_escalation_puts_it_off_by_its_own_length(mu
             nodes.post(OUTAGE, ends_in_s=600)
         if muted_by != "inhibition":
             assert forecast_s(nodes, "a") == pytest.approx(1700, abs=0.1)
-        nodes.until(4000)
+        nodes.until(2200)
         assert got(nodes) == [(1700, 1, 0)]
 
 

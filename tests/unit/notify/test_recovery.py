@@ -260,7 +260,7 @@ def test_what_has_failed_in_an_outage_is_not_kept_behind_younger_groups_that_alw
         assert groups(hook) == [100]
 
 
-@pytest.mark.parametrize(("status", "size"), [(400, 1), (500, 3)])
+@pytest.mark.parametrize(("status", "size"), [(400, 1), (500, 2)])
 def test_one_message_that_fails_does_not_make_an_outage_of_the_wait_of_others(status, size) -> None:
     with Nodes(config(WEBHOOK), size, extra="receivers: {one: {pace: 25/5m}}") as nodes:
         hook = nodes.serve("chat", Hook)

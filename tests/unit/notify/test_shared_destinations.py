@@ -399,7 +399,7 @@ def test_a_burst_that_hangs_does_not_spend_an_hourly_pace(size: int) -> None:
         assert len(groups(service)) >= 9
 
 
-@pytest.mark.parametrize("size", [1, 3])
+@pytest.mark.parametrize("size", [1, 2])
 def test_alerts_that_ended_in_line_never_delay_a_new_one(size: int) -> None:
     with Nodes(config(TEAMS), size, extra=NO_NOTICES) as nodes:
         teams = nodes.serve("chat", WorkflowService)

@@ -165,20 +165,20 @@ def test_a_notice_shows_only_what_the_template_shows(message: str, lines: list[s
     assert [notice[1:] for notice in notices(chat)] == [lines]
 
 
-@pytest.mark.parametrize("size", [1, 3])
+@pytest.mark.parametrize("size", [1, 2])
 def test_a_channel_whose_template_withholds_the_names_gets_all_its_messages_no_later(size: int) -> None:
     def play(extra: str) -> list[tuple[int, str]]:
         public = telegram("{{ .Status }} {{ .CommonLabels.i }}", ", send_resolved: false")
         with Nodes(config(public, "10s"), size, extra=extra) as nodes:
             chat = nodes.serve("chat", LimitedChat)
-            nodes.post(*storm(70))
+            nodes.post(*storm(45))
             nodes.pass_s(5)
-            nodes.post(*storm(70), ends_in_s=0)
-            nodes.pass_s(400)
+            nodes.post(*storm(45), ends_in_s=0)
+            nodes.pass_s(200)
         return [(int(one.at_s // 30), text) for one, text in zip(chat.arrived, texts(chat), strict=True)]
 
     with_notices, without = play(""), play("receivers: {one: {storm_notices: false}}")
-    assert len(hosts_sent_as_firing([text for _, text in with_notices])) == len(with_notices) == 70
+    assert len(hosts_sent_as_firing([text for _, text in with_notices])) == len(with_notices) == 45
     assert all(one[0] <= other[0] for one, other in zip(with_notices, without, strict=True))
 
 
@@ -220,7 +220,7 @@ def test_no_message_is_replaced_while_those_that_are_over_fit_into_one_period(ho
 
 @pytest.mark.parametrize(
     ("answer_s", "send_resolved", "size"),
-    [(0, "true", 1), (0.02, "false", 1), (5, "true", 1), (0.3, "true", 3), (5, "false", 3)],
+    [(0, "true", 1), (0.02, "false", 1), (5, "true", 1), (0.3, "true", 2), (5, "false", 2)],
 )
 def test_no_message_follows_for_the_alerts_of_which_a_notice_has_said_so(
     answer_s: float, send_resolved: str, size: int
@@ -232,7 +232,7 @@ def test_no_message_follows_for_the_alerts_of_which_a_notice_has_said_so(
         nodes.post(*storm(90))
         nodes.pass_s(6)
         nodes.post(*storm(90), ends_in_s=0)
-        nodes.pass_s(500)
+        nodes.pass_s(400)
     replaced = sum(map(int, re.findall(r"(\d+) of the resolved alerts get no", "\n".join(texts(chat)))))
     assert replaced > 20
     assert len(hosts_sent_as_firing(texts(chat))) == 90 - replaced

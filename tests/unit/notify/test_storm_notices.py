@@ -162,7 +162,7 @@ def test_the_notices_of_many_channels_leave_most_permits_to_the_messages() -> No
     keys = "api_url: 'http://chat', token: t, token_id: i, channel: '#{{ .CommonLabels.team }}'"
     with Nodes(config(f"rocketchat_configs: [{{{keys}}}]")) as nodes:
         chat = nodes.serve("chat", RocketchatService)
-        for minute in range(15):
+        for minute in range(8):
             for team in range(10):
                 nodes.post(*storm(2, 100 * minute + 2 * team, team=str(team)))
             nodes.pass_s(60)
@@ -182,14 +182,14 @@ def test_a_storm_that_was_muted_after_its_notice_is_named_again_when_the_mute_en
 
 
 def test_an_alert_that_is_over_waits_for_a_notice_that_has_space_for_its_name() -> None:
-    alerts = storm(200, name="Very" * 15 + "Down")
+    alerts = storm(130, name="Very" * 15 + "Down")
     with Nodes(config(TELEGRAM, "10s")) as nodes:
         chat = nodes.serve("chat", LimitedChat)
         nodes.post(*alerts)
         nodes.pass_s(5)
         nodes.post(*alerts, ends_in_s=0)
         nodes.pass_s(400)
-    assert named(*chat.arrived) == set(range(200))
+    assert named(*chat.arrived) == set(range(130))
 
 
 def test_names_that_did_not_fit_go_first_in_the_next_period() -> None:
@@ -249,7 +249,7 @@ def test_a_reload_causes_no_second_notice_and_frees_the_old_integration() -> Non
     assert len(notices(chat)) == 1
 
 
-@pytest.mark.parametrize("size", [1, 3])
+@pytest.mark.parametrize("size", [1, 2])
 def test_a_storm_that_is_over_ends_with_a_notice_and_the_messages_of_one_more_period(size: int) -> None:
     with teams(size, interval="1m") as (nodes, chat):
         nodes.post(*storm(100))

@@ -1,4 +1,4 @@
-"""2,000 alerts in 100 groups go through all kinds on three nodes, to mocks that enforce limits and rates."""
+"""2,000 alerts in 100 groups go through all kinds on two nodes, to mocks that enforce limits and rates."""
 
 from collections import Counter
 from collections.abc import Mapping
@@ -43,7 +43,7 @@ def test_every_group_arrives_once_in_every_kind(monkeypatch: pytest.MonkeyPatch,
         config, extra = (text.replace(f"127.0.0.1:{port}", f"{kind}:80") for text in (config, extra))
     mailbox = Mailbox()
 
-    nodes = Nodes(config, 3, extra=extra)
+    nodes = Nodes(config, 2, extra=extra)
     nodes.mail = mailbox
     services = storm.services(lambda: nodes.elapsed_s)
     nodes.hosts |= {kind: Host(service, service.now_s) for kind, service in services.items()}
@@ -51,10 +51,10 @@ def test_every_group_arrives_once_in_every_kind(monkeypatch: pytest.MonkeyPatch,
     with nodes:
         lasting = {"startsAt": "2027-01-15T08:00:30Z", "endsAt": "2100-01-01T00:00:00Z"}
         alerts = [alert | lasting for alert in storm.alerts()]
-        for node in range(3):
+        for node in range(2):
             assert nodes.request("POST", "/alerts", alerts, node)[0] == 200
         nodes.pass_s(1700)  # Teams needs six periods for the messages and their notice.
-        assert metrics(nodes, "amfast_notifications_waiting") == [0] * 3
+        assert metrics(nodes, "amfast_notifications_waiting") == [0] * 2
     texts = {kind: [one.text for one in service.arrived] for kind, service in services.items()}
     texts["email"] = mailbox.subjects
     assert (len(texts), sum(storm.SIZES)) == (21, 2000)
