@@ -10,6 +10,7 @@ from playwright.sync_api import Page, expect
 from tests.e2e.api import matcher, silence
 
 from .accessibility import AXE, faults
+from .browser_time import go_by_browser_time
 from .installation import Installation
 from .layout import BOX, measured
 
@@ -191,6 +192,20 @@ def test_s_silences_the_row_and_escape_keeps_the_place(nodes: Installation, lapt
         laptop.keyboard.press("Escape")
         expect(link).to_be_focused()
         expect(link).to_be_in_viewport()
+
+
+def test_a_long_list_stays_in_its_place_when_all_its_rows_change(nodes: Installation, laptop: Page) -> None:
+    laptop.clock.install()
+    go_by_browser_time(laptop)
+    laptop.goto(nodes.url)
+    laptop.get_by_role("button", name="Show more").click()
+    expect(laptop.locator(".row")).to_have_count(73)
+    row = laptop.locator(".row", has_text="Many55")
+    row.locator(".open").focus()
+    expect(row).to_be_in_viewport()
+    laptop.clock.fast_forward("02:00:00")
+    expect(row.locator("> time")).to_contain_text(re.compile("^[23]h"))
+    expect(row).to_be_in_viewport()
 
 
 def test_the_wall_fits_the_screen_and_counts_what_has_no_room(nodes: Installation, laptop: Page) -> None:

@@ -94,7 +94,10 @@ export function show(list, items, keyOf, make) {
   });
   // Outdated children go first, or all that follow one would be moved, and lose the focus.
   const currentChildren = new Set(children);
-  for (const child of [...list.children].filter((child) => !currentChildren.has(child))) {
+  const outdated = [...list.children].filter((child) => !currentChildren.has(child));
+  // Chromium computes the layout when the focused child goes. If many had gone before it, the page would scroll up.
+  outdated.find((child) => child.contains(document.activeElement))?.remove();
+  for (const child of outdated) {
     child.remove();
   }
   let cursor = list.firstElementChild;
