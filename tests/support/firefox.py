@@ -28,6 +28,16 @@ _SETTINGS = {
     "network.proxy.failover_direct": "false",
     "network.dns.disablePrefetch": "true",
     "network.trr.mode": "5",
+    # Processes and pages that no test looks at would take much of the time.
+    "dom.ipc.processPrelaunch.enabled": "false",
+    "fission.autostart": "false",
+    "extensions.webextensions.remote": "false",
+    "network.process.enabled": "false",
+    "browser.newtab.preload": "false",
+    "browser.newtabpage.enabled": "false",
+    "browser.startup.page": "0",
+    "ui.prefersReducedMotion": "1",
+    "layout.frame_rate": "10",
 }
 
 

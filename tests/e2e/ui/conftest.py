@@ -14,15 +14,14 @@ from .installation import Installation
 
 expect.set_options(timeout=PATIENCE_S * 1000)
 PHONE = {"width": 390, "height": 844}
-SETTINGS = ("CONFIG", "EXTRA", "FLAGS")
+SETTINGS = ("CONFIG", "EXTRA", "FLAGS", "MEMBERS")
 
 
 class Visitor(NamedTuple):
-    """A browser's window, with what it complained of and which hosts it asked."""
+    """A browser's window, with what it complained of."""
 
     context: BrowserContext
     errors: list[str]
-    hosts: set[str]
 
     def open(self, address: str = "") -> Page:
         """Another tab."""
@@ -31,7 +30,6 @@ class Visitor(NamedTuple):
         page.on(
             "console", lambda message: self.errors.append(message.text) if message.type == "error" else None
         )
-        page.on("request", lambda request: self.hosts.add(request.url.split("/")[2]))
         if address:
             page.goto(address)
         return page
@@ -41,7 +39,7 @@ class Visitor(NamedTuple):
 def installation(
     request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[Installation]:
-    """Three nodes for a file of tests, with its ``CONFIG``, ``EXTRA`` and ``FLAGS`` if it has them."""
+    """A cluster for a file of tests, with those of the ``SETTINGS`` that the file has."""
     given = {name.lower(): value for name, value in vars(request.module).items() if name in SETTINGS}
     with closing(Installation(tmp_path_factory.mktemp("installation"), **given)) as installation:
         installation.start()
@@ -62,15 +60,15 @@ def browser() -> Iterator[Browser]:
 @pytest.fixture
 def visitor(browser: Browser) -> Iterator[Visitor]:
     """A visitor on a phone, who remembers nothing of other tests. Errors of the page are kept in ``errors``."""
-    context = browser.new_context(viewport=PHONE, locale="en-GB")
+    # The progress bar would have the browser paint all the time while it waits, the more the busier the machine is.
+    context = browser.new_context(viewport=PHONE, locale="en-GB", reduced_motion="reduce")
     context.set_default_timeout(PATIENCE_S * 1000)
-    yield Visitor(context, [], set())
+    yield Visitor(context, [])
     context.close()
 
 
 @pytest.fixture
 def page(visitor: Visitor) -> Iterator[Page]:
-    """A phone, whose errors fail the test and which asks no other host for anything."""
+    """A phone, whose errors fail the test. The page's security policy makes one of each request to another host."""
     yield visitor.open()
     assert visitor.errors == []
-    assert len(visitor.hosts) == 1

@@ -1,4 +1,4 @@
-"""Three real nodes for the tests of the page, which act at one node and look at another."""
+"""Real nodes for the tests of the page, which act at one node and look at another if there are several."""
 
 from collections.abc import Sequence
 from pathlib import Path
@@ -17,21 +17,26 @@ PATIENT = ("--cluster.probe-interval=10s", "--cluster.probe-timeout=5s")
 
 
 class Installation(ProcessCluster):
-    """The nodes am-0 to am-2 and their receiver. Changes go to am-0, and return once all nodes have them."""
+    """The nodes am-0, am-1, … and their receiver. Changes go to am-0, and return once all nodes have them."""
 
     def __init__(
-        self, folder: Path, config: str = config_text(SINK), extra: str = "", flags: Sequence[str] = PATIENT
+        self,
+        folder: Path,
+        config: str = config_text(SINK),
+        extra: str = "",
+        flags: Sequence[str] = PATIENT,
+        members: int = 3,
     ) -> None:
         self.programs, self.sink = Programs(folder), Sink()
-        super().__init__(self.programs, ["amfast"] * 3, config.replace(SINK, self.sink.url()))
+        super().__init__(self.programs, ["amfast"] * members, config.replace(SINK, self.sink.url()))
         if extra:
             (folder / "amfast.yml").write_text(extra)
             flags = [*flags, f"--config.extra={folder}/amfast.yml"]
         for number, node in enumerate(self):
             node.flags = [f"--cluster.peer-name=am-{number}", "--web.page-title=Production", *flags]
         self.api = self[0].api
-        self.url = self[1].api.base_url
-        """The browser looks at this node, which knows of alerts only through its peers."""
+        self.url = self[min(1, members - 1)].api.base_url
+        """The browser looks at this node, which in a cluster knows of alerts only through its peers."""
 
     def start(self) -> None:
         super().start()
@@ -44,7 +49,8 @@ class Installation(ProcessCluster):
         self._wait_sharing()
 
     def _wait_sharing(self) -> None:
-        eventually(lambda: all(one.api.not_sharing_because() == ["", ""] for one in self), "all nodes share")
+        none = [""] * (len(self) - 1)
+        eventually(lambda: all(one.api.not_sharing_because() == none for one in self), "all nodes share")
 
     def post_alerts(self, alerts: Sequence[dict[str, Any]]) -> None:
         self.api.post_alerts(*alerts)

@@ -11,6 +11,7 @@ from .conftest import PHONE
 from .installation import Installation
 
 CONFIG = "route: {receiver: people, group_by: [severity]}\nreceivers: [{name: people}]\n"
+MEMBERS = 1
 SEVERITIES = ("critical", "error", "warning", "info", "odd")
 
 

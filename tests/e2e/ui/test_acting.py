@@ -47,7 +47,8 @@ def notified(nodes: Installation, case: str, *hosts: str) -> list[dict[str, Any]
 
 
 def follow_link(page: Page, nodes: Installation, case: str, query: str = "receiver=pager") -> None:
-    page.goto("about:blank")
+    if page.url != "about:blank":
+        page.goto("about:blank")
     page.goto(f"{nodes.url}/#/group?{query}&filter=case%3D%22{case}%22%2C&acknowledge=true")
     page.evaluate("localStorage.setItem('defaultCreator', 'ada')")
 

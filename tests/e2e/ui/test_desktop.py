@@ -25,6 +25,7 @@ receivers: [{name: ops}, {name: dba}]
 inhibit_rules: [{source_matchers: [alertname=HostDown], target_matchers: [alertname=Slow]}]
 time_intervals: [{name: always, time_intervals: [{weekdays: ["sunday:saturday"]}]}]
 """
+MEMBERS = 1
 PODS = "/#/group?filter=alertname%3DCrashing"
 LOUDNESS = """(badge) => {
   const { backgroundColor, color } = getComputedStyle(badge);

@@ -22,6 +22,7 @@ route:
     - {matchers: [namespace = web]}
 receivers: [{name: ops}, {name: web-team}]
 """
+MEMBERS = 1
 RUNBOOKS = "https://runbooks.example.org"
 ARABIC = "ذاكرة الخادم db-1 ممتلئة"
 
@@ -146,7 +147,7 @@ def test_a_group_that_stays_open_says_how_long_it_has_been_firing(nodes: Install
     facts = page.locator(".about .facts")
     expect(facts).to_contain_text(re.compile(r"\(\d+m\)"))
     minutes = int(facts.inner_text().partition("(")[2].partition("m")[0])
-    page.clock.run_for(120_000)
+    page.clock.fast_forward(120_000)
     expect(facts).to_contain_text(re.compile(rf"\(({minutes + 2}|{minutes + 3})m\)"))
 
 

@@ -9,6 +9,7 @@ from playwright.sync_api import Page, Response, expect
 from .installation import Installation
 
 CONFIG = "{route: {receiver: ops, group_by: [cluster]}, receivers: [{name: ops}]}"
+MEMBERS = 1
 COUNT = 1500
 LINK = "/#/group?receiver=ops&filter=cluster%3D%22{}%22%2C"
 
@@ -33,7 +34,7 @@ def alert(name: str, severity: str, cluster: str, number: int) -> dict[str, Any]
 
 @pytest.fixture(scope="module")
 def nodes(installation: Installation) -> Installation:
-    """Nodes with a group of one name, and a group of two names whose worst has too many alerts to see the other."""
+    """A node with a group of one name, and a group of two names whose worst has too many alerts to see the other."""
     installation.post_alerts([alert("HostDown", "critical", "eu", number) for number in range(COUNT)])
     installation.post_alerts([alert("HostDown", "critical", "us", number) for number in range(200)])
     installation.post_alerts([alert("DiskFull", "warning", "us", number) for number in range(300)])

@@ -166,7 +166,8 @@ def test_behind_a_proxy_with_a_path_of_its_own_the_page_is_all_there(
     node.api.base_url = url.rstrip("/")
     node.api.post_alerts(alert("one"))
     visitor.context.clock.install()
-    page = visitor.open()
+    page, hosts = visitor.open(), set()
+    page.on("request", lambda request: hosts.add(request.url.split("/")[2]))
     with page.expect_response("**/api/v2/events"):
         page.goto(url)
     expect(page.locator(".row")).to_have_count(1)
@@ -187,7 +188,7 @@ def test_behind_a_proxy_with_a_path_of_its_own_the_page_is_all_there(
     expect(page.locator(".totals")).to_be_attached()
     node.api.post_alerts(alert("three"))
     expect(page.locator(".row")).to_have_count(1, timeout=UPDATED_MS)
-    assert visitor.hosts == {f"127.0.0.1:{port}"}
+    assert hosts == {f"127.0.0.1:{port}"}
 
 
 def test_with_a_password_the_page_works_as_without(
@@ -200,7 +201,7 @@ def test_with_a_password_the_page_works_as_without(
     context = browser.new_context(
         viewport=PHONE, http_credentials={"username": "ops", "password": "secret", "origin": url}
     )
-    visitor = Visitor(context, [], set())
+    visitor = Visitor(context, [])
     context.request.post(f"{url}/api/v2/alerts", data=[alert("one")])
     page = visitor.open(url)
     expect(page.locator(".row")).to_have_count(1)

@@ -438,7 +438,6 @@ def test_two_people_skip_move_and_bring_back_any_window_of_the_plan(
     # Early in the day, today's window is listed as skipped, because the first one is tomorrow's.
     assert coming(node)[0]["annotations"].get("amfast_exceptions", "") in ("", f"{day(0):%Y-%m-%d}")
     visitor.errors[:] = [error for error in visitor.errors if "412" not in error]
-    visitor.hosts.remove(installation[1].api.base_url.split("/")[2])
 
 
 def test_a_window_that_becomes_a_silence_of_its_own_is_named_and_can_be_put_back(

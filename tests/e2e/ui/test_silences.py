@@ -2,13 +2,13 @@
 
 import re
 from collections.abc import Iterator
+from contextlib import closing
 from datetime import UTC, datetime, timedelta
-from pathlib import Path
 
 import pytest
 from playwright.sync_api import Browser, Page, Route, expect
 
-from tests.e2e.api import matcher
+from tests.e2e.api import Api, ended, matcher
 from tests.e2e.api import silence as silence_of
 from tests.e2e.ui.conftest import Visitor
 from tests.support.reference import OurAlertmanager
@@ -16,13 +16,22 @@ from tests.support.reference import OurAlertmanager
 CONFIG = "{route: {receiver: db}, receivers: [{name: db}]}"
 
 
+@pytest.fixture(scope="module")
+def running(tmp_path_factory: pytest.TempPathFactory) -> Iterator[OurAlertmanager]:
+    with closing(OurAlertmanager(tmp_path_factory.mktemp("node"), CONFIG)) as node:
+        yield node
+
+
 @pytest.fixture
-def node(tmp_path: Path) -> Iterator[OurAlertmanager]:
-    node = OurAlertmanager(tmp_path, CONFIG)
+def node(running: OurAlertmanager) -> OurAlertmanager:
+    """A node with one alert, and without a silence that holds."""
+    for silence_id, one in Api(running.url).silences().items():
+        if one["status"]["state"] != "expired":
+            running.expire_silence(silence_id)
     labels = {"alertname": "DiskFull", "instance": "db-7"}
-    node.post_alerts([{"labels": labels, "annotations": {"summary": "No space on the archive"}}])
-    yield node
-    node.close()
+    others = [ended({"labels": one["labels"]}) for one in running.alerts() if one["labels"] != labels]
+    running.post_alerts([*others, {"labels": labels, "annotations": {"summary": "No space on the archive"}}])
+    return running
 
 
 @pytest.fixture

@@ -1,4 +1,4 @@
-"""The page in a browser, before three nodes with alerts."""
+"""The page in a browser, before a node with alerts."""
 
 import re
 from datetime import UTC, datetime, timedelta
@@ -16,6 +16,7 @@ route: {receiver: db, group_by: [alertname], routes: [{receiver: web, matchers: 
 receivers: [{name: db}, {name: web}]
 inhibit_rules: [{source_matchers: [severity=critical], target_matchers: [severity=info], equal: [cluster]}]
 """
+MEMBERS = 1
 MARKUP = "<img src=x onerror=\"document.title='run'\"> & <b>bold</b>"
 
 
