@@ -4,6 +4,7 @@ import pytest
 
 from amfast._ext.alerts.fingerprint import label_fingerprint
 from amfast.model.timestamp import NS, Time, format_nano
+from tests.support.lost_posts import lose_posts
 from tests.support.nodes import Nodes
 
 CONFIG = """
@@ -458,3 +459,11 @@ def test_explain_names_the_member_that_is_awaited():
             "It is not known to have ended: its sender may still report it to node1. "
             "Its resolution waits until that member answers. Expired at 2027-01-15T08:04:30Z."
         )
+
+
+def test_a_lost_post_is_remembered_over_a_restart_of_another_member():
+    with Sites(3) as sites:
+        sites.fire("a")
+        lose_posts(sites, 300, 2)
+        sites.restart(0)
+        assert sites.nodes[0].app.store.unconfirmed.lost_posts() is not None

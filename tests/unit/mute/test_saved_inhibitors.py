@@ -59,8 +59,9 @@ def test_the_inhibiting_alert_mutes_all_again_once_its_sender_has_repeated_it(co
         assert inhibited(nodes) == ["new", "old"]
 
 
-def test_a_member_that_has_kept_running_vouches_for_the_inhibiting_alert():
-    with Nodes(CONFIG, nodes=3) as nodes:
+@pytest.mark.parametrize("count", [2, 3])
+def test_a_member_that_has_kept_running_vouches_for_the_inhibiting_alert(count):
+    with Nodes(CONFIG, nodes=count) as nodes:
         nodes.post(CAUSE, OLD, ends_in_s=3600)
         nodes.pass_s(100)
         nodes.restart(0)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from amfast.web.message import WebClient, WebRequest, parse_target
+from tests.support.lost_posts import lose_posts
 from tests.support.nodes import Nodes
 
 ROUTE = """
@@ -232,15 +232,6 @@ def test_a_resolution_from_a_sender_goes_out_although_the_node_is_then_cut_off(t
 # Posts that a node has lost
 
 
-def lose_posts(nodes: Nodes, seconds: int, node: int = 0) -> None:
-    """Have the server of a node refuse a sender's post once a minute."""
-    request = WebRequest("POST", parse_target(b"/api/v2/alerts"), [], b"...")
-    request.client = WebClient("10.0.0.1")
-    for _ in range(0, seconds, 60):
-        nodes.loop.at(nodes.loop.now_us, nodes.nodes[node].app._server._context.on_lost, request, 413)
-        nodes.pass_s(60)
-
-
 @pytest.mark.parametrize(("count", "to"), [(1, 0), (3, 0), (3, 2)])
 def test_no_member_resolves_alerts_while_the_posts_of_their_sender_are_lost(count, to):
     with Nodes(ROUTE, nodes=count) as nodes:
@@ -265,12 +256,6 @@ def test_posts_that_are_lost_for_good_hold_it_for_an_hour(three):
     lose_posts(three, 4200)
     (waited_s,) = resolutions_s(three, ends_s)
     assert 3599 < waited_s <= 3601
-
-
-def test_a_lost_post_is_remembered_over_a_restart_of_another_member(three):
-    lose_posts(three, 300, 2)
-    three.restart(0)
-    assert three.nodes[0].app.store.unconfirmed.lost_posts() is not None
 
 
 def test_a_posted_resolution_does_not_wait_for_lost_posts(three):

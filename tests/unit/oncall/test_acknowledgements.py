@@ -2,8 +2,6 @@
 
 import random
 from collections.abc import Iterator
-from copy import replace
-from typing import Any
 
 import pytest
 
@@ -11,7 +9,6 @@ from amfast.matching.matcher_index import fulfils_any
 from amfast.model.silence import Silence
 from amfast.mute.large_silences import compile_sets
 from amfast.oncall.coverage import coverages
-from tests.sim.contract.node import ContractNode
 from tests.support.nodes import Nodes
 from tests.unit.oncall.episodes import CONFIG, DB1, DB2, DB3, SELDOM, WORSE, ack, after, path, states
 
@@ -251,26 +248,6 @@ def test_the_matchers_cover_their_alerts_and_none_that_is_avoided_whatever_the_v
 def test_the_matchers_for_a_warning_and_a_critical_alert_do_not_cover_the_warning_when_it_worsens() -> None:
     for coverage in coverages([DB1, DB2 | {"severity": "critical"}]):
         assert not coverage.covers(WORSE)
-
-
-def test_a_request_that_is_refused_halfway_leaves_no_alert_acknowledged(monkeypatch) -> None:
-    usual = ContractNode.options
-    monkeypatch.setattr(ContractNode, "options", lambda node: replace(usual(node), silences_max_silences=2))
-    with Nodes(CONFIG) as nodes:
-        silences = nodes.nodes[0].app.silences
-        store = silences.set
-
-        def store_before_somebody_takes_the_last_room(silence: Silence, *arguments: Any, **more: Any) -> str:
-            silence_id = store(silence, *arguments, **more)
-            store(replace(silence, created_by="bob", annotations={}))
-            return silence_id
-
-        monkeypatch.setattr(silences, "set", store_before_somebody_takes_the_last_room)
-        nodes.post(DB1, WORSE)
-        assert nodes.request("POST", path(), {"createdBy": "ada"})[0] == 400
-        listed = nodes.request("GET", "/silences")[1]
-        by_author = {silence["createdBy"]: silence["status"]["state"] for silence in listed}
-        assert by_author == {"ada": "expired", "bob": "active"}
 
 
 def test_ending_a_replaced_acknowledgement_leaves_that_of_the_colleague_who_took_over(paged: Nodes) -> None:

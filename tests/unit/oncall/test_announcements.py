@@ -270,9 +270,9 @@ def test_a_stop_does_not_wait_for_a_line() -> None:
         channels.page(DB1)
         channels.statuses["slack"] = 503
         channels.acknowledge()
-        before = channels.nodes[0].app
+        started = channels.get("status")["uptime"]
         channels.restart(0)
-        assert channels.nodes[0].app is not before
+        assert channels.get("status")["uptime"] > started
         channels.statuses.clear()
         assert channels.heard(70) == []
 

@@ -4,12 +4,8 @@ from copy import replace
 
 import pytest
 
-from amfast.config.load import loads
-from amfast.daemon.own_alerts import KIND, KnownHeartbeats
 from amfast.matching.matcher_index import MatcherIndex
 from amfast.model.timestamp import NS
-from amfast.model.wire import pack
-from amfast.oncall.heartbeats import HeartbeatSighting, _matchers_digest
 from tests.sim.contract.node import ContractNode
 from tests.support.heartbeats import CONFIG, EXTRA, WATCHDOG, beat, got, missing, states
 from tests.support.nodes import Nodes
@@ -73,8 +69,9 @@ def test_a_far_end_keeps_a_heartbeat_alive_only_until_prometheus_would_have_repe
 
 
 @pytest.mark.parametrize("is_alive", [True, False])
-def test_after_a_downtime_prometheus_has_two_minutes_to_repeat(is_alive):
-    with Nodes(CONFIG, 2, extra=EXTRA) as nodes:
+@pytest.mark.parametrize("count", [1, 2])
+def test_after_a_downtime_prometheus_has_two_minutes_to_repeat(count, is_alive):
+    with Nodes(CONFIG, count, extra=EXTRA) as nodes:
         beat(nodes, 150)
         restart_all(nodes, down_s=850)
         nodes.until(1115)
@@ -147,21 +144,6 @@ def test_a_report_that_was_logged_with_a_clock_years_ahead_is_corrected_at_the_n
             nodes.restart(0)
         nodes.until(380)
         assert len(missing(nodes)) == 1
-
-
-def test_what_only_a_member_has_said_is_kept():
-    async def answer(_member, _body):
-        sighting = HeartbeatSighting(nodes.loop.now_us - 100_000_000, False, 0, digest, 0)
-        return pack(KnownHeartbeats({"prod": sighting}))
-
-    with Nodes(CONFIG, 2, extra=JOB) as nodes:
-        nodes.until(100)
-        digest = _matchers_digest(loads(CONFIG, "test", extra=JOB).extra.expect[0])
-        nodes.nodes[1].app.peer.requests.handle(KIND, answer)
-        nodes.until(150)
-        restart_all(nodes)
-        nodes.until(750)
-        assert got(nodes) == [("firing", 100 + 600 + GROUP_WAIT_S)]
 
 
 @pytest.mark.parametrize("event", ["reload", "restart"])

@@ -8,6 +8,7 @@ from amfast.config.load import loads
 from amfast.daemon.own_alerts import KIND, KnownHeartbeats
 from amfast.model.errors import ConfigError
 from amfast.model.wire import pack, unpack
+from amfast.oncall.heartbeats import HeartbeatSighting, _matchers_digest
 from tests.sim.contract.node import ContractNode
 from tests.support.heartbeats import CONFIG, EXTRA, WATCHDOG, beat, got, missing, states
 from tests.support.nodes import Nodes
@@ -187,3 +188,24 @@ def test_the_heartbeat_of_another_installation_does_not_put_our_alarm_off():
         nodes.post(WATCHDOG | {"cluster": "test"}, only=1)
         nodes.pass_s(15)
         assert len(missing(nodes)) == 1
+
+
+def test_what_only_a_member_has_said_is_kept():
+    extra = EXTRA.replace("5m", "10m")
+
+    async def answer(_member, _body):
+        sighting = HeartbeatSighting(nodes.loop.now_us - 100_000_000, False, 0, digest, 0)
+        return pack(KnownHeartbeats({"prod": sighting}))
+
+    with Nodes(CONFIG, 2, extra=extra) as nodes:
+        nodes.until(100)
+        digest = _matchers_digest(loads(CONFIG, "test", extra=extra).extra.expect[0])
+        nodes.nodes[1].app.peer.requests.handle(KIND, answer)
+        nodes.until(150)
+        for node in nodes.nodes:
+            nodes.loop.at(nodes.loop.now_us, node.stop, lambda: None)
+        nodes.pass_s(5)
+        nodes.start(0)
+        nodes.start(1)
+        nodes.until(750)
+        assert got(nodes) == [("firing", 100 + 600 + 10)]

@@ -1,7 +1,11 @@
 """An acknowledgement covers the episodes that were named, and nothing else."""
 
+from copy import replace
+from typing import Any
+
 import pytest
 
+from amfast.model.silence import Silence
 from amfast.oncall.episode_ends import EpisodeEnds
 from tests.support.nodes import Nodes
 from tests.unit.oncall.episodes import (
@@ -12,6 +16,7 @@ from tests.unit.oncall.episodes import (
     DB3,
     QUIET,
     SELDOM,
+    WORSE,
     ack,
     active,
     after,
@@ -691,3 +696,23 @@ def test_explain_quotes_no_comment_where_nobody_has_written_one() -> None:
         explained = str(nodes.get("explain?filter=instance%3Ddb1"))
         assert "Acknowledged by ada" in explained
         assert "(Acknowledged)" not in explained
+
+
+def test_a_request_that_is_refused_halfway_leaves_no_alert_acknowledged(monkeypatch) -> None:
+    nodes = Nodes(CONFIG)
+    nodes.flags["silences_max_silences"] = 2
+    with nodes:
+        silences = nodes.nodes[0].app.silences
+        store = silences.set
+
+        def store_before_somebody_takes_the_last_room(silence: Silence, *arguments: Any, **more: Any) -> str:
+            silence_id = store(silence, *arguments, **more)
+            store(replace(silence, created_by="bob", annotations={}))
+            return silence_id
+
+        monkeypatch.setattr(silences, "set", store_before_somebody_takes_the_last_room)
+        nodes.post(DB1, WORSE)
+        assert nodes.request("POST", path(), {"createdBy": "ada"})[0] == 400
+        listed = nodes.request("GET", "/silences")[1]
+        by_author = {silence["createdBy"]: silence["status"]["state"] for silence in listed}
+        assert by_author == {"ada": "expired", "bob": "active"}
