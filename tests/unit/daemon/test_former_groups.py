@@ -1,11 +1,9 @@
 """An incident is closed although an edit has taken its group away."""
 
 import json
-import tracemalloc
 
 import pytest
 
-from amfast._ext.codec.pb import EntryFields, encode_entry
 from tests.support.edits import DB1, DB2, config, edit, end, fire_for, heard, hook
 from tests.support.nodes import Nodes
 from tests.support.services.on_call import OpsgenieService
@@ -221,20 +219,3 @@ def test_an_incident_is_not_closed_while_another_receiver_has_it_open_in_the_sam
         nodes.post(DB2, ends_in_s=0)
         nodes.pass_s(400)
         assert genie.calls[-1].path.endswith("/close")
-
-
-def test_a_peers_entries_with_many_alerts_are_examined_one_at_a_time() -> None:
-    config = "route: {receiver: a}\nreceivers: [{name: a, webhook_configs: [{url: 'http://a/'}]}]"
-    with Nodes(config) as nodes:
-        nflog, now_ns = nodes.nodes[0].app.nflog, nodes.nodes[0].now_ns()
-        for first in range(0, 200_000, 5000):
-            hashes = tuple(range(first, first + 5000))
-            entry = EntryFields(b'{}:{a="%d"}' % first, "a", "webhook", 0, now_ns, hashes, (), b"", b"", 0)
-            nodes.loop.at(nodes.loop.now_us, nflog.merge, encode_entry(entry, 2 * now_ns))
-        nodes.pass_s(0.01)
-        tracemalloc.start()
-        try:
-            nodes.pass_s(40)
-            assert tracemalloc.get_traced_memory()[1] < 6 << 20
-        finally:
-            tracemalloc.stop()

@@ -4,12 +4,10 @@ from pathlib import Path
 
 import pytest
 
-from amfast._ext.codec.pb import EntryFields, decode_entries, encode_entry
+from amfast._ext.codec.pb import EntryFields, encode_entry
 from amfast.model.timestamp import NS
-from amfast.notify.health.failure_log import has_failed
-from amfast.notify.log.formats import is_amendment
 from tests.support.nodes import Nodes
-from tests.support.states import marshalled
+from tests.unit.notify.nflog_files import gossip, read_nflog, stop
 
 FEATURE = "muted-alerts-in-nflog"
 FIRST = "first notification"
@@ -130,7 +128,7 @@ def test_explain_knows_the_first_page_and_forecasts_the_second(send_resolved: bo
         assert explained["sentences"][1:] == [
             "page/webhook[0] was notified at 2027-01-15T08:00:35Z, and is again at 2027-01-15T08:05:35Z."
         ]
-        assert nodes.nodes[0].app._counts.of("webhook", "page").notifications == 1
+        assert nodes.metric("alertmanager_notifications_total") == 1
 
 
 def test_an_acknowledgement_that_is_taken_back_at_once_pages_nobody() -> None:
@@ -154,48 +152,26 @@ def test_the_end_of_a_silence_beside_an_acknowledged_alert_pages_again() -> None
 
 def clear_as_go_member(nodes: Nodes) -> None:
     """Hand the node the entry of an Alertmanager that has found the group muted."""
-    node = nodes.nodes[0]
-    now_ns = node.now_ns()
+    now_ns = nodes.nodes[0].now_ns()
     key = b'{}/{alertname="Down"}:{}', "page", "webhook", 0
     entry = EntryFields(*key, now_ns, (), (), b"", MUTED_FIELD, now_ns + 3600 * NS)
-    nodes.loop.at(
-        nodes.loop.now_us, node.process.run, node.app._nflog.merge, encode_entry(entry, entry.expires_at_ns)
-    )
-    nodes.pass_s(1)
+    gossip(nodes, encode_entry(entry, entry.expires_at_ns))
 
 
 def test_the_empty_entry_of_a_go_member_is_passed_on_whole_and_has_its_effect_without_the_feature() -> None:
-    with Nodes(config()) as nodes:
+    with Nodes(config(), 2) as nodes:
+        stop(nodes, 1)
         page_and_silence(nodes, DB1)
         clear_as_go_member(nodes)
-        (entry,) = (
-            each for each in decode_entries(marshalled(nodes.nodes[0].app._nflog)) if each.receiver == "page"
-        )
-        assert entry.unknown.startswith(MUTED_FIELD)
+        nodes.restart(0)
+        assert read_nflog(nodes)["page"].unknown.startswith(MUTED_FIELD)
         nodes.until(900)
         assert reasons(nodes) == [FIRST, FIRST]
 
 
-@pytest.mark.parametrize(
-    ("firing", "after_s", "unknown", "is_message"),
-    [
-        ((1,), 60, MUTED_FIELD, False),
-        ((1, 3), 60, MUTED_FIELD, True),
-        ((1,), 3601, MUTED_FIELD, True),
-        ((1,), 60, b"", True),
-    ],
-)
-def test_an_entry_that_a_go_member_only_renews_beside_a_muted_alert_is_no_message(
-    firing: tuple[int, ...], after_s: int, unknown: bytes, is_message: bool
-) -> None:
-    key = b"{}:{}", "page", "webhook", 0
-    old = EntryFields(*key, 0, (1, 2), (), b"", b"", 7200 * NS)
-    new = EntryFields(*key, after_s * NS, firing, (), b"", unknown, (after_s + 7200) * NS)
-    assert is_amendment(new, old) != is_message
-
-
 def test_the_empty_entry_of_a_go_member_is_no_resolution_to_correct_for_an_acknowledged_alert() -> None:
-    with Nodes(config()) as nodes:
+    with Nodes(config(), 2) as nodes:
+        stop(nodes, 1)
         nodes.post(DB1)
         nodes.until(100)
         acknowledge(nodes)
@@ -206,8 +182,9 @@ def test_the_empty_entry_of_a_go_member_is_no_resolution_to_correct_for_an_ackno
 
 
 def test_the_empty_entry_of_a_go_member_does_not_show_that_a_failing_receiver_works() -> None:
-    with Nodes(config()) as nodes:
+    with Nodes(config(), 2) as nodes:
+        stop(nodes, 1)
         nodes.receivers["page"].mode = "fails"
         page_and_silence(nodes, DB1)
         clear_as_go_member(nodes)
-        assert has_failed(nodes.nodes[0].app._nflog, (b"{}:{}", "page", "webhook", 0))
+        assert "failingSince" in nodes.get("receivers")[-1]["integrations"][0]

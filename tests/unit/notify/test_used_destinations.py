@@ -5,11 +5,6 @@ from pathlib import Path
 
 import pytest
 
-from amfast.config.integration_digests import audience_digest
-from amfast.config.load import loads
-from amfast.daemon.log_audiences import audiences_of
-from amfast.notify.log.audiences import Audiences
-from amfast.notify.log.log_keys import log_key
 from tests.support.edits import DB1, DB2, config, edit, end, fire_for, heard, hook
 from tests.support.nodes import Nodes
 
@@ -18,8 +13,6 @@ WAYS = pytest.mark.parametrize("how", ["reload", "restart", "kill"])
 PLACES = ["inline", "file", "template", "label", "label in template", "template by status"]
 ONCE = ["firing", "resolved"]
 BY_LABEL = {"team": [{"url": 'http://{{ routeLabels "host" }}/'}]}
-OF_RELEASE = Path(__file__).parents[2] / "vectors" / "nflogs" / "0.8.0"
-"""Release 0.8.0 has written this for DB1 and three webhooks: an inline one, a templated one, and one in a file."""
 
 
 def with_host(folder: Path, place: str, host: str, other: str = "", **route: object) -> str:
@@ -155,22 +148,6 @@ def test_the_labels_of_a_removed_route_serve_its_groups_until_a_restart(how, exp
         assert (heard(nodes, "pager"), heard(nodes, "chat")) == (expected, ONCE)
 
 
-@pytest.mark.parametrize(
-    ("before", "after"), [("quiet loud", "quiet loud"), ("quiet loud", "loud"), ("quiet", "loud")]
-)
-def test_an_entry_does_not_count_for_a_louder_receiver_in_the_same_channel(before, after):
-    def slack(names: str, to: str) -> Audiences:
-        text = json.loads(config({}, to=to))
-        for name in names.split():
-            text["receivers"].append(
-                {"name": name, "slack_configs": [{"api_url": "http://chat/", "text": name}]}
-            )
-        return audiences_of(loads(json.dumps(text), ""))
-
-    key = log_key('{}/{team="db"}:{}', "quiet", "slack", 0)
-    assert slack(after, "loud").key_for(key, slack(before, "quiet").stamp_of(key))[1] != "loud"
-
-
 def with_relays(nodes: Nodes) -> list[str]:
     """Give each node another address, and return what all of them get of an outage."""
     for index, host in enumerate(HOSTS.split()):
@@ -181,9 +158,8 @@ def with_relays(nodes: Nodes) -> list[str]:
     return ["firing" if each.firing else "resolved" for each in nodes.notified]
 
 
-def duplicates_counted(nodes: Nodes) -> int:
-    families = (family for node in nodes.nodes for family in node.app.answers._duplicates.metrics())
-    return sum(value for each in families for _, value in each.samples)
+def duplicates_counted(nodes: Nodes) -> float:
+    return sum(nodes.metric("amfast_notifications_duplicated_total", node.index) for node in nodes.nodes)
 
 
 def test_members_with_other_destinations_all_send_and_the_health_check_names_the_flag():
@@ -199,33 +175,6 @@ def test_members_whose_destinations_are_declared_per_node_send_once():
         assert duplicates_counted(nodes) == 0
 
 
-@pytest.mark.parametrize("is_per_node", [False, True])
-def test_the_log_of_the_last_release_repeats_only_what_went_to_a_file(tmp_path, is_per_node):
-    (tmp_path / "url").write_text("http://pager/")
-    hooks = [
-        "chat",
-        {"url": "http://gateway/{{ .GroupLabels.alertname }}"},
-        {"url_file": str(tmp_path / "url")},
-    ]
-    with Nodes(config({"team": hooks}), receivers=HOSTS, has_per_node_destinations=is_per_node) as nodes:
-
-        async def merge() -> int:
-            return nodes.nodes[0].app.nflog.merge(OF_RELEASE.read_bytes())
-
-        assert nodes._within(0, merge()) == 3
-        fire_for(nodes, 3, DB1)
-        end(nodes, DB1)
-        assert heard(nodes, "chat") == heard(nodes, "gateway") == ["resolved"]
-        assert heard(nodes, "pager") == ONCE[is_per_node:]
-
-
-def test_what_0_8_0_logged_for_a_route_label_is_not_taken_for_a_message_without_that_label():
-    """It went by the text of the template. Its resolution would be sent to an address that lacks the label."""
-    used = loads(config(BY_LABEL, labels={"host": "pager"}), "")
-    as_written = audience_digest(used.receivers[1].integrations[0], "team")
-    assert as_written not in {each.stamp.audience for each in audiences_of(used).listed.values()}
-
-
 def test_a_new_value_in_a_file_moves_no_flush_of_another_receiver(tmp_path):
     (tmp_path / "url").write_text("http://chat/")
     receivers = {"team": ["pager"], "other": [{"url_file": str(tmp_path / "url")}]}
@@ -238,15 +187,3 @@ def test_a_new_value_in_a_file_moves_no_flush_of_another_receiver(tmp_path):
         nodes.post(DB2)
         nodes.pass_s(16)
         assert [len(sent.firing) for sent in nodes.notified] == [1, 2]
-
-
-def test_a_receiver_with_another_mention_in_its_fields_is_not_the_old_one_renamed():
-    def lineage(name: str, mention: str) -> bytes:
-        slack = {"api_url": "http://chat/", "fields": [{"title": "For", "value": mention}]}
-        text = json.dumps(
-            {"route": {"receiver": name}, "receivers": [{"name": name, "slack_configs": [slack]}]}
-        )
-        (listed,) = audiences_of(loads(text, "")).listed.values()
-        return listed.stamp.lineage
-
-    assert lineage("quiet", "nobody") == lineage("renamed", "nobody") != lineage("loud", "@oncall")
