@@ -3,8 +3,10 @@
 VENV_PYTHON := .venv/bin/python
 # Cython keeps the C that it has made, for `make wheel` and for a return to another branch.
 export CYTHON_CACHE_DIR := $(CURDIR)/build/cython
+# Without bytecode, each process of the tests would compile its modules anew.
+unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: setup setup-tests build lint types ui newest bytecode test-bytecode check test test-rest test-all durations cluster docs bench soak guest wheel dist constraints clean
+.PHONY: setup setup-tests build lint types ui newest bytecode check test quick-tests test-rest test-all durations cluster docs bench soak guest wheel dist constraints clean
 
 setup: .venv/ready-dev
 
@@ -42,28 +44,26 @@ scripts/ui/node_modules/ready: scripts/ui/package-lock.json | setup-tests
 	npm --prefix scripts/ui ci --silent --no-audit --no-fund
 	touch $@
 
+# A file's tests stay together, as they share fixtures. They keep the order of tests/support/tiers.py, slow files first.
+BY_FILE := --dist loadfile --no-loadscope-reorder
+# Six at a time, also with two cores: much of what takes long waits for processes.
+PYTEST := PYTHONHASHSEED=1 $(VENV_PYTHON) -m pytest -n 6 $(BY_FILE)
+# Quick tests hardly wait, and each further process would collect them again.
+QUICK := -n 2 --tier=quick
+
 # The quick tests with the newest Python and libraries, or `make newest ARGS='tests/unit/web'`.
 newest: setup-tests build
-	scripts/newest $(or $(ARGS),-n 4 --dist loadfile --no-loadscope-reorder --tier=quick)
+	PYTHONHASHSEED=1 scripts/newest $(or $(ARGS),$(BY_FILE) $(QUICK))
 
-# The tests start hundreds of processes, and each would compile all modules if Python is set to write no bytecode.
 bytecode: setup build
-	$(VENV_PYTHON) -m compileall -q amfast
-
-# Each of pytest's processes would rewrite the assertions of all tests, and wait for the modules that tests compile.
-# An error in a test file is left for the run itself to report.
-test-bytecode: setup build
-	-env -u PYTHONDONTWRITEBYTECODE $(VENV_PYTHON) -m pytest --collect-only -p no:cacheprovider >/dev/null
-
-# Six at a time, also with two cores: much of what takes long waits for processes. A file's tests stay together, as
-# they share fixtures. They keep the order of tests/support/tiers.py, in which the slow files come first.
-PYTEST := PYTHONHASHSEED=1 $(VENV_PYTHON) -m pytest -n 6 --dist loadfile --no-loadscope-reorder
-SIDE_BY_SIDE := $(MAKE) --jobs=2 --output-sync --no-print-directory --assume-old=build --assume-old=setup-tests
+	$(VENV_PYTHON) -m compileall -q -j 0 amfast
 
 # Before each commit.
 test: setup-tests lint bytecode
-	$(SIDE_BY_SIDE) types test-bytecode
-	$(PYTEST) -n 4 --tier=quick
+	$(MAKE) --jobs=2 --no-print-directory --assume-old=build types quick-tests
+
+quick-tests: setup build
+	$(PYTEST) $(QUICK)
 
 check: test
 
@@ -73,9 +73,9 @@ test-rest: setup-tests bytecode ui
 test-all: test
 	$(MAKE) --no-print-directory test-rest
 
-# It records which tests are quick. `make durations ARGS=tests/unit/notify` renews only these.
-durations: setup-tests bytecode test-bytecode
-	$(PYTEST) --record-durations $(ARGS)
+# It records the durations of new tests. `make durations ARGS=tests/unit/notify` renews all of these.
+durations: setup-tests bytecode
+	$(PYTEST) -n 2 --record-durations $(or $(ARGS),--tier=new)
 
 # The commands that it prints call curl. The nodes run without it.
 cluster: build

@@ -62,7 +62,9 @@ def test_every_route_needs_its_permission_and_no_other(node: GuardedNode, way: s
     async def _() -> None:
         needs = {request: name for name, requests in NEEDS.items() for request in requests.split(", ")}
         requests = [f"{route.method} {route.path}" for route in node._app._site.routes]
-        if way != "token":  # What a route needs does not depend on the way, so one stands for each permission.
+        if (
+            way != "token"
+        ):  # What a route needs does not depend on the way, so one stands for each permission.
             requests = list({needs.get(request, "read"): request for request in requests}.values())
         for user in (*names, ""):
             headers = {

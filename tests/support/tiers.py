@@ -1,157 +1,142 @@
-"""Divides the tests between ``make test`` and ``make test-rest`` by the durations that a whole run has recorded.
+"""Divides the tests between ``make test`` and ``make test-rest`` by their recorded durations.
 
-In the quick tier each test function has ``QUICK_S``. It runs as many of its cases as fit, so a function with ten seeds
-of 0.4 s each runs two of them, and leaves eight to the rest. A function that is not recorded counts as quick.
+In the quick tier a test function runs as many of its cases as fit into its allowance, so one with ten seeds of 0.02 s
+each runs two of them, and leaves eight to the rest. A file of which nothing fits still runs its cheapest case, if that
+takes up to ``FILE_S``. Tests without a record are quick, and ``test_tiers.py`` fails until they have one.
 """
 
-import time
 from collections import Counter, defaultdict
+from collections.abc import Collection
 from pathlib import Path
-from typing import NamedTuple
 
 import pytest
 
-FILE = Path(__file__).parent.parent / "durations.txt"
-QUICK_S = 1.0
-SHARED_MAX_S = 3.0
-"""A test is not quick if the fixtures that it shares with others take longer than this."""
-ALWAYS_QUICK = (
-    "tests/blackbox/test_scenarios.py::test_no_rule_is_broken",
-    "tests/e2e/test_two_flags.py",
-    "tests/netns/test_example_cluster.py",
-)
-"""The black box and a real cluster of three are worth their time before each commit."""
-_OUTDATED_S = 15.0
-_HEADER = (
-    "# Seconds for all cases of a test, and for its shared fixtures. `make durations` writes this file.\n"
-)
+from tests.support import durations, waiting
+from tests.support.durations import ROOT, Duration, Function, Record
+from tests.support.promises import promised_tests
+
+BUDGET_S = 190.0
+"""For all quick tests together. The rest of three minutes on two cores goes to lint, types and collection."""
+FUNCTION_S = 0.05
+PROMISE_S = 0.2
+"""The allowance of a test in ``tests/promises/``, which runs one case in any event."""
+FILE_S = 0.5
+OVERHEAD_S = 0.003
+"""What pytest itself spends on a case, beyond its recorded time."""
+ALWAYS_QUICK = {
+    Function.of(test): cases
+    for test, cases in {
+        "tests/blackbox/test_scenarios.py::test_no_rule_is_broken": 24,
+        "tests/e2e/test_three_nodes.py::test_three_nodes_share_silences_and_alerts_and_notify_when_one_has_died": 1,
+        "tests/e2e/ui/test_views.py::test_an_alert_is_silenced_in_three_taps_and_that_can_be_undone": 1,
+        "tests/integration/test_cluster_go.py::test_ours_joins_go_and_each_lists_the_other": 1,
+        "tests/integration/test_upgrade.py::test_what_a_release_has_written_is_all_there": 2,
+    }.items()
+}
+"""So many cases of these tests are worth their time before each commit, as their features have no cheaper ones."""
 
 
-class Duration(NamedTuple):
-    cases_s: float = 0.0
-    shared_s: float = 0.0
+def _cost_s(duration: Duration, cases: int) -> float:
+    return cases * (duration.case_s + OVERHEAD_S)
 
 
-def read_durations(file: Path) -> dict[str, Duration]:
-    rows = (line.split() for line in file.read_text().splitlines() if not line.startswith("#"))
-    return {function: Duration(float(cases_s), float(shared_s)) for cases_s, shared_s, function in rows}
+def _cases_that_fit(function: Function, duration: Duration, promised: Collection[Function]) -> int:
+    if function in ALWAYS_QUICK:
+        return ALWAYS_QUICK[function]
+    if function in promised:
+        return int(PROMISE_S / _cost_s(duration, 1)) or 1
+    return int(FUNCTION_S / _cost_s(duration, 1)) if duration.shared_s <= FILE_S else 0
 
 
-def function_of(test_id: str) -> str:
-    return test_id.partition("[")[0]
-
-
-def quick_among(test_ids: list[str], durations: dict[str, Duration]) -> set[str]:
-    """The tests of the quick tier. A function's cases are spread evenly, as neighbours tend to be alike."""
-    by_function = defaultdict(list)
-    for test_id in test_ids:
-        by_function[function_of(test_id)].append(test_id)
-    quick = set()
-    for function, cases in by_function.items():
-        cases_s, shared_s = durations.get(function, Duration())
-        count = 0 if shared_s > SHARED_MAX_S else int(len(cases) * QUICK_S / max(cases_s, QUICK_S))
-        if function.startswith(ALWAYS_QUICK):
-            count = len(cases)
-        quick.update(cases[number * len(cases) // count] for number in range(count))
+def quick_cases(record: Record) -> dict[Function, int]:
+    """How many cases each function may run in the quick tier. Those that run none are left out."""
+    by_file = defaultdict(list)
+    for function in record:
+        by_file[function.path].append(function)
+    quick, promised = {}, promised_tests()
+    for functions in by_file.values():
+        counts = {function: _cases_that_fit(function, record[function], promised) for function in functions}
+        cheapest_s, cheapest = min((record[one].case_s + record[one].shared_s, one) for one in functions)
+        if not any(counts.values()) and cheapest_s <= FILE_S:
+            counts[cheapest] = 1
+        quick |= {function: count for function, count in counts.items() if count}
     return quick
 
 
-def _own_time_s() -> float:
-    """A clock that stands still while this process waits for a core, so that a busy machine changes little."""
-    try:
-        waited_ns = int(Path("/proc/self/schedstat").read_text().split()[1])
-    except OSError:
-        waited_ns = 0
-    return time.monotonic() - waited_ns / 1e9
+def quick_tier_s(record: Record) -> float:
+    """The recorded time of the quick tier. Each file sets its shared fixtures up once."""
+    total_s, shared_s = 0.0, Counter()
+    for function, count in quick_cases(record).items():
+        duration = record[function]
+        total_s += _cost_s(duration, min(count, duration.cases))
+        shared_s[function.path] = max(shared_s[function.path], duration.shared_s)
+    return total_s + shared_s.total()
 
 
-class Tiers:
-    """Selects and measures tests where they run, and adds up their reports in pytest's first process."""
+def spread[T](cases: list[T], most: int) -> list[T]:
+    """Choose evenly among a function's cases, as neighbours tend to be alike."""
+    count = min(most, len(cases))
+    return [cases[number * len(cases) // count] for number in range(count)]
 
-    def __init__(self, config: pytest.Config) -> None:
-        self._config = config
-        self._recorded = read_durations(FILE)
-        self._measured: dict[str, Duration] = defaultdict(Duration)
-        self._skipped: set[str] = set()
-        self._fixtures_s: dict[str, float] = {}
-        self._began_s = 0.0
+
+class Tier:
+    """A plugin that selects the tests of a tier, or all without one."""
+
+    def __init__(self, name: str | None) -> None:
+        self._name = name
+        self._record = durations.read()
+        self._quick = quick_cases(self._record) if name in ("quick", "rest") else {}
+        self._paths = None
+        if name in ("quick", "new"):
+            new = durations.defined() - self._record.keys()
+            self._paths = {function.path for function in new | self._quick.keys()}
+
+    def pytest_ignore_collect(self, collection_path: Path) -> bool | None:
+        """Files without a test of the tier are not imported, as some need seconds for that."""
+        if self._paths is None or not collection_path.match("test_*.py"):
+            return None
+        return str(collection_path.relative_to(ROOT)) not in self._paths or None
 
     def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> None:
-        if tier := self._config.getoption("tier"):
-            quick = quick_among([item.nodeid for item in items], self._recorded)
-            items[:] = [item for item in items if (item.nodeid in quick) == (tier == "quick")]
+        by_function = defaultdict(list)
+        for item in items:
+            by_function[Function.of(item.nodeid)].append(item)
+        chosen, file_s = set(), Counter()
+        for function, cases in by_function.items():
+            of_tier = self._of_tier(function, cases)
+            chosen.update(of_tier)
+            if of_tier and (duration := self._record.get(function)):
+                file_s[cases[0].path] += _cost_s(duration, len(of_tier))
         # The longest files come first, so that no process works long after the others.
-        cases_s, shared_s = Counter(), Counter()
-        for path, function in dict.fromkeys((item.path, function_of(item.nodeid)) for item in items):
-            duration = self._recorded.get(function, Duration())
-            cases_s[path] += duration.cases_s
-            shared_s[path] = max(shared_s[path], duration.shared_s)
-        items.sort(key=lambda item: (-cases_s[item.path] - shared_s[item.path], item.path))
+        items[:] = sorted(
+            (item for item in items if item in chosen), key=lambda item: (-file_s[item.path], item.path)
+        )
 
-    @pytest.hookimpl(wrapper=True)
-    def pytest_runtest_setup(self):
-        self._began_s = _own_time_s()
-        return (yield)
-
-    @pytest.hookimpl(wrapper=True)
-    def pytest_fixture_setup(self, fixturedef):
-        """The time of a shared fixture counts for each test that needs it, not just for the one that comes first."""
-        began_s = _own_time_s()
-        try:
-            return (yield)
-        finally:
-            took_s = 0.0 if fixturedef.scope == "function" else _own_time_s() - began_s
-            self._fixtures_s[fixturedef.argname] = took_s
-            self._began_s += took_s
-
-    @pytest.hookimpl(wrapper=True)
-    def pytest_runtest_makereport(self, item):
-        report = yield
-        if report.when == "call":
-            shared_s = sum(self._fixtures_s.get(name, 0.0) for name in item.fixturenames)
-            report.measured = [max(_own_time_s() - self._began_s, 0.0), shared_s]
-        return report
-
-    def pytest_runtest_logreport(self, report) -> None:
-        function = function_of(report.nodeid)
-        if not report.passed:
-            self._skipped.add(function)
-        if measured := getattr(report, "measured", None):
-            cases_s, shared_s = self._measured[function]
-            self._measured[function] = Duration(cases_s + measured[0], max(shared_s, measured[1]))
-
-    def pytest_terminal_summary(self, terminalreporter) -> None:
-        if hasattr(self._config, "workerinput"):
-            return
-        if self._config.getoption("record_durations"):
-            self._write()
-        elif self._config.getoption("tier") == "quick":
-            for function, duration in self._measured.items():
-                if sum(duration) > _OUTDATED_S and not function.startswith(ALWAYS_QUICK):
-                    terminalreporter.line(f"Not quick any more: make durations ARGS={function}")
-
-    def _write(self) -> None:
-        """A test that has not run to its end keeps its time, and one that no longer exists is forgotten."""
-        unfinished = {
-            function: self._recorded[function] for function in self._skipped & self._recorded.keys()
-        }
-        lines = []
-        for function, (cases_s, shared_s) in sorted((self._recorded | self._measured | unfinished).items()):
-            path, *_, name = function.split("::")
-            source = self._config.rootpath / path
-            is_slow = cases_s > QUICK_S or shared_s > SHARED_MAX_S
-            if is_slow and source.exists() and f"def {name}(" in source.read_text():
-                lines.append(f"{cases_s:.1f} {shared_s:.1f} {function}\n")
-        FILE.write_text(_HEADER + "".join(lines))
+    def _of_tier(self, function: Function, cases: list[pytest.Item]) -> set[pytest.Item]:
+        new = [] if function in self._record else cases
+        quick = new or spread(cases, self._quick.get(function, 0))
+        return {None: {*cases}, "new": {*new}, "quick": {*quick}, "rest": {*cases} - {*quick}}[self._name]
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    parser.addoption("--tier", choices=("quick", "rest"), help="run only the tests of this tier")
-    parser.addoption("--record-durations", action="store_true", help=f"renew these tests in {FILE.name}")
+    parser.addoption(
+        "--tier",
+        choices=("quick", "rest", "new"),
+        help="run only this tier; new tests have no recorded duration",
+    )
+    parser.addoption(
+        "--record-durations", action="store_true", help=f"renew these tests in {durations.FILE.name}"
+    )
 
 
 def pytest_sessionstart(session: pytest.Session) -> None:
     config = session.config
-    if config.getoption("record_durations") and config.getoption("tier"):
-        raise pytest.UsageError("--record-durations needs all cases of a test, so leave out --tier")
-    config.pluginmanager.register(Tiers(config))
+    tier = config.getoption("tier")
+    config.pluginmanager.register(Tier(tier))
+    waiting.may_sleep = tier != "quick"
+    if config.getoption("record_durations"):
+        if tier in ("quick", "rest"):
+            raise pytest.UsageError(
+                f"--record-durations needs all cases of a test, so leave out --tier={tier}"
+            )
+        config.pluginmanager.register(durations.Stopwatch())

@@ -8,6 +8,9 @@ PATIENCE_S = 60.0
 _POLL_S = 0.005
 _PAUSE_MAX_S = 0.1
 
+may_sleep = True
+"""The quick tier turns this off."""
+
 
 def _pause(began_s: float) -> None:
     """Poll less often the longer it takes, as each poll takes the processor from what is waited for."""
@@ -59,4 +62,5 @@ def eventually[T](poll: Callable[[], T], what: str, within_s: float = PATIENCE_S
 
 def stays_quiet(seconds: float) -> None:
     """Let real time pass where it is the subject: how long a fault lasts, or when a duplicate would have come."""
+    assert may_sleep, "the quick tier must not depend on real time: wait for a condition, or use virtual time"
     time.sleep(seconds)

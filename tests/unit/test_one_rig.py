@@ -1,4 +1,4 @@
-"""Tests start nodes in one way and have one webhook sink."""
+"""Tests start nodes in one way, have one webhook sink, and wait in one way."""
 
 import re
 from pathlib import Path
@@ -36,6 +36,18 @@ def test_webhooks_are_received_by_the_sink():
         "integration/test_tls_beside_alertmanager.py",
         "unit/client/posting.py",
         "unit/client/test_receivers_http_config.py",
+    }
+
+
+def test_tests_wait_for_conditions_and_do_not_sleep():
+    sleeping = {path for path in files_with(r"\btime\.sleep\(") if not path.startswith("guest/")}
+    assert sleeping <= {
+        "support/waiting.py",
+        # These programs are run by hand.
+        "conformance/web_config/make.py",
+        "dropin/__main__.py",
+        "e2e/shadow_hour.py",
+        "e2e/soak.py",
     }
 
 
