@@ -20,6 +20,7 @@ from tests.support.nodes import SETTLED_S, Nodes
 from tests.support.services.base import as_text
 from tests.support.services.hook import Hook
 from tests.support.services.hosts import HANGS
+from tests.unit.notify.nflog_files import gossip, stop
 
 PAUSE = as_text(429, "", {"Retry-After": "86400"})
 
@@ -27,7 +28,7 @@ PAUSE = as_text(429, "", {"Retry-After": "86400"})
 def merge_entry(
     nodes: Nodes, group: str, receiver: str, at_s: int, firing=(1,), resolved=(), **texts: str
 ) -> None:
-    """Give the node a log entry in Alertmanager's format, as gossip does."""
+    """Have the stopped second node pass on a log entry in Alertmanager's format."""
     data = b""
     for name, text in texts.items():
         named = b"\x0a%c%b\x12%c\x0a%c%b" % (
@@ -40,9 +41,7 @@ def merge_entry(
         data += b"\x42%c%b" % (len(named), named)
     at_ns = START_NS + (SETTLED_S + at_s) * 10**9
     entry = EntryFields(group.encode(), receiver, "webhook", 0, at_ns, firing, resolved, data, b"", 0)
-    nodes.loop.at(
-        nodes.loop.now_us, nodes.nodes[0].app.nflog.merge, encode_entry(entry, at_ns + 86_400 * 10**9)
-    )
+    gossip(nodes, encode_entry(entry, at_ns + 86_400 * 10**9))
 
 
 def firing_s(hook: Hook, name: str) -> list[int]:
@@ -191,10 +190,11 @@ def test_the_entry_of_a_member_that_knows_no_such_clock_stops_it_if_it_shows_a_l
     send_resolved: str, firing: tuple[int, ...], written_s: int, at_s: int
 ) -> None:
     config = CONFIG.replace("'http://pager/'", f"'http://pager/', send_resolved: {send_resolved}")
-    with pager_down(config=config) as (nodes, _, sms):
+    with pager_down(2, config=config) as (nodes, _, sms):
+        stop(nodes, 1)
         fail_once(nodes, 400)
         merge_entry(nodes, '{}:{g="third"}', "pager", written_s, firing, (2,))
-        nodes.pass_s(200)
+        nodes.until_elapsed(600)
         nodes.post(OTHER)
         nodes.pass_s(200)
         assert firing_s(sms, "b") == [pytest.approx(at_s, abs=1)]
@@ -241,7 +241,8 @@ def test_an_alert_that_ends_behind_a_long_pause_reaches_the_fallback_once(interv
 
 
 def test_a_failure_that_an_earlier_version_has_logged_for_a_group_goes_on_counting() -> None:
-    with pager_down() as (nodes, _, sms):
+    with pager_down(2) as (nodes, _, sms):
+        stop(nodes, 1)
         since_ns = START_NS + (SETTLED_S - 100) * 10**9
         merge_entry(nodes, "{}:{}", "pager (failing)", 0, since=str(since_ns), after="")
         nodes.post(A)

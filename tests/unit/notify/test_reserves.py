@@ -5,7 +5,7 @@ import pytest
 from tests.support.nodes import Nodes
 from tests.support.services.hook import Hook
 from tests.support.services.teams import WorkflowService
-from tests.unit.notify.destinations import TEAMS, WEBHOOK, alerts, config, groups
+from tests.unit.notify.destinations import TEAMS, TELEGRAM, WEBHOOK, LimitedChat, alerts, config, groups
 
 
 @pytest.mark.parametrize(("size", "severity"), [(1, "P1"), (3, "critical")])
@@ -103,3 +103,27 @@ def test_the_log_says_how_long_a_notification_has_waited_for_its_turn(caplog) ->
         nodes.pass_s(150)
 
     assert [vars(one)["attrs"]["waited"] for one in caplog.records if "after waiting" in one.msg] == ["120s"]
+
+
+def test_critical_alerts_get_the_last_fifth_of_a_rate_and_further_ones_the_next_period() -> None:
+    with Nodes(config(WEBHOOK), extra="receivers: {one: {pace: 10/1m}}") as nodes:
+        hook = nodes.serve("chat", Hook)
+        nodes.post(*alerts(9))
+        nodes.pass_s(5)
+        nodes.post(*alerts(3, 9, severity="critical"))
+        nodes.pass_s(56)
+    assert [int(one.at_s) for one in hook.arrived] == [0] * 8 + [5, 5, 60, 60]
+    assert sorted(groups(hook)[8:11]) == [9, 10, 11]
+
+
+@pytest.mark.parametrize(("extra", "at_s"), [("", 60), ("receivers: {one: {pace: 20/1m}}", 5)])
+def test_a_pace_keeps_the_reserve_from_warnings_at_a_service_that_would_lend_it(
+    extra: str, at_s: int
+) -> None:
+    with Nodes(config(TELEGRAM), extra=extra) as nodes:
+        chat = nodes.serve("chat", LimitedChat)
+        nodes.post(*alerts(20))
+        nodes.pass_s(5)
+        nodes.post(*alerts(1, 20, severity="critical"))
+        nodes.pass_s(56)
+    assert [int(one.at_s) for one in chat.arrived if "g20g" in one.text] == [at_s]

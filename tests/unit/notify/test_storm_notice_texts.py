@@ -236,3 +236,56 @@ def test_no_message_follows_for_the_alerts_of_which_a_notice_has_said_so(
     replaced = sum(map(int, re.findall(r"(\d+) of the resolved alerts get no", "\n".join(texts(chat)))))
     assert replaced > 20
     assert len(hosts_sent_as_firing(texts(chat))) == 90 - replaced
+
+
+TEN_A_MINUTE = "receivers: {one: {pace: 10/1m}}"
+
+
+def test_a_short_notice_has_the_worst_severity_first_and_each_name_with_its_counts() -> None:
+    plain = [{"i": f"plain{number}", "alertname": "Plain"} for number in range(2)]
+    with Nodes(config(telegram()), extra=TEN_A_MINUTE) as nodes:
+        chat = nodes.serve("chat", Chat)
+        nodes.post(DB1, DB2, *plain)
+        nodes.pass_s(65)
+        nodes.post(DB1, *plain, ends_in_s=0)
+        nodes.post(*storm(1, alertname="Load"), *storm(1, 1, alertname="Disk"))
+        nodes.post(*storm(16, 2, alertname="Node\ndown"))
+        nodes.pass_s(5)
+    assert notices(chat)[0][1:-1] == [
+        "critical: DatabaseDown 1 firing, 1 resolved",
+        "warning: Node down 16 firing; Disk 1 firing; Load 1 firing",
+        "Plain 2 resolved",
+    ]
+
+
+def test_a_long_notice_has_its_new_names_first_and_writes_equal_counts_once() -> None:
+    old = [
+        {"i": str(number), "alertname": f"{'Old' * 30}{number}", "severity": "error"} for number in range(16)
+    ]
+    with Nodes(config(telegram()), extra=TEN_A_MINUTE) as nodes:
+        chat = nodes.serve("chat", Chat)
+        nodes.post(*old)
+        nodes.pass_s(5)
+        nodes.post(*storm(1, alertname="DiskFull"), *storm(1, 1, alertname="NodeDown"))
+        nodes.pass_s(60)
+    _headline, first, second, *_ = notices(chat)[1]
+    assert first == "warning: DiskFull, NodeDown 1 firing each"
+    assert re.fullmatch(r"error: (Old\w+, )+Old\w+ 1 firing each", second)
+
+
+def test_a_muted_alert_counts_if_the_channel_was_notified_of_it_but_adds_no_name() -> None:
+    with Nodes(config(telegram()) + INHIBITS_DB2, extra=TEN_A_MINUTE) as nodes:
+        chat = nodes.serve("chat", Chat)
+        nodes.post(DB1, DB2, DB2 | {"alertname": "OnlyMuted", "to": "two"})
+        nodes.pass_s(65)
+        nodes.post({"i": "cause"}, *storm(18))
+        nodes.pass_s(5)
+    assert notices(chat)[0][1:-1] == ["critical: DatabaseDown 2 firing", "warning: Slow 18 firing"]
+
+
+def test_there_is_no_notice_if_the_template_shows_no_name() -> None:
+    with Nodes(config(telegram("{{ .CommonLabels.i }}")), extra=TEN_A_MINUTE) as nodes:
+        chat = nodes.serve("chat", Chat)
+        nodes.post(*storm(18))
+        nodes.pass_s(10)
+    assert (notices(chat), len(chat.arrived)) == ([], 8)

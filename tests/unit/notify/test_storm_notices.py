@@ -15,14 +15,17 @@ from tests.support.recording_server import Reply
 from tests.support.services.base import Arrival, Call, Refusal, Service, as_text
 from tests.support.services.chats import RocketchatService
 from tests.support.services.hook import Hook
+from tests.support.services.hosts import too_many
 from tests.support.services.slack import SlackService
 from tests.support.services.teams import WorkflowService
 from tests.unit.notify.destinations import (
+    DOWN,
     NOTICE,
     SLACK,
     TEAMS,
     TELEGRAM,
     WEBHOOK,
+    Chat,
     LimitedChat,
     config,
     metrics,
@@ -286,3 +289,96 @@ def test_alerts_that_are_over_get_their_own_messages_if_the_notice_fails(status:
         nodes.pass_s(600)
     assert named(*[one for one in chat.arrived if "Firing" in one.text]) == set(range(45))
     assert len(chat.refused) < 25
+
+
+@contextmanager
+def paced(pace: str, size: int = 1) -> Iterator[tuple[Nodes, Service]]:
+    """A chat with a small rate, for which a few alerts are a storm."""
+    private_chat = TELEGRAM.replace("-5", "5")
+    with Nodes(config(private_chat), size, extra=f"receivers: {{one: {{pace: {pace}}}}}") as nodes:
+        yield nodes, nodes.serve("chat", Chat)
+
+
+def test_a_notice_takes_a_place_in_the_first_period_and_is_not_repeated_without_changes() -> None:
+    with paced("10/30s") as (nodes, chat):
+        nodes.post(*storm(26, severity="error"))
+        nodes.pass_s(40)
+    assert [one.at_s // 30 for one in notices(chat)] == [0]
+    assert [one.at_s // 30 for one in singles(chat)] == [0] * 7 + [1] * 8
+
+
+def test_under_a_pace_of_fewer_than_ten_messages_the_first_notice_opens_the_second_period() -> None:
+    with paced("9/30s") as (nodes, chat):
+        nodes.post(*storm(20, severity="error"))
+        nodes.pass_s(35)
+    assert [int(one.at_s) for one in notices(chat)] == [30]
+
+
+def test_the_second_node_sends_the_next_notice_after_a_crash_of_the_first() -> None:
+    with paced("10/30s", 2) as (nodes, chat):
+        nodes.post(*storm(24))
+        nodes.pass_s(20)
+        nodes.without_probes().crash(0)
+        nodes.post(*storm(2, 24))
+        nodes.pass_s(50)
+    assert [max(named(one)) for one in notices(chat)] == [23, 25]
+    assert notices(chat)[0].at_s < 1
+
+
+def test_three_nodes_send_one_notice() -> None:
+    with paced("10/1m", 3) as (nodes, chat):
+        nodes.post(*storm(20))
+        nodes.pass_s(65)
+    assert [int(one.at_s) for one in notices(chat)] == [0]
+
+
+def test_an_outage_causes_no_notice() -> None:
+    with paced("5/30s") as (nodes, chat):
+        chat.outage = DOWN
+        nodes.post(*storm(10))
+        nodes.pass_s(5)
+    assert [call for call in chat.calls if NOTICE.search(call.body.decode())] == []
+
+
+def test_a_short_queue_that_more_urgent_messages_keep_passing_gets_a_notice_after_one_period() -> None:
+    with paced("5/1m") as (nodes, chat):
+        for number, at_s in enumerate((0, 15, 30, 45, 46, 58, 73, 88, 103, 118)):
+            nodes.until_elapsed(at_s)
+            nodes.post(*storm(1, number, "info" if at_s == 46 else "error"))
+        nodes.pass_s(5)
+    assert [(round(one.at_s, -1), 4 in named(one)) for one in notices(chat)] == [(120, True)]
+
+
+@pytest.mark.parametrize(("pace", "count", "period_s"), [("1/5s", 9, 30), ("1/40s", 5, 80)])
+def test_notices_are_at_least_30_s_and_two_messages_apart(pace: str, count: int, period_s: int) -> None:
+    with paced(pace) as (nodes, chat):
+        for start in (0, count):
+            nodes.post(*storm(count, start))
+            nodes.pass_s(0.8 * period_s)
+    gaps_s = [second.at_s - first.at_s for first, second in pairwise(notices(chat))]
+    assert gaps_s == pytest.approx([period_s], abs=3)
+
+
+def test_notices_are_a_minute_apart_where_a_rate_is_kept_only_after_a_429() -> None:
+    with Nodes(config(SLACK)) as nodes:
+        chat = nodes.serve("chat", SlackService)
+        nodes.hosts["chat"].respond(too_many(1), None)
+        nodes.post(*storm(1))
+        nodes.pass_s(0.5)
+        nodes.post(*storm(64, 1))
+        nodes.pass_s(3)
+        nodes.post(*storm(4, 65))
+        nodes.pass_s(62)
+    gaps_s = [second.at_s - first.at_s for first, second in pairwise(notices(chat))]
+    assert gaps_s == pytest.approx([60], abs=3)
+
+
+def test_a_channel_with_one_queued_message_gets_no_notice_beside_the_storm_of_another() -> None:
+    keys = "api_url: 'http://chat', token: t, token_id: i, channel: '#{{ .CommonLabels.team }}'"
+    with Nodes(config(f"rocketchat_configs: [{{{keys}}}]")) as nodes:
+        chat = nodes.serve("chat", RocketchatService)
+        nodes.post(*storm(25, team="stormy"))
+        nodes.pass_s(5)
+        nodes.post(*storm(1, 99, "info", team="calm"))
+        nodes.pass_s(180)
+    assert [bool(NOTICE.search(one.text)) for one in chat.arrived if 99 in named(one)] == [False]

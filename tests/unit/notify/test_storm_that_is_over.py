@@ -1,5 +1,6 @@
 """An alert that is long over and still waits for the rate of a channel is named by a notice, and gets no message."""
 
+import re
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -7,136 +8,186 @@ from pathlib import Path
 import pytest
 
 from amfast.programs.tool.history import _unannounced
-from tests.sim.contract.receiver import ReceivedNotification
 from tests.support.nodes import Nodes
+from tests.support.services.hosts import REJECTED
+from tests.unit.notify.destinations import NOTICE, Chat, lost
 
 CONFIG = """
-route: {receiver: chat, group_by: [alertname], group_wait: 10s, group_interval: 1m}
+route: {receiver: chat, group_by: [g], group_wait: 0s, group_interval: 20s}
 receivers:
 - name: chat
-  msteamsv2_configs:
-  - webhook_url: http://chat/
-    send_resolved: %s
-    text: "{{ range .Alerts }}card {{ .Status }} {{ .Labels.instance }} {{ end }}"
-- {name: sms, webhook_configs: [{url: "http://sms/"}]}
+  telegram_configs:
+  - api_url: http://chat
+    bot_token: '1:a'
+    chat_id: 5
+    send_resolved: true
+    message: >-
+      {{ range .Alerts }}card {{ .Status }} {{ .Labels.instance }}
+      {{ if not .Labels.secret }}{{ .Labels.alertname }}{{ end }} {{ end }}
+- {name: page, webhook_configs: [{url: "http://page/"}]}
 """
-PACE = "receivers: {chat: {pace: 2/5m%s}}"
-STORM = [{"alertname": f"Storm{number}", "instance": f"host{number}"} for number in range(12)]
-LAST = {"alertname": "Last", "instance": "last"}
+STORM = [
+    {"g": str(number), "alertname": f"Storm{number}", "instance": f"host{number}"} for number in range(6)
+]
+LAST = {"g": "last", "alertname": "Final", "instance": "last"}
 NAMED = "so a notice named it as over at "
+DRAINED_S = 320
+"""By then the channel has got all that was not replaced."""
 
 
-class Chat(Nodes):
-    """Nodes whose channel takes two messages in five minutes."""
+def slow_chat(size: int = 1, keys: str = "", config: str = CONFIG) -> Nodes:
+    """Nodes whose channel takes two messages in 30 s, of which one is reserved for critical alerts."""
+    nodes = Nodes(config, size, extra=f"receivers: {{chat: {{pace: 2/30s, {keys}}}}}")
+    nodes.serve("chat", Chat)
+    return nodes
 
-    def __init__(self, nodes: int = 1, keys: str = "", send_resolved: str = "true") -> None:
-        super().__init__(CONFIG % send_resolved, nodes, "chat sms", PACE % keys)
-        self.bodies: list[str] = []
-        self.receivers["chat"]._read = self._read
 
-    def _read(self, node: int, body: bytes) -> ReceivedNotification:
-        self.bodies.append(body.decode())
-        return ReceivedNotification(len(self.bodies), 0, node, "chat", "", frozenset(), frozenset(), "")
+def texts(nodes: Nodes) -> list[str]:
+    return [one.text for one in nodes.hosts["chat"].service.arrived]
 
-    def cards(self, instance: str) -> list[str]:
-        states = "firing", "resolved"
-        return [state for body in self.bodies for state in states if f"card {state} {instance} " in body]
 
-    def explained(self, node: int = 0) -> str:
-        _total, (alert,) = self.explain('instance="last"', node=node, step_s=0.01)
-        return " ".join(alert["sentences"])
+def cards(nodes: Nodes, instance: str) -> list[str]:
+    """The states in which messages have listed an alert."""
+    return re.findall(rf"card (\w+) {instance}\b", " ".join(texts(nodes)))
 
-    def storm(self) -> None:
-        """Have one alert stand behind a storm for half a minute."""
-        self.post(*STORM)
-        self.pass_s(20)
-        self.post(LAST)
-        self.pass_s(40)
 
-    def resolve(self, *alerts: dict[str, str], for_s: int = 900) -> None:
-        """Resolve alerts, and repeat that as Prometheus does."""
-        for ago_s in range(0, for_s, 100):
-            self.post(*alerts, ends_in_s=-ago_s, began_s=ago_s + 40)
-            self.pass_s(99.999)
+def explained(nodes: Nodes, node: int = 0) -> str:
+    _total, (alert,) = nodes.explain('instance="last"', node=node, step_s=0.01)
+    return " ".join(alert["sentences"])
 
 
 @contextmanager
-def storming(chat: Nodes) -> Iterator[Chat]:
-    assert isinstance(chat, Chat)
-    with chat:
-        chat.storm()
-        yield chat
+def after_storm(nodes: Nodes, storm=STORM, last=LAST) -> Iterator[Nodes]:
+    """One alert is queued behind a storm, and all are resolved at 5 s. The notice is due at 30 s, and now is 40 s."""
+    with nodes:
+        nodes.post(*storm)
+        nodes.until_elapsed(2)
+        nodes.post(last)
+        nodes.until_elapsed(5)
+        nodes.post(*storm, last, ends_in_s=0, began_s=3)
+        nodes.until_elapsed(40)
+        yield nodes
+
+
+def repeat_resolution(nodes: Nodes) -> None:
+    nodes.post(LAST, ends_in_s=5 - nodes.elapsed_s, began_s=nodes.elapsed_s - 2)
+
+
+def test_a_notice_replaces_what_does_not_fit_into_the_next_period_and_nothing_counts_as_lost() -> None:
+    with after_storm(slow_chat()) as nodes:
+        nodes.until_elapsed(DRAINED_S)
+        (notice,) = filter(NOTICE.search, texts(nodes))
+        assert "5 of the resolved alerts get no messages of their own." in notice
+        sent = [states for labels in (*STORM, LAST) if (states := cards(nodes, labels["instance"]))]
+        assert (sent, cards(nodes, "last"), lost(nodes)) == ([["firing", "resolved"]] * 2, [], 0)
 
 
 def test_no_node_sends_what_a_notice_has_named_and_each_explains_it(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
-    with storming(Chat(2).with_histories(tmp_path)) as chat:
-        chat.resolve(*STORM, LAST)
-        assert all(NAMED in chat.explained(node) for node in (0, 1))
-        chat.crash(0)
-        chat.until(3000)
-        assert chat.cards("last") == []
-        told = [cards for labels in STORM if (cards := chat.cards(labels["instance"]))]
-        assert 0 < len(told) <= 3
-        assert all(cards == ["firing", "resolved"] for cards in told)
-        assert NAMED in chat.explained(1)
-        assert "not notified" not in chat.explained(1)
-        (entry,) = chat.get('history?event=unannounced&filter=instance="last"', 1)["entries"]
-        assert _unannounced(entry).startswith("named      as over in a notice to chat/msteamsv2[0]: Last")
+    with after_storm(slow_chat(2).with_histories(tmp_path)) as nodes:
+        nodes.pass_s(20)
+        assert all(NAMED in explained(nodes, node) for node in (0, 1))
+        nodes.crash(0)
+        nodes.until_elapsed(DRAINED_S)
+        assert cards(nodes, "last") == []
+        sent = [states for labels in STORM if (states := cards(nodes, labels["instance"]))]
+        assert sent == [["firing", "resolved"]] * 2
+        assert NAMED in explained(nodes, 1)
+        assert "not notified" not in explained(nodes, 1)
+        (entry,) = nodes.get('history?event=unannounced&filter=instance="last"', 1)["entries"]
+        assert _unannounced(entry).startswith("named      as over in a notice to chat/telegram[0]: Final")
     assert "never arrived" not in caplog.text
 
 
+def test_the_history_has_a_replaced_alert_as_unannounced(tmp_path: Path) -> None:
+    with after_storm(slow_chat().with_histories(tmp_path)) as nodes:
+        entries = nodes.get('history?event=unannounced&filter=instance="last"')["entries"]
+        assert [entry["cause"] for entry in entries] == ["named_as_over"]
+
+
 def test_the_next_process_does_not_send_it_and_explains_it_without_a_history() -> None:
-    with storming(Chat()) as chat:
-        chat.resolve(*STORM, LAST, for_s=700)
-        chat.restart(0)
-        chat.post(LAST, ends_in_s=-701, began_s=741)
-        assert NAMED in chat.explained()
-        chat.until(3000)
-        assert chat.cards("last") == []
+    with after_storm(slow_chat()) as nodes:
+        nodes.restart(0)
+        repeat_resolution(nodes)
+        assert NAMED in explained(nodes)
+        nodes.until_elapsed(DRAINED_S)
+        assert cards(nodes, "last") == []
 
 
 def test_a_repeated_resolution_is_no_news_beside_an_alert_that_fires() -> None:
-    with storming(Chat()) as chat:
-        chat.resolve(*STORM, LAST, for_s=700)
-        chat.post(LAST | {"instance": "other"})
-        chat.post(LAST, ends_in_s=-700, began_s=740)
-        chat.until(3000)
-        assert (chat.cards("last"), chat.cards("other")) == ([], ["firing"])
+    with after_storm(slow_chat()) as nodes:
+        nodes.post(LAST | {"instance": "other"})
+        repeat_resolution(nodes)
+        nodes.until_elapsed(DRAINED_S)
+        assert (cards(nodes, "last"), cards(nodes, "other")) == ([], ["firing"])
 
 
 @pytest.mark.parametrize("send_resolved", ["true", "false"])
 def test_an_alert_that_fires_again_is_news(send_resolved: str) -> None:
-    with storming(Chat(send_resolved=send_resolved)) as chat:
-        chat.resolve(*STORM, LAST, for_s=700)
-        assert chat.cards("last") == []
-        chat.post(LAST)
-        chat.until(3000)
-        assert chat.cards("last") == ["firing"]
+    with after_storm(slow_chat(config=CONFIG.replace("true", send_resolved))) as nodes:
+        assert NAMED in explained(nodes)
+        nodes.post(LAST)
+        nodes.until_elapsed(DRAINED_S)
+        assert cards(nodes, "last") == ["firing"]
 
 
 def test_an_event_that_only_expires_is_sent_by_itself() -> None:
-    with Chat() as chat:
-        chat.post(*STORM)
-        chat.pass_s(20)
-        chat.post(LAST, ends_in_s=40)
-        chat.resolve(*STORM)
-        chat.until(3000)
-        assert chat.cards("last") == ["firing", "resolved"]
+    with slow_chat() as nodes:
+        nodes.post(*STORM)
+        nodes.pass_s(2)
+        nodes.post(LAST, ends_in_s=40)
+        nodes.until_elapsed(42)
+        nodes.post(*STORM, ends_in_s=0)
+        nodes.until_elapsed(DRAINED_S + 40)
+        assert "get no messages" in "".join(texts(nodes))
+        assert cards(nodes, "last") == ["firing", "resolved"]
 
 
-def test_the_fallback_is_owed_nothing() -> None:
-    with storming(Chat(keys=", fallback: sms, fallback_after: 20m")) as chat:
-        chat.resolve(*STORM, LAST)
-        chat.until(3000)
-        assert (chat.cards("last"), [each for each in chat.notified if each.receiver == "sms"]) == ([], [])
+def test_nothing_is_replaced_within_a_group_interval_of_its_resolution() -> None:
+    with after_storm(slow_chat(config=CONFIG.replace("20s", "28s"))) as nodes:
+        (notice,) = filter(NOTICE.search, texts(nodes))
+        assert "no message" not in notice
+
+
+def test_nothing_is_replaced_while_one_period_takes_what_is_over() -> None:
+    with after_storm(slow_chat(), STORM[:3]) as nodes:
+        nodes.until_elapsed(DRAINED_S)
+        assert cards(nodes, "last") == ["firing", "resolved"]
+
+
+def test_an_alert_whose_name_the_notice_withholds_is_sent_by_itself() -> None:
+    with after_storm(slow_chat(), last=LAST | {"secret": "yes"}) as nodes:
+        nodes.until_elapsed(DRAINED_S)
+        assert "get no messages" in "".join(texts(nodes))
+        assert cards(nodes, "last") == ["firing", "resolved"]
+
+
+def test_a_notice_that_is_rejected_replaces_nothing() -> None:
+    nodes = slow_chat()
+    nodes.hosts["chat"].respond(REJECTED, containing="messages are waiting")
+    with after_storm(nodes, STORM[:4]):
+        nodes.until_elapsed(DRAINED_S + 100)
+        assert any(b"get no messages" in call.body for _, _, call in nodes.hosts["chat"].attempts)
+        assert cards(nodes, "last") == ["firing", "resolved"]
+
+
+def test_the_fallback_is_not_notified_of_a_replaced_alert() -> None:
+    with after_storm(slow_chat(keys="fallback: page, fallback_after: 2m")) as nodes:
+        nodes.until_elapsed(DRAINED_S)
+        assert (cards(nodes, "last"), nodes.notified) == ([], [])
+
+
+def test_a_notice_replaces_no_message_to_a_fallback() -> None:
+    nodes = slow_chat(config=CONFIG.replace("receiver: chat", "receiver: page"))
+    nodes.extra = nodes.extra.replace("{chat:", "{page: {fallback: chat}, chat:")
+    nodes.serve("page", Chat).outage = REJECTED
+    with after_storm(nodes, STORM[:4]):
+        nodes.until_elapsed(DRAINED_S + 100)
+        assert cards(nodes, "last") == ["firing", "resolved"]
 
 
 def test_without_notices_each_alert_gets_its_messages() -> None:
-    with Chat(keys=", storm_notices: false") as chat:
-        chat.post(*STORM[:3], LAST)
-        chat.pass_s(60)
-        chat.resolve(*STORM[:3], LAST)
-        chat.until(3000)
-        assert len(chat.bodies) == 8
+    with after_storm(slow_chat(keys="storm_notices: false"), STORM[:4]) as nodes:
+        nodes.until_elapsed(DRAINED_S)
+        assert len(texts(nodes)) == 10
