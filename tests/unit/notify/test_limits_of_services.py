@@ -24,7 +24,7 @@ MAIL = "email_configs: [{to: a@x.example, from: b@x.example, smarthost: '%s:587'
 MICROSOFT = MAIL % ("smtp.office365.com", "ann")
 
 
-class Counter(Everything):
+class MessageTimes(Everything):
     """Accepts the messages of every kind, and keeps their times. A mail takes 0.1 s, as a request does."""
 
     def __init__(self, now_s) -> None:
@@ -55,13 +55,13 @@ def webhook(url: str, payload: str = "{text: a}") -> str:
 
 
 @contextmanager
-def counting(integration: str, other: str = "", keys: str = "") -> Iterator[tuple[Nodes, Counter]]:
+def counting(integration: str, other: str = "", keys: str = "") -> Iterator[tuple[Nodes, MessageTimes]]:
     """A node without notices, all of whose messages reach one mock. ``keys`` are for both receivers."""
     if integration.startswith(("dingtalk", "feishu", "wecom")):
         integration, keys = NOTHING_ELSE, integration
     settings = f"{{storm_notices: false, {keys}}}"
     nodes = Nodes(config(integration, other=other), extra=f"receivers: {{one: {settings}, two: {settings}}}")
-    counter = nodes.mail = nodes.serve("chat", Counter)
+    counter = nodes.mail = nodes.serve("chat", MessageTimes)
     for url in (DISCORD, DINGTALK, FEISHU, WECOM, SLACK):
         nodes.hosts[url.split("/")[2]] = nodes.hosts["chat"]
     with nodes:
@@ -221,3 +221,14 @@ def test_a_fallback_is_notified_at_once_when_the_quota_of_pushover_is_used_up():
         nodes.post({"i": "a"})
         nodes.pass_s(2)
     assert fallback.texts == ["firing a"]
+
+
+def test_a_node_counts_the_messages_of_its_peer_against_a_rate():
+    nodes = Nodes(config(WEBHOOK), 2, extra="receivers: {one: {pace: 2/1m}}")
+    nodes.flags["cluster_share_alerts"] = False
+    hook = nodes.serve("chat", Hook)
+    with nodes:
+        nodes.post(*alerts(2, severity="critical"), only=0)
+        nodes.post(*alerts(1, 2, severity="critical"), only=1)
+        nodes.pass_s(80)
+    assert [one.at_s // 60 for one in hook.arrived] == [0, 0, 1]
