@@ -46,9 +46,7 @@ def arrivals_s(record: Record) -> dict[str, float]:
     }
 
 
-@pytest.mark.parametrize(
-    ("kind", "nodes"), [*((kind, 1) for kind in KINDS), *((kind, 3) for kind in CLUSTER_KINDS)]
-)
+@pytest.mark.parametrize(("kind", "nodes"), [(kind, 3 if kind in CLUSTER_KINDS else 1) for kind in KINDS])
 def test_a_critical_alert_behind_a_hundred_warnings_arrives_within_15_s_and_nobody_is_banned(
     kind: str, nodes: int
 ) -> None:
@@ -80,8 +78,7 @@ def test_a_service_that_accepts_everything_gets_all_within_a_second_that_its_per
     assert sum(at_s <= FLUSH_S + 1 for at_s in arrived_s.values()) + len(record.notices) >= room
 
 
-@pytest.mark.parametrize("nodes", [1, 3])
-@pytest.mark.parametrize("killed_after_s", [0.07, 0.2])
+@pytest.mark.parametrize(("nodes", "killed_after_s"), [(1, 0.07), (3, 0.2)])
 def test_a_kill_within_a_burst_hides_no_message_from_the_rate(nodes: int, killed_after_s: float) -> None:
     server = Server("chat", "msteamsv2", is_strict=True, answer_s=2.0)
     plan = Plan(Setup(nodes, (Receiver("ops", "ops", (Outlet(server),)),), GROUP_WAIT_S, 300), FLUSH_S + 700)

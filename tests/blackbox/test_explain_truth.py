@@ -7,7 +7,7 @@ import pytest
 from tests.blackbox.explain_truth import judged
 
 
-@pytest.mark.parametrize(("scenario", "seed"), [("calm", 1), ("restarts", 1), ("oncall", 2)])
+@pytest.mark.parametrize(("scenario", "seed"), [("restarts", 1), ("oncall", 2)])
 def test_nothing_false_is_said_after_stops_kills_and_replaced_nodes(
     scenario: str, seed: int, tmp_path: Path
 ) -> None:

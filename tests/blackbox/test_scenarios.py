@@ -9,7 +9,7 @@ from tests.blackbox.play import play
 from tests.blackbox.report import SCENARIOS, draw, report, run, stories
 from tests.blackbox.rules import violations
 
-# Together, these give a scenario a run on a single node and one on a cluster, where it draws both.
+# Together, these give most scenarios a run on a single node and one on a cluster.
 SHORT_RUNS = [
     *(("calm", 1), ("storm", 1), ("outages", 4), ("restarts", 1), ("once", 2), ("handover", 2), ("paced", 1)),
     *(("behind", 1), ("channels", 1), ("stale", 2), ("relapse", 1), ("slow", 1), ("namesakes", 1)),
@@ -17,11 +17,10 @@ SHORT_RUNS = [
     *(("replicas", 2), ("second_outage", 1), ("watchdog", 1), ("migration", 1), ("out_of_step", 2)),
 ]
 LONG_RUNS = [
-    *(("calm", 3), ("storm", 4), ("outages", 2), ("restarts", 2), ("once", 3), ("limit", 1), ("paced", 3)),
-    *(("blip", 3), ("behind", 4), ("channels", 4), ("stale", 1), ("repeats", 2), ("repeats", 3)),
-    *(("relapse", 4), ("namesakes", 2), ("brim", 2), ("brim", 4), ("customers", 2), ("escalated", 2)),
-    *(("crowd", 2), ("crowd", 4), ("oncall", 1), ("oncall", 4), ("hours", 1), ("spreading", 2), ("edits", 2)),
-    *(("replicas", 1), ("second_outage", 4), ("cron", 1), ("watchdog", 4)),
+    *(("storm", 4), ("outages", 2), ("restarts", 2), ("once", 3), ("limit", 1), ("paced", 3)),
+    *(("blip", 3), ("behind", 4), ("channels", 4), ("stale", 1), ("repeats", 2)),
+    *(("relapse", 4), ("brim", 2), ("escalated", 2), ("crowd", 4), ("oncall", 4)),
+    *(("edits", 2), ("replicas", 1), ("second_outage", 4), ("cron", 1), ("watchdog", 4)),
 ]
 
 

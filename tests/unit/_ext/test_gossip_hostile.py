@@ -449,11 +449,13 @@ def pieces_of(reader, stream, size):
             yield piece
 
 
-@pytest.mark.parametrize("size", [7, 50_000, 10 * MIB])
-@pytest.mark.parametrize("packed", [True, False])
 @pytest.mark.parametrize(
-    ("nodes", "state"),
-    [(1, random.Random(1).randbytes(300_000)), (1, bytes(2 * MIB)), (3000, b"ab" * 40_000)],
+    ("size", "packed", "nodes", "state"),
+    [
+        (7, True, 1, random.Random(1).randbytes(300_000)),
+        (50_000, False, 1, bytes(2 * MIB)),
+        (10 * MIB, True, 3000, b"ab" * 40_000),
+    ],
     ids=["random", "zeros", "members"],
 )
 def test_a_long_message_is_read_in_short_pieces(nodes, state, packed, size):

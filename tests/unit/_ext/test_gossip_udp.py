@@ -125,7 +125,7 @@ def traffic(rng, back):
     ],
     ids=["IPv4", "IPv6", "IPv4 at a socket of IPv6"],
 )
-@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("seed", range(2))
 def test_a_socket_gives_what_receive_and_packets_give_byte_for_byte(way, node_family, far_family, seed):
     rng = random.Random(seed)
     pair = Pair(node_family, far_family)

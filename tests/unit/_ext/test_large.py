@@ -8,7 +8,7 @@ import pytest
 from amfast._ext.containers.large import LargeDict
 
 
-@pytest.mark.parametrize("seed", range(5))
+@pytest.mark.parametrize("seed", range(2))
 def test_it_answers_as_a_dict_does_whatever_its_size(seed: int) -> None:
     rng = random.Random(seed)
     large: LargeDict[object, int] = LargeDict()

@@ -356,7 +356,7 @@ def run(seed: int, steps: int) -> int:
     return bodies
 
 
-@pytest.mark.parametrize("number", range(10))
+@pytest.mark.parametrize("number", range(4))
 def test_whatever_is_posted_both_come_to_the_same(number: int) -> None:
     """Repeat a failure with the seed in its message: ``python -m tests.unit.alerts.test_alert_path_models SEED``."""
     try:

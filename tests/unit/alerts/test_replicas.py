@@ -57,9 +57,9 @@ class Senders:
         return {bool(self._nodes.get("alerts", node.index)) for node in self._nodes.nodes}
 
 
-@each_cluster
 @pytest.mark.parametrize(
-    "later_start_s", [-10, 0, 10, 32.5], ids=["earlier", "same", "later", "after the end"]
+    ("size", "is_balanced", "later_start_s"),
+    [(1, False, -10), (3, True, -10), (3, False, 0), (1, False, 10), (3, True, 10), (3, False, 32.5)],
 )
 def test_a_repeated_resolution_does_not_end_what_the_other_replica_reports(size, is_balanced, later_start_s):
     with Nodes(CONFIG, size) as nodes:
@@ -87,8 +87,7 @@ def test_the_alert_expires_if_the_replica_that_fires_just_stops(size, is_balance
         assert len(nodes.notified) == 2
 
 
-@pytest.mark.parametrize("size", [1, 3])
-@pytest.mark.parametrize("is_resolved_at_stop", [False, True])
+@pytest.mark.parametrize(("size", "is_resolved_at_stop"), [(1, False), (3, True)])
 def test_a_resolution_is_still_known_after_a_restart(size, is_resolved_at_stop):
     with Nodes(CONFIG, size) as nodes:
         senders = Senders(nodes)

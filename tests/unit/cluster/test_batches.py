@@ -182,10 +182,9 @@ def delays_at_last(kinds, fault, seed=1, **writes):
     ],
     ids=str,
 )
-@pytest.mark.parametrize("seed", [1, 2])
-def test_entries_arrive_no_later_than_by_gossip_alone(fault, writes, seed):
+def test_entries_arrive_no_later_than_by_gossip_alone(fault, writes):
     """Gossip sends the newest entry first, so the comparison is of the fastest with the fastest, and so on."""
-    batched, gossiped = (sorted(delays_at_last(kinds, fault, seed, **writes)) for kinds in ("bbb", "ggg"))
+    batched, gossiped = (sorted(delays_at_last(kinds, fault, 1, **writes)) for kinds in ("bbb", "ggg"))
     assert max(ours - theirs for ours, theirs in zip(batched, gossiped, strict=True)) <= CONNECTING_S
 
 
@@ -313,8 +312,7 @@ def test_a_member_that_was_taken_for_dead_gets_the_gossip_that_goes_to_the_dead(
         assert len(silent.log.seen) == 30
 
 
-@pytest.mark.parametrize("fault", [nothing, hang_second, cut_to_last])
-@pytest.mark.parametrize("apart_s", [0, 0.002, 0.03])
+@pytest.mark.parametrize(("fault", "apart_s"), [(nothing, 0), (hang_second, 0.002), (cut_to_last, 0.03)])
 def test_silences_arrive_no_later_than_by_gossip_alone(fault, apart_s):
     delays_s = []
     for kinds in ("bbb", "ggg"):

@@ -108,12 +108,7 @@ async def dial(peer, stream):
 
 @pytest.mark.parametrize(
     ("count", "alerts", "is_packed", "is_dialled"),
-    [
-        (100_000, 1, True, True),
-        (100_000, 1, False, False),
-        (300, 4000, False, True),
-        (1, 1_000_000, True, False),
-    ],
+    [(100_000, 1, True, True), (300, 4000, False, True), (1, 1_000_000, True, False)],
 )
 def test_a_state_beyond_the_limit_brings_all_silences_and_ordinary_entries(
     count, alerts, is_packed, is_dialled

@@ -114,8 +114,9 @@ class Pods:
         return [await self._start(number, hosts=(f"am:{PORT}",), lookup=self.lookup) for number in numbers]
 
 
-@pytest.mark.parametrize("at_first", [(1, 3, 5), (1, 3), (1, 2, 3), (1, 2, 3, 5)], ids=str)
-@pytest.mark.parametrize("away_s", [0, 3, 30])
+@pytest.mark.parametrize(
+    ("at_first", "away_s"), [((1, 3, 5), 0), ((1, 3), 3), ((1, 2, 3), 30), ((1, 2, 3, 5), 0)]
+)
 def test_nobody_misses_a_killed_pod_that_is_replaced_at_a_new_address(away_s, at_first):
     async def body(wire, start):
         pods = Pods(start)

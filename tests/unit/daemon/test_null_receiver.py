@@ -23,8 +23,10 @@ inhibit_rules: [{source_matchers: [alertname=Switch], target_matchers: [alertnam
 ALERTS = [{"alertname": name} for name in ("Switch", "Host", "Quiet", "Shift", "Silenced", "Acknowledged")]
 
 
-@pytest.mark.parametrize(("size", "renewal"), [(1, Nodes.restart), (2, Nodes.replace)])
-@pytest.mark.parametrize("settings", ["", "min_age: 15s", "fallback: page"])
+@pytest.mark.parametrize(
+    ("size", "renewal", "settings"),
+    [(1, Nodes.restart, ""), (2, Nodes.replace, "min_age: 15s"), (1, Nodes.restart, "fallback: page")],
+)
 def test_alerts_that_go_nowhere_come_and_go_without_an_error(renewal, settings, size, tmp_path, caplog):
     extra = f"receivers: {{'null': {{{settings}}}}}"
     with Nodes(CONFIG, size, extra=extra).with_histories(tmp_path) as nodes:

@@ -104,8 +104,9 @@ def roll_out(cluster, sender_to):
         cluster.repeat(at_s + 10, only=sender_to)
 
 
-@pytest.mark.parametrize(("sender_to", "second"), [(0, 10), (2, 50 + 2)])
-@pytest.mark.parametrize("end", ["never", "runs out", "is posted"])
+@pytest.mark.parametrize(
+    ("sender_to", "second", "end"), [(0, 10, "never"), (2, 50 + 2, "runs out"), (0, 10, "is posted")]
+)
 def test_after_a_rollout_the_nodes_with_only_copies_add_no_message(sender_to, second, end):
     with PhasedNodes(3) as cluster:
         roll_out(cluster, sender_to)

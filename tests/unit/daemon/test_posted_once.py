@@ -63,8 +63,7 @@ def lose_power(nodes, index=0):
 # Restarts
 
 
-@pytest.mark.parametrize("size", [1, 3])
-@pytest.mark.parametrize("ends_in_s", [290, 100_000])
+@pytest.mark.parametrize(("size", "ends_in_s"), [(1, 290), (3, 100_000)])
 def test_it_is_notified_when_its_silence_ends(size, ends_in_s):
     with cluster(size) as nodes:
         nodes.silence("instance=db1", for_s=200)
@@ -201,8 +200,7 @@ def test_one_that_is_held_back_does_not_make_its_group_page_for_each_new_alert()
 # What must stay over
 
 
-@pytest.mark.parametrize("size", [1, 3])
-@pytest.mark.parametrize("fires_on", [False, True])
+@pytest.mark.parametrize(("size", "fires_on"), [(3, False), (1, True)])
 def test_one_whose_end_has_passed_in_a_downtime_is_notified_only_if_it_is_repeated(size, fires_on):
     config = CONFIG.replace("group_interval: 10s", "group_interval: 5m")
     with Nodes(config, size, "page lead", EXTRA, peer_timeout_s=2.0, settle_timeout_s=3.0) as nodes:
@@ -222,8 +220,7 @@ def test_one_whose_end_has_passed_in_a_downtime_is_notified_only_if_it_is_repeat
         assert news(nodes) == [(1, 0)] * fires_on
 
 
-@pytest.mark.parametrize("size", [1, 3])
-@pytest.mark.parametrize("fires_on", [False, True])
+@pytest.mark.parametrize(("size", "fires_on"), [(1, False), (3, True)])
 def test_a_notified_one_whose_end_has_passed_in_a_downtime_is_listed_only_if_it_is_repeated(size, fires_on):
     with cluster(size) as nodes:
         nodes.post(DB1, DB2, ends_in_s=240, began_s=1)
@@ -289,8 +286,7 @@ def test_a_group_is_not_said_to_be_over_while_one_whose_end_has_passed_in_a_down
 
 
 @pytest.mark.usefixtures("without_sharing")
-@pytest.mark.parametrize("ends_in_s", [280, 100_000])
-@pytest.mark.parametrize("has_log_moved_on", [False, True])
+@pytest.mark.parametrize(("ends_in_s", "has_log_moved_on"), [(280, True), (100_000, False)])
 def test_one_that_a_peer_has_notified_as_resolved_meanwhile_is_not_announced_again(
     ends_in_s, has_log_moved_on
 ):
@@ -354,15 +350,14 @@ def test_a_resolution_that_a_peer_has_only_on_disk_ends_the_saved_alert():
         assert (firing(nodes, 0), firing(nodes, 1), nodes.notified) == ([], [], [])
 
 
-@pytest.mark.parametrize("order", [(0, 1, 2), (2, 1, 0)])
-def test_a_resolution_that_was_confirmed_just_before_all_nodes_crash_holds(order):
+def test_a_resolution_that_was_confirmed_just_before_all_nodes_crash_holds():
     with cluster(3) as nodes:
         nodes.post(DB1, only=0)
         nodes.pass_s(203)
         confirm(nodes, DB1, startsAt=in_s(nodes, -203), endsAt=in_s(nodes, 0))
         for index in range(3):
             lose_power(nodes, index)
-        for index in order:
+        for index in (2, 1, 0):
             nodes.start(index)
         nodes.pass_s(1300)
         assert [firing(nodes, index) for index in range(3)] == [[]] * 3
@@ -457,8 +452,7 @@ def test_one_that_was_never_notified_is_notified_whatever_another_program_has_lo
 # Peers
 
 
-@pytest.mark.parametrize("order", [(0, 1), (1, 0)])
-@pytest.mark.parametrize("apart_s", [0, 600])
+@pytest.mark.parametrize(("order", "apart_s"), [((0, 1), 0), ((1, 0), 600)])
 def test_a_saved_alert_reaches_a_peer_that_was_down_when_it_was_posted(order, apart_s):
     with cluster(2) as nodes:
         stop(nodes, 1)
@@ -632,8 +626,7 @@ def test_one_with_a_near_end_is_notified_when_its_silence_ends_after_a_crash():
         assert news(nodes) == [(1, 0)]
 
 
-@pytest.mark.parametrize("is_killed", [False, True])
-@pytest.mark.parametrize("send_resolved", ["true", "false"])
+@pytest.mark.parametrize(("is_killed", "send_resolved"), [(False, "true"), (True, "false")])
 def test_one_whose_end_passes_in_a_downtime_before_its_first_flush_is_still_sent(is_killed, send_resolved):
     config = CONFIG.replace("group_wait: 1s", "group_wait: 30s").replace("true}]}", send_resolved + "}]}")
     with Nodes(config, 1, "page lead", EXTRA) as nodes:

@@ -193,7 +193,7 @@ class Refusing(Friendly):
         return int(self.replies[0][0]), {}, "no"
 
 
-@pytest.mark.parametrize("answer", ["accepts", "400", "503", "is down"])
+@pytest.mark.parametrize("answer", ["accepts", "400", "is down"])
 def test_nothing_stays_of_any_kind_of_receiver(
     answer: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:

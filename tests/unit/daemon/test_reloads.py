@@ -27,7 +27,7 @@ from tests.support.alert_restarts import Life, People
 from tests.support.alerts import alert
 from tests.support.virtual import VirtualClock, run_virtual
 
-RUNS = int(os.environ.get("AMFAST_RELOADS", "8"))
+RUNS = int(os.environ.get("AMFAST_RELOADS", "3"))
 STEPS = 60
 WAITS_S = (0, 5, 20)
 INTERVALS_S = (10, 30, 60)

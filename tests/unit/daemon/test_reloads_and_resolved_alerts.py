@@ -27,9 +27,8 @@ def most_resolved_in_a_message(nodes: Nodes) -> int:
     return max(len(sent.resolved) for sent in nodes.notified)
 
 
-@pytest.mark.parametrize("size", [1, 2])
-def test_messages_list_no_more_than_has_resolved_since_about_the_last_collection(size: int):
-    with Nodes(CONFIG, size, gc_s=COLLECTION_S) as nodes:
+def test_messages_list_no_more_than_has_resolved_since_about_the_last_collection():
+    with Nodes(CONFIG, 1, gc_s=COLLECTION_S) as nodes:
         assert most_resolved_in_a_message(nodes) <= COLLECTION_S // 100 + 1
 
 

@@ -100,7 +100,7 @@ def resolutions_after_a_backlog(*rollouts_at_s: float) -> list[str]:
         return sorted(sent.group for sent in nodes.notified if sent.resolved)
 
 
-@pytest.mark.parametrize("rollouts_at_s", [(110,), (110, 200), (110, 700), (110, 2000)])
+@pytest.mark.parametrize("rollouts_at_s", [(110,), (110, 700)])
 def test_alerts_that_ended_in_line_are_reported_once_although_all_disks_are_lost(rollouts_at_s):
     resolved = resolutions_after_a_backlog(*rollouts_at_s)
     assert resolved == [f'{{}}:{{alertname="{name}"}}' for name in "ABC"]

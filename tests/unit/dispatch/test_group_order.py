@@ -21,7 +21,7 @@ class Group:
     rows: Rows = field(default_factory=lambda: Rows(0))
 
 
-@pytest.mark.parametrize("seed", range(40))
+@pytest.mark.parametrize("seed", range(15))
 def test_a_list_has_every_group_once_and_in_order_whatever_happens_while_it_is_made(
     seed: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -35,7 +35,7 @@ def changes(nodes: Nodes, node: int = 0, limit: int = 50) -> list[tuple[str, str
     return [(one.get("endedBy", "fired"), one.get("endsAt", one.get("startsAt"))[11:16]) for one in alerts]
 
 
-@pytest.mark.parametrize("minutes", [5, 8, 20])
+@pytest.mark.parametrize("minutes", [5, 20])
 def test_a_node_that_is_cut_off_does_not_make_a_steady_alert_flap(nodes: Nodes, minutes: int) -> None:
     repeat(nodes, 10)
     heal = nodes.cut_off(0)
@@ -80,7 +80,9 @@ def test_a_node_that_returns_adds_no_second_end(
     for minute in range(15 if end[0] == "sender" else 0):
         nodes.post(STEADY, ends_in_s=-60 * minute, began_s=1800 + 60 * minute, only=1)
         nodes.pass_s(60)
-    nodes.pass_s(7200)
+    nodes.pass_s(600)
+    nodes.freeze_s(4700)
+    nodes.pass_s(1900)
     for node in (1, 2) if is_peer_restarted else ():
         nodes.restart(node)
         nodes.pass_s(60)

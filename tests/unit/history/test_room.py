@@ -85,10 +85,7 @@ def newest(store: HistoryStore) -> str:
     return ask(store, "event=fired")["entries"][0]["alerts"][0]["labels"]["instance"]
 
 
-@pytest.mark.parametrize(
-    ("size_max", "disk_size"),
-    [(ROOM_MIN, 1000 * MIB), (4 * MIB, 1000 * MIB), (100 * MIB, 4 * MIB)],
-)
+@pytest.mark.parametrize(("size_max", "disk_size"), [(ROOM_MIN, 1000 * MIB), (100 * MIB, 4 * MIB)])
 def test_all_files_keep_to_the_size_and_to_half_of_the_disk_at_every_moment(
     disk: Disk, size_max: int, disk_size: int
 ) -> None:

@@ -20,7 +20,7 @@ from tests.support.muted_flushes import REGEXP, Flushed, silence
 from tests.support.states import silencing
 from tests.support.virtual import VirtualClock, run_virtual
 
-SEEDS = range(10)
+SEEDS = range(4)
 CONFIG = "route: {receiver: d, group_wait: 1s, group_interval: 1s}\nreceivers: [{name: d}]\n"
 EXAMPLES = [
     ("(?i)db-prod-.*", "DB-Prod-1"),

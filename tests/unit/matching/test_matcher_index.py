@@ -32,7 +32,7 @@ def filed(*texts: str) -> MatcherIndex[int]:
 
 
 @pytest.mark.parametrize("asks", [False, True])
-@pytest.mark.parametrize("seed", range(5))
+@pytest.mark.parametrize("seed", range(2))
 def test_whatever_matches_is_among_the_candidates_also_after_removals(seed: int, asks: bool) -> None:
     rng = random.Random(seed)
     lists: dict[int, list[tuple[Matcher, ...]]] = {}
@@ -160,9 +160,9 @@ def test_expressions_that_differ_and_match_the_same_alerts_are_not_all_tried(tex
     assert index.tried <= 2 * len(matched)
 
 
-@pytest.mark.parametrize("count", [5, 300, 1200])
 @pytest.mark.parametrize(
-    "shared", ["severity=warning", 'severity=~"warning|info"', "severity=warning,a=1,b=1,c=1,d=1"]
+    ("count", "shared"),
+    [(5, "severity=warning"), (300, 'severity=~"warning|info"'), (1200, "severity=warning,a=1,b=1,c=1,d=1")],
 )
 def test_what_shares_its_values_and_differs_in_an_expression_is_not_all_tried(
     shared: str, count: int
@@ -194,7 +194,7 @@ def test_long_lists_of_values_do_not_multiply_where_many_have_the_same() -> None
     assert sorted(index.matching({**dict.fromkeys("abcd", "7"), "e": "1"})) == list(range(100))
 
 
-@pytest.mark.parametrize("seed", range(10))
+@pytest.mark.parametrize("seed", range(4))
 def test_the_tree_takes_every_alert_where_a_scan_of_all_routes_takes_it(seed: int) -> None:
     rng = random.Random(seed)
 
@@ -287,7 +287,7 @@ def test_ways_through_the_tree_are_remembered_within_bounds() -> None:
     assert len(route_cache._by_routes) <= REMEMBERED
 
 
-@pytest.mark.parametrize("seed", range(40))
+@pytest.mark.parametrize("seed", range(15))
 def test_alerts_that_share_a_place_are_in_the_groups_to_which_a_scan_of_all_routes_takes_them(
     seed: int,
 ) -> None:

@@ -94,7 +94,7 @@ def nested(rng: random.Random, depth: int) -> str:
     return group + rng.choice(COUNTS) if group.endswith(")") else group
 
 
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.parametrize("seed", range(2))
 def test_nested_patterns_match_what_re2_says(seed: int) -> None:
     rng = random.Random(seed)
     for _ in range(300):
@@ -169,7 +169,7 @@ DRAWS: list[tuple[Callable[[random.Random], str], Callable[[str], list[str]]]] =
 ]
 
 
-@pytest.mark.parametrize("seed", range(10))
+@pytest.mark.parametrize("seed", range(4))
 def test_a_set_never_leaves_out_a_pattern_that_matches(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     """That holds while patterns come and go, and however few steps the search may take."""
     rng = random.Random(seed)

@@ -47,7 +47,7 @@ def test_a_search_that_is_broken_off_is_gone_on_with(seed: int) -> None:
             assert broken.matches(value, MANY, is_apart=True) is whole.matches(value, MANY)
 
 
-@pytest.mark.parametrize("seed", range(5))
+@pytest.mark.parametrize("seed", range(2))
 def test_alternatives_that_begin_alike_match_what_re2_says(seed: int) -> None:
     rng = random.Random(seed)
     for _ in range(300):

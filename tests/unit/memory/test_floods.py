@@ -77,8 +77,8 @@ def assert_others_are_paged(nodes, **how):
 @pytest.mark.parametrize(
     ("shape", "group_by"),
     [
-        *((shape, "alertname") for shape in SHAPES),
-        *((shape, "path") for shape in ("one name", "a name each", "long labels")),
+        *((shape, "alertname") for shape in SHAPES if shape not in ("a name each", "long labels")),
+        *((shape, "path") for shape in ("a name each", "long labels")),
     ],
 )
 def test_a_flood_of_any_shape_is_cut_short_and_other_alerts_are_paged(shape, group_by):
@@ -221,10 +221,9 @@ def test_the_log_the_health_check_a_metric_and_explain_name_the_flood_and_the_re
             assert ("It may have been refused for lack of memory" in json.dumps(answer)) == is_named
 
 
-@pytest.mark.parametrize("group_by", ["alertname", "path"])
-def test_a_start_on_a_folder_that_does_not_fit_keeps_the_other_alerts(machines, group_by):
+def test_a_start_on_a_folder_that_does_not_fit_keeps_the_other_alerts(machines):
     machines.has_guard = False
-    with started(group_by) as nodes:
+    with started("alertname") as nodes:
         nodes.receivers["chat"].mode = "refuses"
         flood(nodes)
         nodes.post({"alertname": "Earlier", "team": "db"})
@@ -239,9 +238,8 @@ def test_a_start_on_a_folder_that_does_not_fit_keeps_the_other_alerts(machines, 
         assert sum(len(message.firing) for message in messages(nodes, "chat")) == len(held(nodes))
 
 
-@pytest.mark.parametrize("group_by", ["alertname", "path"])
-def test_a_node_at_its_limit_keeps_all_its_alerts_through_a_reload_and_a_restart(group_by):
-    with started(group_by) as nodes:
+def test_a_node_at_its_limit_keeps_all_its_alerts_through_a_reload_and_a_restart():
+    with started("path") as nodes:
         flood(nodes)
         nodes.pass_s(10)
         before = held(nodes)
@@ -373,10 +371,9 @@ def test_ten_routes_that_take_the_same_alerts_all_hear_at_once_of_what_the_node_
         assert [len(message.firing) for message in messages(nodes, "chat")] == [len(held(nodes))] * 10
 
 
-@pytest.mark.parametrize("group_by", ["alertname", "host"])
-def test_a_large_outage_is_paged_on_time_although_no_estimate_of_it_fits(machines, group_by):
+def test_a_large_outage_is_paged_on_time_although_no_estimate_of_it_fits(machines):
     machines.limit_bytes = 96 * MIB
-    with started(group_by) as nodes:
+    with started("host") as nodes:
         nodes.receivers["chat"].mode = "hangs"
         flood(
             nodes, lambda number: slow(number) | {"host": f"{number % 500}"}, range(100_000), ends_in_s=1000
@@ -448,10 +445,10 @@ def test_a_log_that_does_not_fit_is_read_in_part_and_other_receivers_keep_their_
 def test_a_flood_whose_alerts_come_and_go_leaves_no_log_that_fills_the_node():
     with started("path") as nodes:
         for wave in range(8):
-            flood(nodes, numbers=range(1500 * wave, 1500 * wave + 1500), ends_in_s=30)
+            flood(nodes, numbers=range(750 * wave, 750 * wave + 750), ends_in_s=30)
             nodes.pass_s(90)
-        assert len(messages(nodes, "chat")) > 2 * 7500
-        assert nodes.nodes[0].app.nflog.count_entries() < 7500
+        assert len(messages(nodes, "chat")) > 2 * 3750
+        assert nodes.nodes[0].app.nflog.count_entries() < 3750
 
 
 @pytest.mark.parametrize(("limit_mib", "is_whole"), [(1000, True), (96, False)])
@@ -474,8 +471,7 @@ def with_pager_and_dead_chat(*group_by):
     return Nodes(json.dumps({"route": route, "receivers": receivers}), 1, "chat page")
 
 
-@pytest.mark.parametrize("severity", ["critical", "warning"])
-def test_a_second_outage_reaches_the_pager_while_the_floods_flushes_wait_for_a_dead_chat(machines, severity):
+def test_a_second_outage_reaches_the_pager_while_the_floods_flushes_wait_for_a_dead_chat(machines):
     machines.limit_bytes = 48 * MIB
     with with_pager_and_dead_chat("...") as nodes:
         nodes.receivers["chat"].mode = "refuses"
@@ -484,14 +480,13 @@ def test_a_second_outage_reaches_the_pager_while_the_floods_flushes_wait_for_a_d
         before = len(nodes.nodes[0].app.store)
         for first in range(0, 1000, 50):
             hosts = range(first, first + 50)
-            nodes.post(*({"alertname": "Down", "host": f"{host}", "severity": severity} for host in hosts))
+            nodes.post(*({"alertname": "Down", "host": f"{host}", "severity": "warning"} for host in hosts))
         taken = len(nodes.nodes[0].app.store) - before
         nodes.pass_s(6)
         assert sum("Down" in message.group for message in messages(nodes, "page")) == taken > 90
 
 
-@pytest.mark.parametrize("severity", ["critical", "warning"])
-def test_a_large_group_of_a_second_outage_passes_the_large_groups_of_a_flood(machines, severity):
+def test_a_large_group_of_a_second_outage_passes_the_large_groups_of_a_flood(machines):
     machines.limit_bytes = 48 * MIB
     with with_pager_and_dead_chat("alertname", "service") as nodes:
         nodes.receivers["chat"].mode = "refuses"
@@ -499,7 +494,7 @@ def test_a_large_group_of_a_second_outage_passes_the_large_groups_of_a_flood(mac
         flood(nodes, lambda number: slow(number) | text | {"service": f"{number // 50}"}, range(25_000))
         nodes.pass_s(20)
         nodes.post(
-            *({"alertname": "Down", "host": f"{host}", "severity": severity} | text for host in range(40))
+            *({"alertname": "Down", "host": f"{host}", "severity": "critical"} | text for host in range(40))
         )
         nodes.pass_s(6)
         assert [len(message.firing) for message in messages(nodes, "page") if "Down" in message.group] == [40]

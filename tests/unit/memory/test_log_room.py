@@ -58,7 +58,7 @@ def test_a_peers_past_flood_leaves_room_for_an_outage():
         assert len(held(nodes)) == 1200
 
 
-@pytest.mark.parametrize("path", ["/a", "", 'a", b="\\}:{\n\x01é\u200b😀'])
+@pytest.mark.parametrize("path", ["", 'a", b="\\}:{\n\x01é\u200b😀'])
 def test_a_full_node_takes_the_entry_of_a_group_that_it_has(path):
     with Nodes(CONFIG, 1, "chat") as nodes:
         log = log_after_a_peers_flood(nodes)

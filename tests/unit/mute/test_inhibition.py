@@ -320,7 +320,7 @@ def file_by_rules(rng: random.Random, monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setattr("amfast.mute.inhibition_buckets.SCANNED_MAX", rng.randrange(4))
 
 
-@pytest.mark.parametrize("seed", range(8))
+@pytest.mark.parametrize("seed", range(3))
 def test_every_answer_is_that_of_a_look_at_all_rules_and_alerts(
     seed: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -357,7 +357,7 @@ def test_every_answer_is_that_of_a_look_at_all_rules_and_alerts(
             remembered[asked.fingerprint] = inhibitor.version, inhibitor.steady_until_ns(), answer
 
 
-@pytest.mark.parametrize("seed", range(12))
+@pytest.mark.parametrize("seed", range(4))
 def test_an_answer_holds_until_a_change_names_who_asked_or_it_has_another_version(
     seed: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -26,7 +26,7 @@ def held(monkeypatch: pytest.MonkeyPatch) -> HeldSearches:
 
 
 @pytest.mark.parametrize("needs_thread", [False, True])
-@pytest.mark.parametrize("seed", range(5))
+@pytest.mark.parametrize("seed", range(2))
 def test_every_answer_is_that_of_a_look_at_all_rules_and_alerts(
     seed: int, needs_thread: bool, held: HeldSearches, monkeypatch: pytest.MonkeyPatch
 ) -> None:

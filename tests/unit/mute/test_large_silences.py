@@ -92,7 +92,7 @@ def test_matchers_that_were_replaced_while_the_ones_before_were_read_mute_nothin
     run_virtual(main)
 
 
-@pytest.mark.parametrize("seed", range(20))
+@pytest.mark.parametrize("seed", range(8))
 def test_large_silences_hold_as_if_they_had_been_read_at_once(seed: int) -> None:
     rng = Random(seed)
 

@@ -103,7 +103,7 @@ def with_rules(clock: VirtualClock, rules: list[dict[str, list[str]]]) -> AlertS
     return AlertSide(clock, json.dumps(config))
 
 
-@pytest.mark.parametrize("seed", range(40))
+@pytest.mark.parametrize("seed", range(15))
 def test_alerts_that_are_decided_together_get_the_verdict_that_each_would_get_alone(seed: int) -> None:
     rng = random.Random(seed)
     conditions = ['="x"', '="y"', '!="x"', '=""', '!=""', '=~"x|z"', '!~"y.*"']

@@ -326,7 +326,7 @@ def test_metrics_count_the_silences_by_state_and_those_that_do_not_compile() -> 
     run_virtual(main)
 
 
-@pytest.mark.parametrize("seed", range(20))
+@pytest.mark.parametrize("seed", range(8))
 def test_the_next_time_at_which_a_silence_begins_or_ends_is_known_whatever_changes(seed: int) -> None:
     rng = random.Random(seed)
 

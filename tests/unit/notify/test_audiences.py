@@ -91,8 +91,10 @@ def test_a_receiver_that_shares_a_gateway_is_not_told_again_under_a_new_name(how
         assert heard(nodes, "gateway") == ONCE
 
 
-@pytest.mark.parametrize(("how", "count"), [("reload", 1), ("restart", 1), ("replace", 3)])
-@pytest.mark.parametrize("names", [["team ops", "ops"], ["ops web"]])
+@pytest.mark.parametrize(
+    ("how", "count", "names"),
+    [("reload", 1, ["team ops", "ops"]), ("restart", 1, ["ops web"]), ("replace", 3, ["team ops", "ops"])],
+)
 def test_a_merger_at_a_gateway_pages_the_other_receiver_and_closes_both_incidents(names, how, count):
     first = "team" if len(names) > 1 else "team ops"
     texts = [
@@ -117,9 +119,10 @@ def test_a_destination_that_is_put_back_is_not_told_again():
         assert heard(nodes, "chat") == heard(nodes, "pager") == ONCE
 
 
-@pytest.mark.parametrize("how", ["reload", "restart", "replace"])
-@pytest.mark.parametrize("order", [(0, 1, 2), (2, 1, 0)])
-@pytest.mark.parametrize("name", ["team", "ops"])
+@pytest.mark.parametrize(
+    ("name", "order", "how"),
+    [("team", (0, 1, 2), "reload"), ("ops", (2, 1, 0), "restart"), ("ops", (0, 1, 2), "replace")],
+)
 def test_a_change_rolls_through_a_cluster_without_a_duplicate(name, order, how):
     with Nodes(config({"team": ["chat"]}), 3, HOSTS) as nodes:
         fire_for(nodes, 3, DB1)

@@ -158,8 +158,15 @@ def messages_of(nodes: Nodes) -> list[tuple[object, ...]]:
     )
 
 
+def differs_so_far(nodes: Nodes, expected: Seen) -> bool:
+    """The current second is left out, as more of its messages may come."""
+    now_s = nodes.loop.now_us // 10**6
+    sent, due = ([one for one in some if one[0] < now_s] for some in (messages_of(nodes), expected.messages))
+    return sent != due
+
+
 def play(folder: Path, seed: int, expected: Seen | None = None) -> Seen:
-    """The play ends early after a message that ``expected`` lacks."""
+    """The play ends early once its messages differ from those of ``expected``."""
     nodes = Nodes(json.dumps(CONFIG), 2, " ".join(HOSTS), json.dumps(EXTRA))
     nodes.with_equal_delays().without_probes().with_histories(folder)
     # The ways read the clock and draw random numbers in different orders, which must not move any time.
@@ -168,7 +175,7 @@ def play(folder: Path, seed: int, expected: Seen | None = None) -> Seen:
     with patch.object(back_off, "BACKOFF_JITTER", 0), patch.object(sim_receiver, "_WORK_S_MAX", 0), nodes:
         troubles = Play(nodes, seed)
         troubles.mute_before_the_fallback_is_due()
-        troubles.go_on_by_chance(lambda: bool(expected and set(messages_of(nodes)) - set(expected.messages)))
+        troubles.go_on_by_chance(lambda: expected is not None and differs_so_far(nodes, expected))
         return Seen(messages_of(nodes), sorted(history_of(nodes)))
 
 
@@ -225,7 +232,8 @@ def on_long_way(tmp_path_factory) -> Callable[[int], Seen]:
 
 
 def test_both_ways_send_and_record_the_same_at_the_same_times(on_long_way, tmp_path):
-    short, long = play(tmp_path, SEED), on_long_way(SEED)
+    long = on_long_way(SEED)
+    short = play(tmp_path, SEED, long)
     assert {receiver for _, receiver, *_ in short.messages} == set(HOSTS)
     assert short.messages == long.messages
     assert short.history == long.history

@@ -74,8 +74,9 @@ def test_the_fallback_keeps_its_time(mute):
         assert got(nodes, "sms") == [(FLUSH_S + 120, 1, 0)]
 
 
-@pytest.mark.parametrize("renew", [Nodes.reload, lambda nodes: nodes.restart(0)], ids=["reload", "restart"])
-@pytest.mark.parametrize("muted_s", [0, 30])
+@pytest.mark.parametrize(
+    ("renew", "muted_s"), [(Nodes.reload, 0), (lambda nodes: nodes.restart(0), 30)], ids=["reload", "restart"]
+)
 def test_the_fallback_keeps_its_time_over_a_reload_or_restart_during_the_mute(renew, muted_s):
     with Nodes(CONFIG, 1, "pager sms", FALLBACK) as nodes:
         fail_from_the_first_flush(nodes, A)

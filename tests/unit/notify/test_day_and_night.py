@@ -26,9 +26,14 @@ NIGHT_S = 3600
 
 
 @pytest.mark.parametrize(
-    ("begin_s", "count"), [(100, 1), (NIGHT_S - 890, 2), (NIGHT_S - 400, 1), (NIGHT_S + 100, 1)]
+    ("begin_s", "count", "first"),
+    [
+        (100, 1, "active_time_intervals: [day]"),
+        (NIGHT_S - 890, 2, "repeat_interval: 1h"),
+        (NIGHT_S - 400, 1, "active_time_intervals: [day]"),
+        (NIGHT_S + 100, 1, "repeat_interval: 1h"),
+    ],
 )
-@pytest.mark.parametrize("first", ["active_time_intervals: [day]", "repeat_interval: 1h"])
 def test_the_route_that_is_quiet_does_not_stop_the_escalation_of_the_other(begin_s, first, count):
     with Nodes(CONFIG.replace("FIRST", first), count, "pager lead", EXTRA) as nodes:
         nodes.until(begin_s)
@@ -37,9 +42,8 @@ def test_the_route_that_is_quiet_does_not_stop_the_escalation_of_the_other(begin
         assert set(got(nodes)) == {(begin_s + 900, 1, 0)}
 
 
-@pytest.mark.parametrize("count", [1, 2])
-def test_without_send_resolved_the_end_of_one_alert_repeats_no_other(count):
-    with Nodes(SHIFTS.replace('lead/"', 'lead/", send_resolved: false'), count, "pager lead", "") as nodes:
+def test_without_send_resolved_the_end_of_one_alert_repeats_no_other():
+    with Nodes(SHIFTS.replace('lead/"', 'lead/", send_resolved: false'), 1, "pager lead", "") as nodes:
         nodes.post(A, ends_in_s=1500)
         nodes.post(B, ends_in_s=400)
         nodes.pass_s(2400)
@@ -74,8 +78,9 @@ def test_the_quiet_route_does_not_take_a_lost_alert_for_one_that_waits_in_line(m
         assert got(nodes) == []
 
 
-@pytest.mark.parametrize("ends_s", [NIGHT_S - 200, NIGHT_S - 100, NIGHT_S - 10])
-@pytest.mark.parametrize("night_wait", ["10s", "4m"])
+@pytest.mark.parametrize(
+    ("ends_s", "night_wait"), [(NIGHT_S - 200, "4m"), (NIGHT_S - 100, "10s"), (NIGHT_S - 10, "4m")]
+)
 def test_an_end_just_before_the_change_of_shifts_is_notified_once_and_soon(night_wait, ends_s):
     config = SHIFTS.replace(
         "mute_time_intervals: [day]", f"mute_time_intervals: [day], group_wait: {night_wait}"
@@ -102,8 +107,11 @@ def test_explain_and_the_summary_name_the_escalation_of_whichever_route_makes_it
         assert [time[:19] for time in times if time] == ["2027-01-15T09:05:00"]
 
 
-@pytest.mark.parametrize("lead_wait", ["30s", "5m"])
-@pytest.mark.parametrize(("begin_s", "is_paged"), [(60, True), (NIGHT_S + 60, False)], ids=["day", "night"])
+@pytest.mark.parametrize(
+    ("lead_wait", "begin_s", "is_paged"),
+    [("5m", 60, True), ("30s", NIGHT_S + 60, False)],
+    ids=["day", "night"],
+)
 def test_the_escalation_receiver_is_spared_the_same_blips_as_the_pager_on_duty(begin_s, is_paged, lead_wait):
     routes = f"""\
   - {{receiver: pager, continue: true, active_time_intervals: [day]}}
@@ -158,8 +166,7 @@ TWO_AGES = "receivers: {lead: {min_age: 15m}, night: {min_age: 20m}}"
 
 
 @pytest.mark.parametrize(
-    ("count", "begin_s", "called_s"),
-    [(1, NIGHT_S - 600, NIGHT_S + 600), (2, NIGHT_S - 600, NIGHT_S + 600), (1, 100, NIGHT_S)],
+    ("count", "begin_s", "called_s"), [(2, NIGHT_S - 600, NIGHT_S + 600), (1, 100, NIGHT_S)]
 )
 def test_an_alert_keeps_its_age_when_the_escalation_receiver_of_the_night_takes_over(
     begin_s, called_s, count
@@ -254,11 +261,13 @@ def test_the_night_does_not_count_a_silence_of_the_morning_that_the_node_has_for
 
 
 @pytest.mark.parametrize(
-    ("begin_s", "silenced_s", "called_s"),
-    [(100, 1, NIGHT_S + 1200), (NIGHT_S - 600, 1, NIGHT_S + 600), (100, NIGHT_S - 630, NIGHT_S + 600)],
-)
-@pytest.mark.parametrize(
-    "chat", ["", "  - {receiver: chat, continue: true}\n"], ids=["alone", "beside a chat"]
+    ("begin_s", "silenced_s", "called_s", "chat"),
+    [
+        (100, 1, NIGHT_S + 1200, ""),
+        (NIGHT_S - 600, 1, NIGHT_S + 600, "  - {receiver: chat, continue: true}\n"),
+        (100, NIGHT_S - 630, NIGHT_S + 600, ""),
+    ],
+    ids=["old", "young, beside a chat", "silenced"],
 )
 def test_the_next_region_takes_over_only_the_age_of_a_young_alert(chat, begin_s, silenced_s, called_s):
     pagers = (

@@ -86,8 +86,7 @@ def test_the_retries_end_with_the_first_flush_of_the_quiet_time(config):
 FALLBACK = "receivers: {pager: {fallback: sms, fallback_after: 2m}}"
 
 
-@pytest.mark.parametrize("mode", ["fails", "hangs"])
-@pytest.mark.parametrize("interval", ["20s", "1m"])
+@pytest.mark.parametrize(("mode", "interval"), [("fails", "20s"), ("hangs", "1m")])
 def test_the_fallback_gets_it_although_flushes_begin_in_the_quiet_time(interval, mode, config):
     config = config.replace("  group_by:", f"  group_interval: {interval}\n  group_by:")
     with Nodes(config, 1, "pager sms", FALLBACK) as nodes:
@@ -123,9 +122,7 @@ def test_a_fallback_that_fails_too_does_not_keep_the_quiet_time_away(config):
         assert nodes.notified == []
 
 
-@pytest.mark.parametrize(
-    ("is_restarted", "interval"), [(False, "20s"), (True, "1m"), (False, "5m"), (True, "5m")]
-)
+@pytest.mark.parametrize(("is_restarted", "interval"), [(False, "20s"), (True, "5m")])
 def test_the_fallback_gets_it_in_the_quiet_time_although_it_has_ended(interval, is_restarted, config):
     config = config.replace("  group_by:", f"  group_interval: {interval}\n  group_by:")
     with Nodes(config, 1, "pager sms", FALLBACK) as nodes:

@@ -64,10 +64,15 @@ def test_a_steady_alert_escalates_on_time_although_the_pager_is_still_in_its_gro
         assert got(nodes) == [(100, 1, 0)]
 
 
-@pytest.mark.parametrize("count", [1, 2])
 @pytest.mark.parametrize(
-    ("interval", "begins_s", "at_s"),
-    [("150s", 150, 210), ("40s", 110, 170), ("150s", 50, 160), ("80s", 50, 125), ("40s", 50, 125)],
+    ("count", "interval", "begins_s", "at_s"),
+    [
+        (1, "150s", 150, 210),
+        (2, "40s", 110, 170),
+        (2, "150s", 50, 160),
+        (1, "80s", 50, 125),
+        (1, "40s", 50, 125),
+    ],
 )
 def test_a_further_alert_waits_for_its_age_and_then_for_the_gap_or_a_regular_flush(
     interval, begins_s, at_s, count
@@ -331,9 +336,8 @@ def test_an_alert_that_the_last_call_found_in_its_gap_does_not_wait_for_the_next
         assert got(nodes) == [(100, 1, 0), (190, 2, 0), (240, 3, 0)]
 
 
-@pytest.mark.parametrize("count", [1, 3])
-def test_a_regular_flush_takes_an_alert_along_just_after_a_call_out_of_turn(count):
-    with firing(interval="2m", count=count) as nodes:
+def test_a_regular_flush_takes_an_alert_along_just_after_a_call_out_of_turn():
+    with firing(interval="2m", count=1) as nodes:
         nodes.until(100.5)
         nodes.post(B)
         nodes.until(104)

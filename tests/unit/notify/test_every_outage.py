@@ -44,8 +44,7 @@ def post_once(nodes: Nodes, labels: dict, **fields) -> None:
 # New episodes
 
 
-@CLUSTERS
-@pytest.mark.parametrize(("gap_s", "messages"), [(600, [(2, 0), (2, 0)]), (200, [(2, 0)])])
+@pytest.mark.parametrize(("size", "gap_s", "messages"), [(3, 600, [(2, 0), (2, 0)]), (1, 200, [(2, 0)])])
 def test_without_send_resolved_a_new_episode_is_notified_beside_an_alert_that_fires_on(size, gap_s, messages):
     with Nodes(chat(), size) as nodes:
         nodes.post(DB1, DB2)
@@ -58,8 +57,7 @@ def test_without_send_resolved_a_new_episode_is_notified_beside_an_alert_that_fi
         assert said(nodes) == messages
 
 
-@pytest.mark.parametrize("how", ["reload", "restart"])
-@pytest.mark.parametrize("gap_s", [100, 2000])
+@pytest.mark.parametrize(("how", "gap_s"), [("reload", 100), ("restart", 2000)])
 def test_a_channel_that_was_away_while_an_alert_ended_is_notified_when_it_fires_again(how, gap_s):
     with Nodes(chat(), receivers="page noise") as nodes:
         nodes.post(DB1)
@@ -90,8 +88,9 @@ def test_an_alert_that_flaps_between_two_flushes_is_not_notified_again_after_a_r
 BOTH = with_timeout(config({"team": [hook("chat", send_resolved=False), "page"]}, group_interval="5m"))
 
 
-@CLUSTERS
-@pytest.mark.parametrize("fields", [{}, {"startsAt": "2026-01-01T00:00:00Z"}], ids=["no start", "old start"])
+@pytest.mark.parametrize(
+    ("size", "fields"), [(3, {}), (1, {"startsAt": "2026-01-01T00:00:00Z"})], ids=["no start", "old start"]
+)
 def test_an_alert_that_resolve_timeout_ends_between_two_flushes_is_sent_as_firing_once(size, fields):
     with Nodes(BOTH, size, receivers="chat page") as nodes:
         nodes.post(DB1)

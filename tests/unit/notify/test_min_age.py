@@ -46,8 +46,7 @@ def test_an_old_start_does_not_wake_the_escalation_receiver_with_the_pager():
         assert got(nodes) == [(1100, 1, 0)]
 
 
-@pytest.mark.parametrize("count", [1, 3])
-@pytest.mark.parametrize(("gap_s", "first"), [(60, [(1100, 1, 0)]), (310, [])])
+@pytest.mark.parametrize(("count", "gap_s", "first"), [(3, 60, [(1100, 1, 0)]), (1, 310, [])])
 def test_the_age_goes_on_through_gaps_of_less_than_five_minutes(count, gap_s, first):
     with firing(CONFIG.replace("7m", "20s"), count) as nodes:
         for _ in range(3):
@@ -155,9 +154,10 @@ def test_the_time_before_and_after_a_silence_adds_up_also_over_restarts(count):
 
 
 @pytest.mark.parametrize(
-    ("config", "count"), [(CONFIG, 1), (HOURLY, 1), (HOURLY, 3)], ids=["7m", "1h", "1h, cluster"]
+    ("config", "count", "muted_by"),
+    [(CONFIG, 1, "silence"), (HOURLY, 1, "inhibition"), (HOURLY, 3, "acknowledgement")],
+    ids=["7m", "1h", "1h, cluster"],
 )
-@pytest.mark.parametrize("muted_by", ["silence", "acknowledgement", "inhibition"])
 def test_a_mute_over_the_time_of_the_escalation_puts_it_off_by_its_own_length(muted_by, config, count):
     with firing(config, count) as nodes:
         nodes.until(1000)
@@ -221,17 +221,15 @@ def test_the_end_of_an_inhibition_is_known_after_the_periodic_clean_up():
         assert got(nodes) == [(clean_up_s - 5 + 600, 1, 0)]
 
 
-@pytest.mark.parametrize("count", [1, 3])
-def test_an_alert_that_rests_at_every_flush_escalates_beside_one_that_has_escalated(count):
-    with firing(CONFIG.replace("7m", "5m"), count) as nodes:
+def test_an_alert_that_rests_at_every_flush_escalates_beside_one_that_has_escalated():
+    with firing(CONFIG.replace("7m", "5m"), 1) as nodes:
         nodes.until(1480)
         flap(nodes, B, 120, 300, 6)
         assert 2 in [fires for at_s, fires, _ in got(nodes) if at_s < 1480 + 900 + 600]
 
 
-@pytest.mark.parametrize("count", [1, 3])
 @pytest.mark.parametrize(
-    ("extra", "is_paged"), [(EXTRA, True), ("", False)], ids=["on call", "as Alertmanager"]
+    ("count", "extra", "is_paged"), [(3, EXTRA, True), (1, "", False)], ids=["on call", "as Alertmanager"]
 )
 def test_the_pager_hears_of_an_alert_that_rests_at_every_flush_if_somebody_is_on_call(extra, is_paged, count):
     with firing(CONFIG.replace("7m", "5m"), count, extra) as nodes:
@@ -240,8 +238,7 @@ def test_the_pager_hears_of_an_alert_that_rests_at_every_flush_if_somebody_is_on
         assert (2 in [fires for _, fires, _ in got(nodes, "pager")]) == is_paged
 
 
-@pytest.mark.parametrize("count", [1, 3])
-@pytest.mark.parametrize("period_s", [120, 180, 300])
+@pytest.mark.parametrize(("count", "period_s"), [(3, 120), (1, 180), (1, 300)])
 def test_pager_and_escalation_receiver_hear_of_an_alert_that_only_some_flushes_find_resolved(period_s, count):
     with firing(CONFIG.replace("7m", "1m"), count, EXTRA.replace("15m", "2m")) as nodes:
         nodes.until(473)
@@ -594,8 +591,7 @@ def test_an_alert_whose_start_lies_in_the_future_counts_from_when_it_was_posted(
         assert got(nodes) == [(1100, 1, 0), (1100, 1, 0)]
 
 
-@pytest.mark.parametrize("at_s", [210, 1095])
-@pytest.mark.parametrize("event", ["reload", "restart", "new route"])
+@pytest.mark.parametrize(("at_s", "event"), [(210, "reload"), (1095, "restart"), (210, "new route")])
 def test_reloads_and_restarts_do_not_move_the_time(event, at_s):
     with firing(HOURLY) as nodes:
         nodes.until(at_s)
@@ -700,8 +696,7 @@ def test_only_the_messages_of_the_receiver_with_a_min_age_say_that_they_are_esca
     assert labels == [{}, {"amfast_escalated_after": "15m"}]
 
 
-@pytest.mark.parametrize("count", [1, 3])
-@pytest.mark.parametrize("alert", [A, B], ids=["the same host", "another host"])
+@pytest.mark.parametrize(("count", "alert"), [(1, A), (3, B)], ids=["the same host", "another host"])
 def test_the_next_outage_escalates_in_time_although_the_escalation_receiver_has_a_long_group_interval(
     alert, count
 ):
@@ -714,8 +709,7 @@ def test_the_next_outage_escalates_in_time_although_the_escalation_receiver_has_
         assert [(second, fires) for second, fires, _ in got(nodes)] == [(1100, 1), (2600, 1)]
 
 
-@pytest.mark.parametrize("count", [1, 3])
-@pytest.mark.parametrize("send_resolved", [True, False])
+@pytest.mark.parametrize(("count", "send_resolved"), [(1, True), (3, False)])
 def test_the_next_outage_escalates_in_time_although_it_is_muted_at_the_regular_flush(count, send_resolved):
     config = CONFIG.replace("{receiver: lead}", "{receiver: lead, group_interval: 25m}")
     config = config.replace('lead/"', f'lead/", send_resolved: {send_resolved}')

@@ -72,8 +72,9 @@ def resolve(nodes: Nodes, alert) -> None:
     nodes.pass_s(65)
 
 
-@BY_MUTE
-@pytest.mark.parametrize("count", [1, 3])
+@pytest.mark.parametrize(
+    ("how", "count"), [("silence", 3), ("inhibition", 1), ("time", 1), ("time and inhibition", 1)]
+)
 def test_the_next_outage_wakes_somebody_after_a_muted_alert_has_ended(how, count):
     nodes, pager = paged(count)
     with nodes:
@@ -87,8 +88,10 @@ def test_the_next_outage_wakes_somebody_after_a_muted_alert_has_ended(how, count
         assert (pager.woken, pager.resolutions, len(pager.open)) == (2, 1, 1)
 
 
-@BY_MUTE
-@pytest.mark.parametrize(("first", "last"), [(A, B), (B, A)])
+@pytest.mark.parametrize(
+    ("how", "first", "last"),
+    [("silence", A, B), ("inhibition", B, A), ("time", B, A), ("time and inhibition", A, B)],
+)
 def test_the_incident_is_closed_when_the_last_alert_of_its_group_ends(how, first, last):
     nodes, pager = paged()
     with nodes:
@@ -101,7 +104,7 @@ def test_the_incident_is_closed_when_the_last_alert_of_its_group_ends(how, first
         assert (pager.woken, pager.open) == (1, set())
 
 
-@BY_MUTE
+@pytest.mark.parametrize("how", ["silence", "time and inhibition"])
 def test_an_alert_that_returns_under_the_mute_wakes_somebody_when_that_ends(how):
     nodes, pager = paged()
     with nodes:
@@ -114,8 +117,17 @@ def test_an_alert_that_returns_under_the_mute_wakes_somebody_when_that_ends(how)
         assert pager.woken == 2
 
 
-@BY_MUTE
-@pytest.mark.parametrize("between", ["nothing", "restart", "kill", "reload", "other node", "new node"])
+@pytest.mark.parametrize(
+    ("how", "between"),
+    [
+        ("silence", "nothing"),
+        ("time", "restart"),
+        ("inhibition", "kill"),
+        ("time and inhibition", "reload"),
+        ("silence", "other node"),
+        ("inhibition", "new node"),
+    ],
+)
 def test_the_incident_is_closed_after_the_entry_of_the_log_has_expired(how, between):
     nodes, pager = paged(2 if "node" in between else 1)
     with nodes:
@@ -153,7 +165,7 @@ def test_a_quiet_route_closes_nothing_that_its_twin_keeps_open():
         assert (pager.resolutions, len(pager.open)) == (0, 1)
 
 
-@BY_MUTE
+@pytest.mark.parametrize("how", ["inhibition", "time"])
 def test_the_key_turns_it_off(how):
     nodes, pager = paged(extra="receivers: {team: {resolve_while_muted: false}}")
     with nodes:

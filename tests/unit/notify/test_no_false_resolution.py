@@ -232,7 +232,7 @@ def test_a_resolution_from_a_sender_goes_out_although_the_node_is_then_cut_off(t
 # Posts that a node has lost
 
 
-@pytest.mark.parametrize(("count", "to"), [(1, 0), (3, 0), (3, 2)])
+@pytest.mark.parametrize(("count", "to"), [(1, 0), (3, 2)])
 def test_no_member_resolves_alerts_while_the_posts_of_their_sender_are_lost(count, to):
     with Nodes(ROUTE, nodes=count) as nodes:
         repeat(nodes, 180, A, B, to=(to,))

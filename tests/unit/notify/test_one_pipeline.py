@@ -119,8 +119,9 @@ NO_RESOLVED = CONFIG.replace('"http://page/"', '"http://page/", send_resolved: f
 A, B = {"alertname": "Down", "host": "a"}, {"alertname": "Down", "host": "b"}
 
 
-@pytest.mark.parametrize("count", [1, 3])
-@pytest.mark.parametrize("between", ["nothing", "a short alert", "a silenced alert", "a restart"])
+@pytest.mark.parametrize(
+    ("count", "between"), [(1, "nothing"), (3, "a short alert"), (1, "a silenced alert"), (3, "a restart")]
+)
 def test_without_send_resolved_an_alert_that_ended_under_a_silence_is_notified_when_it_fires_again(
     count, between
 ):

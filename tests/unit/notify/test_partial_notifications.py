@@ -178,18 +178,16 @@ def spread(nodes: Nodes, hosts: int) -> None:
         nodes.pass_s(20)
 
 
-@pytest.mark.parametrize("size", [1, 3])
-def test_the_others_get_changes_at_the_flushes_as_if_nobody_were_refused(boxes: Mailboxes, size: int) -> None:
-    with Nodes(CONFIG, nodes=size) as nodes:
+def test_the_others_get_changes_at_the_flushes_as_if_nobody_were_refused(boxes: Mailboxes) -> None:
+    with Nodes(CONFIG, nodes=1) as nodes:
         spread(nodes, 4)
         assert boxes.subjects == {BOB: ["0 firing"]}
         nodes.pass_s(FLUSHES_S)
         assert boxes.subjects == {BOB: ["0 firing", "0 firing;1 firing;2 firing;3 firing"]}
 
 
-@pytest.mark.parametrize("size", [1, 3])
-def test_everybody_has_all_alerts_soon_after_the_refusal_ends(boxes: Mailboxes, size: int) -> None:
-    with Nodes(CONFIG, nodes=size) as nodes:
+def test_everybody_has_all_alerts_soon_after_the_refusal_ends(boxes: Mailboxes) -> None:
+    with Nodes(CONFIG, nodes=1) as nodes:
         spread(nodes, 3)
         boxes.full.clear()
         nodes.pass_s(100)

@@ -35,9 +35,8 @@ def calls(nodes, receiver):
     return [second - BEGIN_S for second, firing, _ in got(nodes, receiver) if firing]
 
 
-@pytest.mark.parametrize("count", [1, 2])
-def test_the_escalation_receiver_is_not_called_for_an_alert_that_nobody_could_acknowledge(count):
-    with begun(count=count) as nodes:
+def test_the_escalation_receiver_is_not_called_for_an_alert_that_nobody_could_acknowledge():
+    with begun(count=1) as nodes:
         flap(nodes, A, FIRING_S, PERIOD_S, 10)
         assert (calls(nodes, "pager"), calls(nodes, "lead")) == ([], [])
 

@@ -65,8 +65,9 @@ def ways(monkeypatch) -> Counter[str]:
     return counts
 
 
-@pytest.mark.parametrize("extra", ["", FALLBACK], ids=["alone", "with a fallback"])
-@pytest.mark.parametrize("size", [1, 3])
+@pytest.mark.parametrize(
+    ("extra", "size"), [("", 3), (FALLBACK, 1)], ids=["without a fallback", "with a fallback"]
+)
 def test_only_a_flush_that_sends_has_a_task_in_a_group_that_grows_shrinks_repeats_and_ends(ways, size, extra):
     with cluster(size, extra) as nodes:
         for alerts, ends_in_s, pass_s in (("ab", 9999, 180), ("c", 9999, 180), ("a", 0, 720), ("bc", 0, 120)):

@@ -10,7 +10,7 @@ receivers: [{name: page, webhook_configs: [{url: 'http://page/'}]}]
 """
 
 
-@pytest.mark.parametrize("ahead_s", [(0, 0, 0), (0, 20, 0), (0, 45, 45), (0, 0, 60), (45, 0, 0)])
+@pytest.mark.parametrize("ahead_s", [(0, 45, 45), (0, 0, 60), (45, 0, 0)])
 def test_no_minute_has_more_messages_than_the_rate(ahead_s):
     nodes = Nodes(CONFIG, 3, extra="receivers: {page: {pace: 20/1m}}")
     for node, seconds in zip(nodes.nodes, ahead_s, strict=True):

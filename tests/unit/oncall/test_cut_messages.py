@@ -31,8 +31,11 @@ def bodies(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     return sent
 
 
-@pytest.mark.parametrize("integration", [WEBHOOK, DISCORD], ids=["webhook", "discord"])
-@pytest.mark.parametrize("acknowledged_s", [5, 100], ids=["before their page", "after their page"])
+@pytest.mark.parametrize(
+    ("integration", "acknowledged_s"),
+    [(WEBHOOK, 5), (DISCORD, 100)],
+    ids=["webhook, before their page", "discord, after their page"],
+)
 def test_a_new_alert_and_its_repeat_are_not_crowded_out(bodies, integration, acknowledged_s) -> None:
     config = "route: {receiver: pager, group_by: [alertname], repeat_interval: 12m}\n"
     with Nodes(f"{config}receivers: [{{name: pager, {integration}}}]") as nodes:

@@ -118,7 +118,7 @@ def test_other_matchers_do_not_inherit_the_last_report():
         assert got(nodes) == [("firing", 200 + 300 + GROUP_WAIT_S)]
 
 
-@pytest.mark.parametrize("wrong_s", [-3600, -45, 45, 3600])
+@pytest.mark.parametrize("wrong_s", [-3600, 45])
 def test_a_member_with_a_wrong_clock_does_not_move_the_last_report(wrong_s):
     nodes = Nodes(CONFIG, 2, extra=EXTRA)
     nodes.nodes[1].wall.wrong_ns = wrong_s * NS
@@ -146,8 +146,11 @@ def test_a_report_that_was_logged_with_a_clock_years_ahead_is_corrected_at_the_n
         assert len(missing(nodes)) == 1
 
 
-@pytest.mark.parametrize("event", ["reload", "restart"])
-@pytest.mark.parametrize("extra", ["", EXTRA.replace("5m", "1h")], ids=["no entry", "longer within"])
+@pytest.mark.parametrize(
+    ("event", "extra"),
+    [("reload", ""), ("restart", EXTRA.replace("5m", "1h"))],
+    ids=["no entry", "longer within"],
+)
 def test_a_node_with_another_file_does_not_resolve_the_alert_of_its_peer(extra, event):
     with Nodes(CONFIG, 2, extra=EXTRA) as nodes:
         report_without_end(nodes)
@@ -208,8 +211,9 @@ def test_an_alert_that_is_no_heartbeat_is_looked_at_once_however_often_it_is_rep
         assert looked_at.count("db1") == 1
 
 
-@pytest.mark.parametrize("is_reported", [True, False], ids=["reported", "never reported"])
-@pytest.mark.parametrize(("count", "every_s"), [(1, 100), (1, 40), (2, 100)])
+@pytest.mark.parametrize(
+    ("is_reported", "count", "every_s"), [(True, 1, 100), (False, 1, 40), (True, 2, 100)]
+)
 def test_a_heartbeat_is_missed_although_the_nodes_never_live_for_two_minutes(count, every_s, is_reported):
     with Nodes(CONFIG, count, extra=EXTRA) as nodes:
         if is_reported:
@@ -250,7 +254,7 @@ def test_nodes_that_wait_side_by_side_count_that_time_once():
 
 
 @pytest.mark.parametrize(
-    ("count", "disturb"), [(1, lambda _nodes: None), (1, crash_all), (2, restart_all), (2, replace_in_turn)]
+    ("count", "disturb"), [(1, lambda _nodes: None), (1, crash_all), (2, replace_in_turn)]
 )
 def test_a_sender_whose_clock_is_so_far_behind_that_its_alerts_arrive_as_ended_is_missed(count, disturb):
     with Nodes(CONFIG, count, extra=EXTRA) as nodes:

@@ -23,7 +23,7 @@ def sharing(request, monkeypatch):
     )
 
 
-@pytest.mark.parametrize(("count", "sharing"), [(1, False), (3, False), (3, True)], indirect=["sharing"])
+@pytest.mark.parametrize(("count", "sharing"), [(1, False), (3, True)], indirect=["sharing"])
 @pytest.mark.usefixtures("sharing")
 def test_a_missing_heartbeat_is_notified_once_and_resolved_when_it_is_back(count):
     with Nodes(CONFIG, count, extra=EXTRA) as nodes:

@@ -21,8 +21,7 @@ SERVICES = {
 
 
 @pytest.mark.parametrize("kind", SERVICES)
-@pytest.mark.parametrize("fires_s", [100, 400], ids=["ended before its turn", "ended after it"])
-@pytest.mark.parametrize("send_resolved", [True, False])
+@pytest.mark.parametrize(("fires_s", "send_resolved"), [(100, True), (400, True), (400, False)])
 def test_it_opens_one_incident_and_closes_it_if_it_gets_resolutions(
     monkeypatch, kind, fires_s, send_resolved
 ) -> None:

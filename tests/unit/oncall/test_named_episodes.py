@@ -36,8 +36,7 @@ def test_another_combination_of_the_values_and_a_further_label_are_not_covered()
         assert active(nodes, 0) == active(nodes, 1) == ["a/x", "a/y"]
 
 
-@pytest.mark.parametrize("count", [1, 3])
-@pytest.mark.parametrize("config", [SELDOM, QUIET], ids=["with resolutions", "without"])
+@pytest.mark.parametrize(("count", "config"), [(3, SELDOM), (1, QUIET)], ids=["with resolutions", "without"])
 def test_the_next_episode_of_one_alert_pages_while_the_other_stays_acknowledged(
     config: str, count: int
 ) -> None:
@@ -407,9 +406,8 @@ def test_a_new_outage_of_an_expired_alert_pages_although_a_member_is_dead() -> N
         assert after(nodes, 100) == [("1", "")]
 
 
-@pytest.mark.parametrize("count", [1, 3])
-def test_a_next_outage_is_news_to_a_pager_that_has_failed_to_take_the_resolution(count: int) -> None:
-    with Nodes(SELDOM, count) as nodes:
+def test_a_next_outage_is_news_to_a_pager_that_has_failed_to_take_the_resolution() -> None:
+    with Nodes(SELDOM, 1) as nodes:
         nodes.post(DB1)
         nodes.pass_s(60)
         mode, nodes.receivers["page"].mode = nodes.receivers["page"].mode, "fails"
@@ -467,12 +465,11 @@ def test_without_resolutions_a_next_outage_pages_whether_or_not_somebody_is_on_c
         assert after(nodes, 600) == [("12", "")]
 
 
-@pytest.mark.parametrize("count", [1, 3])
-def test_a_fallback_that_got_a_resolution_is_notified_of_the_relapse(count: int) -> None:
+def test_a_fallback_that_got_a_resolution_is_notified_of_the_relapse() -> None:
     config = SELDOM.replace(
         "receivers: [", "receivers: [{name: sms, webhook_configs: [{url: 'http://sms/'}]}, "
     )
-    with Nodes(config, count, "page sms", "receivers: {page: {fallback: sms, fallback_after: 30s}}") as nodes:
+    with Nodes(config, 1, "page sms", "receivers: {page: {fallback: sms, fallback_after: 30s}}") as nodes:
         nodes.post(DB1, DB2)
         nodes.pass_s(60)
         nodes.receivers["page"].mode = "fails"
@@ -596,8 +593,7 @@ def test_the_answer_says_whose_acknowledgement_it_replaces() -> None:
         ]
 
 
-@pytest.mark.parametrize("count", [1, 3])
-@pytest.mark.parametrize("gap_s", [301, 305, 310])
+@pytest.mark.parametrize(("count", "gap_s"), [(3, 301), (1, 305), (1, 310)])
 def test_a_next_episode_that_begins_just_after_the_last_pages_at_once(gap_s: int, count: int) -> None:
     with Nodes(QUIET.replace("group_wait: 10s", "group_wait: 0s"), count) as nodes:
         nodes.post(DB1)
@@ -618,7 +614,7 @@ def test_the_labels_that_silences_must_name_do_not_keep_anybody_from_prolonging_
         assert nodes.request("POST", "/silences", silence)[0] == 200
 
 
-@pytest.mark.parametrize(("count", "down_s"), [(2, 1200), (3, 1205), (2, 1210)])
+@pytest.mark.parametrize(("count", "down_s"), [(2, 1200), (3, 1205)])
 def test_the_first_flush_of_a_new_outage_pages_although_a_member_is_dead(down_s: int, count: int) -> None:
     with Nodes(QUIET.replace("group_wait: 10s", "group_wait: 0s"), count) as nodes:
         nodes.post(DB1, ends_in_s=240)

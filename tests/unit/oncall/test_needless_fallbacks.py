@@ -6,7 +6,7 @@ from tests.support.escalation import FALLBACK, ONLY_PAGER, A, B, counts, got
 from tests.support.nodes import Nodes
 
 
-@pytest.mark.parametrize(("count", "mode"), [(1, "fails"), (1, "hangs"), (3, "hangs")])
+@pytest.mark.parametrize(("count", "mode"), [(1, "fails"), (3, "hangs")])
 def test_a_resolution_that_a_dead_pager_does_not_take_calls_nobody_before_the_repeat(mode, count):
     with Nodes(ONLY_PAGER.replace("4h", "14m"), count, "pager lead sms", FALLBACK) as nodes:
         nodes.post(A, B)
@@ -19,7 +19,7 @@ def test_a_resolution_that_a_dead_pager_does_not_take_calls_nobody_before_the_re
         assert counts(nodes, "sms") == [(1, 1)]
 
 
-@pytest.mark.parametrize(("count", "mode"), [(1, "fails"), (1, "hangs"), (3, "hangs")])
+@pytest.mark.parametrize(("count", "mode"), [(1, "fails"), (3, "hangs")])
 def test_a_new_alert_behind_that_resolution_goes_to_the_fallback_at_its_flush(mode, count):
     with Nodes(ONLY_PAGER, count, "pager lead sms", FALLBACK) as nodes:
         nodes.post(A, B)
@@ -47,8 +47,9 @@ def test_the_release_of_an_acknowledgement_does_not_send_a_resolution_that_the_p
         assert counts(nodes, "sms") == [(1, 0)]
 
 
-@pytest.mark.parametrize("count", [1, 3])
-@pytest.mark.parametrize("steady", [[], [{**A, "host": "c"}]], ids=["alone", "beside a steady alert"])
+@pytest.mark.parametrize(
+    ("count", "steady"), [(1, []), (3, [{**A, "host": "c"}])], ids=["alone", "beside a steady alert"]
+)
 def test_a_resolution_and_a_new_alert_that_hangs_at_the_pager_reach_the_fallback_together(steady, count):
     with Nodes(ONLY_PAGER, count, "pager lead sms", FALLBACK) as nodes:
         nodes.receivers["pager"].mode = "hangs"

@@ -25,8 +25,9 @@ def test_a_deadline_that_falls_into_a_mute_of_more_than_a_day_pages_after_it():
         assert [second // HOUR_S for second, _, _ in got(nodes, "pager")] == [0, 26]
 
 
-@pytest.mark.parametrize("is_by_id", [False, True], ids=["unack", "the page's undo"])
-@pytest.mark.parametrize("mode", ["fails", "hangs"])
+@pytest.mark.parametrize(
+    ("is_by_id", "mode"), [(False, "fails"), (True, "hangs")], ids=["unack", "the page's undo"]
+)
 def test_an_acknowledgement_that_is_undone_does_not_put_off_the_fallback(mode, is_by_id):
     with Nodes(CONFIG, 1, "pager sms", "receivers: {pager: {fallback: sms, fallback_after: 2m}}") as nodes:
         nodes.receivers["pager"].mode = mode

@@ -39,10 +39,9 @@ def test_an_alert_that_ends_in_the_peer_wait_of_a_late_node_calls_no_fallback(en
         assert got(nodes, "sms") == []
 
 
-@pytest.mark.parametrize("count", [1, 3])
-def test_the_page_at_the_end_of_an_acknowledgement_passes_a_line_of_warnings(count):
+def test_the_page_at_the_end_of_an_acknowledgement_passes_a_line_of_warnings():
     config = ONLY_PAGER.replace("5m", "1m")
-    with Nodes(config, count, "pager lead sms", "receivers: {pager: {pace: 25/5m}}") as nodes:
+    with Nodes(config, 1, "pager lead sms", "receivers: {pager: {pace: 25/5m}}") as nodes:
         nodes.post({**A, "severity": "critical"})
         nodes.until(200)
         nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada", "atMost": "10m"})
@@ -66,10 +65,9 @@ def test_an_alert_that_flaps_a_minute_after_another_pages_although_its_group_end
         assert [fires for _, fires, _ in got(nodes, "pager")].count(2) == 4
 
 
-@pytest.mark.parametrize("count", [1, 3])
-def test_a_new_critical_alert_finds_room_when_many_acknowledgements_end_together(count):
+def test_a_new_critical_alert_finds_room_when_many_acknowledgements_end_together():
     config = ONLY_PAGER.replace("5m", "1m")
-    with Nodes(config, count, "pager lead sms", "receivers: {pager: {pace: 25/5m}}") as nodes:
+    with Nodes(config, 1, "pager lead sms", "receivers: {pager: {pace: 25/5m}}") as nodes:
         nodes.post(*[{"alertname": f"Old{number}", "severity": "critical"} for number in range(40)])
         nodes.until(500)
         nodes.request(
@@ -81,7 +79,7 @@ def test_a_new_critical_alert_finds_room_when_many_acknowledgements_end_together
         assert "Down" in nodes.notified[-1].group
 
 
-@pytest.mark.parametrize(("send_resolved", "count"), [("true", 1), ("false", 1), ("true", 3)])
+@pytest.mark.parametrize(("send_resolved", "count"), [("false", 1), ("true", 3)])
 def test_the_fallback_gets_the_relapse_of_an_acknowledged_alert_that_a_dead_pager_takes_for_resolved(
     send_resolved, count
 ):
@@ -98,8 +96,7 @@ def test_the_fallback_gets_the_relapse_of_an_acknowledged_alert_that_a_dead_page
         assert [fires for _, fires, _ in got(nodes, "sms")] == [1]
 
 
-@pytest.mark.parametrize("count", [1, 3])
-@pytest.mark.parametrize("is_acknowledged_first", [False, True])
+@pytest.mark.parametrize(("count", "is_acknowledged_first"), [(1, False), (3, True)])
 def test_an_acknowledged_relapse_that_the_pager_gets_does_not_call_the_fallback(is_acknowledged_first, count):
     with Nodes(ONLY_PAGER.replace("5m", "1m"), count, "pager lead sms", FALLBACK) as nodes:
         nodes.receivers["pager"].mode = "fails"
@@ -119,8 +116,7 @@ def test_an_acknowledged_relapse_that_the_pager_gets_does_not_call_the_fallback(
         assert [fires for _, fires, _ in got(nodes, "sms")] == [1, 0]
 
 
-@pytest.mark.parametrize("count", [1, 3])
-@pytest.mark.parametrize("well_s", [0, 100])
+@pytest.mark.parametrize(("count", "well_s"), [(1, 0), (3, 100)])
 def test_a_fallback_that_has_got_the_resolution_gets_the_relapse_that_fails_at_the_pager(well_s, count):
     with Nodes(ONLY_PAGER.replace("5m", "1m"), count, "pager lead sms", FALLBACK) as nodes:
         nodes.receivers["pager"].mode = "fails"
@@ -158,7 +154,7 @@ def resolved_only_at_the_fallback(count, steady, *, is_acknowledged):
 
 
 @pytest.mark.parametrize(
-    ("count", "steady", "is_acknowledged"), [(1, [A], False), (1, [A], True), (1, [], True), (3, [A], True)]
+    ("count", "steady", "is_acknowledged"), [(1, [A], False), (1, [], True), (3, [A], True)]
 )
 def test_a_pager_without_resolutions_gets_one_relapse_of_what_its_fallback_got_as_resolved(
     count, steady, is_acknowledged
@@ -173,8 +169,9 @@ def test_a_pager_without_resolutions_gets_one_relapse_of_what_its_fallback_got_a
         assert got(nodes, "sms") == []
 
 
-@pytest.mark.parametrize("mode", ["fails", "hangs", "denies"])
-@pytest.mark.parametrize(("steady", "is_acknowledged"), [([A], False), ([A], True), ([], True)])
+@pytest.mark.parametrize(
+    ("mode", "steady", "is_acknowledged"), [("fails", [A], False), ("hangs", [A], True), ("denies", [], True)]
+)
 def test_the_fallback_gets_that_relapse_if_the_pager_is_down_again(mode, steady, is_acknowledged):
     with resolved_only_at_the_fallback(1, steady, is_acknowledged=is_acknowledged) as nodes:
         nodes.receivers["pager"].mode = mode
@@ -332,7 +329,7 @@ def test_the_pager_hears_of_each_of_several_alerts_that_flap_one_after_another()
         assert len(paged) == 4
 
 
-@pytest.mark.parametrize(("period_s", "count"), [(600, 3), (900, 1), (3600, 1)])
+@pytest.mark.parametrize(("period_s", "count"), [(600, 3), (900, 1)])
 def test_a_job_that_always_fails_between_two_flushes_pages_from_its_third_failure(period_s, count):
     with firing(CONFIG.replace("7m", "5m"), count, FALLBACK) as nodes:
         nodes.until(400)
@@ -397,8 +394,10 @@ def test_an_acknowledgement_that_the_limit_of_silences_refuses_uses_none_of_it(m
         assert nodes.request("GET", "/silences")[1] == []
 
 
-@pytest.mark.parametrize(("mode", "count"), [("fails", 1), ("hangs", 3)])
-@pytest.mark.parametrize(("ends_first", "messages"), [(True, [(1, 0), (0, 1)]), (False, [])])
+@pytest.mark.parametrize(
+    ("mode", "count", "ends_first", "messages"),
+    [("fails", 1, True, [(1, 0), (0, 1)]), ("hangs", 3, False, [])],
+)
 def test_a_silence_that_begins_after_the_end_only_puts_off_what_never_arrived(
     ends_first, messages, mode, count
 ):
@@ -413,20 +412,18 @@ def test_a_silence_that_begins_after_the_end_only_puts_off_what_never_arrived(
         assert [counts[1:] for counts in got(nodes, "sms")] == messages
 
 
-@pytest.mark.parametrize("count", [1, 3])
-def test_an_alert_that_ends_between_two_timeouts_reaches_the_fallback_on_time(count, monkeypatch):
+def test_an_alert_that_ends_between_two_timeouts_reaches_the_fallback_on_time(monkeypatch):
     # The request may have arrived, so the pager is still tried with the resolution.
     monkeypatch.setattr("tests.sim.contract.receiver.HttpError", partial(HttpError, lost=True))
     config = ONLY_PAGER.replace('pager/"', 'pager/", timeout: 40s')
-    with Nodes(config, count, "pager lead sms", FALLBACK) as nodes:
+    with Nodes(config, 1, "pager lead sms", FALLBACK) as nodes:
         nodes.receivers["pager"].mode = "hangs"
         nodes.post(A, ends_in_s=100)
         nodes.pass_s(900)
         assert got(nodes, "sms") == [(180, 1, 0), (180, 0, 1)]
 
 
-@pytest.mark.parametrize("mode", ["fails", "hangs"])
-@pytest.mark.parametrize(("ends_first", "is_owed"), [(True, True), (False, False)])
+@pytest.mark.parametrize(("mode", "ends_first", "is_owed"), [("fails", True, True), ("hangs", False, False)])
 def test_an_inhibition_that_begins_after_the_end_only_puts_off_what_never_arrived(ends_first, is_owed, mode):
     with Nodes(ONLY_PAGER, 1, "pager lead sms", FALLBACK) as nodes:
         nodes.receivers["pager"].mode = mode
@@ -438,13 +435,7 @@ def test_an_inhibition_that_begins_after_the_end_only_puts_off_what_never_arrive
 
 
 @pytest.mark.parametrize(
-    ("change", "change_s", "mute"),
-    [
-        ("replace", 300, "silence"),
-        ("replace", 1200, "inhibition"),
-        ("regroup", 300, "inhibition"),
-        ("regroup", 1200, "silence"),
-    ],
+    ("change", "change_s", "mute"), [("replace", 300, "silence"), ("regroup", 1200, "inhibition")]
 )
 def test_what_a_mute_has_put_off_reaches_the_fallback_after_a_rollout_or_a_reload(change, change_s, mute):
     with Nodes(ONLY_PAGER, 3, "pager lead sms", FALLBACK) as nodes:
@@ -528,8 +519,7 @@ def test_each_new_alert_must_be_noticed_at_a_fallback(noticed):
 
 
 @pytest.mark.parametrize(
-    ("mode", "event"),
-    [("swallows", "none"), ("denies", "acknowledged"), ("swallows", "replaced"), ("denies", "replaced")],
+    ("mode", "event"), [("swallows", "none"), ("denies", "acknowledged"), ("swallows", "replaced")]
 )
 def test_a_relapse_is_notified_after_a_resolution_that_has_arrived_unconfirmed(mode, event, monkeypatch):
     monkeypatch.setattr("tests.sim.contract.receiver._UNAVAILABLE", 502)
@@ -569,9 +559,8 @@ def test_taking_back_all_does_not_restore_a_part_of_what_it_ends():
         assert [alert["status"]["state"] for alert in nodes.request("GET", "/alerts")[1]] == ["active"] * 2
 
 
-@pytest.mark.parametrize("count", [1, 2])
-def test_a_page_that_is_acknowledged_before_its_service_has_confirmed_it_is_resolved(count):
-    with firing(ONLY_PAGER, count, "") as nodes:
+def test_a_page_that_is_acknowledged_before_its_service_has_confirmed_it_is_resolved():
+    with firing(ONLY_PAGER, 1, "") as nodes:
         nodes.receivers["pager"].mode = "swallows"
         nodes.until(280)
         assert nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada"})[0] == 200

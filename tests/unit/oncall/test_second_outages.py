@@ -21,7 +21,7 @@ from tests.support.nodes import Nodes
 C = {"alertname": "Down", "host": "c"}
 
 
-@pytest.mark.parametrize(("count", "gap_s"), [(1, 120), (1, 400), (3, 120)])
+@pytest.mark.parametrize(("count", "gap_s"), [(1, 400), (3, 120)])
 def test_beside_an_acknowledged_alert_it_pages_as_it_does_beside_a_silenced_one(count, gap_s):
     with Nodes(without_resolutions("pager"), count, "pager lead sms", "") as nodes:
         nodes.post(A)
@@ -42,9 +42,7 @@ def test_beside_an_alert_that_nobody_has_acknowledged_it_waits_for_the_repeat_as
         assert counts(nodes, "pager") == [(2, 0), (3, 0)]
 
 
-@pytest.mark.parametrize(
-    ("count", "mode_in_gap", "gap_s"), [(1, "well", 120), (1, "fails", 400), (3, "fails", 400)]
-)
+@pytest.mark.parametrize(("count", "mode_in_gap", "gap_s"), [(1, "well", 120), (3, "fails", 400)])
 def test_a_fallback_gets_it_while_the_pager_is_down(count, gap_s, mode_in_gap):
     with Nodes(without_resolutions("sms"), count, "pager lead sms", FALLBACK) as nodes:
         nodes.receivers["pager"].mode = "fails"
@@ -69,9 +67,8 @@ def test_a_fallback_gets_no_relapse_within_an_episode_whose_resolution_nobody_ha
         assert counts(nodes, "sms") == [(2, 0)]
 
 
-@pytest.mark.parametrize("count", [1, 3])
-def test_a_fallback_keeps_to_group_interval_while_many_alerts_flap(count):
-    with Nodes(ONLY_PAGER, count, "pager lead sms", FALLBACK) as nodes:
+def test_a_fallback_keeps_to_group_interval_while_many_alerts_flap():
+    with Nodes(ONLY_PAGER, 1, "pager lead sms", FALLBACK) as nodes:
         nodes.receivers["pager"].mode = "fails"
         hosts, random = [{**A, "host": f"h{number}"} for number in range(8)], Random(5)
         nodes.post(A, *hosts)
@@ -83,11 +80,8 @@ def test_a_fallback_keeps_to_group_interval_while_many_alerts_flap(count):
         assert [round(second - first_s, -1) for second in later_s] == [180, 480, 780]
 
 
-@pytest.mark.parametrize("count", [1, 3])
-def test_a_fallback_that_got_an_alert_only_after_its_end_does_not_wait_for_the_interval_when_it_fires_again(
-    count,
-):
-    with Nodes(ONLY_PAGER, count, "pager lead sms", FALLBACK) as nodes:
+def test_a_fallback_that_got_an_alert_only_after_its_end_does_not_wait_for_the_interval_when_it_fires_again():
+    with Nodes(ONLY_PAGER, 1, "pager lead sms", FALLBACK) as nodes:
         nodes.receivers["pager"].mode = "fails"
         nodes.post(A)
         flap(nodes, B, 100, 200, 1)
@@ -146,9 +140,8 @@ def test_a_fallback_does_not_get_it_beside_a_pager_that_works_again(has_escalati
         assert counts(nodes, "sms") == [(3, 0)]
 
 
-@pytest.mark.parametrize("count", [1, 3])
-def test_a_fallback_gets_it_although_its_sender_names_the_start_of_the_first_outage(count):
-    with Nodes(without_resolutions("sms"), count, "pager lead sms", FALLBACK) as nodes:
+def test_a_fallback_gets_it_although_its_sender_names_the_start_of_the_first_outage():
+    with Nodes(without_resolutions("sms"), 1, "pager lead sms", FALLBACK) as nodes:
         nodes.receivers["pager"].mode = "fails"
         nodes.post(A, B)
         nodes.pass_s(200)

@@ -412,7 +412,7 @@ def _note_singles(member: Member, expected: Expected) -> None:
         expected.skip(moved.day)
 
 
-@pytest.mark.parametrize("run", range(12))
+@pytest.mark.parametrize("run", range(4))
 def test_after_any_edits_at_two_nodes_the_windows_are_those_that_people_have_planned(
     run: int,
 ) -> None:

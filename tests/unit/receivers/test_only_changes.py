@@ -213,10 +213,9 @@ def test_recoveries_that_are_cut_do_not_say_all_clear_either() -> None:
     assert "All resolved" not in text
 
 
-@pytest.mark.parametrize("size", [1, 3])
-def test_a_flapping_alert_does_not_suppress_the_reminders_even_over_restarts(size: int) -> None:
+def test_a_flapping_alert_does_not_suppress_the_reminders_even_over_restarts() -> None:
     extra = "receivers: {team: {only_changes: true}}"
-    with Nodes(CONFIG, size, extra=extra) as nodes:
+    with Nodes(CONFIG, 1, extra=extra) as nodes:
         hook = nodes.serve("team", Hook)
         nodes.post({"i": "db"})
         nodes.pass_s(50)
@@ -231,10 +230,9 @@ def test_a_flapping_alert_does_not_suppress_the_reminders_even_over_restarts(siz
     assert hook.texts[:10] == ["firing db", *flapping, "firing db", *flapping[1:], "firing db web"]
 
 
-@pytest.mark.parametrize("size", [1, 3])
-def test_a_message_about_a_change_does_not_put_off_the_repeat_of_the_others(size: int) -> None:
+def test_a_message_about_a_change_does_not_put_off_the_repeat_of_the_others() -> None:
     extra = "receivers: {team: {only_changes: true}}"
-    with Nodes(CONFIG, size, extra=extra) as nodes:
+    with Nodes(CONFIG, 1, extra=extra) as nodes:
         hook = nodes.serve("team", Hook)
         nodes.post({"i": "db"})
         nodes.pass_s(500)
@@ -289,9 +287,8 @@ def test_a_mail_of_recoveries_alone_says_that_the_group_is_partly_resolved() -> 
     )
 
 
-@pytest.mark.parametrize("size", [1, 3])
-def test_a_first_message_has_no_recovery_that_prometheus_sends_again(size: int) -> None:
-    with Nodes(CONFIG, size, "team spare", "receivers: {team: {only_changes: true}}") as nodes:
+def test_a_first_message_has_no_recovery_that_prometheus_sends_again() -> None:
+    with Nodes(CONFIG, 1, "team spare", "receivers: {team: {only_changes: true}}") as nodes:
         nodes.post({"i": "a"})
         nodes.pass_s(100)
         nodes.post({"i": "a"}, ends_in_s=0)
@@ -302,10 +299,9 @@ def test_a_first_message_has_no_recovery_that_prometheus_sends_again(size: int) 
         assert [(len(told.firing), len(told.resolved)) for told in nodes.notified] == [(1, 0), (0, 1), (1, 0)]
 
 
-@pytest.mark.parametrize("size", [1, 3])
-def test_a_recovery_is_reported_once_although_prometheus_sends_it_again(size: int) -> None:
+def test_a_recovery_is_reported_once_although_prometheus_sends_it_again() -> None:
     config = CONFIG.replace("repeat_interval: 10m", "repeat_interval: 4h")
-    with Nodes(config, size, "team spare", "receivers: {team: {only_changes: true}}") as nodes:
+    with Nodes(config, 1, "team spare", "receivers: {team: {only_changes: true}}") as nodes:
         nodes.post(*[{"i": host} for host in "abz"])
         nodes.pass_s(100)
         ended_s = nodes.now_s

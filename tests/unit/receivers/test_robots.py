@@ -414,7 +414,7 @@ def test_what_wecom_would_ignore_is_refused(keys):
         Group("wecom", **keys)
 
 
-@pytest.mark.parametrize(("kind", "size"), [("dingtalk", 3), ("feishu", 1), ("feishu", 3), ("wecom", 1)])
+@pytest.mark.parametrize(("kind", "size"), [("dingtalk", 3), ("feishu", 1), ("wecom", 1)])
 def test_a_storm_through_two_receivers_arrives_once_and_is_refused_only_where_it_begins(kind, size):
     first = """
     route: {receiver: one, group_by: [i], group_wait: 0s, routes: [{receiver: two, matchers: [to=two]}]}

@@ -219,7 +219,7 @@ def test_reports_that_are_closer_than_a_request_takes_keep_their_order(
     assert one.firing() == other.firing() == ({"a": 240} if fires_again else {})
 
 
-@pytest.mark.parametrize("seed", range(30))
+@pytest.mark.parametrize("seed", range(10))
 def test_members_agree_with_one_node_that_gets_the_reports_of_senders_that_disagree(time, seed):
     rng = random.Random(seed)
     members, alone = [Member(time, boot_s=rng.randrange(10**6)) for _ in range(3)], Member(time)

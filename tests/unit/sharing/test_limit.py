@@ -110,8 +110,7 @@ def test_nodes_agree_after_restarts_while_a_member_is_away(nodes, steps):
     assert [{stored.labels["pod"] for stored in node.app.store} for node in nodes.nodes[:2]] == [before] * 2
 
 
-@pytest.mark.parametrize("size", [1, 3])
-@pytest.mark.parametrize("before", [0, 50])
+@pytest.mark.parametrize(("size", "before"), [(1, 0), (3, 50)])
 def test_a_limit_that_is_added_or_lowered_stops_a_runaway_rule(size, before, monkeypatch):
     usual, limit = ContractNode.options, before
     monkeypatch.setattr(

@@ -39,8 +39,9 @@ def check(faults, seed, nodes=None, promises=None):
     return result
 
 
-@pytest.mark.parametrize("faults", NAMES)
+@pytest.mark.parametrize("faults", [name for name in NAMES if name not in ("calm", "reloads", "chaos")])
 def test_a_cluster_keeps_its_promises(faults):
+    """The classes that are left out have runs of their own, below."""
     check(faults, seed=101, nodes=3)
 
 
@@ -212,10 +213,10 @@ def test_a_run_repeats_to_the_last_byte_under_any_hash_seed():
 
 
 def test_the_command_prints_a_row_for_each_class(capsys):
-    assert command.main(["contract", "calm", "--seeds", "2"]) == 0
+    assert command.main(["contract", "calm", "--seeds", "1"]) == 0
     head, row = capsys.readouterr().out.splitlines()
     assert head.split()[:2] == ["faults", "runs"]
-    assert row.split()[:2] == ["calm", "2"]
+    assert row.split()[:2] == ["calm", "1"]
 
 
 def test_the_command_says_what_was_violated_and_how_to_see_it_again(capsys, monkeypatch):

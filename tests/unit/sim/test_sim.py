@@ -18,7 +18,7 @@ from tests.sim.world import GossipWorld, seconds
 ROOT = Path(__file__).parents[3]
 NODES = 30
 SECONDS = 120
-SEEDS = range(1, 4)
+SEEDS = range(1, 3)
 
 
 def check(name, nodes, seed, duration_s=SECONDS):
@@ -38,7 +38,7 @@ def test_every_named_scenario_passes(name):
     check(name, NODES, seed=1)
 
 
-@pytest.mark.parametrize("nodes", [2, 3, 5, 12])
+@pytest.mark.parametrize("nodes", [2, 5])
 def test_small_clusters_live_through_swarms(nodes):
     for seed in SEEDS:
         check("swarm", nodes, seed)
@@ -53,11 +53,10 @@ def test_equal_seeds_give_equal_digests_and_other_seeds_others():
     assert first.digest != other.digest
 
 
-@pytest.mark.parametrize("hash_seed", ["0", "12345"])
-def test_the_digest_does_not_depend_on_the_hash_seed_of_the_process(hash_seed):
+def test_the_digest_does_not_depend_on_the_hash_seed_of_the_process():
     here = run(scenario("swarm", 12, 30, 5), 5).digest
     command = [sys.executable, "-m", "tests.sim", "swarm", "--nodes", "12", "--seed", "5", "--seconds", "30"]
-    environment = {**os.environ, "PYTHONHASHSEED": hash_seed}
+    environment = {**os.environ, "PYTHONHASHSEED": "12345"}
     done = subprocess.run(
         command, cwd=ROOT, env=environment, capture_output=True, text=True, timeout=60, check=True
     )

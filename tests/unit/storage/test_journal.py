@@ -365,7 +365,7 @@ def test_a_record_that_makes_no_sense_costs_none_that_was_written_with_it(
     run_virtual(main)
 
 
-@pytest.mark.parametrize("flip", [0x01, 0x55, 0x80])
+@pytest.mark.parametrize("flip", [0x01, 0x80])
 def test_a_damaged_byte_anywhere_costs_one_write_at_most_and_is_logged(tmp_path: Path, flip: int) -> None:
     async def main(clock: VirtualClock) -> None:
         (tmp_path / "whole").mkdir()

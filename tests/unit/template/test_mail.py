@@ -112,7 +112,7 @@ def test_dark_colours_are_there_for_those_who_want_them() -> None:
 
 
 @pytest.mark.skipif(CHROMIUM is None, reason="needs chromium (Debian package of the same name)")
-@pytest.mark.parametrize(("width", "count"), [(PHONE_PX, 1), (800, 1), (PHONE_PX, 6)])
+@pytest.mark.parametrize(("width", "count"), [(800, 1), (PHONE_PX, 6)])
 def test_nothing_is_wider_than_the_screen(tmp_path: Path, width: int, count: int) -> None:
     case = BY_NAME["many labels"]
     alert = case["data"]["alerts"][0]

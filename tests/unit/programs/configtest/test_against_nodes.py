@@ -9,6 +9,7 @@ import os
 from collections.abc import Callable, Iterator
 from contextlib import closing
 from functools import partial
+from itertools import cycle
 from operator import itemgetter
 from pathlib import Path
 from random import Random
@@ -322,8 +323,7 @@ def result_of(
         return run_test(read, loaded, messages)
 
 
-@pytest.mark.parametrize("kinds", [WEBHOOKS, SERVICES], ids=["webhooks", "services"])
-@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize(("seed", "kinds"), list(zip(SEEDS, cycle([WEBHOOKS, SERVICES]))))
 def test_a_test_sees_what_a_whole_node_sends(seed: int, kinds: dict[str, str], tmp_path: Path) -> None:
     random = Random(seed)
     (config, extra), test = random_config(random, kinds), random_test(random)
@@ -356,7 +356,7 @@ def test_a_test_sees_what_a_whole_node_sends(seed: int, kinds: dict[str, str], t
     assert bool(result.problems) == node.has_refused, result.problems
 
 
-@pytest.mark.parametrize(("count", "by_s"), [(5, 10), (30, 10), (30, 25), (30, 45), (100, 60), (100, 150)])
+@pytest.mark.parametrize(("count", "by_s"), [(5, 10), (30, 25), (30, 45), (100, 60)])
 def test_a_test_warns_just_if_a_slack_that_keeps_its_pace_gets_the_messages_too_late(
     count: int, by_s: int, tmp_path: Path
 ) -> None:

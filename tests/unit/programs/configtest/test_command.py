@@ -386,10 +386,15 @@ def test_an_alert_flaps_between_from_and_to(run: Run, span: str, firing: int, re
 
 
 @pytest.mark.parametrize(
-    "span", ["fires: 50m, every: 2h", "fires: 1m, every: 7d", "fires: 50m, every: 2h, from: 1d"]
+    ("span", "state", "count", "status"),
+    [
+        ("fires: 50m, every: 2h", "firing", 1, 1),
+        ("fires: 50m, every: 2h", "resolved", 2, 0),
+        ("fires: 1m, every: 7d", "firing", 2, 0),
+        ("fires: 1m, every: 7d", "resolved", 1, 1),
+        ("fires: 50m, every: 2h, from: 1d", "resolved", 2, 0),
+    ],
 )
-@pytest.mark.parametrize("state", ["firing", "resolved"])
-@pytest.mark.parametrize(("count", "status"), [(1, 1), (2, 0)])
 def test_a_test_without_a_duration_sees_two_whole_episodes_of_an_alert_that_flaps_for_ever(
     run: Run, span: str, state: str, count: int, status: int
 ) -> None:

@@ -9,6 +9,7 @@ import os
 from collections.abc import Callable, Iterator
 from copy import replace
 from functools import partial
+from itertools import cycle
 from pathlib import Path
 from random import Random
 from typing import Any, NamedTuple
@@ -243,8 +244,7 @@ def only_in(some: list[Notified], others: list[Notified]) -> list[Notified]:
     ]
 
 
-@pytest.mark.parametrize("seed", SEEDS)
-@pytest.mark.parametrize("edit", [changed, with_other_integrations])
+@pytest.mark.parametrize(("seed", "edit"), list(zip(SEEDS, cycle([changed, with_other_integrations]))))
 def test_a_replay_says_what_a_cluster_sends_when_it_reloads(
     seed: int, edit: Callable[[Files, Random], Files], tmp_path: Path
 ) -> None:

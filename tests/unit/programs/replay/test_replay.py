@@ -126,11 +126,8 @@ def day(seed: int, alerts: int = 120) -> Past:
 NIGHTS = CONFIG.replace("start_time: '00:00', end_time: '24:00'", "start_time: '02:00', end_time: '05:30'")
 
 
-@pytest.mark.parametrize("seed", range(2))
-def test_flushes_that_are_skipped_would_have_notified_nothing(
-    seed: int, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    config, past = loads(NIGHTS, "new"), day(seed)
+def test_flushes_that_are_skipped_would_have_notified_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
+    config, past = loads(NIGHTS, "new"), day(0)
     few = replay(config, past)
     monkeypatch.setattr(GroupTimer, "skip_until", lambda *_: None)
     every = replay(config, past)

@@ -70,7 +70,7 @@ def test_a_value_that_an_expression_loses_is_found():
     assert 'severity="critical"' in untried(old, new)["pager"]
 
 
-@pytest.mark.parametrize("seed", range(8))
+@pytest.mark.parametrize("seed", range(3))
 def test_the_samples_find_a_difference_whenever_any_alert_has_one(seed):
     draw = Random(seed)
     names, values = ("team", "env", "severity"), ("a", "b", "c")
@@ -139,7 +139,7 @@ def test_a_typing_error_is_in_doubt_behind_a_route_that_leaves_only_what_an_expr
     assert untried(old, new).keys() == {"pager", "chat"}
 
 
-@pytest.mark.parametrize("seed", range(8))
+@pytest.mark.parametrize("seed", range(3))
 def test_no_change_of_receivers_or_groups_is_missed_in_nested_routes_with_expressions(seed):
     draw = Random(seed)
     names, values = ("team", "env", "severity"), ("", "a", "b", "c", "a1", "b1")

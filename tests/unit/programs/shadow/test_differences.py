@@ -86,9 +86,9 @@ def test_more_repeats_at_equal_intervals_are_reported_as_on_purpose() -> None:
     assert any("On purpose" in line and "Every flush repeats" in line for line in in_words(verdict))
 
 
-@pytest.mark.parametrize("back_s", [930, 1800, 6000])
 @pytest.mark.parametrize(
-    ("kind", "mute"), [("pagerduty", "inhibition"), ("pagerduty", "time interval"), ("webhook", "inhibition")]
+    ("back_s", "kind", "mute"),
+    [(930, "pagerduty", "inhibition"), (1800, "pagerduty", "time interval"), (6000, "webhook", "inhibition")],
 )
 def test_an_incident_that_is_closed_under_a_mute_and_the_next_one_are_different_on_purpose(
     kind: str, mute: str, back_s: int

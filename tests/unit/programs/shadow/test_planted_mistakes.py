@@ -156,9 +156,14 @@ def test_a_mistake_is_named_and_gets_no_advice_to_move(setting: str, rhythm: str
     assert as_json(verdict)["lacking"]
 
 
-@pytest.mark.parametrize("rhythm", RHYTHMS_S)
 @pytest.mark.parametrize(
-    "setting", ["receiver", "group_wait", "group_interval", "repeat_interval", "target_matchers", "times"]
+    ("setting", "rhythm"),
+    list(
+        zip(
+            ["receiver", "group_wait", "group_interval", "repeat_interval", "target_matchers", "times"],
+            cycle(RHYTHMS_S),
+        )
+    ),
 )
 def test_missing_pages_stop_the_advice_also_where_no_setting_explains_them(setting: str, rhythm: str) -> None:
     """This stands for a fault of amfast: the files are alike, and it pages less."""

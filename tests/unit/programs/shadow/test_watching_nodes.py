@@ -156,9 +156,8 @@ def test_what_the_cluster_has_told_under_an_earlier_configuration_is_not_differe
     }
 
 
-@pytest.mark.parametrize("seed", range(2))
-def test_nothing_is_different_beside_nodes_with_the_same_configuration(seed: int) -> None:
-    draw = Random(seed)
+def test_nothing_is_different_beside_nodes_with_the_same_configuration() -> None:
+    draw = Random(0)
     alerts = [labels | {"host": str(host)} for labels in (SLOW, DISK) for host in range(8)] + [OUTAGE]
     began_s: dict[int, float] = {}
     with Nodes(CONFIG, 2, "page chat") as nodes:

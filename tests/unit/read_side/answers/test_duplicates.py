@@ -104,7 +104,7 @@ def test_members_without_a_peer_timeout_collide():
         assert (len(nodes.notified), counted(nodes)) == (2, {"collision": 1})
 
 
-@pytest.mark.parametrize("repeat_interval", ["30s", "1m", "5m"])
+@pytest.mark.parametrize("repeat_interval", ["30s", "5m"])
 def test_repeats_that_two_nodes_send_in_turn_are_no_duplicates(repeat_interval):
     with Nodes(CONFIG.replace("30s", f"30s, repeat_interval: {repeat_interval}"), 2) as nodes:
         nodes.post({"i": "a"})

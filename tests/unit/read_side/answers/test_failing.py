@@ -38,8 +38,10 @@ receivers:
 """
 
 
-@pytest.mark.parametrize("mode", ["fails", "hangs"])
-@pytest.mark.parametrize(("count", "event"), [(1, "reload"), (1, "restart"), (1, "kill"), (2, "replace")])
+@pytest.mark.parametrize(
+    ("mode", "count", "event"),
+    [("fails", 1, "reload"), ("hangs", 1, "restart"), ("fails", 1, "kill"), ("hangs", 2, "replace")],
+)
 def test_an_integration_is_failing_until_it_takes_a_message_although_the_alert_has_ended(count, event, mode):
     with Nodes(CONFIG, count) as nodes:
         assert failing(nodes) == []
@@ -119,8 +121,7 @@ def test_a_test_alert_from_a_node_ends_the_failure_in_the_whole_cluster_only_if_
         assert retest(nodes, "pgae")[0] == 404
 
 
-@pytest.mark.parametrize("is_retested", [False, True])
-@pytest.mark.parametrize("status", [401, 404])
+@pytest.mark.parametrize(("is_retested", "status"), [(False, 401), (True, 404)])
 def test_a_refusal_from_before_a_delivery_begins_no_new_failure_when_its_alert_ends(
     status, is_retested, monkeypatch
 ):

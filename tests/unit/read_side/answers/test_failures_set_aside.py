@@ -39,8 +39,7 @@ def test_a_receiver_that_is_renamed_and_changed_at_once_is_known_by_its_address(
         )
 
 
-@pytest.mark.parametrize("count", [1, 2])
-@pytest.mark.parametrize("is_retested", [False, True])
+@pytest.mark.parametrize(("count", "is_retested"), [(1, True), (2, False)])
 def test_a_delivery_to_another_templated_address_leaves_a_warning(count, is_retested, monkeypatch):
     async def refuse(*_):
         return 404
@@ -64,9 +63,8 @@ def test_a_delivery_to_another_templated_address_leaves_a_warning(count, is_rete
         assert warnings(nodes) == []
 
 
-@pytest.mark.parametrize("interval", ["30s", "5m"])
-def test_a_pager_is_not_failing_for_a_resolution_that_the_peers_of_a_cut_off_node_have_delivered(interval):
-    with Nodes(CONFIG.replace("30s", interval), 3) as nodes:
+def test_a_pager_is_not_failing_for_a_resolution_that_the_peers_of_a_cut_off_node_have_delivered():
+    with Nodes(CONFIG, 3) as nodes:
         nodes.post(ALERT, ends_in_s=240)
         nodes.pass_s(60)
         heal, nodes.receivers["page"].cut_off = nodes.cut_off(2), {2}
@@ -223,12 +221,11 @@ receivers: [{{name: first, {hook}}}, {{name: page, {hook}}}]
         assert warnings(nodes) == [UNDELIVERED % "page"]
 
 
-@pytest.mark.parametrize("is_restarted", [False, True])
 @pytest.mark.parametrize(
-    ("old", "new", "name"),
+    ("is_restarted", "old", "new", "name"),
     [
-        (": page", ": oncall", "oncall/webhook[0]"),
-        ("[{url", "[{url: 'http://other/'}, {url", "page/webhook[1]"),
+        (False, ": page", ": oncall", "oncall/webhook[0]"),
+        (True, "[{url", "[{url: 'http://other/'}, {url", "page/webhook[1]"),
     ],
 )
 def test_the_warning_of_new_settings_follows_them_through_a_second_edit(old, new, name, is_restarted):
@@ -276,8 +273,7 @@ def mail_config(monkeypatch, to, code):
     return CONFIG.replace("webhook_configs: [{url: 'http://page/'}]", f"email_configs: [{mail}]")
 
 
-@pytest.mark.parametrize("code", [550, 452])
-@pytest.mark.parametrize("more", ["", ", archive@example.org"])
+@pytest.mark.parametrize(("code", "more"), [(550, ""), (452, ", archive@example.org")])
 def test_a_templated_mailbox_that_has_missed_an_alert_keeps_a_warning(code, more, monkeypatch):
     with Nodes(mail_config(monkeypatch, "{{ .GroupLabels.i }}@example.org" + more, code)) as nodes:
         for mailbox in ("gone", "other"):

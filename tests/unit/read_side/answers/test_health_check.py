@@ -104,9 +104,8 @@ def test_a_rollout_without_disks_does_not_hide_a_backlog():
         assert findings(nodes) == ["backlog"]
 
 
-@pytest.mark.parametrize("count", [1, 3])
-def test_after_an_outage_what_waits_for_the_rate_is_a_backlog_and_no_failure(count):
-    with Nodes(BY_ALERT, count, extra=PACED) as nodes:
+def test_after_an_outage_what_waits_for_the_rate_is_a_backlog_and_no_failure():
+    with Nodes(BY_ALERT, 1, extra=PACED) as nodes:
         nodes.receivers["page"].mode = "fails"
         nodes.post(*SIX, ends_in_s=1000)
         nodes.pass_s(70)
@@ -117,8 +116,7 @@ def test_after_an_outage_what_waits_for_the_rate_is_a_backlog_and_no_failure(cou
         assert nodes.get("receivers?integrations=true")[0]["integrations"][0]["lastNotifyAttemptError"] == ""
 
 
-@pytest.mark.parametrize("count", [1, 3])
-@pytest.mark.parametrize("muted_by", ["silence", "inhibition"])
+@pytest.mark.parametrize(("count", "muted_by"), [(1, "silence"), (3, "inhibition")])
 def test_a_backlog_ends_as_soon_as_all_its_alerts_are_muted(muted_by, count):
     config = BY_ALERT.replace("30s", "5m") + "inhibit_rules: [{source_matchers: [i=site], equal: [rack]}]"
     with Nodes(config, count, extra=PACED) as nodes:

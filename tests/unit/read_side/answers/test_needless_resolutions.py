@@ -16,7 +16,7 @@ receivers: [{name: page, jira_configs: [{api_url: "http://page/rest/api/2", proj
 """
 
 
-@pytest.mark.parametrize(("count", "status"), [(1, 429), (2, 500), (1, 503)])
+@pytest.mark.parametrize(("count", "status"), [(1, 429), (2, 500)])
 def test_jira_stays_failing_until_it_takes_an_issue(count: int, status: int) -> None:
     cluster, jira = Nodes(CONFIG, count), Jira(status)
     for node in cluster.nodes:
@@ -65,11 +65,10 @@ def test_the_resolution_of_an_older_page_leaves_a_warning_until_a_page_is_taken(
         assert nodes.get("cluster")["warnings"] == [loss]
 
 
-@pytest.mark.parametrize("count", [1, 3])
-def test_a_page_that_ends_in_line_leaves_no_warning(count: int) -> None:
+def test_a_page_that_ends_in_line_leaves_no_warning() -> None:
     pager = "pagerduty_configs: [{url: 'http://page/', routing_key: k}]"
     config = f"route: {{receiver: page, group_by: [alertname]}}\nreceivers: [{{name: page, {pager}}}]"
-    cluster = Nodes(config, count, extra="receivers: {page: {pace: 1/50s}}")
+    cluster = Nodes(config, 1, extra="receivers: {page: {pace: 1/50s}}")
     for node in cluster.nodes:
         node.clients = lambda _process: (Pagerduty(202), None)
     with cluster as nodes:

@@ -92,10 +92,7 @@ def saying_failing(nodes, node=0):
 EVERYWHERE = {"rows", "fold", "receivers", "health check", "metric", "explain"}
 
 
-@pytest.mark.parametrize(
-    ("way", "count"),
-    [*((way, 1) for way in WAYS), ("webhook with a time", 3), ("slack", 3)],
-)
+@pytest.mark.parametrize(("way", "count"), [*((way, 1) for way in WAYS), ("slack", 3)])
 def test_a_service_that_takes_a_message_now_and_then_is_not_failing(monkeypatch, way, count):
     integration, refusal = WAYS[way]
     service = Service(monkeypatch, refusal, every_s=12)

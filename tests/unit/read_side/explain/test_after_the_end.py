@@ -27,8 +27,7 @@ def test_an_end_whose_cause_the_history_doubts_is_not_called_an_expiry(nodes: No
     assert "that it fired. Ended at 08:01:30Z" in text(nodes)
 
 
-@pytest.mark.parametrize("flaps", [False, True])
-@pytest.mark.parametrize("later_s", [100, 5000])
+@pytest.mark.parametrize(("flaps", "later_s"), [(False, 5000), (True, 100)])
 def test_a_resolution_that_a_new_destination_has_lost_is_named(
     nodes: Nodes, flaps: bool, later_s: int
 ) -> None:

@@ -21,7 +21,9 @@ def test_a_silence_has_the_end_that_it_was_given_last(nodes: Nodes, end: str) ->
     nodes.post(PAGE)
     nodes.pass_s(600)
     nodes.request("POST", "/silences", nodes.get(f"silence/{silence_id}") | {"endsAt": f"2027-01-15T{end}"})
-    nodes.pass_s(23_000)
+    nodes.pass_s(1500)
+    nodes.freeze_s(19_600)
+    nodes.pass_s(1900)
     assert f"from 08:00:30Z until {end}." in text(nodes)
 
 
@@ -107,7 +109,9 @@ def test_a_silence_that_came_an_hour_later_is_not_the_reason_of_a_missed_relapse
     nodes.pass_s(200)
     nodes.silence("instance=a", from_s=3600, for_s=3600)
     fire(nodes, alert, 4200)
-    nodes.pass_s(40_000)
+    nodes.pass_s(4000)
+    nodes.freeze_s(34_000)
+    nodes.pass_s(2000)
     assert "of its last firing: without send_resolved" in text(nodes)
     assert "besides, it was silenced by ops@example.org (node drain) from 09:13:5" in text(nodes)
 

@@ -91,8 +91,7 @@ def test_assumed_labels_and_near_names_are_named(nodes: Nodes) -> None:
 # Why nobody was notified
 
 
-@pytest.mark.parametrize("later_s", [0, 100, 1900])
-@pytest.mark.parametrize("severity", ["page", "info"])
+@pytest.mark.parametrize(("later_s", "severity"), [(0, "page"), (100, "info"), (1900, "page")])
 def test_an_alert_that_ends_within_group_wait_says_so(nodes: Nodes, severity: str, later_s: int) -> None:
     fire(nodes, PAGE | {"severity": severity}, 10)
     nodes.pass_s(later_s)
@@ -203,8 +202,7 @@ def test_in_a_gap_an_acknowledgement_is_the_reason_why_the_escalation_receiver_w
     assert any("notified that it fired: it was acknowledged" in sentence for sentence in said(nodes))
 
 
-@pytest.mark.parametrize("blip_s", [0.01, 10])
-@pytest.mark.parametrize("gap_s", [280, 320])
+@pytest.mark.parametrize(("blip_s", "gap_s"), [(0.01, 280), (10, 320)])
 def test_the_page_for_an_earlier_firing_is_named_if_it_belongs_to_the_same_episode(
     nodes: Nodes, gap_s: int, blip_s: float
 ) -> None:

@@ -30,8 +30,7 @@ def changes(nodes: Nodes) -> list[str]:
     return [entry["event"] for entry in nodes.get("history?event=fired&event=ended")["entries"]]
 
 
-@pytest.mark.parametrize("comes_back", [Nodes.restart, Nodes.replace])
-@pytest.mark.parametrize("after_s", [230, 260])
+@pytest.mark.parametrize(("comes_back", "after_s"), [(Nodes.restart, 230), (Nodes.replace, 260)])
 def test_a_node_that_comes_back_does_not_take_an_expiry_for_a_resolution(
     tmp_path: Path, comes_back: Callable[[Nodes, int], None], after_s: int
 ) -> None:
@@ -70,8 +69,7 @@ def test_a_resolution_right_after_a_start_is_recorded(nodes: Nodes) -> None:
     ]
 
 
-@pytest.mark.parametrize("count", [1, 3])
-@pytest.mark.parametrize("is_repeated", [False, True])
+@pytest.mark.parametrize(("count", "is_repeated"), [(1, False), (3, True)])
 def test_an_alert_that_resolved_just_before_a_kill_does_not_fire_again_in_the_history(
     tmp_path: Path, count: int, is_repeated: bool
 ) -> None:

@@ -334,7 +334,10 @@ def test_a_page_is_not_denied_after_its_entry_of_the_log_has_expired_while_the_r
     nodes.post(PAGE)
     nodes.pass_s(600)
     nodes.receivers["pager"].mode = "refuses"
-    nodes.pass_s(40_000)
+    nodes.freeze_s(14_000)
+    nodes.pass_s(1000)
+    nodes.freeze_s(23_000)
+    nodes.pass_s(2000)
     assert said(nodes)[0].startswith(
         "pager/webhook[0] was notified at 08:01:00Z; the next notification has not"
     )
@@ -438,7 +441,9 @@ def test_a_page_from_before_both_nodes_were_replaced_is_still_named_when_the_ale
             nodes.replace(index)
         nodes.pass_s(600)
         nodes.post(PAGE, ends_in_s=0, began_s=nodes.now_s - 30)
-        nodes.pass_s(9000)
+        nodes.pass_s(600)
+        nodes.freeze_s(6500)
+        nodes.pass_s(1900)
         assert of_notifications(nodes) == [f"{PAGED}."]
 
 

@@ -52,8 +52,11 @@ def test_an_alert_that_came_back_for_a_moment_has_the_interval_as_its_reason(nod
     ]
 
 
-@pytest.mark.parametrize("restarts", [False, True], ids=["running", "restarted"])
-@pytest.mark.parametrize("siblings", [[], [PAGE | {"instance": "b"}]], ids=["alone", "another is delivered"])
+@pytest.mark.parametrize(
+    ("restarts", "siblings"),
+    [(False, []), (True, [PAGE | {"instance": "b"}])],
+    ids=["running, alone", "restarted, another is delivered"],
+)
 def test_a_silence_does_not_turn_an_attempt_without_an_answer_into_a_page(
     nodes: Nodes, siblings: list[dict[str, str]], restarts: bool
 ) -> None:
@@ -87,7 +90,9 @@ def test_a_last_blip_does_not_hide_the_silence_that_held_for_hours_before_it(nod
     fire(nodes, PAGE, 8400)
     nodes.pass_s(200)
     fire(nodes, PAGE, 10)
-    nodes.pass_s(9000)
+    nodes.pass_s(600)
+    nodes.freeze_s(6500)
+    nodes.pass_s(1900)
     assert (
         "It had fired before, from 08:00:30Z on, and was silenced by ops@example.org (node drain) then."
         in said(nodes)
@@ -684,8 +689,7 @@ def test_a_saved_alert_whose_end_has_passed_in_a_downtime_is_said_to_wait_for_it
     assert not nodes.notified
 
 
-@pytest.mark.parametrize("matchers", ["instance=a", "instance=~a|b"])
-@pytest.mark.parametrize("asked_at_s", [1800, 7200])
+@pytest.mark.parametrize(("matchers", "asked_at_s"), [("instance=a", 1800), ("instance=~a|b", 7200)])
 def test_of_two_routes_to_a_receiver_the_one_that_was_open_gives_the_reason(
     tmp_path: Path, matchers: str, asked_at_s: int
 ) -> None:

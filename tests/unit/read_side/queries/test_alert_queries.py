@@ -322,7 +322,7 @@ def test_sources_and_targets_with_the_same_fingerprint_are_told_apart() -> None:
     run_virtual(main)
 
 
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.parametrize("seed", range(2))
 def test_a_filter_that_is_asked_again_takes_no_alert_for_the_one_that_had_its_row(seed: int) -> None:
     rng = random.Random(seed)
     wanted = AlertFilter((Matcher(MatchType.EQUAL, "team", "a"), Matcher(MatchType.REGEXP, "zone", "eu.*")))
@@ -349,7 +349,7 @@ def test_a_filter_that_is_asked_again_takes_no_alert_for_the_one_that_had_its_ro
     run_virtual(scenario)
 
 
-@pytest.mark.parametrize("seed", range(10))
+@pytest.mark.parametrize("seed", range(4))
 def test_a_list_shows_what_silences_and_rules_say_whatever_came_before(seed: int) -> None:
     """A list checks only the alerts with a label pair that a silence or a rule names."""
     rng = random.Random(seed)

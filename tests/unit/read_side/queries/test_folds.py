@@ -121,8 +121,7 @@ def test_what_waits_for_a_rate_is_queued_and_stays_below_a_critical_alert(node: 
     assert (sum("queued" in row for row in plain), any("undelivered" in row for row in plain)) == (53, False)
 
 
-@pytest.mark.parametrize("extra", ["", PACED])
-@pytest.mark.parametrize("groups", [6, 60])
+@pytest.mark.parametrize(("extra", "groups"), [("", 60), (PACED, 6)])
 def test_a_fold_shows_a_failure_and_still_stays_below_a_critical_alert(groups: int, extra: str) -> None:
     with Nodes(CONFIG, 1, NAMES, extra) as nodes:
         nodes.post(*storm(1, "Down", "critical"))

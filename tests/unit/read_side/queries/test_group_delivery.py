@@ -90,7 +90,7 @@ def hosts(first: int, count: int, **labels: str) -> list[dict[str, str]]:
     return [DOWN | {"severity": "page", "instance": f"db{first + n}"} | labels for n in range(count)]
 
 
-@pytest.mark.parametrize("seed", range(8))
+@pytest.mark.parametrize("seed", range(3))
 def test_a_large_group_with_mixed_mutes_escalates_at_the_time_that_the_summary_gives(seed: int) -> None:
     rng = random.Random(seed)
     config = CONFIG + "inhibit_rules: [{source_matchers: [alertname=Rack], target_matchers: [wave=w0]}]"

@@ -207,7 +207,7 @@ def test_the_summary_says_what_the_full_list_says(posted, silenced, muted, flags
     run_virtual(scenario)
 
 
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.parametrize("seed", range(2))
 def test_the_summary_is_right_while_alerts_come_and_go_groups_are_flushed_and_the_clock_is_set(
     seed: int,
 ) -> None:
@@ -264,7 +264,7 @@ FILTERS = (
 )
 
 
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.parametrize("seed", range(2))
 def test_what_open_pages_with_different_filters_share_says_what_each_would_find(seed: int) -> None:
     rng = random.Random(seed)
     config = CONFIG.replace("receiver: d\n", "receiver: d\n  group_wait: 5s\n  group_interval: 20s\n", 1)

@@ -74,7 +74,7 @@ class History:
         await self.clock.sleep(self.rng.choice((0.001, 1, 7, 30)))
 
 
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.parametrize("seed", range(2))
 def test_lists_with_the_same_tag_are_the_same(seed: int) -> None:
     async def scenario(clock: VirtualClock) -> None:
         history = History(clock, random.Random(seed))

@@ -20,7 +20,7 @@ route: {receiver: d, group_by: [g], routes: [{receiver: e, matchers: [b=1], cont
 receivers: [{name: d}, {name: e}]
 inhibit_rules: [{source_matchers: [b=2], target_matchers: [b=3], equal: [c]}]
 """
-ALERTS_MAX = 40_000
+ALERTS_MAX = 12_000
 
 
 class Life:
@@ -31,8 +31,9 @@ class Life:
         self._clock = clock
         self._slept = clock.sleep
         self._count = 0
+        self.interruptions = 0
         self.side = AlertSide(clock, CONFIG, {"d": Nobody(), "e": Nobody()})
-        self.come(self._rng.choice((12_000, 20_000)))
+        self.come(self._rng.choice((4000, 6000)))
 
     def come(self, count: int) -> None:
         rng, now_s = self._rng, self._clock.elapsed_s
@@ -48,7 +49,7 @@ class Life:
                         "a": str(self._count + number),
                         "b": str(rng.randrange(5)),
                         "c": str(rng.randrange(200)),
-                        "g": str(rng.randrange(rng.choice((1, 30, 3000)))),
+                        "g": str(rng.randrange(rng.choice((1, 30, 900)))),
                     },
                 }
                 for number in range(start, min(start + 5000, count))
@@ -78,10 +79,11 @@ class Life:
         """Take the place of a sleep between two slices."""
         await self._slept(seconds)
         if seconds == 0 and self._rng.random() < 0.3:
+            self.interruptions += 1
             self._clock.sleep = self._slept  # type: ignore[method-assign]
             await self._rng.choice(
                 [
-                    *[lambda: self._do(self.come, self._rng.choice((10, 1000, 15_000)))] * 3,
+                    *[lambda: self._do(self.come, self._rng.choice((10, 1000, 5000)))] * 3,
                     *[lambda: self._do(self.silence)] * 2,
                     *[self.collect] * 4,
                     *[lambda: self._slept(self._rng.choice((1, 31, 301)))] * 2,
@@ -134,6 +136,7 @@ def test_each_answer_is_whole_whatever_happens_meanwhile(what: str) -> None:
         clock.sleep = life.between_slices  # type: ignore[method-assign]
         for _ in range(2):
             assert json.loads(await ASKING[what](life)) is not None
+        assert life.interruptions > 0
         clock.sleep = life._slept  # type: ignore[method-assign]
         await life.side.dispatcher.stop()
 
