@@ -50,8 +50,8 @@ def assert_all_are_silenced(node: RestartableNode) -> None:
     assert {alert["status"]["state"] for alert in node.api.alerts()} == {"suppressed"}
 
 
-def test_a_group_leads_to_the_form_for_its_silence(
-    node: RestartableNode, page: Page, visitor: Visitor
+def test_for_a_group_the_page_offers_the_form_of_a_silence_and_the_tool_a_command(
+    node: RestartableNode, page: Page, visitor: Visitor, capsys: pytest.CaptureFixture[str]
 ) -> None:
     fire(node, 1)
     acknowledge(node, page, visitor)
@@ -59,22 +59,17 @@ def test_a_group_leads_to_the_form_for_its_silence(
     expect(page).to_have_url(re.compile(r"#/silences/new\?filter=.*HostDown.*db"))
     expect(page.get_by_label("Why")).to_be_visible()
 
+    url = f"--alertmanager.url={node.api.base_url}"
+    assert main([url, "ack", "HostDown", 'instance="db 0"', "--author=ada"]) == 1
+    reason, offer = capsys.readouterr().err.strip().splitlines()
+    assert REASON.search(reason)
+    assert main([url, *shlex.split(offer)[1:], "--author=ada"]) == 0
+    assert_all_are_silenced(node)
+
 
 def test_a_fold_is_silenced_with_one_more_tap(node: RestartableNode, page: Page, visitor: Visitor) -> None:
     fire(node, 12)
     acknowledge(node, page, visitor)
     page.get_by_role("button", name="Silence for 1 h").click()
     expect(page.locator("#notices")).to_contain_text("Silenced until")
-    assert_all_are_silenced(node)
-
-
-def test_the_tool_prints_a_command_that_silences_the_alerts(
-    node: RestartableNode, capsys: pytest.CaptureFixture[str]
-) -> None:
-    fire(node, 1)
-    url = f"--alertmanager.url={node.api.base_url}"
-    assert main([url, "ack", "HostDown", 'instance="db 0"', "--author=ada"]) == 1
-    reason, offer = capsys.readouterr().err.strip().splitlines()
-    assert REASON.search(reason)
-    assert main([url, *shlex.split(offer)[1:], "--author=ada"]) == 0
     assert_all_are_silenced(node)

@@ -46,6 +46,8 @@ def test_the_page_names_the_installation_and_draws_who_shares_alerts_and_who_not
     expect(page.locator(".picture li")).to_contain_text(
         ["Notifies first. Gets alerts from am-1 and am-2.", "Notifies after 2 s", "Notifies after 4 s"]
     )
+    expect(page.locator(".picture li")).to_have_count(3)
+    expect(page.locator(".cluster")).not_to_contain_text("this node")
 
 
 def test_a_silence_that_only_excludes_is_linked_and_its_matchers_stay_text(

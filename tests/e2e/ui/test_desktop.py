@@ -66,7 +66,7 @@ def laptop(page: Page) -> Page:
     return page
 
 
-def test_a_row_is_low_and_names_its_hosts_and_a_label_filters_or_excludes(
+def test_a_low_row_names_its_hosts_and_draws_its_last_day_and_a_label_filters_or_excludes(
     nodes: Installation, laptop: Page
 ) -> None:
     laptop.goto(nodes.url)
@@ -76,21 +76,6 @@ def test_a_row_is_low_and_names_its_hosts_and_a_label_filters_or_excludes(
     box = measured(first, BOX)
     assert box["width"] > 1380
     assert box["height"] < 45
-    first.get_by_role("link", name="db2", exact=True).click()
-    expect(laptop.locator(".row")).to_have_text([re.compile("HostDown.*instance db2.*1 alert")])
-    laptop.go_back()
-    expect(laptop.locator(".chip")).to_have_count(0)
-    first.get_by_role("link", name="Hide instance=db2").click()
-    expect(first).to_have_text(re.compile("HostDown.*instance db1.*1 alert"))
-    first.get_by_role("link", name="instance db1").click(modifiers=["Alt"])
-    expect(laptop.locator(".chip")).to_contain_text(['instance!="db2"', 'instance!="db1"'])
-    expect(first).to_contain_text("Crashing")
-
-
-def test_a_large_group_names_some_pods_and_each_row_draws_its_last_day(
-    nodes: Installation, laptop: Page
-) -> None:
-    laptop.goto(nodes.url)
     row = laptop.locator(".row", has_text="Crashing")
     expect(row.locator(".labels:has(.partial)")).to_contain_text(re.compile(r"pod (cart-\d+){3}"))
     # Its alerts had begun hours before the node's record.
@@ -104,6 +89,15 @@ def test_a_large_group_names_some_pods_and_each_row_draws_its_last_day(
     expect(laptop.locator(".row", has_text="HostDown").locator(".hours svg > title")).to_contain_text(
         "2 alerts"
     )
+    first.get_by_role("link", name="db2", exact=True).click()
+    expect(laptop.locator(".row")).to_have_text([re.compile("HostDown.*instance db2.*1 alert")])
+    laptop.go_back()
+    expect(laptop.locator(".chip")).to_have_count(0)
+    first.get_by_role("link", name="Hide instance=db2").click()
+    expect(first).to_have_text(re.compile("HostDown.*instance db1.*1 alert"))
+    first.get_by_role("link", name="instance db1").click(modifiers=["Alt"])
+    expect(laptop.locator(".chip")).to_contain_text(['instance!="db2"', 'instance!="db1"'])
+    expect(first).to_contain_text("Crashing")
 
 
 def test_critical_is_the_loudest_colour_in_both_themes_and_the_zone_is_no_tab(

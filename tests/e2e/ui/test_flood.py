@@ -8,17 +8,16 @@ from tests.support.runaway_rule import flood
 from .conftest import Visitor
 
 
-def test_the_header_names_the_flood_and_the_remedy(tmp_path, visitor: Visitor) -> None:
-    with NodeProcess(tmp_path, "--memory.limit=80MiB") as node:
-        flood(node)
-        strip = visitor.open(node.url).locator("#trouble")
-        expect(strip).to_contain_text('new alerts with alertname="Slow" are refused')
-        expect(strip).to_contain_text("give the node more than the 80 MiB of --memory.limit")
-
-
-def test_the_list_says_how_many_alerts_a_full_node_has_made_no_rows_for(tmp_path, visitor: Visitor) -> None:
+def test_the_header_names_the_flood_and_the_remedy_and_the_list_says_that_rows_are_missing(
+    tmp_path, visitor: Visitor
+) -> None:
     config = "route: {receiver: nobody, group_by: [path]}\nreceivers: [{name: nobody}]\n"
     with NodeProcess(tmp_path, "--memory.limit=100MiB", config=config) as node:
         flood(node)
-        remarks = visitor.open(node.url).locator(".remarks")
-        expect(remarks).to_contain_text("The node is short of memory, so rows may be missing for")
+        page = visitor.open(node.url)
+        expect(page.locator(".remarks")).to_contain_text(
+            "The node is short of memory, so rows may be missing for"
+        )
+        strip = page.locator("#trouble")
+        expect(strip).to_contain_text('new alerts with alertname="Slow" are refused')
+        expect(strip).to_contain_text("give the node more than the 100 MiB of --memory.limit")

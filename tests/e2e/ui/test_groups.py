@@ -61,8 +61,11 @@ def nodes(installation: Installation) -> Installation:
     return installation
 
 
-def test_the_worst_alert_speaks_for_its_group(nodes: Installation, page: Page) -> None:
+def test_the_worst_alert_speaks_for_its_group_and_what_alerts_have_in_common_is_shown_once(
+    nodes: Installation, page: Page
+) -> None:
     page.goto(nodes.url)
+    expect(page.locator(".row", has_text="web-1")).to_have_count(1)  # It is in two groups.
     row = page.locator(".row").first
     expect(row).to_contain_text("KubeJobFailed and others")
     expect(row).to_contain_text("The job failed.")
@@ -74,10 +77,6 @@ def test_the_worst_alert_speaks_for_its_group(nodes: Installation, page: Page) -
         "href", f"{RUNBOOKS}/KubeJobFailed"
     )
 
-
-def test_what_alerts_of_one_name_have_in_common_is_shown_once(nodes: Installation, page: Page) -> None:
-    page.goto(nodes.url)
-    page.locator(".row").first.click()
     expect(page.get_by_role("heading", level=3)).to_have_text(
         ["critical KubeJobFailed 1 alert", "warning KubePodCrashLooping 3 alerts"]
     )
@@ -99,11 +98,6 @@ def test_a_label_shows_at_each_alert_as_soon_as_another_alert_has_a_different_on
     expect(page.locator(".alerts li")).to_have_count(2)
     nodes.post_alerts([third])
     expect(page.locator(".alerts .labels")).to_contain_text(["host a", "host a", "host b"])
-
-
-def test_groups_of_the_same_alerts_are_one_row(nodes: Installation, page: Page) -> None:
-    page.goto(nodes.url)
-    expect(page.locator(".row", has_text="web-1")).to_have_count(1)
 
 
 def test_a_silence_that_reaches_beyond_its_group_warns(nodes: Installation, page: Page) -> None:
@@ -161,11 +155,22 @@ def test_a_repeat_that_may_come_with_the_next_flush_has_one_time_if_both_are_in_
     expect(page.locator(".explanation time")).to_have_count(1)
 
 
-def test_a_long_name_has_a_line_of_its_own_and_is_broken_between_its_words(
+def test_a_text_from_right_to_left_is_in_its_order_and_a_long_name_is_broken_between_its_words(
     nodes: Installation, page: Page
 ) -> None:
-    page.set_viewport_size({"width": 320, "height": 600})
     page.goto(f"{nodes.url}/#/alerts?filter=namespace%3D%22db%22")
+    first, last = measured(
+        page.get_by_text(ARABIC),
+        """(element) => [0, element.firstChild.length - 1].map((at) => {
+          const range = document.createRange();
+          range.setStart(element.firstChild, at);
+          range.setEnd(element.firstChild, at + 1);
+          return range.getBoundingClientRect().x;
+        })""",
+    )
+    assert first > last
+
+    page.set_viewport_size({"width": 320, "height": 600})
     name = page.get_by_text("KubeDeploymentReplicasMismatch", exact=True)
     lines = measured(
         name,
@@ -182,17 +187,3 @@ def test_a_long_name_has_a_line_of_its_own_and_is_broken_between_its_words(
     assert lines <= 2
     badge, strong = measured(page.locator(".badge"), BOX), measured(name, BOX)
     assert badge["y"] >= strong["y"] + strong["height"]
-
-
-def test_a_text_from_right_to_left_is_in_its_order(nodes: Installation, page: Page) -> None:
-    page.goto(f"{nodes.url}/#/alerts?filter=namespace%3D%22db%22")
-    first, last = measured(
-        page.get_by_text(ARABIC),
-        """(element) => [0, element.firstChild.length - 1].map((at) => {
-          const range = document.createRange();
-          range.setStart(element.firstChild, at);
-          range.setEnd(element.firstChild, at + 1);
-          return range.getBoundingClientRect().x;
-        })""",
-    )
-    assert first > last

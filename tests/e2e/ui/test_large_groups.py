@@ -41,7 +41,7 @@ def nodes(installation: Installation) -> Installation:
     return installation
 
 
-def test_a_notification_opens_a_large_group_of_which_few_alerts_are_loaded(
+def test_a_notification_opens_a_large_group_with_few_alerts_and_more_are_listed_on_demand(
     nodes: Installation, page: Page
 ) -> None:
     answers: list[Response] = []
@@ -55,15 +55,11 @@ def test_a_notification_opens_a_large_group_of_which_few_alerts_are_loaded(
     expect(page.get_by_role("link", name="Graph").first).to_be_visible()
     expect(page.locator(".alerts tbody")).to_have_count(100)
     assert max(answer.text().count('"fingerprint"') for answer in answers) == 100
-    page.get_by_role("link", name="Silence 1,500 alerts…").click()
-    expect(page.locator(".covers")).to_have_text("Covers 1,500 alerts now: HostDown. See them")
-
-
-def test_more_alerts_of_a_large_group_are_listed_on_demand(nodes: Installation, page: Page) -> None:
-    page.goto(nodes.url + LINK.format("eu"))
     page.get_by_role("button", name="Show 1,000 of 1,500").click()
     expect(page.locator(".alerts tbody")).to_have_count(1000)
     expect(page.get_by_text("These are the worst 1,000.")).to_be_visible()
+    page.get_by_role("link", name="Silence 1,500 alerts…").click()
+    expect(page.locator(".covers")).to_have_text("Covers 1,500 alerts now: HostDown. See them")
 
 
 def test_any_alert_of_a_large_group_is_found_by_its_labels_and_texts(nodes: Installation, page: Page) -> None:

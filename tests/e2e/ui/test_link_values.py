@@ -68,7 +68,7 @@ def read(page: Page, link: str) -> dict:
     return page.evaluate(script, link)
 
 
-def test_a_value_arrives_unchanged_without_an_alert_to_compare_with(
+def test_values_comments_and_receivers_arrive_unchanged_without_an_alert_to_compare_with(
     node: OurAlertmanager, page: Page
 ) -> None:
     page.goto(node.url)
@@ -77,6 +77,17 @@ def test_a_value_arrives_unchanged_without_an_alert_to_compare_with(
             address = read(page, f"#/silences/new?filter={text}&comment=c")
             values = [matcher["value"] for matcher in address["matchers"]]
             assert (values, address["unread"], address["comment"]) == ([value, "Down"], "", "c"), text
+
+    for comment in ("C++ & more, see https://wiki.example.org/#/alerts", "Disk (sda) is full. Look"):
+        for text in (comment, quote(comment), quote_plus(comment)):
+            assert read(page, f"#/silences/new?filter=a%3Db&comment={text}")["comment"] == comment
+    assert read(page, f"#/silences/new?comment={quote('?q=%7Ba%7D')}")["comment"] == "?q=%7Ba%7D"
+    for text, receiver in {r"c\+\+": r"c\+\+", quote_plus(r"db \(EU\) night"): r"db \(EU\) night"}.items():
+        assert read(page, f"#/alerts?receiver={text}")["receiver"] == receiver
+
+    # Of two links in a row, the second counts.
+    address = read(page, '#/alerts?filter={a="b"}/#/silences/new?filter={url="https://x/#/y"}')
+    assert (address["view"], address["matchers"][0]["value"]) == ("new", "https://x/#/y")
 
 
 def test_a_firing_alert_decides_between_the_readings_of_a_value(node: OurAlertmanager, page: Page) -> None:
@@ -96,21 +107,3 @@ def test_the_list_and_a_group_read_a_value_as_the_form_does(
     page.goto(f"{node.url}/#/{view}?filter={filters('a+b')[-1]}")
     expect(page.locator(".row" if view == "alerts" else "main h1")).to_contain_text("Down")
     expect(page.locator("main")).to_contain_text("a+b")
-
-
-def test_a_comment_and_a_receiver_keep_their_signs(node: OurAlertmanager, page: Page) -> None:
-    page.goto(node.url)
-    for comment in ("C++ & more, see https://wiki.example.org/#/alerts", "Disk (sda) is full. Look"):
-        for text in (comment, quote(comment), quote_plus(comment)):
-            assert read(page, f"#/silences/new?filter=a%3Db&comment={text}")["comment"] == comment
-    assert read(page, f"#/silences/new?comment={quote('?q=%7Ba%7D')}")["comment"] == "?q=%7Ba%7D"
-    for text, receiver in {r"c\+\+": r"c\+\+", quote_plus(r"db \(EU\) night"): r"db \(EU\) night"}.items():
-        assert read(page, f"#/alerts?receiver={text}")["receiver"] == receiver
-
-
-def test_of_two_links_in_a_row_the_second_counts_with_all_of_its_value(
-    node: OurAlertmanager, page: Page
-) -> None:
-    page.goto(node.url)
-    address = read(page, '#/alerts?filter={a="b"}/#/silences/new?filter={url="https://x/#/y"}')
-    assert (address["view"], address["matchers"][0]["value"]) == ("new", "https://x/#/y")

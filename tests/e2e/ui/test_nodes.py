@@ -11,7 +11,6 @@ from playwright.sync_api import Browser, Page, expect
 
 from tests.e2e.api import alert, call, matcher
 from tests.e2e.api import silence as silence_of
-from tests.e2e.cluster import StartCluster
 from tests.e2e.node import RestartableNode
 from tests.e2e.settings import config_text
 from tests.support.ports import free_port
@@ -20,7 +19,7 @@ from tests.support.sink import Answer, Sink
 from tests.support.waiting import eventually
 
 from .conftest import PHONE, Visitor
-from .single_nodes import CONFIG, PROXY, await_answer, silence, start
+from .single_nodes import PROXY, await_answer, silence, start
 
 LOST_S = 10
 """Within this time the page must show that its content may be old."""
@@ -35,7 +34,7 @@ def expect_to_miss_it(page: Page) -> None:
     page.clock.resume()
 
 
-def test_a_node_that_goes_away_is_missed_and_what_it_says_when_it_is_back_is_shown(
+def test_a_node_that_goes_away_is_missed_and_when_it_is_back_shows_its_news_and_the_gap(
     programs: Programs, visitor: Visitor
 ) -> None:
     node = start(programs)
@@ -45,6 +44,7 @@ def test_a_node_that_goes_away_is_missed_and_what_it_says_when_it_is_back_is_sho
     page = visitor.open(node.api.base_url)
     expect(page.locator(".row")).to_have_count(1)
     expect(page.locator("#freshness")).to_have_text("Live")
+    call("GET", f"{node.api.base_url}/api/v2/history")  # A query has the node write what it has.
     node.kill()
     expect_to_miss_it(page)
     expect(page.locator(".row")).to_have_count(1)  # the last that is known stays
@@ -53,6 +53,11 @@ def test_a_node_that_goes_away_is_missed_and_what_it_says_when_it_is_back_is_sho
     node.api.post_alerts(alert("one"), alert("two"))
     expect(page.locator(".row")).to_have_count(2)
     expect(page.locator("#freshness")).to_have_text("Live")
+    page.get_by_role("link", name="History").click()
+    expect(page.locator("#view")).to_contain_text(
+        re.compile(r"The history has a gap .* \(the node was killed")
+    )
+    expect(page.locator(".time-line .unrecorded.gap")).to_have_count(1)
 
 
 def test_what_is_done_in_one_tab_is_seen_in_the_other_and_disturbs_nobody_who_writes(
@@ -215,25 +220,6 @@ def test_with_a_password_the_page_works_as_without(
     assert visitor.errors == []
 
 
-def test_a_silence_set_at_one_of_three_nodes_shows_at_the_others(
-    start_cluster: StartCluster, visitor: Visitor
-) -> None:
-    """The views are those that the pictures of the article show."""
-    cluster = start_cluster(["amfast"] * 3, CONFIG)
-    cluster.post_alert(alert("one"))
-    one, other, third = (visitor.open(node.api.base_url) for node in cluster)
-    expect(third.locator(".row")).to_have_count(1)
-    other.goto(f"{cluster[1].api.base_url}/#/silences")
-    expect(other.locator(".none")).to_be_visible()
-    silence(one, "one", "for%20all")
-    expect(other.locator(".silences li")).to_contain_text("for all")
-    expect(third.locator(".row")).to_have_count(0)
-    third.get_by_role("link", name="Status").click()
-    expect(third.locator(".picture li")).to_have_count(3)
-    expect(third.locator(".cluster")).not_to_contain_text("this node")
-    assert visitor.errors == []
-
-
 def test_an_alert_that_expires_does_not_read_as_a_recovery(
     programs: Programs, visitor: Visitor, sink: Sink
 ) -> None:
@@ -245,17 +231,3 @@ def test_an_alert_that_expires_does_not_read_as_a_recovery(
     eventually(lambda: "expiry" in call("GET", ends)[1], "the alert has expired")
     page = visitor.open(f"{node.api.base_url}/#/history")
     expect(page.locator(".entries")).to_contain_text("1 alert expired, without a resolution from the sender")
-
-
-def test_the_history_names_the_time_in_which_the_node_was_down(programs: Programs, page: Page) -> None:
-    node = start(programs)
-    eventually(node.api.is_ready, "the node is ready")
-    call("GET", f"{node.api.base_url}/api/v2/history")  # A query has the node write what it has.
-    node.kill()
-    node.start()
-    eventually(node.api.is_ready, "the node is back")
-    page.goto(f"{node.api.base_url}/#/history")
-    expect(page.locator("#view")).to_contain_text(
-        re.compile(r"The history has a gap .* \(the node was killed")
-    )
-    expect(page.locator(".time-line .unrecorded.gap")).to_have_count(1)

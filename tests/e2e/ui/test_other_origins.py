@@ -1,7 +1,7 @@
 """What a page of another origin achieves in a real browser.
 
-Browsers say more about a request to the loopback than about one to a plain HTTP server elsewhere. So each case is also
-tried under a host name, which only the browser resolves.
+Browsers say more about a request to the loopback than about one to a plain HTTP server elsewhere. So what does not
+depend on a flag is also tried under a host name, which only the browser resolves.
 """
 
 from pathlib import Path
@@ -19,7 +19,7 @@ from tests.support.programs import Programs, real_program
 
 from .single_nodes import PROXY, await_answer, silence, start
 
-pytestmark = pytest.mark.parametrize("host", ["127.0.0.1", NAMED_HOST])
+BOTH_HOSTS = pytest.mark.parametrize("host", ["127.0.0.1", NAMED_HOST])
 
 SEND = """async ([url, method, body, more]) => {
   const headers = body ? { "Content-Type": "application/json" } : {};
@@ -58,6 +58,7 @@ def make_and_expire(page: Page, base: str) -> None:
     assert send(page, f"{base}/api/v2/silence/{made}", "DELETE", credentials="include")[0] == 200
 
 
+@BOTH_HOSTS
 def test_a_foreign_page_neither_reads_nor_silences(
     programs: Programs, visitor, tmp_path: Path, host: str
 ) -> None:
@@ -72,6 +73,7 @@ def test_a_foreign_page_neither_reads_nor_silences(
     assert "--web.cors.origin" in node.program.log_tail
 
 
+@BOTH_HOSTS
 def test_a_foreign_page_does_not_reload_with_the_password_that_the_browser_remembers(
     programs: Programs, browser: Browser, tmp_path: Path, host: str
 ) -> None:
@@ -93,27 +95,28 @@ def test_a_foreign_page_does_not_reload_with_the_password_that_the_browser_remem
 
 
 def test_a_page_of_an_allowed_origin_makes_and_expires_silences(
-    programs: Programs, visitor, tmp_path: Path, host: str
+    programs: Programs, visitor, tmp_path: Path
 ) -> None:
     port = free_port()
-    node = start(programs, f"--web.cors.origin=http://{host}:{port}")
+    node = start(programs, f"--web.cors.origin=http://{NAMED_HOST}:{port}")
     await_answer(node.api.base_url)
     proxy(programs, tmp_path, port, node)
-    make_and_expire(visitor.open(f"http://{host}:{port}/"), f"http://{host}:{node.http_port}")
+    make_and_expire(visitor.open(f"http://{NAMED_HOST}:{port}/"), f"http://{NAMED_HOST}:{node.http_port}")
 
 
 def test_a_page_that_an_expression_allows_sends_any_header_but_no_credentials(
-    programs: Programs, visitor, tmp_path: Path, host: str
+    programs: Programs, visitor, tmp_path: Path
 ) -> None:
     node, port = start(programs, "--web.cors.origin=.*"), free_port()
     await_answer(node.api.base_url)
     proxy(programs, tmp_path, port, node)
-    page, base = visitor.open(f"http://{host}:{port}/"), f"http://{host}:{node.http_port}/api/v2"
+    page, base = visitor.open(f"http://127.0.0.1:{port}/"), f"http://127.0.0.1:{node.http_port}/api/v2"
     made = send(page, f"{base}/silences", "POST", SILENCE)[1].split('"')[3]
     assert send(page, f"{base}/silence/{made}", "DELETE", credentials="include")[0] == -1
     assert send(page, f"{base}/silence/{made}", "DELETE", headers={"traceparent": "00"})[0] == 200
 
 
+@BOTH_HOSTS
 def test_a_page_with_a_proxy_of_its_own_needs_no_flag(
     programs: Programs, visitor, tmp_path: Path, host: str
 ) -> None:
@@ -124,6 +127,7 @@ def test_a_page_with_a_proxy_of_its_own_needs_no_flag(
     make_and_expire(visitor.open(f"http://{host}:{port}/"), "/on/call")
 
 
+@BOTH_HOSTS
 def test_the_page_of_the_node_silences_behind_a_proxy_of_which_the_node_knows_nothing(
     programs: Programs, visitor, tmp_path: Path, host: str
 ) -> None:

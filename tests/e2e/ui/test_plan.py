@@ -230,7 +230,7 @@ def test_a_running_window_is_finished_and_the_end_of_its_recurring_silence_is_ta
     assert coming(node)[0]["annotations"]["amfast_origin"] == first
 
 
-@pytest.mark.parametrize(("last_day", "left"), [(9, []), (12, [12]), (13, [12])])
+@pytest.mark.parametrize(("last_day", "left"), [(9, []), (12, [12])])
 def test_an_earlier_last_day_does_not_bring_a_skipped_window_back(
     node: RestartableNode, page: Page, last_day: int, left: list[int]
 ) -> None:

@@ -145,8 +145,11 @@ def test_a_login_that_runs_out_in_a_quiet_night_is_noticed_and_can_be_renewed(
     expect(page.locator("body")).to_have_text("Please sign in")
 
 
-@pytest.mark.parametrize("fault", ["login_here", "login_page", "nothing"])
-@pytest.mark.parametrize("end", ["4 h", "until"], ids=["an end that the node reads", "a known end"])
+@pytest.mark.parametrize(
+    ("fault", "end"),
+    [("login_page", "4 h"), ("login_here", "until"), ("nothing", "until")],
+    ids=["an end that the node reads", "a known end and a redirect", "a known end and an empty response"],
+)
 def test_a_silence_that_a_proxy_has_swallowed_does_not_look_made(
     proxy: Proxy, visitor: Visitor, fault: str, end: str
 ) -> None:

@@ -82,16 +82,6 @@ def expect_refusal(node: OurAlertmanager, page: Page, label: str, message: str) 
     assert silences(node) == []
 
 
-def test_a_matcher_that_was_typed_and_not_added_is_counted_and_silenced(
-    node: OurAlertmanager, page: Page
-) -> None:
-    page.goto(node.url + FORM)
-    page.get_by_label("Another matcher").fill('instance="db1"')
-    expect(page.locator(".covers")).to_contain_text("Covers 1 alert")
-    send(page)
-    assert labels_of(made(node, page)) == {"alertname": "DiskFull", "instance": "db1"}
-
-
 def test_the_only_matcher_needs_no_add_and_enter_in_another_field_sends_it(
     node: OurAlertmanager, page: Page
 ) -> None:
@@ -111,6 +101,7 @@ def test_a_silence_that_is_edited_or_made_again_gets_the_typed_matcher_and_keeps
         node.expire_silence(known)
     page.goto(f"{node.url}/#/silences/{known}/edit")
     page.get_by_label("Another matcher").fill("instance=db1")
+    expect(page.locator(".covers")).to_contain_text("Covers 1 alert")
     send(page)
     silence = made(node, page)
     assert labels_of(silence) == {"alertname": "DiskFull", "instance": "db1"}
@@ -358,7 +349,12 @@ def test_the_matchers_of_a_link_arrive_all_and_unchanged(node: OurAlertmanager, 
     assert dict(zip(LINKS, page.evaluate(read, list(LINKS)), strict=True)) == LINKS
 
 
-def test_what_cannot_be_read_of_a_link_has_to_be_corrected(node: OurAlertmanager, page: Page) -> None:
+def test_a_link_that_is_read_in_part_offers_no_silence_and_has_to_be_corrected_in_the_form(
+    node: OurAlertmanager, page: Page
+) -> None:
+    page.goto(f"{node.url}/#/alerts?filter=alertname%3DDiskFull,db1")
+    expect(page.locator(".row")).to_have_count(1)
+    expect(page.get_by_role("link", name="Silence these")).to_have_count(0)
     cut_off = '{alertname="DiskFull",'
     for text, unread in {cut_off: cut_off, '{alertname="DiskFull", instance:db1}': "instance:db1"}.items():
         page.goto(f"{node.url}/#/silences/new?filter={quote(text)}")
@@ -421,14 +417,6 @@ def test_a_silence_after_a_search_by_a_word_needs_consent_only_where_it_covers_m
     expect(page.locator("form.silence")).to_contain_text("matches your search for disk")
     send(page)
     assert labels_of(made(node, page)) == {"alertname": "DiskFull"}
-
-
-def test_alerts_of_a_link_that_was_read_in_part_are_not_offered_for_a_silence(
-    node: OurAlertmanager, page: Page
-) -> None:
-    page.goto(f"{node.url}/#/alerts?filter=alertname%3DDiskFull,db1")
-    expect(page.locator(".row")).to_have_count(1)
-    expect(page.get_by_role("link", name="Silence these")).to_have_count(0)
 
 
 def test_a_late_reading_does_not_replace_an_end_that_is_being_typed(

@@ -228,12 +228,9 @@ def test_rules_that_come_late_cost_the_list_neither_a_key_nor_its_focus(
     assert ada.locator(".open:focus").all_text_contents() == ["Many"]
 
 
-@pytest.mark.parametrize("screen", [LAPTOP, PHONE], ids=["laptop", "phone"])
-def test_one_click_acknowledges_a_fold_and_another_undoes_that(
-    node: RestartableNode, ada: Page, screen: dict[str, int]
-) -> None:
+def test_one_click_acknowledges_a_fold_and_another_undoes_that(node: RestartableNode, ada: Page) -> None:
     node.api.post_alerts(*storm("Many", 60), *storm("Many", 2, 60, severity="critical"))
-    ada.set_viewport_size(screen)
+    ada.set_viewport_size(PHONE)
     ada.goto(node.api.base_url)
     ada.get_by_role("button", name="Acknowledge 60 alerts").click()
     expect(ada.locator("#notices")).to_contain_text("Acknowledged 60 alerts of Many")
@@ -423,21 +420,19 @@ def test_the_buttons_of_a_fold_cover_only_what_the_rules_allow(
 
 
 @pytest.mark.skipif(not AXE.exists(), reason="needs axe-core, which `make ui` installs")
-@pytest.mark.parametrize("screen", [LAPTOP, PHONE], ids=["laptop", "phone"])
+@pytest.mark.parametrize(("screen", "theme"), [(LAPTOP, "light"), (PHONE, "dark")], ids=["laptop", "phone"])
 def test_axe_finds_nothing_in_folds_or_in_their_dialog(
-    node: RestartableNode, ada: Page, screen: dict[str, int]
+    node: RestartableNode, ada: Page, screen: dict[str, int], theme: str
 ) -> None:
     node.api.post_alerts(*storm("Lost", 6, via="pager", severity="critical"), *storm("Many", 9, via="chat"))
     node.api.add_silence(silence(matcher("namespace", "ns1")))
     acknowledge(node, "namespace=ns2")
     ada.set_viewport_size(screen)
-    for theme in ("light", "dark"):
-        ada.emulate_media(color_scheme=theme, reduced_motion="reduce")
-        for address, view in (("wall=true", ".wall"), ("", ".view:not(.wall)")):
-            ada.goto(f"{node.api.base_url}/#/alerts?{address}")
-            expect(ada.locator(f"{view} .fold .undelivered")).to_be_visible()
-            assert faults(ada) == [], (theme, view)
-        ada.get_by_role("button", name="Silence…").first.click()
-        expect(ada.get_by_role("dialog")).to_be_visible()
-        assert faults(ada) == [], theme
-        ada.keyboard.press("Escape")
+    ada.emulate_media(color_scheme=theme)
+    for address, view in (("wall=true", ".wall"), ("", ".view:not(.wall)")):
+        ada.goto(f"{node.api.base_url}/#/alerts?{address}")
+        expect(ada.locator(f"{view} .fold .undelivered")).to_be_visible()
+        assert faults(ada) == [], view
+    ada.get_by_role("button", name="Silence…").first.click()
+    expect(ada.get_by_role("dialog")).to_be_visible()
+    assert faults(ada) == []

@@ -18,6 +18,8 @@ READ = """async ([now, cases]) => {
   const found = await Promise.all(cases.map(([text, side]) => readTime(text, side)));
   return found.map((one) => (one instanceof Date ? one.getTime() : one));
 }"""
+ONE_OF_EACH_ZONE = list({block["zone"]: block for block in reversed(TABLE["times"])}.values())
+"""The page only passes the zone on. ``tests/unit/web/test_typed_time.py`` has a node read the whole table."""
 
 
 @pytest.fixture(scope="module")
@@ -35,7 +37,7 @@ def read(browser: Browser, node: OurAlertmanager, zone: str, now: str, cases: li
         return list(page.evaluate(READ, [now, cases]))
 
 
-@pytest.mark.parametrize("block", TABLE["times"], ids=lambda block: block["now"])
+@pytest.mark.parametrize("block", ONE_OF_EACH_ZONE, ids=lambda block: block["now"])
 def test_a_time_has_one_meaning_or_is_refused(browser: Browser, node: OurAlertmanager, block: Any) -> None:
     found = read(browser, node, block["zone"], block["now"], block["cases"])
     for (text, side, expected), one in zip(block["cases"], found, strict=True):

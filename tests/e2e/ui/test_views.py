@@ -236,7 +236,9 @@ def test_values_of_100_kb_leave_every_view_in_shape(nodes: Installation, page: P
     nodes.post_alerts([long | {"endsAt": datetime.now(UTC).isoformat()}])
 
 
-def test_a_group_says_how_many_of_its_alerts_are_silenced(nodes: Installation, page: Page) -> None:
+def test_a_group_says_how_many_alerts_are_silenced_and_its_history_tells_them_apart(
+    nodes: Installation, page: Page
+) -> None:
     times = {
         "startsAt": datetime.now(UTC).isoformat(),
         "endsAt": (datetime.now(UTC) + timedelta(hours=1)).isoformat(),
@@ -246,18 +248,11 @@ def test_a_group_says_how_many_of_its_alerts_are_silenced(nodes: Installation, p
     page.goto(nodes.url)
     page.get_by_text("DiskWillFill", exact=True).click()
     expect(page.locator(".by")).to_contain_text("1 of 2 silenced by mara until")
-    nodes.expire_silence(known)
-
-
-def test_what_has_happened_names_each_alert_by_what_it_has_of_its_own(
-    nodes: Installation, page: Page
-) -> None:
-    page.goto(nodes.url)
-    page.get_by_text("DiskWillFill", exact=True).click()
     fired = page.locator(".history li.fired")
     expect(fired).to_contain_text("2 alerts fired")
     expect(fired).to_contain_text("instance a")
     expect(fired).to_contain_text("instance b")
+    nodes.expire_silence(known)
 
 
 def test_a_notification_links_to_its_group(nodes: Installation, page: Page) -> None:
@@ -342,7 +337,9 @@ LINKS = {
 """Every form of a link that is met in public, and what it means."""
 
 
-def test_links_are_read_in_all_the_ways_in_which_they_are_written(nodes: Installation, page: Page) -> None:
+def test_links_are_read_in_all_the_ways_in_which_they_are_written_and_open_their_views(
+    nodes: Installation, page: Page
+) -> None:
     page.goto(nodes.url)
     read = """async (links) => {
       const { readAddress } = await import("/page/common/address.js");
@@ -351,9 +348,6 @@ def test_links_are_read_in_all_the_ways_in_which_they_are_written(nodes: Install
     }"""
     found = dict(zip(LINKS, map(tuple, page.evaluate(read, list(LINKS))), strict=True))
     assert found == LINKS
-
-
-def test_each_link_opens_its_view_with_what_it_asks_for(nodes: Installation, page: Page) -> None:
     for link, (view, matchers) in LINKS.items():
         if view in ("alerts", "new"):
             page.goto(f"{nodes.url}/{link}")
