@@ -130,6 +130,10 @@ def test_a_node_with_passwords_answers_its_peers_only_over_tls(
         assert ["gossip has no TLS" in one["reason"] for one in unasked] == ([] if has_tls else [True])
     assert ("gossip has no TLS" in tool(capsysbinary, with_password, "history")[2]) != has_tls
 
+    status, words = (0, "all is well") if has_tls else (3, "reports only with --cluster.tls-config")
+    eventually(lambda: words in tool(capsysbinary, asking.address, "cluster")[1], words)
+    assert tool(capsysbinary, asking.address, "cluster")[0] == status
+
 
 def test_a_node_that_asks_for_certificates_does_not_answer_its_peers_without_tls(
     programs: Programs, tmp_path: Path

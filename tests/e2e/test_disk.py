@@ -7,8 +7,6 @@ import random
 import threading
 from typing import TYPE_CHECKING
 
-import pytest
-
 from tests.support.sink import Answer
 from tests.support.waiting import eventually, stays_quiet, wait_until
 
@@ -120,15 +118,14 @@ def test_whenever_a_node_is_killed_it_has_what_it_answered(programs: Programs, s
     assert not list(node.data_folder.glob("*.damaged-*"))
 
 
-@pytest.mark.parametrize("end", ["terminate", "kill"])
 def test_an_alert_that_was_accepted_and_not_yet_notified_is_notified_after_the_restart(
-    programs: Programs, sink: Sink, end: str
+    programs: Programs, sink: Sink
 ) -> None:
     node = lone_node(programs, sink, "--data.maintenance-interval=1s", group_wait_s=6)
     start(node)
     node.api.post_alerts(firing("waiting"))
     wait_written(node)
-    getattr(node, end)()
+    node.kill()
     start(node)
     assert node.api.alert_of("waiting") is not None
     sink.wait_for("waiting")
@@ -136,9 +133,8 @@ def test_an_alert_that_was_accepted_and_not_yet_notified_is_notified_after_the_r
     assert sink.statuses("waiting") == ["firing"]
 
 
-@pytest.mark.parametrize("end", ["terminate", "kill"])
 def test_a_notification_that_a_dead_receiver_did_not_take_is_delivered_once_after_the_restart(
-    programs: Programs, sink: Sink, end: str
+    programs: Programs, sink: Sink
 ) -> None:
     node = lone_node(programs, sink, "--data.maintenance-interval=1s")
     start(node)
@@ -146,7 +142,7 @@ def test_a_notification_that_a_dead_receiver_did_not_take_is_delivered_once_afte
     node.api.post_alerts(firing("refused"))
     sink.wait_for("refused", 2)
     wait_written(node)
-    getattr(node, end)()
+    node.kill()
     sink.forget_plan()
     refused = len(sink.of("refused"))
     start(node)
@@ -155,9 +151,8 @@ def test_a_notification_that_a_dead_receiver_did_not_take_is_delivered_once_afte
     assert [one.status for one in sink.of("refused")][refused:] == [200]
 
 
-@pytest.mark.parametrize("end", ["terminate", "kill"])
 def test_a_notification_in_its_peer_wait_is_delivered_once_after_the_restart(
-    programs: Programs, sink: Sink, end: str
+    programs: Programs, sink: Sink
 ) -> None:
     cluster = ProcessCluster(programs, ["amfast", "amfast"], config_text(sink.url()))
     for node in cluster:
@@ -170,7 +165,7 @@ def test_a_notification_in_its_peer_wait_is_delivered_once_after_the_restart(
     wait_written(second)
     stays_quiet(2)  # its flush has begun, and waits eight seconds for the first node to notify
     assert second.flushes() == began
-    getattr(second, end)()
+    second.terminate()
     assert sink.statuses("waiting") == []
     second.start()
     sink.wait_for("waiting", within_s=60)

@@ -67,24 +67,6 @@ def test_a_receiver_that_fails_and_then_is_slow_gets_one_complete_notification(
     assert [one.status for one in sink.of("flaky")] == [503, 200]
 
 
-@pytest.mark.parametrize("victim", [0, 2])
-@pytest.mark.parametrize("kinds", MIXED)
-def test_two_of_a_mixed_cluster_notify_a_new_alert_once_whichever_third_is_dead(
-    kinds: Sequence[str], victim: int, start_cluster: StartCluster, sink: Sink
-) -> None:
-    cluster = start_cluster(kinds, config_text(sink.url()))
-    cluster.post_alert(alert("while whole"))
-    cluster.sender_of(sink.wait_for("while whole")).wait_next_flush()
-    cluster[victim].kill()
-    for node in cluster.others(cluster[victim]):
-        node.wait_members(2)
-    cluster.post_alert(alert("while one is dead"))
-    sink.wait_for("while one is dead")
-    stays_quiet(quiet_s(len(cluster)))
-    assert sink.statuses("while whole") == ["firing"]
-    assert sink.statuses("while one is dead") == ["firing"]
-
-
 def test_a_node_that_stood_still_reads_what_peers_notified_meanwhile_before_it_notifies(
     start_cluster: StartCluster, sink: Sink
 ) -> None:

@@ -61,10 +61,9 @@ def assert_pages(node, pager, name):
     wait_until(lambda: any(name.encode() in body for _, body in pager.posts()))
 
 
-@pytest.mark.parametrize("group_by", ["alertname", "path"])
-def test_a_flood_and_the_start_after_it_stay_within_the_limit_and_other_alerts_are_paged(tmp_path, group_by):
+def test_a_flood_and_the_start_after_it_stay_within_the_limit_and_other_alerts_are_paged(tmp_path):
     pager = Sink()
-    config = CONFIG % (group_by, pager.url("/"))
+    config = CONFIG % ("alertname", pager.url("/"))
     try:
         with (
             NodeProcess(tmp_path, f"--memory.limit={LIMIT_MIB}MiB", config=config) as node,

@@ -3,19 +3,15 @@
 import json
 from typing import TYPE_CHECKING
 
-import bcrypt
 import pytest
 
 from amfast.programs.tool.__main__ import main
-from tests.support.certificates import Authority, tls_file
 from tests.support.waiting import eventually
 
 from .node import RestartableNode
 from .settings import config_text
 
 if TYPE_CHECKING:
-    from pathlib import Path
-
     from tests.support.programs import Programs
 
 CONFIG = config_text("http://127.0.0.1:1/")
@@ -61,26 +57,3 @@ def test_the_exit_status_says_whether_all_is_well(programs: Programs, capsysbina
     assert status == 2
     assert [second.gossip_address, "b", "lost", "-", "-", "-"] in map(str.split, text.splitlines())
     assert cluster(capsysbinary, first, "show") == (0, "Cluster Status:  ready\nNode Name:       a\n")
-
-
-@pytest.mark.parametrize("has_tls", [False, True])
-def test_a_node_with_passwords_reports_only_over_tls(
-    has_tls: bool, programs: Programs, tmp_path: Path, capsysbinary
-) -> None:
-    flags = [AT_ONCE]
-    if has_tls:
-        authority = Authority(tmp_path)
-        file = tls_file(tmp_path, "both", trusted=authority.file, pair=authority.sign("both"))
-        flags.append(f"--cluster.tls-config={file}")
-    web = tmp_path / "web.yml"
-    web.write_text(f"basic_auth_users: {{me: '{bcrypt.hashpw(b'secret', bcrypt.gensalt(4)).decode()}'}}")
-    asked = RestartableNode(programs, "open", "amfast", CONFIG, flags=flags)
-    asked.start()
-    asked.wait_ready(1)
-    RestartableNode(
-        programs, "protected", "amfast", CONFIG, flags=[*flags, f"--web.config.file={web}"]
-    ).start([asked.gossip_address])
-    asked.wait_ready(2)
-    expected = (0, "all is well") if has_tls else (3, "reports only with --cluster.tls-config")
-    eventually(lambda: expected[1] in cluster(capsysbinary, asked)[1], expected[1])
-    assert cluster(capsysbinary, asked)[0] == expected[0]

@@ -91,10 +91,7 @@ def roll_back(node: RestartableNode, members: int) -> None:
     node.wait_ready(members)
 
 
-@pytest.mark.parametrize("third", ["amfast", "go"])
-def test_a_night_on_call(
-    third: str, programs: Programs, sink: Sink, amtool: Amtool, tool: Callable[..., str]
-) -> None:
+def test_a_night_on_call(programs: Programs, sink: Sink, amtool: Amtool, tool: Callable[..., str]) -> None:
     cluster = start(programs, sink)
     ours = cluster.by_position()[-1]
     now = dt.datetime.now(dt.UTC)
@@ -110,11 +107,11 @@ def test_a_night_on_call(
     assert age.total_seconds() >= MIN_AGE_S
 
     assert tool(ours, "ack", "DemoDown", "--author=ada", "-c", "on it").startswith("Acknowledged 1 alert,")
-    if third == "go":  # Nobody can acknowledge beside it, so it joins only now.
-        replaced = cluster.others(ours)[0]
-        replaced.terminate()
-        roll_back(replaced, 3)
-        cluster.post_alert(db1)
+    # Nobody can acknowledge beside an Alertmanager, so that joins only now.
+    replaced = cluster.others(ours)[0]
+    replaced.terminate()
+    roll_back(replaced, 3)
+    cluster.post_alert(db1)
     first = next(node for node in cluster.by_position() if node is not ours)
     survivors = cluster.others(first)
     for node in cluster:

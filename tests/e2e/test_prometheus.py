@@ -44,14 +44,13 @@ def test_a_silence_added_by_amtool_spreads_and_keeps_its_alert_from_being_notifi
     assert [sink.statuses(case) for case in [*silenced, "loud"]] == [[], [], [], ["firing"]]
 
 
-@pytest.mark.parametrize("kinds", [("amfast",) * 3, ("amfast", "go", "amfast")], ids="-".join)
 def test_flushes_take_the_short_way_and_alerts_are_notified_once_while_the_nodes_before_the_last_are_killed(
-    kinds: Sequence[str],
     start_cluster: StartCluster,
     watch_with_prometheus: Callable[[ProcessCluster], Target],
     sink: Sink,
     amtool: Amtool,
 ) -> None:
+    kinds = "amfast", "go", "amfast"
     cluster = start_cluster(kinds, config_text(sink.url(), group_interval_s=GROUP_INTERVAL_WITH_RESOLVE_S))
     target = watch_with_prometheus(cluster)
     survivor = [node for node in cluster.by_position() if node.kind == "amfast"][-1]

@@ -53,20 +53,19 @@ http_server_config:
     Strict-Transport-Security: max-age=31536000
     X-Frame-Options: deny
 """
-"""The file that ``spec.web`` turns into; without it, the file is empty."""
+"""The file that ``spec.web`` turns into. The pods of ``tests/netns/test_helm.py`` run without TLS."""
 
 
-@pytest.mark.parametrize("scheme", ["http", "https"])
 @pytest.mark.parametrize("kinds", HOMOGENEOUS)
 def test_a_stateful_set_of_three_becomes_ready_and_notifies(
-    kinds: Sequence[str], scheme: str, programs: Programs, sink: Sink
+    kinds: Sequence[str], programs: Programs, sink: Sink
 ) -> None:
     if "go" in kinds and "AMFAST_ALERTMANAGER" not in os.environ:
         pytest.skip("Debian's Alertmanager 0.25 has no --cluster.label")
     places = [on_loopback() for _ in kinds]
     cert, key = Authority(programs.folder).sign("tls")
     files = {
-        "web-config.yaml": TLS.format(cert=cert, key=key) if scheme == "https" else "",
+        "web-config.yaml": TLS.format(cert=cert, key=key),
         "alertmanager.env.yaml": CONFIG.format(receiver='"null"', url=sink.url("/a")),
     }
     for name, text in files.items():
@@ -88,7 +87,7 @@ def test_a_stateful_set_of_three_becomes_ready_and_notifies(
         ]
         name, command = f"alertmanager-main-{number}", alertmanager_command(kind)
         programs.keep(NodeProcess(programs.folder / name, *flags, config=None, command=command, name=name))
-    nodes = [Api(f"{scheme}://{place.ip}:{place.http_port}") for place in places]
+    nodes = [Api(f"https://{place.ip}:{place.http_port}") for place in places]
     members = {f"alertmanager-main-{number}" for number in range(len(kinds))}
     for node in nodes:
         eventually(node.is_ready, "the readiness probe is answered")

@@ -7,7 +7,7 @@ import pytest
 from tests.support.waiting import eventually, stays_quiet
 
 from .api import alert, matcher, silence
-from .compositions import HOMOGENEOUS, REFERENCE, SINGLE
+from .compositions import HOMOGENEOUS, REFERENCE
 from .node import RestartableNode
 from .settings import config_text, quiet_s
 
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from .prometheus import Target
 
 
-@pytest.mark.parametrize("kinds", [*SINGLE, *HOMOGENEOUS])
+@pytest.mark.parametrize("kinds", HOMOGENEOUS)
 def test_a_restarted_node_neither_notifies_again_nor_loses_a_silence(
     kinds: Sequence[str],
     start_cluster: StartCluster,

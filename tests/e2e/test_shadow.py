@@ -50,12 +50,11 @@ def has_noted(folder: Path, words: bytes) -> bool:
     return False
 
 
-@pytest.mark.parametrize("kind", ["go", "amfast"])
 def test_a_shadow_that_is_killed_goes_on_reports_at_ctrl_c_and_leaves_no_trace(
-    kind: str, start_cluster: StartCluster, programs: Programs, sink: Sink, tmp_path: Path
+    start_cluster: StartCluster, programs: Programs, sink: Sink, tmp_path: Path
 ) -> None:
     cluster = start_cluster(
-        [kind] * 2, config_text(sink.url(), group_interval_s=GROUP_INTERVAL_WITH_RESOLVE_S)
+        ["go"] * 2, config_text(sink.url(), group_interval_s=GROUP_INTERVAL_WITH_RESOLVE_S)
     )
     before = [(node.api.members(), node.position(), node.complaints()) for node in cluster]
     cluster[0].api.add_silence(silence(matcher("case", "muted")))

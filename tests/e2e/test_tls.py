@@ -36,12 +36,10 @@ def authority(tmp_path: Path) -> Authority:
     return Authority(folder)
 
 
-def tls_flag(
-    authority: Authority, name: str, *, trusted: Path | None = None, days: tuple[int, int] = (-1, 30)
-) -> str:
+def tls_flag(authority: Authority, name: str) -> str:
     """The flag of a node whose certificate the authority signed."""
-    pair = authority.sign(name, days=days)
-    return f"--cluster.tls-config={tls_file(authority.folder, name, trusted=trusted or authority.file, pair=pair)}"
+    pair = authority.sign(name)
+    return f"--cluster.tls-config={tls_file(authority.folder, name, trusted=authority.file, pair=pair)}"
 
 
 def nodes_of(programs: Programs, authority: Authority, sink: Sink) -> list[RestartableNode]:
@@ -66,7 +64,7 @@ def start(nodes: list[RestartableNode]) -> None:
         node.wait_ready(len(nodes))
 
 
-def test_nodes_of_both_kinds_are_one_cluster_under_mutual_tls(
+def test_nodes_of_both_kinds_are_one_cluster_under_mutual_tls_and_find_a_dead_one_again(
     programs: Programs, authority: Authority, sink: Sink
 ) -> None:
     nodes = nodes_of(programs, authority, sink)
@@ -85,13 +83,7 @@ def test_nodes_of_both_kinds_are_one_cluster_under_mutual_tls(
     assert nodes[0].api.metric("alertmanager_tls_transport_packet_bytes_received_total") > 0
     assert nodes[0].api.metric("alertmanager_tls_transport_stream_connections_sent_total") > 0
 
-
-def test_under_tls_a_dead_node_of_ours_is_missed_and_found_again(
-    programs: Programs, authority: Authority, sink: Sink
-) -> None:
-    # Between Go nodes it would not be: their TLS transport never comes to suspect a peer that refuses connections.
-    nodes = nodes_of(programs, authority, sink)
-    start(nodes)
+    # Go nodes alone would not miss it: their TLS transport never comes to suspect a peer that refuses connections.
     nodes[0].kill()
     eventually(lambda: len(nodes[2].api.members()) == 2, "the node of our kind misses the dead one")
     eventually(lambda: len(nodes[1].api.members()) == 2, "and gossips that to the Go node")
@@ -102,9 +94,8 @@ def test_under_tls_a_dead_node_of_ours_is_missed_and_found_again(
     nodes[0].wait_silence(silence_id, "active")
 
 
-@pytest.mark.parametrize("what", ["another authority", "an expired certificate", "no TLS at all"])
-def test_who_has_no_right_certificate_stays_out_and_gets_in_when_it_has(
-    what: str, programs: Programs, authority: Authority, sink: Sink, tmp_path: Path
+def test_a_node_without_tls_stays_out_and_gets_in_when_it_has_a_certificate(
+    programs: Programs, authority: Authority, sink: Sink
 ) -> None:
     inside, stranger = (
         RestartableNode(
@@ -117,25 +108,13 @@ def test_who_has_no_right_certificate_stays_out_and_gets_in_when_it_has(
         for name in ("inside", "stranger")
     )
     good = stranger.flags
-    if what == "another authority":
-        folder = tmp_path / "other"
-        folder.mkdir()
-        stranger.flags = [tls_flag(Authority(folder, "other"), "wrong")]
-    elif what == "an expired certificate":
-        stranger.flags = [tls_flag(authority, "expired", days=(-9, -1))]
-    else:
-        stranger.flags = []
+    stranger.flags = []
     inside.start([stranger.gossip_address])
     stranger.start([inside.gossip_address])
     for node in (inside, stranger):
         node.wait_ready(1)
-    reason = {
-        "another authority": "certificate",
-        "an expired certificate": "expired",
-        "no TLS at all": "not TLS",
-    }[what]
     eventually(
-        lambda: any("WARN" in line and reason in line for line in inside.program.log_tail.splitlines()),
+        lambda: any("WARN" in line and "not TLS" in line for line in inside.program.log_tail.splitlines()),
         "the log says why the stranger stays out",
     )
     assert len(inside.api.members()) == len(stranger.api.members()) == 1

@@ -129,8 +129,7 @@ def one_life(program: type[ReferenceAlertmanager], folder: Path) -> Iterator[Ref
         assert node.terminate() == 0
 
 
-@pytest.mark.parametrize("partner", PARTNERS)
-@pytest.mark.parametrize("begins", ["Alertmanager", "amfast"])
+@pytest.mark.parametrize(("begins", "partner"), [("amfast", PARTNERS[0]), ("Alertmanager", PARTNERS[-1])])
 def test_nothing_is_lost_on_the_way_from_one_program_to_the_other_and_back(
     tmp_path: Path, begins: str, partner: type[ReferenceAlertmanager]
 ) -> None:

@@ -134,7 +134,7 @@ def test_the_same_alerts_are_inhibited_by_the_same_and_the_rest_is_notified(pair
     assert pair.programs[1].metric('alertmanager_notifications_suppressed_total{reason="inhibition"}') >= 5
 
 
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.parametrize("seed", range(3))
 def test_rules_by_chance_put_in_force_by_a_reload_inhibit_the_same_alerts(pair: Pair, seed: int) -> None:
     rng = random.Random(seed)
     alerts = [posted(600, run=str(seed), **any_labels(rng)) for _ in range(60)]

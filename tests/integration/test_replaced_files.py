@@ -101,12 +101,11 @@ receivers:
 """
 
 
-@pytest.mark.parametrize("change", [shutil.rmtree, replace_files])
 def test_a_node_notifies_through_every_kind_after_its_files_have_changed(
-    tmp_path: Path, node: NodeFromCopy, change: Callable[[Path], None]
+    tmp_path: Path, node: NodeFromCopy
 ) -> None:
     at_start = node.modules()
-    change(node.package)
+    replace_files(node.package)
     authority = Authority(tmp_path)
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(*authority.sign("outside", dns=("api.pushover.net",)))

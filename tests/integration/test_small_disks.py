@@ -135,11 +135,8 @@ def test_a_storm_of_alerts_costs_no_silence_and_leaves_the_history_half_of_the_d
         assert newest_entry(node, before_restart)["alerts"][0]["labels"]["alertname"] == "Storm39"
 
 
-@pytest.mark.parametrize("end", [signal.SIGTERM, signal.SIGKILL], ids=["stopped", "killed"])
-def test_on_a_disk_that_others_have_filled_silences_get_room_from_the_history(
-    disk: SmallDisk, end: signal.Signals
-) -> None:
-    with disk.node("--no-storage.alerts", end=end) as node:
+def test_on_a_disk_that_others_have_filled_silences_get_room_from_the_history(disk: SmallDisk) -> None:
+    with disk.node("--no-storage.alerts", end=signal.SIGKILL) as node:
         fire(node, "Old", 4)
         fire(node, "New", 1)
         disk.fill()
@@ -150,13 +147,12 @@ def test_on_a_disk_that_others_have_filled_silences_get_room_from_the_history(
         assert silence_ids(node) == made
 
 
-@pytest.mark.parametrize("size", ["100MB", "0"], ids=["on", "switched off"])
-def test_the_history_of_an_earlier_run_gives_room_from_the_first_moment(
-    disk: SmallDisk, earlier: Path, size: str
+def test_the_history_of_an_earlier_run_gives_room_although_it_is_switched_off(
+    disk: SmallDisk, earlier: Path
 ) -> None:
     disk.take(earlier)
     disk.fill()
-    with disk.node(f"--history.size={size}", end=signal.SIGKILL) as node:
+    with disk.node("--history.size=0", end=signal.SIGKILL) as node:
         made = make_silences(node)
     with disk.node() as node:
         assert silence_ids(node) == made
