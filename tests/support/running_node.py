@@ -15,6 +15,7 @@ import pytest
 from amfast.cli.flags import Options
 from amfast.daemon.app import App
 from tests.support.ports import free_port
+from tests.support.recording_server import RecordingServer
 from tests.support.virtual import START_S, VirtualClock
 from tests.support.waiting import until
 from tests.support.web import Answer, parse_answer, request_bytes
@@ -119,6 +120,12 @@ class RunningNode:
         )
         self._app = App(options, VirtualClock(self._loop), Random(1))
         await self._app.start()
+
+    async def serve(self, service: RecordingServer) -> int:
+        """Run a server on the node's own loop, so that no time jumps while it works. Returns its port."""
+        server = await self.stack.enter_async_context(await service.listen(0, None))
+        self.stack.callback(server.close_clients)
+        return server.sockets[0].getsockname()[1]
 
     async def reload(self, config: str) -> Answer:
         (self.folder / "alertmanager.yml").write_text(config)

@@ -1,10 +1,11 @@
 """Which rejected posts hold back the resolution of an alert that expires. The posts go through a real socket."""
 
-import asyncio
+import json
 
 import bcrypt
 import pytest
 
+from tests.support.every_kind import Friendly
 from tests.support.running_node import RunningNode
 from tests.support.waiting import until
 from tests.support.web import request_bytes
@@ -40,27 +41,23 @@ def test_only_a_lost_post_holds_the_resolution_back(
 ):
     node = RunningNode(tmp_path, monkeypatch, caplog)
     (tmp_path / "web.yml").write_text(web_config)
-    are_resolved = []
+    pager = Friendly()
 
-    async def pager(reader, writer):
-        body = await reader.readuntil(b'"truncatedAlerts"')
-        are_resolved.append(b'"status":"resolved"' in body)
-        writer.write(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")
-        writer.close()
+    def statuses():
+        return [json.loads(request["body"])["status"] for request in pager.seen if "body" in request]
 
     async def work():
-        server = await node.stack.enter_async_context(await asyncio.start_server(pager, "127.0.0.1", 0))
-        config = CONFIG.replace("PORT", str(server.sockets[0].getsockname()[1]))
+        config = CONFIG.replace("PORT", str(await node.serve(pager)))
         await node.start(config, web_config_file=str(tmp_path / "web.yml"))
         for pause_s in 5, 18:
             answer = await node.ask("POST", "/api/v2/alerts", [{"labels": {"i": "a"}}], [PASSWORD])
             assert answer.status == 200
-            await until(lambda: are_resolved)
+            await until(statuses)
             await node.pass_s(pause_s)
         assert (await (await node.connect(post)).answer()).status == status
         await node.pass_s(12)
-        assert are_resolved == ([False] if is_held else [False, True])
+        assert statuses() == (["firing"] if is_held else ["firing", "resolved"])
         await node.pass_s(12)
-        assert are_resolved == [False, True]
+        assert statuses() == ["firing", "resolved"]
 
     node.run(work)
