@@ -101,7 +101,7 @@ cdef int write_alert(
     reserve(text, FRAME_BYTES + 2 * INSTANT_TEXT_MAX + size_of(pool, labels, size))
     at = text.bytes + text.size
     at = put(at, b",{", 2) if follows else put(at, b"{", 1)
-    for i in range(FIELDS):
+    for i in range(<int>FIELDS):
         at = put(put_field(at, BY_NAME[i] if by_name else <Field>i, pool, alert, labels, second), b",", 1)
     put(at - 1, b"}", 1)
     text.size = at - text.bytes
