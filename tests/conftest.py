@@ -13,11 +13,17 @@ import pytest
 from hypothesis import HealthCheck, settings
 from hypothesis.internal.conjecture import providers
 
+from amfast.config import files
 from tests.support import tiers
 from tests.support.attempts import option as attempts_option
 from tests.support.loop_errors import no_loop_hides_an_error
 from tests.support.predictions import predictions, the_rules_agree_with_the_short_way
-from tests.support.seclusion import pytest_configure, pytest_report_header, pytest_runtest_teardown
+from tests.support.seclusion import (
+    pytest_configure,
+    pytest_report_header,
+    pytest_runtest_teardown,
+    pytest_unconfigure,
+)
 from tests.support.skips import pytest_make_collect_report, pytest_runtest_makereport
 from tests.support.tiers import pytest_sessionstart
 
@@ -30,6 +36,7 @@ __all__ = [
     "pytest_runtest_makereport",
     "pytest_runtest_teardown",
     "pytest_sessionstart",
+    "pytest_unconfigure",
     "the_rules_agree_with_the_short_way",
 ]
 
@@ -73,6 +80,13 @@ def log_levels_are_restored():
     for logger, level in levels.items():
         if logger.level != level:
             logger.setLevel(level)
+
+
+@pytest.fixture(autouse=True)
+def pipes_are_forgotten():
+    """A process keeps what a pipe has given, and the pipe of a later test may get the same path in ``/dev/fd``."""
+    yield
+    files._PIPED.clear()
 
 
 @pytest.fixture

@@ -65,6 +65,11 @@ def pytest_configure():
     seclude()
 
 
+def pytest_unconfigure():
+    while _seen:
+        _seen.pop().close()
+
+
 def pytest_report_header():
     return f"Tests could reach other machines: a network of their own {seclude()}" if seclude() else None
 
