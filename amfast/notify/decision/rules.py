@@ -452,7 +452,8 @@ def _back_in_new_group(case: Case) -> Hashes:
         is_new_group = case.node.are_copies(steady) and not case.node.are_copies(back)
         return frozenset(back.hashes if is_new_group else ())
     # An entry that a peer wrote during this flush has missed no end, although a start may lie in the future.
-    if not case.flush.is_first or record.at_ns >= (case.flush.unusual.first_now_ns or case.flush.now_ns):
+    flush_began_ns = case.flush.unusual.first_now_ns or case.flush.now_ns
+    if not case.flush.is_first or flush_began_ns <= record.at_ns <= case.now_ns:
         return NO_HASHES
     # An alert without ``startsAt`` also has a later start if it is only new to this node.
     return frozenset(back.hashes) - terms.later_than(terms.episodes_ns(alerts, back.hashes), record.at_ns)

@@ -57,8 +57,13 @@ def test_without_send_resolved_a_new_episode_is_notified_beside_an_alert_that_fi
         assert said(nodes) == messages
 
 
-@pytest.mark.parametrize(("how", "gap_s"), [("reload", 100), ("restart", 2000)])
-def test_a_channel_that_was_away_while_an_alert_ended_is_notified_when_it_fires_again(how, gap_s):
+@pytest.mark.parametrize(
+    ("how", "gap_s", "clock_step_s"),
+    [("reload", 100, 0), ("restart", 100, 0), ("restart", 100, -900), ("restart", 2000, 0)],
+)
+def test_a_channel_that_was_away_while_an_alert_ended_is_notified_when_it_fires_again(
+    how, gap_s, clock_step_s
+):
     with Nodes(chat(), receivers="page noise") as nodes:
         nodes.post(DB1)
         nodes.pass_s(400)
@@ -67,6 +72,7 @@ def test_a_channel_that_was_away_while_an_alert_ended_is_notified_when_it_fires_
         end(nodes, DB1, then_s=gap_s)
         edit(nodes, chat(), how)
         nodes.pass_s(70)
+        nodes.nodes[0].wall.wrong_ns = clock_step_s * 10**9
         nodes.post(DB1)
         nodes.pass_s(31)
         assert said(nodes) == [(1, 0), (1, 0)]

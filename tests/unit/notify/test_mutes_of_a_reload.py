@@ -20,11 +20,8 @@ WITH_RULE = CONFIG + "inhibit_rules: [{source_matchers: [alertname=Rack], target
 WITH_INTERVAL = CONFIG.replace("receiver: lead}", "receiver: lead, mute_time_intervals: [early]}")
 
 
-@pytest.mark.parametrize(
-    ("new", "by_restart"),
-    [(WITH_RULE, False), (WITH_INTERVAL, True)],
-    ids=["inhibition, reload", "interval, restart"],
-)
+@pytest.mark.parametrize("new", [WITH_RULE, WITH_INTERVAL], ids=["inhibition", "interval"])
+@pytest.mark.parametrize("by_restart", [False, True], ids=["reload", "restart"])
 def test_ten_minutes_of_a_new_mute_put_the_escalation_off_by_ten_minutes(new: str, by_restart: bool) -> None:
     with Nodes(CONFIG, 1, "pager lead", "receivers: {lead: {min_age: 15m}}") as nodes:
         nodes.post({"alertname": "Host"})

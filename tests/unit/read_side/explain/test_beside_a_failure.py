@@ -21,7 +21,8 @@ def explain_successor(nodes, after_s, ends_in_s):
     return explained["groups"][0]
 
 
-@pytest.mark.parametrize(("ends_in_s", "after_s"), [(0, 5), (1000, 50), (0, 90)])
+@pytest.mark.parametrize("ends_in_s", [0, 1000])
+@pytest.mark.parametrize("after_s", [5, 50, 90])
 def test_a_pager_beside_a_broken_chat_is_expected_at_its_regular_flush(after_s, ends_in_s):
     with Nodes(WITH_CHAT, 1, "pager lead sms", "") as nodes:
         nodes.receivers["lead"].mode = "fails"
@@ -29,7 +30,8 @@ def test_a_pager_beside_a_broken_chat_is_expected_at_its_regular_flush(after_s, 
         assert second_of(pager["nextTold"]["at"]) == got(nodes, "pager")[1][0]
 
 
-@pytest.mark.parametrize(("ends_in_s", "after_s"), [(0, 5), (1000, 50), (0, 90)])
+@pytest.mark.parametrize("ends_in_s", [0, 1000])
+@pytest.mark.parametrize("after_s", [5, 50, 90])
 def test_a_fallback_that_has_got_a_message_is_expected_at_the_regular_flush(after_s, ends_in_s):
     with Nodes(ONLY_PAGER, 1, "pager lead sms", FALLBACK) as nodes:
         nodes.receivers["pager"].mode = "refuses"  # An error that takes a random time would move the second.

@@ -129,9 +129,9 @@ def mute(nodes: Nodes, by: str) -> Callable[[], object]:
     return partial(nodes.request, "DELETE", "/acknowledgements?filter=host=db1")
 
 
+@pytest.mark.parametrize("send_resolved", ["true", "false"])
 @pytest.mark.parametrize(
-    ("send_resolved", "by", "count", "for_s"),
-    [("true", "acknowledgement", 2, 500), ("false", "silence", 2, 900), ("true", "inhibition", 1, 6000)],
+    ("by", "count", "for_s"), [("acknowledgement", 2, 500), ("silence", 2, 900), ("inhibition", 1, 6000)]
 )
 def test_a_page_stays_known_after_its_entry_has_expired_under_a_mute(
     by: str, count: int, for_s: int, send_resolved: str
