@@ -54,8 +54,8 @@ def test_an_alert_that_came_back_for_a_moment_has_the_interval_as_its_reason(nod
 
 @pytest.mark.parametrize(
     ("restarts", "siblings"),
-    [(False, []), (True, [PAGE | {"instance": "b"}])],
-    ids=["running, alone", "restarted, another is delivered"],
+    [(False, []), (False, [PAGE | {"instance": "b"}]), (True, [PAGE | {"instance": "b"}])],
+    ids=["running, alone", "running, another is delivered", "restarted, another is delivered"],
 )
 def test_a_silence_does_not_turn_an_attempt_without_an_answer_into_a_page(
     nodes: Nodes, siblings: list[dict[str, str]], restarts: bool
