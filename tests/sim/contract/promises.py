@@ -6,14 +6,18 @@ The checkers hold the simulated nodes to these.
 from dataclasses import dataclass
 from math import floor
 
-from amfast.dispatch.flush import FLUSH_TIME_MIN_S, STAGGER
-from amfast.notify.log.nflog import COLLISION_NS, LOGGED_INTERVALS
-from amfast.notify.sending.back_off import BACKOFF_GROWTH, BACKOFF_JITTER, BACKOFF_MAX_S, FIRST_BACKOFF_S
 from amfast.sharing.link import CHECKS_BEFORE_SCAN, RETRY_S, WAIT_MAX_S
 from amfast.sharing.sharing import CHECK_S
 from amfast.storage.alerts import APART_S
 from tests.sim.clock import MILLION
 from tests.sim.timing import GossipTiming
+
+# Delivery's numbers are those of the manual, so that the checkers do not follow a change of the code.
+FLUSH_TIME_MIN_S = 10.0
+STAGGER = 0.1
+COLLISION_S = 2.0
+LOGGED_INTERVALS = 2
+FIRST_BACKOFF_S, BACKOFF_GROWTH, BACKOFF_JITTER, BACKOFF_MAX_S = 0.5, 1.5, 0.5, 60.0
 
 RESENT_WITHIN = 4
 """Prometheus sets ``endsAt`` this many resend delays (or evaluations) ahead."""
@@ -119,7 +123,7 @@ class Promises:
         The failure has to last until every node has had its attempt. If that time falls between two flushes of a
         node, the next one makes an attempt first.
         """
-        lasted_s = max(self.fallback_after_s, self.turn_s + COLLISION_NS / 1e9)
+        lasted_s = max(self.fallback_after_s, self.turn_s + COLLISION_S)
         return self.notified_s + lasted_s + self.flush_s + self.turn_s + self.answer_s
 
     @property
