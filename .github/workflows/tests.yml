@@ -17,7 +17,7 @@ defaults:
 jobs:
   tests:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90 # Twice what .ci/run may take, as runners differ in speed.
+    timeout-minutes: 90 # Far above what .ci/run takes, as runners differ in speed.
     # The tests compare with Debian's programs, and make network namespaces and small disks.
     container: {image: 'debian:12', options: --privileged --init}
     steps:

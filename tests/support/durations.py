@@ -127,7 +127,7 @@ class Stopwatch:
             self._cases[function].append(Duration(*report.measured))
 
     def pytest_sessionfinish(self, session: pytest.Session) -> None:
-        """A test that fails or is skipped keeps its time. Without one, a skipped test is too slow to be quick."""
+        """A test that fails or is skipped keeps its time. Without one, a skipped test gets ``inf``, and stays new."""
         if hasattr(session.config, "workerinput"):
             return
         measured = {

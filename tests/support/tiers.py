@@ -1,10 +1,12 @@
 """Divides the tests between ``make test`` and ``make test-rest`` by their recorded durations.
 
-In the quick tier a test function runs as many of its cases as fit into its allowance, so one with ten seeds of 0.02 s
+In the quick tier a test function runs as many of its cases as fit into its allowance, so one with ten seeds of 0.015 s
 each runs two of them, and leaves eight to the rest. A file of which nothing fits still runs its cheapest case, if that
-takes up to ``FILE_S``. Tests without a record are quick, and ``test_tiers.py`` fails until they have one.
+takes up to ``FILE_S``. A test without a record is not quick, and ``test_tiers.py`` fails until it has one.
 """
 
+import math
+import sys
 from collections import Counter, defaultdict
 from collections.abc import Collection
 from pathlib import Path
@@ -15,11 +17,9 @@ from tests.support import durations, waiting
 from tests.support.durations import ROOT, Duration, Function, Record
 from tests.support.promises import promised_tests
 
-BUDGET_S = 190.0
+BUDGET_S = 220.0
 """For all quick tests together. The rest of three minutes on two cores goes to lint, types and collection."""
-FUNCTION_S = 0.05
-PROMISE_S = 0.2
-"""The allowance of a test in ``tests/promises/``, which runs one case in any event."""
+FUNCTION_S = 0.04
 FILE_S = 0.5
 OVERHEAD_S = 0.003
 """What pytest itself spends on a case, beyond its recorded time."""
@@ -44,7 +44,7 @@ def _cases_that_fit(function: Function, duration: Duration, promised: Collection
     if function in ALWAYS_QUICK:
         return ALWAYS_QUICK[function]
     if function in promised:
-        return int(PROMISE_S / _cost_s(duration, 1)) or 1
+        return sys.maxsize  # Any case may be the one that holds the promise.
     return int(FUNCTION_S / _cost_s(duration, 1)) if duration.shared_s <= FILE_S else 0
 
 
@@ -86,10 +86,12 @@ class Tier:
         self._name = name
         self._record = durations.read()
         self._quick = quick_cases(self._record) if name in ("quick", "rest") else {}
-        self._paths = None
-        if name in ("quick", "new"):
-            new = durations.defined() - self._record.keys()
-            self._paths = {function.path for function in new | self._quick.keys()}
+        self._paths = {function.path for function in self._quick} if name == "quick" else None
+        if name == "new":
+            self._paths = {function.path for function in durations.defined() if self._is_new(function)}
+
+    def _is_new(self, function: Function) -> bool:
+        return function not in self._record or math.isinf(self._record[function].case_s)
 
     def pytest_ignore_collect(self, collection_path: Path) -> bool | None:
         """Files without a test of the tier are not imported, as some need seconds for that."""
@@ -113,8 +115,8 @@ class Tier:
         )
 
     def _of_tier(self, function: Function, cases: list[pytest.Item]) -> set[pytest.Item]:
-        new = [] if function in self._record else cases
-        quick = new or spread(cases, self._quick.get(function, 0))
+        new = cases if self._is_new(function) else []
+        quick = spread(cases, self._quick.get(function, 0))
         return {None: {*cases}, "new": {*new}, "quick": {*quick}, "rest": {*cases} - {*quick}}[self._name]
 
 
@@ -135,8 +137,8 @@ def pytest_sessionstart(session: pytest.Session) -> None:
     config.pluginmanager.register(Tier(tier))
     waiting.may_sleep = tier != "quick"
     if config.getoption("record_durations"):
-        if tier in ("quick", "rest"):
+        if tier in ("quick", "rest") or any("[" in argument for argument in config.args):
             raise pytest.UsageError(
-                f"--record-durations needs all cases of a test, so leave out --tier={tier}"
+                "--record-durations needs all cases of a test, so name no case and no tier"
             )
         config.pluginmanager.register(durations.Stopwatch())

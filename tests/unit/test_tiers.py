@@ -55,6 +55,11 @@ def test_the_chosen_features_and_the_promises_of_delivery_are_quick_however_long
     assert quick_cases(dict.fromkeys(chosen, Duration(100, 1, 100))).keys() == chosen
 
 
+def test_all_cases_of_a_promise_are_quick():
+    function = min(promised_tests())
+    assert quick_cases({function: Duration(1, 12)})[function] >= 12
+
+
 def test_the_time_of_the_quick_tier_has_its_cases_and_once_the_shared_fixtures_of_a_file():
     record = {ONE: Duration(0.4 * FUNCTION_S - OVERHEAD_S, 10, 0.3), OTHER: Duration(0, 1, 0.2)}
     assert quick_tier_s(record) == pytest.approx(0.8 * FUNCTION_S + OVERHEAD_S + 0.3)
