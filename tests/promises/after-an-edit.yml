@@ -19,6 +19,8 @@ A receiver does not count as renamed if others with its destination change in th
 An address that depends on the alerts counts by the text of its templates: tests/unit/notify/test_used_destinations.py::test_a_new_value_is_paged_at_once_and_an_edit_beside_it_repeats_nothing
 A missing file changes nothing: tests/unit/notify/test_used_destinations.py::test_a_file_that_is_gone_for_a_while_is_no_new_destination
 An empty file changes nothing: tests/unit/notify/test_edited_destinations.py::test_a_new_address_in_a_file_is_notified_within_five_seconds_and_an_empty_file_changes_nothing
+Under a rate limit, a new alert queues behind the duplicates of an edit that are at least as severe: tests/unit/notify/test_edited_destinations.py::test_under_a_rate_limit_a_new_alert_queues_behind_the_duplicates_that_are_as_severe
+Under a rate limit, a new alert passes the duplicates of an edit that are less severe: tests/unit/notify/test_edited_destinations.py::test_under_a_rate_limit_a_new_alert_queues_behind_the_duplicates_that_are_as_severe
 Members whose destinations differ all send: tests/unit/notify/test_edited_destinations.py::test_a_member_with_another_destination_sends_too_unless_destinations_are_per_node
 With --cluster.per-node-destinations, only one member sends: tests/unit/notify/test_edited_destinations.py::test_a_member_with_another_destination_sends_too_unless_destinations_are_per_node
 With --cluster.per-node-destinations, a new destination at an old position waits for the next change: tests/unit/notify/test_edited_destinations.py::test_with_per_node_destinations_a_new_one_at_an_old_position_waits_for_the_next_change

@@ -9,6 +9,7 @@ A webhook of Discord gets 30 messages a minute: tests/unit/notify/test_limits_of
 A Teams workflow gets 25 messages in five minutes: tests/unit/notify/test_limits_of_services.py::test_a_message_beyond_the_rate_of_its_service_waits_for_the_next_period
 Another address of msteams_configs gets 60 messages in 30 s: tests/unit/notify/test_limits_of_services.py::test_a_message_beyond_the_rate_of_its_service_waits_for_the_next_period
 A recipient at WeChat gets 30 messages a minute: tests/unit/notify/test_limits_of_services.py::test_a_message_beyond_the_rate_of_its_service_waits_for_the_next_period
+A recipient at WeChat gets 1,000 messages an hour: tests/unit/notify/test_limits_of_services.py::test_a_recipient_at_wechat_gets_a_thousand_messages_in_an_hour
 A robot of DingTalk gets 18 messages a minute: tests/unit/notify/test_limits_of_services.py::test_a_message_beyond_the_rate_of_its_service_waits_for_the_next_period
 A robot of Feishu gets 100 messages a minute: tests/unit/notify/test_limits_of_services.py::test_a_message_beyond_the_rate_of_its_service_waits_for_the_next_period
 A robot of WeCom gets 20 messages a minute: tests/unit/notify/test_limits_of_services.py::test_a_message_beyond_the_rate_of_its_service_waits_for_the_next_period
@@ -37,8 +38,12 @@ After a 429 of a chat, all that shares the limit waits as long as the service as
 Throttling pauses all mails of a mailbox at Microsoft 365: tests/unit/notify/test_limits_of_services.py::test_a_throttled_mail_pauses_the_others_only_at_microsoft_365
 A pause lasts ten minutes at most: tests/unit/notify/test_pace.py::test_a_retry_after_of_years_is_logged_as_an_error_and_not_obeyed
 After a 429 of any other service, only that notification waits: tests/unit/notify/test_services_behind_addresses.py::test_retry_after_pauses_as_long_and_as_much_as_the_service_documents
+After a 429 of SNS, only that notification waits: tests/unit/notify/test_limits_of_services.py::test_a_throttled_notification_holds_up_no_other_at_sns_or_a_mail_server
+After another mail server has throttled a mail, only that notification waits: tests/unit/notify/test_limits_of_services.py::test_a_throttled_notification_holds_up_no_other_at_sns_or_a_mail_server
 A throttled notification waits at most until its group's next flush: tests/unit/notify/test_scope_of_limits.py::test_a_named_time_delays_a_first_notification_only_until_alertmanager_would_try
 At PagerDuty, Opsgenie, incident.io and Jira, a new alert is retried without the wait of a 429: tests/unit/notify/test_services_behind_addresses.py::test_retry_after_pauses_as_long_and_as_much_as_the_service_documents
+At SNS, a new alert is retried without the wait of a 429: tests/unit/notify/test_limits_of_services.py::test_throttled_new_alerts_wait_only_for_their_back_off_at_sns_or_a_mail_server
+At another mail server, a throttled new alert is retried after only its back-off: tests/unit/notify/test_limits_of_services.py::test_throttled_new_alerts_wait_only_for_their_back_off_at_sns_or_a_mail_server
 After a 429 of Pushover, the notification waits until the next flush: tests/unit/notify/test_scope_of_limits.py::test_pushover_is_asked_once_in_a_flush_when_the_quota_of_the_month_is_used_up
 After a 429 of Pushover, the fallback is notified at once: tests/unit/notify/test_limits_of_services.py::test_a_fallback_is_notified_at_once_when_the_quota_of_pushover_is_used_up
 New alerts go first, then resolutions, then repeats: tests/unit/notify/test_waiting.py::test_the_order_is_newly_firing_then_resolved_then_repeated_and_within_each_by_severity
@@ -63,6 +68,7 @@ A notice counts a muted alert if others of its name are resolved: tests/unit/not
 A muted alert adds no name to a notice: tests/unit/notify/test_storm_notice_texts.py::test_a_muted_alert_counts_if_the_channel_was_notified_of_it_but_adds_no_name
 A notice counts resolved alerts whose resolution the channel has not got: tests/unit/notify/test_storm_notice_texts.py::test_a_short_notice_has_the_worst_severity_first_and_each_name_with_its_counts
 Without send_resolved, a notice counts no resolved alert that the channel got as firing: tests/unit/notify/test_storm_notice_texts.py::test_a_channel_without_send_resolved_reads_of_no_resolution
+Without send_resolved, a notice counts as resolved the alerts that the channel never got: tests/unit/notify/test_storm_notice_texts.py::test_without_send_resolved_a_notice_counts_as_resolved_the_alerts_that_the_channel_never_got
 A notice shows a name only if the channel's messages do: tests/unit/notify/test_storm_that_is_over.py::test_an_alert_whose_name_the_notice_withholds_is_sent_by_itself
 A notice shows a severity only if the channel's messages do: tests/unit/notify/test_storm_notice_texts.py::test_a_notice_shows_only_what_the_template_shows
 A notice shows the link only if the channel's messages do: tests/unit/notify/test_storm_notice_texts.py::test_a_notice_shows_only_what_the_template_shows
@@ -99,5 +105,6 @@ A replaced alert is notified if it fires again: tests/unit/notify/test_storm_tha
 Explain says that a notice has named a replaced alert: tests/unit/notify/test_storm_that_is_over.py::test_the_next_process_does_not_send_it_and_explains_it_without_a_history
 The history has a replaced alert as unannounced, with the cause named_as_over: tests/unit/notify/test_storm_that_is_over.py::test_the_history_has_a_replaced_alert_as_unannounced
 An alert that only expires is sent by itself: tests/unit/notify/test_storm_that_is_over.py::test_an_event_that_only_expires_is_sent_by_itself
+An alert that waits for an outage is sent by itself: tests/unit/notify/test_storm_that_is_over.py::test_an_alert_that_waits_for_an_outage_is_sent_by_itself
 No notice replaces a message to a fallback: tests/unit/notify/test_storm_that_is_over.py::test_a_notice_replaces_no_message_to_a_fallback
 An alert that the channel got as firing gets its resolution despite a notice: tests/unit/notify/test_storm_that_is_over.py::test_a_notice_replaces_what_does_not_fit_into_the_next_period_and_nothing_counts_as_lost

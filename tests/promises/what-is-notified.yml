@@ -20,3 +20,8 @@ muted-alerts-in-nflog changes nothing for escalation receivers: tests/unit/notif
 muted-alerts-in-nflog changes nothing for fallbacks: tests/unit/notify/test_extra_notifications.py::test_the_feature_does_not_notify_an_escalation_receiver_or_a_fallback_again
 One member with muted-alerts-in-nflog is enough for the whole cluster: tests/unit/notify/test_extra_notifications.py::test_one_member_with_the_feature_has_another_notify_after_the_mute
 An Alertmanager member with muted-alerts-in-nflog is enough too: tests/unit/notify/test_extra_notifications.py::test_an_alertmanager_member_with_the_feature_has_a_node_without_it_notify_after_the_mute
+No member repeats while an Alertmanager member renews the entry: tests/unit/notify/test_extra_notifications.py::test_while_an_alertmanager_member_renews_the_entry_no_node_repeats_and_explain_has_the_last_renewal
+Explain shows the last renewal as the time of the notification: tests/unit/notify/test_extra_notifications.py::test_while_an_alertmanager_member_renews_the_entry_no_node_repeats_and_explain_has_the_last_renewal
+Replays run without features: tests/unit/programs/replay/test_without_features.py::test_a_replay_counts_no_second_notification_after_a_mute
+Tests run without features: tests/unit/programs/configtest/test_without_features.py::test_a_test_has_no_second_notification_after_a_mute
+The shadow runs without features: tests/unit/programs/shadow/test_without_features.py::test_the_shadow_counts_no_second_notification_after_a_mute

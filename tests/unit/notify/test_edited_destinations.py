@@ -10,7 +10,7 @@ from tests.support.edits import edit
 from tests.support.nodes import Nodes
 from tests.support.one_receiver import LISTING, fire, integration, one_receiver, received, resolve
 from tests.unit.notify.nflog_files import go_entry, gossip, stop
-from tests.unit.notify.one_group import WEBHOOK, config_of, got, nodes_of, play
+from tests.unit.notify.one_group import WEBHOOK, config_of, got, got_at, nodes_of, play
 
 TO_CHAT = WEBHOOK.replace("pager", "chat")
 SLACK = integration("slack")
@@ -188,3 +188,20 @@ def test_the_health_check_names_an_incident_that_may_stay_open_for_twice_the_rep
         nodes.freeze_s(60)  # The maintenance finds the entry expired, and removes it an hour later.
         nodes.freeze_s(3600)
         assert "may stay open" not in str(nodes.get("cluster")["warnings"])
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "period"),
+    [("warning", "warning", 2), ("warning", "error", 1), ("critical", "critical", 2)],
+)
+def test_under_a_rate_limit_a_new_alert_queues_behind_the_duplicates_that_are_as_severe(old, new, period):
+    """The duplicates fill two periods. The messages of one period leave together, and arrive in any order."""
+    with nodes_of(config_of(group_by="[i]"), "receivers: {pager: {pace: 5/10s}}") as nodes:
+        nodes.post(*({"i": letter, "severity": old} for letter in "abcdefghij"))
+        nodes.until_elapsed(30)
+        assert len(got(nodes)) == 10
+        edit(nodes, config_of(TO_CHAT, group_by="[i]"))
+        nodes.pass_s(2)
+        nodes.post({"i": "x", "severity": new})
+        nodes.pass_s(25)
+    assert [(at_s - 30) // 10 for at_s, message in got_at(nodes, "chat") if message == "x"] == [period]

@@ -21,6 +21,8 @@ from tests.unit.notify.one_group import (
 
 EXPIRING = config_of(NO_RESOLUTIONS, group_interval="1m", more="global: {resolve_timeout: 20s}")
 FEATURE = "muted-alerts-in-nflog"
+MUTED_FIELD = b"\x4a\x01\x07"
+"""Field 9 of an entry, ``muted_alerts``, with one hash."""
 
 
 @pytest.mark.parametrize(("gap_s", "messages"), [(290, ["a b"]), (310, ["a b", "a b"])])
@@ -136,13 +138,28 @@ def test_one_member_with_the_feature_has_another_notify_after_the_mute():
 
 
 def test_an_alertmanager_member_with_the_feature_has_a_node_without_it_notify_after_the_mute():
-    muted_alerts = b"\x4a\x01\x07"  # Field 9 of an entry, with one hash.
     with nodes_of(count=2) as nodes:
         stop(nodes, 1)
         play(nodes, "a")
         silence_id = silence(nodes, "a")
         nodes.pass_s(10)
-        gossip(nodes, go_entry(nodes, unknown=muted_alerts))
+        gossip(nodes, go_entry(nodes, unknown=MUTED_FIELD))
         nodes.expire(silence_id)
         nodes.pass_s(20)
     assert got(nodes) == ["a", "a"]
+
+
+def test_while_an_alertmanager_member_renews_the_entry_no_node_repeats_and_explain_has_the_last_renewal():
+    with nodes_of(config_of(repeat_interval="25s"), count=2) as nodes:
+        stop(nodes, 1)
+        play(nodes, "a b", each_s=5)
+        silence(nodes, "b")
+        for renewal_s in (15, 30, 45):
+            nodes.until_elapsed(renewal_s)
+            gossip(nodes, go_entry(nodes, firing="a", unknown=MUTED_FIELD))
+        nodes.until_elapsed(65)
+        assert got(nodes) == ["a b"]
+        _total, (alert,) = nodes.explain("i=a")
+        assert "was notified at 2027-01-15T08:01:15Z" in " ".join(alert["sentences"])
+        nodes.until_elapsed(80)
+        assert got(nodes) == ["a b", "a"]

@@ -5,8 +5,11 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 
 import pytest
+from aiosmtplib import SMTPResponseException
 
+from amfast.config.receivers.email import EmailConfig
 from amfast.model.notification import NotifyError
+from amfast.receivers.mail.errors import message_refusal
 from tests.support.fallbacks import Everything
 from tests.support.nodes import Nodes
 from tests.support.services.hook import Hook
@@ -22,6 +25,11 @@ WECOM = "https://qyapi.weixin.qq.com/cgi-bin/webhook/send?key=t"
 SLACK = "https://hooks.slack.com/services/T/B/s"
 MAIL = "email_configs: [{to: a@x.example, from: b@x.example, smarthost: '%s:587', auth_username: %s}]"
 MICROSOFT = MAIL % ("smtp.office365.com", "ann")
+SNS = (
+    "sns_configs: [{api_url: 'http://chat/', topic_arn: 'arn:a:sns:r:1:t',"
+    " sigv4: {region: r, access_key: a, secret_key: s}}]"
+)
+SNS_AND_MAIL = pytest.mark.parametrize("integration", [SNS, MAIL % ("relay", "ann")], ids=["sns", "mail"])
 
 
 class MessageTimes(Everything):
@@ -31,6 +39,7 @@ class MessageTimes(Everything):
         super().__init__(now_s)
         self.times_s: list[float] = []
         self.mail_errors: list[NotifyError] = []
+        self.mail_replies: list[SMTPResponseException] = []
 
     def answer(self, call):
         if call.body:
@@ -38,10 +47,12 @@ class MessageTimes(Everything):
         self.text = ""
         return super().answer(call)
 
-    async def send(self, _config: object, _mail: object) -> Mapping[str, NotifyError]:
+    async def send(self, email: EmailConfig, _mail: object) -> Mapping[str, NotifyError]:
         await asyncio.sleep(0.1)
         if self.mail_errors:
             raise self.mail_errors.pop()
+        if self.mail_replies:
+            raise message_refusal(email.smarthost, self.mail_replies.pop())
         self.times_s.append(self.now_s())
         return {}
 
@@ -55,12 +66,16 @@ def webhook(url: str, payload: str = "{text: a}") -> str:
 
 
 @contextmanager
-def counting(integration: str, other: str = "", keys: str = "") -> Iterator[tuple[Nodes, MessageTimes]]:
+def counting(
+    integration: str, other: str = "", keys: str = "", interval: str = "5m"
+) -> Iterator[tuple[Nodes, MessageTimes]]:
     """A node without notices, all of whose messages reach one mock. ``keys`` are for both receivers."""
     if integration.startswith(("dingtalk", "feishu", "wecom")):
         integration, keys = NOTHING_ELSE, integration
     settings = f"{{storm_notices: false, {keys}}}"
-    nodes = Nodes(config(integration, other=other), extra=f"receivers: {{one: {settings}, two: {settings}}}")
+    nodes = Nodes(
+        config(integration, interval, other), extra=f"receivers: {{one: {settings}, two: {settings}}}"
+    )
     counter = nodes.mail = nodes.serve("chat", MessageTimes)
     for url in (DISCORD, DINGTALK, FEISHU, WECOM, SLACK):
         nodes.hosts[url.split("/")[2]] = nodes.hosts["chat"]
@@ -95,6 +110,18 @@ def test_a_message_beyond_the_rate_of_its_service_waits_for_the_next_period(inte
         nodes.post(*alerts(count + 1, severity="critical"))
         nodes.pass_s(period_s + 2)
     assert [at_s // 5 * 5 for at_s in counter.times_s] == [0] * count + [period_s]
+
+
+def test_a_recipient_at_wechat_gets_a_thousand_messages_in_an_hour():
+    with counting(of_kind("wechat").replace("to_user", "message: m, to_user"), interval="2h") as (
+        nodes,
+        counter,
+    ):
+        for start in range(0, 1001, 30):
+            nodes.post(*alerts(min(30, 1001 - start), start, severity="critical"))
+            nodes.pass_s(61)
+        nodes.until_elapsed(3605)
+    assert [at_s // 3600 for at_s in counter.times_s] == [0] * 1000 + [1]
 
 
 @pytest.mark.parametrize("kind", ["slack", "telegram", "webex"])
@@ -133,6 +160,32 @@ def test_a_throttled_mail_pauses_the_others_only_at_microsoft_365(server, waits_
         nodes.post(*alerts(1, 1))
         nodes.pass_s(35)
     assert int(counter.times_s[-1]) == waits_s
+
+
+def throttle(nodes: Nodes, counter: MessageTimes, attempts: int) -> None:
+    """Have the next requests get a 429 that names 30 s, and the next mails a "try later", which names no time."""
+    nodes.hosts["chat"].respond(*[too_many(30)] * attempts, None)
+    counter.mail_replies = [SMTPResponseException(450, "4.7.1 rate limit, try later")] * attempts
+
+
+@SNS_AND_MAIL
+def test_a_throttled_notification_holds_up_no_other_at_sns_or_a_mail_server(integration):
+    with counting(integration) as (nodes, counter):
+        throttle(nodes, counter, 1)
+        nodes.post(*alerts(1))
+        nodes.pass_s(0.15)
+        nodes.post(*alerts(1, 1))
+        nodes.pass_s(0.15)
+    assert counter.times_s == pytest.approx([0.25], abs=0.03)
+
+
+@SNS_AND_MAIL
+def test_throttled_new_alerts_wait_only_for_their_back_off_at_sns_or_a_mail_server(integration):
+    with counting(integration) as (nodes, counter):
+        throttle(nodes, counter, 10)
+        nodes.post(*alerts(5))
+        nodes.pass_s(4)
+    assert len(counter.times_s) == 5
 
 
 @pytest.mark.parametrize(

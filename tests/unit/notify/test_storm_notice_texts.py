@@ -258,6 +258,18 @@ def test_a_short_notice_has_the_worst_severity_first_and_each_name_with_its_coun
     ]
 
 
+def test_without_send_resolved_a_notice_counts_as_resolved_the_alerts_that_the_channel_never_got() -> None:
+    with Nodes(config(telegram(keys=", send_resolved: false")), extra=TEN_A_MINUTE) as nodes:
+        chat = nodes.serve("chat", Chat)
+        nodes.post(*storm(12))
+        nodes.pass_s(5)
+        nodes.post(*storm(12), ends_in_s=0)
+        nodes.post(*storm(10, 12, alertname="Load"))
+        assert len(hosts_sent_as_firing(texts(chat))) == 8
+        nodes.pass_s(60)
+    assert [notice[1:-1] for notice in notices(chat)] == [["warning: Load 10 firing; Slow 4 resolved"]]
+
+
 def test_a_long_notice_has_its_new_names_first_and_writes_equal_counts_once() -> None:
     old = [
         {"i": str(number), "alertname": f"{'Old' * 30}{number}", "severity": "error"} for number in range(16)

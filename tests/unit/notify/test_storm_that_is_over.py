@@ -9,7 +9,7 @@ import pytest
 
 from amfast.programs.tool.history import _unannounced
 from tests.support.nodes import Nodes
-from tests.support.services.hosts import REJECTED
+from tests.support.services.hosts import DOWN, REJECTED
 from tests.unit.notify.destinations import NOTICE, Chat, lost
 
 CONFIG = """
@@ -141,6 +141,24 @@ def test_an_event_that_only_expires_is_sent_by_itself() -> None:
         nodes.post(*STORM, ends_in_s=0)
         nodes.until_elapsed(DRAINED_S + 40)
         assert "get no messages" in "".join(texts(nodes))
+        assert cards(nodes, "last") == ["firing", "resolved"]
+
+
+def test_an_alert_that_waits_for_an_outage_is_sent_by_itself() -> None:
+    """The reserve lets the critical alert make its attempts. Firing alerts fill the next period, so it does not fit."""
+    failing = LAST | {"severity": "critical"}
+    with slow_chat() as nodes:
+        nodes.hosts["chat"].respond(DOWN, containing="card firing last")
+        nodes.post(*STORM)
+        nodes.until_elapsed(2)
+        nodes.post(failing)
+        nodes.until_elapsed(5)
+        nodes.post(*STORM[:5], failing, ends_in_s=0, began_s=3)
+        nodes.post({"g": "new", "alertname": "New"})
+        nodes.until_elapsed(40)
+        assert "get no messages" in "".join(texts(nodes))
+        nodes.hosts["chat"].respond(None, containing="card firing last")
+        nodes.until_elapsed(DRAINED_S)
         assert cards(nodes, "last") == ["firing", "resolved"]
 
 
