@@ -16,3 +16,4 @@ At a webhook, a time interval holds the resolution: tests/unit/notify/test_incid
 With resolve_while_muted off, a mute holds the resolution: tests/unit/notify/test_incidents_under_mutes.py::test_with_the_key_off_the_resolution_waits_for_the_end_of_a_silence
 With resolve_while_muted on, other kinds act as a webhook does: tests/unit/notify/test_incidents_under_mutes.py::test_with_the_key_on_a_chat_acts_as_a_webhook
 An alert that fires again under the mute is notified when the mute ends: tests/unit/notify/test_resolve_while_muted.py::test_an_alert_that_returns_under_the_mute_is_news_when_that_ends
+After a start, a resolution waits for a restored alert that a later message has left out: tests/unit/notify/test_flapping_and_mutes.py::test_a_short_alert_after_a_start_does_not_close_the_incident_before_prometheus_could_resend

@@ -545,7 +545,10 @@ def _only_seems_over(draft: _DraftMessage) -> bool:
     flush, record = draft.case.flush, draft.case.record
     unusual = flush.unusual
     lacks_alert = unusual.maybe_inhibited or unusual.has_refused or terms.awaits_repeats_for_ns(draft.case)
-    if lacks_alert or not unusual.cut_off.isdisjoint(record.pending):
+    awaited = unusual.cut_off
+    if draft.case.doubted and draft.case.now_ns < draft.case.node.restored.doubted_until_ns:
+        awaited |= draft.case.doubted
+    if lacks_alert or not awaited.isdisjoint(record.pending):
         return True
     ended = record.told.intersection(draft.resolved)
     muted_firing = len(flush.muted) - len(flush.muted_resolved)

@@ -109,3 +109,23 @@ def test_a_restored_alert_that_a_message_has_left_out_still_gets_its_resolution(
         play(nodes, "b", "-b", "-a", each_s=15)
     assert got(nodes)[:2] == ["a", "b"]
     assert "-a" in got(nodes)[-1]
+
+
+@pytest.mark.parametrize(("is_resent", "messages"), [(True, ["a", "b", "a -b"]), (False, ["a", "b", "-b"])])
+def test_a_short_alert_after_a_start_does_not_close_the_incident_before_prometheus_could_resend(
+    is_resent, messages
+):
+    with nodes_of() as nodes:
+        nodes.post({"i": "a"}, ends_in_s=240)
+        nodes.pass_s(5)
+        nodes.restart(0)
+        nodes.pass_s(5)
+        nodes.crash(0)
+        nodes.freeze_s(300)
+        nodes.start(0)
+        play(nodes, "b", "-b", each_s=30)
+        assert got(nodes) == ["a", "b"]
+        if is_resent:
+            nodes.post({"i": "a"}, began_s=370)
+        nodes.pass_s(110)
+    assert got(nodes) == messages
