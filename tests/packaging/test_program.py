@@ -91,7 +91,9 @@ def test_a_node_in_one_file_serves_its_page_and_has_its_templates(tmp_path: Path
     python, _, suffix = python_to_link()
     if suffix != sysconfig.get_config_var("EXT_SUFFIX"):
         pytest.skip("needs a Python with its static library in the version that the modules were built for")
-    unused = shutil.ignore_patterns("*.c", "__pycache__")
+    # `make newest` puts the modules of another Python beside these.
+    foreign = {path.name for path in (ROOT / "amfast").rglob("*.so") if not path.name.endswith(suffix)}
+    unused = shutil.ignore_patterns("*.c", "__pycache__", *foreign)
     shutil.copytree(ROOT / "amfast", tmp_path / "packages" / "amfast", ignore=unused)
     copy_dependencies(tmp_path / "packages")
     program = build_program(python, linked, tmp_path)
