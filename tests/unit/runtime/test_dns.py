@@ -180,19 +180,15 @@ def test_a_flood_of_names_is_bounded(monkeypatch):
     asyncio.run(body())
 
 
+@pytest.mark.usefixtures("asked")  # It waits for the threads.
 @pytest.mark.parametrize("answered", [socket.AF_INET, socket.AF_INET6])
 def test_a_name_server_that_ignores_one_family_does_not_hold_up_the_other(monkeypatch, answered):
-    is_over, is_ignored = threading.Event(), threading.Event()
+    is_over = threading.Event()
 
     def answer(_host, port, family=0, flags=0, **_more):
         if flags & socket.AI_NUMERICHOST:
             raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
-        if family == answered:
-            is_ignored.wait(
-                PATIENCE_S
-            )  # Otherwise that thread may start after the test, and ask the real server.
-        else:
-            is_ignored.set()
+        if family != answered:
             is_over.wait()
         return there(port)
 
