@@ -35,7 +35,6 @@ from amfast.notify.log.audiences import (
     Listed,
     at_position,
     decoded,
-    is_of_record,
     route_in,
     unparked,
 )
@@ -177,7 +176,7 @@ class FormerGroups:
             self._suspect(entry[:4])
 
     def _suspect(self, key: Key) -> None:
-        if is_of_record(key) and self._audiences.stamp_of(key):
+        if self._audiences.stamp_of(key):
             self._suspects.setdefault(key, self._clock.monotonic_us() + _SOUGHT_US)
             self._rounds.wake()
 

@@ -15,7 +15,7 @@ from amfast.daemon.maintenance import WATCH_INTERVAL_S
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.own_alerts import SILENCE_ENDS_SOON
 from amfast.model.wire import Nothing
-from amfast.notify.log.heartbeat_log import HeartbeatEntry
+from amfast.notify.log.heartbeat_log import HEARTBEATS, HeartbeatEntry
 from amfast.notify.view.cold_start import REPEATED_S
 from amfast.oncall.heartbeats import HeartbeatAnswers, Heartbeats, HeartbeatSighting
 from amfast.oncall.own_alerts import OwnAlert
@@ -94,8 +94,8 @@ class Watchers:
         coordinator = self._coordinator
         rounds = partial(Rounds, self._clock, WATCH_INTERVAL_S, coordinator.applied)
         of_heartbeats = rounds(heartbeats.revived, self._store.clock_was_set)
-        coordinator.nflog.peer_watchers.append(
-            lambda _: of_heartbeats.wake() if coordinator.config.extra.expect else None
+        HEARTBEATS.watch(
+            coordinator.nflog, lambda _: of_heartbeats.wake() if coordinator.config.extra.expect else None
         )
         tasks.watch(of_heartbeats, partial(self._check_heartbeats, is_settled))
         of_silences = rounds(self._queries.mutes.silences.changed)

@@ -24,8 +24,12 @@ type _Key = tuple[bytes, str, str, int]
 
 def is_finished(entry: EntryFields) -> bool:
     """Whether an entry only says that a group's resolution was notified. Without it, none is notified either."""
-    is_note = entry.receiver.endswith(")")
-    return bool(entry.resolved) and not entry.firing and not is_note
+    return bool(entry.resolved) and not entry.firing
+
+
+def value_bytes(entry: EntryFields) -> int:
+    """The memory for the value of a replicated fact. A large value consists of alert hashes."""
+    return len(entry.envelope) * HASH_BYTES // _ENCODED_HASH_BYTES
 
 
 class LogRoom:
@@ -91,6 +95,8 @@ class LogRoom:
             size = (len(entry.firing) + len(entry.resolved)) * HASH_BYTES
             old = stored(entry[:4])
             size += ENTRY_BYTES if old is None else -old.hashes * HASH_BYTES
+            if entry.envelope:
+                size += value_bytes(entry) - (0 if old is None else value_bytes(old.entry))
             if (
                 size >= ENTRY_BYTES
                 and self.sizes[entry.receiver] + added.get(entry.receiver, 0) + size > _FEW_BYTES

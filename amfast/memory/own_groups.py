@@ -7,6 +7,7 @@ import re
 from typing import Final
 
 from amfast.dispatch.route import Route
+from amfast.notify.log.log_keys import ALL_GROUPS
 from amfast.read_side.queries.alert_queries import AlertQueries
 
 _LABEL: Final = re.compile(r'([^=]*)="([^"\\]*(?:\\.[^"\\]*)*)"(?:, |\}$)')
@@ -27,6 +28,8 @@ class OwnGroups:
 
     def count_alerts(self, group_key: bytes) -> int:
         """How many alerts the node has in the group of a key; 0 if it lacks the group."""
+        if group_key == ALL_GROUPS:
+            return 1  # A fact about a whole integration concerns every node.
         if (dispatcher := self._queries.dispatcher) is None:
             return 0
         if dispatcher.root is not self._root:

@@ -171,11 +171,11 @@ def test_alertmanager_keeps_what_a_fallback_has_written_into_the_log(
         nodes.restart(0)
         written = nodes.nodes[0].machine.names["nflog"].data
 
-    def entries() -> dict[str, Any]:
+    def entries() -> dict[tuple[str, str], Any]:
         found = list(map(OFFICIAL["MeshEntry"].FromString, records(tmp_path / "data" / "nflog")))
         for mesh in found:  # Go writes a map in any order.
             mesh.entry.receiver_data.sort(key=lambda pair: pair.key)
-        return {mesh.entry.receiver.group_name: mesh for mesh in found}
+        return {(mesh.entry.receiver.group_name, mesh.entry.receiver.integration): mesh for mesh in found}
 
     (tmp_path / "data").mkdir()
     (tmp_path / "data" / "nflog").write_bytes(written)
@@ -186,4 +186,9 @@ def test_alertmanager_keeps_what_a_fallback_has_written_into_the_log(
         pass
     assert not (tmp_path / "data" / "nflog").samefile(tmp_path / "ours"), "it has written the file anew"
     assert entries() == before
-    assert before.keys() == {"pager (failing)", "pager (outage)", "pager (owed)", "sms (fallback of pager)"}
+    assert before.keys() == {
+        ("pager", "webhook:failure"),
+        ("pager", "webhook:hand-over"),
+        ("(outage)", "webhook:outage"),
+        ("sms (fallback of pager)", "webhook"),
+    }

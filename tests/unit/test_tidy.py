@@ -35,7 +35,7 @@ ALLOWED = {
     "memory": (*LEAVES, "alerts.alertname_limit"),
     "memory.groups": (*READER, "notify.log", "read_side.queries"),
     "memory.guard": (*READER, "notify.log", "read_side.queries"),
-    "memory.own_groups": ("dispatch.route", "read_side.queries"),
+    "memory.own_groups": ("dispatch.route", "notify.log.log_keys", "read_side.queries"),
     "web": (*STATION, "history.query", "oncall"),
     "alerts": STATION,
     "dispatch": STATION,

@@ -1,6 +1,7 @@
 """Tells the log, the metrics, the history and the API how the attempts of a notification go. It decides nothing."""
 
 import logging
+from copy import replace
 from typing import Final
 
 from amfast.config.receivers.common import block_of
@@ -238,7 +239,7 @@ class AttemptReport:
             down_ns = began_ns if starts_fallback_clock else 0
             outage = outage_of(self._attempts, due.key, self.attempt)
             is_throttled = outage.is_throttled and not self.is_unanswered
-            outage = outage._replace(since_ns=began_ns, down_ns=down_ns, error=why, is_throttled=is_throttled)
+            outage = replace(outage, since_ns=began_ns, down_ns=down_ns, error=why, is_throttled=is_throttled)
             is_new = not is_throttled and logged_outage(nflog, self._key) is None
             note_overdue(nflog, self._key[1:], self._attempts, outage, now_ns)
             # A later node seldom has a turn, in which it could show that it works again.

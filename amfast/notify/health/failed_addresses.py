@@ -1,26 +1,24 @@
 """Remembers which addresses of an integration have failed, where templates choose the address.
 
 Say that Slack has ``channel: '#{{ .CommonLabels.team }}'``, and ``#db`` was archived. The next message to ``#web`` ends
-the integration's outage, but shows nothing of ``#db``. So that address stays in an entry of the notification log, and
-the health check warns of it. A digest of the templates names the entry, so it needs no care if the integration moves.
+the integration's outage, but shows nothing of ``#db``. So that address stays in a replicated fact, and the health
+check warns of it. A digest of the templates names the fact, so it needs no care if the integration moves.
 """
 
-import json
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import suppress
 from functools import partial
 from itertools import islice
-from typing import Final, NamedTuple
+from typing import Final
+
+from msgspec import Struct
 
 from amfast.config.receivers.common import block_of
 from amfast.model.labels import Labels, make_labels
-from amfast.model.members import NONSENSE
 from amfast.model.notification import Notification, NotifyError
 from amfast.model.pace import TemplatedAddress
 from amfast.model.timestamp import NS
-from amfast.notify.log.log_keys import key_of_addresses
+from amfast.notify.log.facts import Facts, standalone_key
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.log.receiver_data import texts_in, with_texts
 from amfast.runtime.clock import Clock
 
 ADDRESSES_MAX: Final = 16
@@ -33,7 +31,7 @@ _LABELS_MAX: Final = 20
 _ALERTS_SEEN: Final = 100
 
 
-class FailedAddress(NamedTuple):
+class FailedAddress(Struct, frozen=True):
     """An address to which nothing has been delivered since it failed."""
 
     digest: str
@@ -43,6 +41,15 @@ class FailedAddress(NamedTuple):
     error: str
     receiver: str
     at_ns: int
+
+
+class AddressList(Struct, frozen=True):
+    """The failed addresses of all receivers with the same templates, the earliest first."""
+
+    addresses: list[FailedAddress]
+
+
+ADDRESSES: Final = Facts("addresses", AddressList)
 
 
 class FailedAddresses:
@@ -61,7 +68,7 @@ class FailedAddresses:
         self._address = address
         self._receiver = receiver
         self._sharers = sharers
-        self._key = key_of_addresses(address.name, address.kind)
+        self._key = standalone_key(ADDRESSES.name, address.name, address.kind)
         self.digest_of = address.digest_of
 
     def listed(self) -> list[FailedAddress]:
@@ -78,7 +85,7 @@ class FailedAddresses:
     def note_failure(
         self, notification: Notification, error: NotifyError, *, is_refusal: bool
     ) -> Callable[[], None] | None:
-        """Remember the address of a notification that was refused for good.
+        """Remember the address of a notification that was permanently rejected.
 
         Most other errors are temporary. If one may be the fault of this address all the same, a function is returned.
         The caller calls it when the notification is given up, and the address is remembered then.
@@ -108,7 +115,7 @@ class FailedAddresses:
         return FailedAddress(self.digest_of(notification), labels, *texts, self._clock.now_ns())
 
     def note_delivery(self, notification: Notification) -> None:
-        """Forget the address of a notification, unless the mail server has refused some of its recipients."""
+        """Forget the address of a notification, unless the mail server has rejected some of its recipients."""
         if notification.trouble and block_of(self._address.kind).is_mail:
             self._remember(self._failed(notification, notification.trouble))
         elif self._of_all_sharers():
@@ -121,17 +128,9 @@ class FailedAddresses:
             self._write(remaining)
 
     def _of_all_sharers(self) -> list[FailedAddress]:
-        """The addresses of all receivers with these templates. What a peer has written in another form is left out."""
-        if (entry := self._nflog.peek(self._key)) is None:
-            return []
-        addresses = []
-        for digest, text in islice(texts_in(entry.receiver_data).items(), ADDRESSES_MAX):
-            with suppress(*NONSENSE):
-                labels, group_key, error, receiver, at_ns = json.loads(text)
-                labels = make_labels({str(name): str(value) for name, value in labels.items()})
-                addresses.append(
-                    FailedAddress(digest, labels, str(group_key), str(error), str(receiver), int(at_ns))
-                )
+        """The addresses of all receivers with these templates."""
+        fact = ADDRESSES.get(self._nflog, self._key)
+        addresses = fact.value.addresses[:ADDRESSES_MAX] if fact else []
         return [address for address in addresses if address.at_ns > self._clock.now_ns() - KEPT_NS]
 
     def _choosing_labels(self, notification: Notification) -> Labels:
@@ -146,5 +145,4 @@ class FailedAddresses:
         return make_labels(dict(islice((named or common).items(), _LABELS_MAX)))
 
     def _write(self, addresses: list[FailedAddress]) -> None:
-        texts = {address.digest: json.dumps([dict(address.labels), *address[2:]]) for address in addresses}
-        self._nflog.record(self._key, (), (), KEPT_NS, with_texts(b"", texts))
+        ADDRESSES.put(self._nflog, self._key, AddressList(addresses), 2 * KEPT_NS)

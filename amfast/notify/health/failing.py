@@ -15,6 +15,7 @@ other messages and refuses only one group's, it is failing for as long as that n
 
 from collections import Counter
 from collections.abc import Iterable, Iterator
+from copy import replace
 from functools import partial
 from typing import NamedTuple
 
@@ -139,7 +140,8 @@ def note_overdue(
         is_worse = in_force.is_throttled and not outage.is_throttled
         if not is_worse and (in_force.down_ns or not outage.down_ns):
             return
-        outage = outage._replace(
+        outage = replace(
+            outage,
             since_ns=in_force.since_ns,
             down_ns=in_force.down_ns or outage.down_ns,
             overdue_ns=in_force.overdue_ns,
@@ -148,9 +150,9 @@ def note_overdue(
     elif has_ended_since(nflog, key, outage.since_ns, now_ns):
         return
     elif logged is not None and 0 < logged.down_ns <= now_ns and logged.set_aside is SetAside.CUT_OFF:
-        outage = outage._replace(down_ns=logged.down_ns)
+        outage = replace(outage, down_ns=logged.down_ns)
     if (config := attempts.config) is not None:
-        outage = outage._replace(settings=settings_digest(config), address=address_digest(config))
+        outage = replace(outage, settings=settings_digest(config), address=address_digest(config))
     write_outage(nflog, key, outage)
 
 
@@ -188,7 +190,7 @@ def note_abandoned(
         began_ns = now_ns
     outage = outage_of(attempts, key, attempt)
     overdue_ns = zero_ns + attempt.first_began_us * 1000
-    note_overdue(nflog, name, attempts, outage._replace(since_ns=began_ns, overdue_ns=overdue_ns), now_ns)
+    note_overdue(nflog, name, attempts, replace(outage, since_ns=began_ns, overdue_ns=overdue_ns), now_ns)
 
 
 def has_one_address(attempts: Attempts, destination: DestinationOf) -> bool:

@@ -3,36 +3,28 @@
 There are two clocks. An *outage* belongs to an integration. It begins when a notification of any group is overdue, and
 only a success or new settings end it (``failing.py``), so alerts that come and go add up. A *failure* belongs to the
 notification of one group, and is kept only for a fallback. It runs on while other groups succeed, as a service may
-choke on one message and take all others.
+fail on one message and accept all others.
 
-Both are entries of the notification log, under receiver names that no integration uses. So they are on disk and
-gossiped like any other, and Alertmanager carries them along without looking at them.
+Both are replicated facts (``log/facts.py``).
 """
 
-from collections.abc import Mapping
+from copy import replace
 from enum import StrEnum
-from functools import lru_cache
-from typing import Final, NamedTuple
+from typing import Final
+
+from msgspec import Struct
 
 from amfast._ext.codec.pb import EntryFields
-from amfast.notify.log.log_keys import (
-    ALL_GROUPS,
-    FAILING,
-    OUTAGE,
-    Key,
-    key_of_failure,
-    key_of_integration,
-    key_of_outage,
-)
+from amfast.notify.log.facts import Fact, Facts, Unsigned, standalone_key, subject_of
+from amfast.notify.log.log_keys import IntegrationName, Key
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.log.receiver_data import WARNING, texts_in, with_texts
+from amfast.notify.log.receiver_data import WARNING, texts_in
 from amfast.notify.log.writer import writer_of
 
 NOTHING_WRITTEN: Final = "the service has nothing to resolve, so nothing was written"
-"""A notification with this warning ends no outage, as it does not show that the service takes pages again."""
-_KEPT_NS: Final = 86_400 * 10**9
+"""A notification with this warning ends no outage, as it does not show that the service accepts pages again."""
+_KEPT_NS: Final = 2 * 86_400 * 10**9
 _OUTAGE_KEPT_NS: Final = 15 * _KEPT_NS
-_DIGITS_MAX: Final = 20
 _ERROR_CHARS_MAX: Final = 300
 _KEY_CHARS_MAX: Final = 500
 
@@ -54,15 +46,12 @@ class SetAside(StrEnum):
     """
 
 
-_SET_ASIDE: Final = {why.value: why for why in SetAside}
+class LoggedOutage(Struct, frozen=True, omit_defaults=True):
+    """The outage of an integration. ``node`` and ``is_of_peer`` come from the signature of its log entry."""
 
-
-class LoggedOutage(NamedTuple):
-    """The entry of an outage."""
-
-    since_ns: int
-    down_ns: int
-    """When the service first failed, other than by refusing a message for good; 0 if it has not.
+    since_ns: Unsigned
+    down_ns: Unsigned
+    """When the service first failed, other than by rejecting a message permanently; 0 if it has not.
 
     A fallback counts from here. That one message was too large must not shorten the time that another one gets.
     """
@@ -75,7 +64,7 @@ class LoggedOutage(NamedTuple):
     group_key: str = ""
     """The group with which it began, so that a retest can take the same address."""
     set_aside: SetAside | None = None
-    overdue_ns: int = 0
+    overdue_ns: Unsigned = 0
     """Since when its notification was overdue, if other groups have succeeded between then and ``since_ns``."""
     address: str = ""
     """See :func:`amfast.config.integration_digests.address_digest`."""
@@ -84,99 +73,62 @@ class LoggedOutage(NamedTuple):
     is_of_peer: bool = False
     is_throttled: bool = False
     """Whether the service has only answered with "too many requests"."""
+    is_over: bool = False
+    """Only :func:`has_ended_since` and :func:`error_before_end` see an outage that is over."""
 
     @property
     def is_of_other_settings(self) -> bool:
         return self.set_aside in (SetAside.CHANGED, SetAside.REMOVED)
 
 
-@lru_cache(maxsize=64)
-def _texts_of_outage(data: bytes) -> Mapping[str, str]:
-    """Each failed attempt reads the entry of its outage several times."""
-    return texts_in(data)
+OUTAGES: Final = Facts("outage", LoggedOutage)
+"""An outage has a standalone key, because ``outage_changes.py`` has its own rules for moving it."""
+
+
+def integration_of(fact: Fact[LoggedOutage]) -> IntegrationName:
+    """The integration that an outage belongs to."""
+    receiver, _, kind, index = subject_of(fact.entry)
+    return receiver.decode(errors="replace"), kind, index
 
 
 def logged_outage(nflog: NotificationLog, key: Key) -> LoggedOutage | None:
     """The outage of an integration; None if it has none."""
-    entry = nflog.peek(key_of_outage(key))
-    # Every notification asks, and the entry of an outage that is over stays for weeks.
-    if entry is None or b"failing" not in entry.receiver_data:
+    fact = OUTAGES.get(nflog, standalone_key(OUTAGES.name, *key[1:]))
+    if fact is None or fact.value.is_over or not fact.value.since_ns:
         return None
-    texts = _texts_of_outage(entry.receiver_data)
-    if not (since_ns := _since_ns(texts, "failing")):
-        return None
-    set_aside = None
-    if "aside" in texts:
-        set_aside = _SET_ASIDE.get(texts["aside"], SetAside.CHANGED)
-    return LoggedOutage(
-        since_ns,
-        down_ns=_since_ns(texts) or 0,
-        send_resolved=texts.get("send_resolved") == "true",
-        error=texts.get("error", "")[:_ERROR_CHARS_MAX],
-        settings=texts.get("settings", ""),
-        node=writer_of(entry).name,
-        group_key=texts.get("group", ""),
-        set_aside=set_aside,
-        overdue_ns=_since_ns(texts, "overdue") or 0,
-        address=texts.get("address", ""),
-        is_unreached="unreached" in texts,
-        is_throttled="throttled" in texts,
-        is_of_peer=nflog.is_of_peer(entry),
-    )
+    error, node = fact.value.error[:_ERROR_CHARS_MAX], writer_of(fact.entry).name
+    return replace(fact.value, error=error, node=node, is_of_peer=nflog.is_of_peer(fact.entry))
 
 
-def outage_changes(nflog: NotificationLog, receiver: str) -> int:
-    """A number that grows when any node begins or ends an outage of a receiver's integrations."""
-    return nflog.changes_of(receiver + OUTAGE)
-
-
-def outage_of_entry(entry: EntryFields) -> Key | None:
-    """The key that names the outage of an entry; None for the entry of a group."""
-    is_outage = entry[0] == ALL_GROUPS and entry.receiver.endswith(OUTAGE)
-    if not is_outage:
-        return None
-    return key_of_integration((entry.receiver.removesuffix(OUTAGE), entry.integration, entry.idx))
+def outage_changes(nflog: NotificationLog) -> int:
+    """A number that grows when any node begins or ends an outage."""
+    return nflog.changes_of(standalone_key(OUTAGES.name, "", "")[1])
 
 
 def write_outage(nflog: NotificationLog, key: Key, outage: LoggedOutage) -> None:
-    """Replace the entry of an outage."""
-    texts = {
-        "failing": str(outage.since_ns),
-        "since": str(outage.down_ns or ""),
-        "send_resolved": "true" if outage.send_resolved else "false",
-        "error": outage.error[:_ERROR_CHARS_MAX].encode(errors="replace").decode(),
-        "settings": outage.settings,
-        "group": outage.group_key[:_KEY_CHARS_MAX].encode(errors="replace").decode(),
-    }
-    optional = {
-        "overdue": str(outage.overdue_ns or ""),
-        "aside": outage.set_aside or "",
-        "address": outage.address,
-        "unreached": "true" if outage.is_unreached else "",
-        "throttled": "true" if outage.is_throttled else "",
-    }
-    texts |= {name: str(text) for name, text in optional.items() if text}
-    nflog.record(key_of_outage(key), (), (), _OUTAGE_KEPT_NS, with_texts(b"", texts))
+    """Replace the outage of an integration."""
+    error, group_key = outage.error[:_ERROR_CHARS_MAX], outage.group_key[:_KEY_CHARS_MAX]
+    stored = replace(outage, error=error, group_key=group_key, node="", is_of_peer=False)
+    OUTAGES.put(nflog, standalone_key(OUTAGES.name, *key[1:]), stored, _OUTAGE_KEPT_NS)
 
 
 def set_outage_aside(nflog: NotificationLog, key: Key, outage: LoggedOutage, why: SetAside) -> None:
     """Keep an outage only as a warning. Only new settings also stop the clock of a fallback."""
     down_ns = outage.down_ns if why is SetAside.CUT_OFF else 0
-    write_outage(nflog, key, outage._replace(down_ns=down_ns, set_aside=why))
+    write_outage(nflog, key, replace(outage, down_ns=down_ns, set_aside=why))
 
 
 def renew_outage(nflog: NotificationLog, key: Key, now_ns: int) -> None:
     """Write an outage again before its entry expires. A pager that nobody tries for a week is not well again."""
-    entry = nflog.peek(key_of_outage(key))
-    outage = logged_outage(nflog, key)
-    if entry is not None and outage is not None and now_ns > (entry.timestamp_ns + entry.expires_at_ns) // 2:
+    fact = OUTAGES.get(nflog, standalone_key(OUTAGES.name, *key[1:]))
+    if fact and fact.needs_renewal(now_ns) and (outage := logged_outage(nflog, key)):
         write_outage(nflog, key, outage)
 
 
 def outage_since_ns(nflog: NotificationLog, key: Key) -> int | None:
     """See :attr:`LoggedOutage.down_ns`; None if the integration has no such outage."""
-    outage = nflog.peek(key_of_outage(key))
-    return None if outage is None else _since_ns(texts_in(outage.receiver_data))
+    fact = OUTAGES.get(nflog, standalone_key(OUTAGES.name, *key[1:]))
+    return (fact.value.down_ns or None) if fact else None
 
 
 def clock_since_ns(nflog: NotificationLog, key: Key, failing_ns: int) -> int:
@@ -186,19 +138,18 @@ def clock_since_ns(nflog: NotificationLog, key: Key, failing_ns: int) -> int:
 
 def has_ended_since(nflog: NotificationLog, key: Key, began_ns: int, now_ns: int) -> bool:
     """Whether an outage has ended after an attempt began, whose failure is then no news."""
-    entry = nflog.peek(key_of_outage(key))
-    outage = logged_outage(nflog, key)
-    if entry is None or (outage is not None and outage.set_aside is not SetAside.CUT_OFF):
+    fact = OUTAGES.get(nflog, standalone_key(OUTAGES.name, *key[1:]))
+    if fact is None or not (fact.value.is_over or fact.value.set_aside is SetAside.CUT_OFF):
         return False
-    return began_ns < entry.timestamp_ns <= now_ns
+    return began_ns < fact.entry.timestamp_ns <= now_ns
 
 
 def end_outage(nflog: NotificationLog, key: Key) -> None:
-    """Note that an integration has taken a message, or is gone."""
+    """Note that an integration has accepted a message, or is gone."""
     if (outage := logged_outage(nflog, key)) is not None:
         error = "" if outage.is_throttled else outage.error  # The throttled message only waits on.
-        texts = {"group": outage.group_key, "error": error, "began": str(outage.since_ns)}
-        nflog.record(key_of_outage(key), (), (), _OUTAGE_KEPT_NS, with_texts(b"", texts))
+        ended = LoggedOutage(outage.since_ns, 0, False, error, group_key=outage.group_key, is_over=True)
+        write_outage(nflog, key, ended)
 
 
 def error_before_end(nflog: NotificationLog, key: Key, after_ns: int) -> str:
@@ -206,12 +157,11 @@ def error_before_end(nflog: NotificationLog, key: Key, after_ns: int) -> str:
 
     The success of any other group ends an outage, and says nothing about this one.
     """
-    entry = nflog.peek(key_of_outage(key))
-    texts = {} if entry is None else texts_in(entry.receiver_data)
-    is_of_group = texts.get("group") == key[0].decode(errors="replace")[:_KEY_CHARS_MAX]
-    if is_of_group and (_since_ns(texts, "began") or 0) > after_ns:
-        return texts.get("error", "")
-    return ""
+    fact = OUTAGES.get(nflog, standalone_key(OUTAGES.name, *key[1:]))
+    if fact is None or not fact.value.is_over or fact.value.since_ns <= after_ns:
+        return ""
+    is_of_group = fact.value.group_key == key[0].decode(errors="replace")[:_KEY_CHARS_MAX]
+    return fact.value.error if is_of_group else ""
 
 
 def end_outage_by_entry(nflog: NotificationLog, entry: EntryFields) -> None:
@@ -230,15 +180,30 @@ def end_outage_by_entry(nflog: NotificationLog, entry: EntryFields) -> None:
 # The failure of one group's notification
 
 
+class LoggedFailure(Struct, frozen=True, omit_defaults=True):
+    """Since when the notification of some alerts of a group has failed."""
+
+    since_ns: Unsigned
+    after_ns: Unsigned
+    """Identifies the group's log entry at that time. Any other entry means that a node has succeeded since."""
+    alerts: tuple[Unsigned, ...]
+    is_over: bool = False
+    """Whether all these alerts are resolved or muted by now."""
+
+
+FAILURES: Final = Facts("failure", LoggedFailure, outlasts_retention=True)
+
+
+def _undelivered(nflog: NotificationLog, key: Key) -> LoggedFailure | None:
+    """A group's last failure, unless any node has succeeded since."""
+    fact = FAILURES.get(nflog, key)
+    return fact.value if fact and fact.value.after_ns == _entry_id(nflog.peek(key)) else None
+
+
 def failing_since_ns(nflog: NotificationLog, key: Key) -> int | None:
     """The wall time since which a group's notifications to an integration fail; None if any node has succeeded."""
-    failure = nflog.peek(key_of_failure(key))
-    if failure is None or not failure.firing:
-        return None
-    texts = texts_in(failure.receiver_data)
-    if texts.get("after") != _stamp(nflog.peek(key)):
-        return None
-    return _since_ns(texts)
+    failure = _undelivered(nflog, key)
+    return failure.since_ns if failure and failure.alerts and not failure.is_over else None
 
 
 def has_failed(nflog: NotificationLog, key: Key) -> bool:
@@ -248,32 +213,26 @@ def has_failed(nflog: NotificationLog, key: Key) -> bool:
 
 def last_failure_ns(nflog: NotificationLog, key: Key) -> int | None:
     """When a group's last failure began, even if its alerts have ended since."""
-    failure = nflog.peek(key_of_failure(key))
-    if failure is None:
-        return None
-    return _since_ns(texts_in(failure.receiver_data))
+    fact = FAILURES.get(nflog, key)
+    return fact.value.since_ns if fact else None
 
 
 def failed_alerts(nflog: NotificationLog, key: Key) -> tuple[int, ...]:
     """The hashes of the alerts with which a group's failure began; none once it is over."""
-    failure = nflog.peek(key_of_failure(key))
-    if failure is None or failing_since_ns(nflog, key) is None:
-        return ()
-    return failure.firing
+    failure = _undelivered(nflog, key)
+    return failure.alerts if failure and not failure.is_over else ()
 
 
 def undelivered_alerts(nflog: NotificationLog, key: Key) -> tuple[int, ...]:
     """The alerts of a group's last failure, even if they have ended or were muted since; none after a success."""
-    failure = nflog.peek(key_of_failure(key))
-    if failure is None or texts_in(failure.receiver_data).get("after") != _stamp(nflog.peek(key)):
-        return ()
-    return failure.firing or failure.resolved
+    failure = _undelivered(nflog, key)
+    return failure.alerts if failure else ()
 
 
 def record_failure(nflog: NotificationLog, key: Key, since_ns: int, new: tuple[int, ...]) -> None:
     """Note that the ``new`` alerts cannot be notified. The note counts until the log has another entry for the key."""
-    texts = {"since": str(since_ns), "after": _stamp(nflog.peek(key))}
-    nflog.record(key_of_failure(key), new, (), _KEPT_NS, with_texts(b"", texts))
+    failure = LoggedFailure(since_ns, _entry_id(nflog.peek(key)), tuple(sorted(new)))
+    FAILURES.put(nflog, key, failure, _KEPT_NS)
 
 
 def forget_failure(nflog: NotificationLog, key: Key, over: tuple[int, ...]) -> None:
@@ -281,22 +240,11 @@ def forget_failure(nflog: NotificationLog, key: Key, over: tuple[int, ...]) -> N
 
     A node that merely does not have the alerts must leave the failure to its peers.
     """
-    failure = nflog.peek(key_of_failure(key))
-    if failure is not None and failure.firing and frozenset(over).issuperset(failure.firing):
-        nflog.record(key_of_failure(key), (), failure.firing, _KEPT_NS, failure.receiver_data)
+    fact = FAILURES.get(nflog, key)
+    if fact and not fact.value.is_over and frozenset(over).issuperset(fact.value.alerts):
+        FAILURES.put(nflog, key, replace(fact.value, is_over=True), _KEPT_NS)
 
 
-def is_failure(entry: EntryFields) -> bool:
-    """Whether an entry is the note of a failure. It lists muted alerts as resolved, and says nothing of their state."""
-    return entry.receiver.endswith(FAILING)
-
-
-def _since_ns(texts: Mapping[str, str], name: str = "since") -> int | None:
-    since = texts.get(name, "")
-    is_time = since.isdecimal() and len(since) <= _DIGITS_MAX
-    return int(since) if is_time else None
-
-
-def _stamp(entry: EntryFields | None) -> str:
-    """Names an entry. Timestamps are not compared by size, as the clocks of nodes differ."""
-    return "" if entry is None else str(entry.timestamp_ns)
+def _entry_id(entry: EntryFields | None) -> int:
+    """The timestamp of an entry, within 64 bits. It is not compared by size, as the clocks of nodes differ."""
+    return 0 if entry is None else entry.timestamp_ns % (1 << 64)

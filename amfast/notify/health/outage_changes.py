@@ -1,20 +1,22 @@
 """What becomes of an outage (``failing.py``) when the configuration changes, or after its node was cut off.
 
-The entry of an outage is stored under a name: a receiver, a kind and an index. It belongs to the integration with the
+An outage is stored under a name: a receiver, a kind and an index. It belongs to the integration with the
 settings that have failed, and follows that to another name.
 """
 
 from collections.abc import Generator, Mapping, Sequence
+from copy import replace
 
 from amfast.config.integration_digests import address_digest, settings_digest
 from amfast.notify.health.attempts import TrackedIntegration
 from amfast.notify.health.failing import named_integrations
 from amfast.notify.health.failure_log import (
+    OUTAGES,
     LoggedOutage,
     SetAside,
     end_outage,
+    integration_of,
     logged_outage,
-    outage_of_entry,
     set_outage_aside,
     write_outage,
 )
@@ -104,7 +106,7 @@ def _take_over(nflog: NotificationLog, key: Key, outage: LoggedOutage, *, has_sa
     logged = logged_outage(nflog, key)
     if has_same_settings:
         if outage.is_of_other_settings:
-            outage = outage._replace(set_aside=None)
+            outage = replace(outage, set_aside=None)
         write_outage(nflog, key, outage)
     elif logged is None or logged.is_of_other_settings:
         set_outage_aside(nflog, key, outage, SetAside.CHANGED)
@@ -133,7 +135,7 @@ def _leave_to_successor(
     if is_followed or attempts.has_moved:
         set_outage_aside(nflog, key, outage, SetAside.REMOVED)
     else:
-        write_outage(nflog, key, outage._replace(address=address_digest(config)))
+        write_outage(nflog, key, replace(outage, address=address_digest(config)))
 
 
 def _review_outages(
@@ -145,10 +147,10 @@ def _review_outages(
     """
     written_ns: dict[IntegrationName, int] = {}
     paged_ns: dict[IntegrationName, int] = {}
-    for entries in batches(nflog.entries()):
+    for entries in batches(nflog.all_entries()):
         for entry in entries:
-            if key := outage_of_entry(entry):
-                written_ns[key[1:]] = entry.timestamp_ns
+            if fact := OUTAGES.decode(entry):
+                written_ns[integration_of(fact)] = entry.timestamp_ns
             else:
                 page_ns = entry.timestamp_ns if entry.firing else 0
                 paged_ns[entry[1:4]] = max(paged_ns.get(entry[1:4], 0), page_ns)

@@ -10,20 +10,21 @@ names it, and a node files the entry under the position that this audience has i
 (``daemon/former_groups.py``). The manual says *destination* both for the audience and for what a service counts a rate
 for. The code has to tell them apart, as two threads behind one webhook are two audiences with one rate.
 
-**What else has to survive restarts and reach peers** is an entry under a name that no receiver has (``log_keys.py``).
-``boss`` and ``pager`` stand for names of receivers:
+**Whatever else has to survive restarts and reach peers is a typed fact** (``facts.py``), which travels in an entry of
+its own. Each kind is declared beside the code that uses it. ``conversion.py`` reads the forms of earlier releases.
 
-========================  =========================================================  =================================
-``boss (ages)``           how old muted alerts were                                  ``view/ages.py``
-``pager (recovered)``     with five more, the notes of a record that peers need      ``formats.py``
-``pager (outage)``        since when an integration has failed                       ``health/failure_log.py``
-``pager (failing)``       since when one group of it has failed                      ``health/failure_log.py``
-``pager (last told)``     when muted alerts were notified                            ``told_log.py``
-``0c2d15ff (addresses)``  the failed addresses that templates of this digest choose  ``health/failed_addresses.py``
-``(rate)``                how much of a destination's rate a process has used, and   ``queue/rate_log.py``,
-                          what the last notice of a storm has named                  ``storm_log.py``
-``(refused)``             until when alerts fire that a node has refused for lack    ``refusal_log.py``,
-                          of memory, and when it has lost whole posts                ``lost_post_log.py``
-``(heartbeats)``          the last report of each heartbeat                          ``heartbeat_log.py``
-========================  =========================================================  =================================
+=================  ====================================================================  ==============================
+``ended``          with five more, the notes of a record that peers need                 ``formats.py``
+``last notified``  when muted alerts were notified                                       ``told_log.py``
+``ages``           how old muted alerts were                                             ``view/ages.py``
+``outage``         since when an integration has failed                                  ``health/failure_log.py``
+``failure``        since when one group of an integration has failed                     ``health/failure_log.py``
+``addresses``      the failed addresses that templates have chosen                       ``health/failed_addresses.py``
+``loss``           the last group of an integration whose alerts never arrived           ``loss_log.py``
+``rate use``       how much of a destination's rate a process has used                   ``queue/rate_log.py``
+``notice``         what the last notice of a storm has named                             ``storm_log.py``
+``refusal``        until when alerts fire that a node has rejected for lack of memory    ``refusal_log.py``
+``lost posts``     when a node has lost whole posts                                      ``lost_post_log.py``
+``heartbeat``      the last report of a heartbeat                                        ``heartbeat_log.py``
+=================  ====================================================================  ==============================
 """

@@ -21,8 +21,8 @@ from operator import attrgetter
 from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
-from amfast.notify.log.formats import SIDE_SUFFIXES
-from amfast.notify.log.log_keys import FAILING, TOLD, IntegrationName, Key
+from amfast.notify.log.facts import FACT_MARK
+from amfast.notify.log.log_keys import IntegrationName, Key
 from amfast.notify.log.writer import STAMP_HEAD
 
 RECEIVER_BYTES: Final = 4
@@ -30,8 +30,6 @@ ROUTING_BYTES: Final = 2
 LINEAGE_BYTES: Final = 2
 _UNKNOWN_ROUTING: Final = bytes(ROUTING_BYTES)
 STAMP_BYTES: Final = 15
-_SUFFIXES: Final = (*SIDE_SUFFIXES, FAILING, TOLD)
-"""The entries with these ends of their receivers go wherever their record goes."""
 _identity: Final = attrgetter("lineage", "variant", "duty")
 _PARKED: Final = re.compile(rf"\(to ([0-9a-f]{{{2 * STAMP_BYTES}}})\) ")
 
@@ -130,8 +128,8 @@ class Audiences:
                 self.changed_ns[slot] = now_ns
 
     def slot(self, key: Key) -> Key:
-        """The key in :attr:`listed` of the integration under which something is filed."""
-        name = _without_suffix(key[1]), key[2], key[3]
+        """The key in :attr:`listed` of the integration under which a record or a fact is filed."""
+        name = key[1], key[2].partition(FACT_MARK)[0], key[3]
         is_chosen = name in self.by_route and (route_in(key[0]), *name) in self.listed
         return route_in(key[0]) if is_chosen else b"", *name
 
@@ -178,8 +176,8 @@ class Audiences:
         if slot[1:] in self.by_position and (slot[0] or slot[1:] not in self.by_route):
             return key
         parked = f"(to {stamp.hex()}) {unparked(slot[1])[0]}", key[2], key[3]
-        home = next(self._homes(key, decoded(stamp)), parked)
-        filed = key[0], home[0] + key[1][len(slot[1]) :], key[2], home[2]
+        home = next(self._homes((key[0], *slot[1:]), decoded(stamp)), parked)
+        filed = key[0], home[0], key[2], home[2]
         return key if filed == key else filed
 
     def _homes(self, key: Key, stamp: Stamp) -> Iterator[IntegrationName]:
@@ -216,12 +214,3 @@ def at_position(key: Key) -> Key:
 
 def _field(entry: EntryFields) -> bytes:
     return entry.unknown.partition(STAMP_HEAD)[2]
-
-
-def is_of_record(key: Key) -> bool:
-    """Whether a key is not that of a side entry or a failure."""
-    return not key[1].endswith(_SUFFIXES)
-
-
-def _without_suffix(receiver: str) -> str:
-    return receiver[: receiver.rindex(" (")] if receiver.endswith(_SUFFIXES) else receiver

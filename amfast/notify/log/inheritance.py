@@ -2,7 +2,7 @@
 
 A reload that changes a route's matchers or ``group_by`` gives groups new keys. The integration is the same, though, and
 so are its debts and the resolutions that it has got. And a rollout may replace all nodes with their disks, so a node
-that stops leaves its debts to the peers, in one entry for all groups.
+that stops leaves its debts to the peers, in one fact for all groups.
 """
 
 from collections import defaultdict
@@ -15,8 +15,8 @@ from msgspec import Struct, field
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.notify.log.audiences import at_position
-from amfast.notify.log.formats import handed_over_in, key_of_hand_over
-from amfast.notify.log.log_keys import IntegrationName, Key
+from amfast.notify.log.formats import HAND_OVER
+from amfast.notify.log.log_keys import ALL_GROUPS, IntegrationName, Key
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.record import Hashes, Record, among, latest
 from amfast.runtime.clock import Clock
@@ -53,16 +53,17 @@ class Inheritance:
 
     def take_debts(self, key: Key, flush: Flush, unmuted: Alerts) -> None:
         """Owe what a stopped node, or a group from before the reload, has owed for the alerts of a flush."""
-        handed_over, owed_before = self._nflog.peek(key_of_hand_over(key)), self.owed.get(key[1:])
+        handed_over = HAND_OVER.get(self._nflog, (ALL_GROUPS, *key[1:]))
+        owed_before = self.owed.get(key[1:])
         if handed_over is None and not owed_before:
             return
         record = self._nflog.record_of(key)
         inheritable = _inheritable(flush, unmuted, record)
         dealt_with_ns = max(record.at_ns, 0 if record.lost is None else record.lost.at_ns)
-        if handed_over is not None and dealt_with_ns <= handed_over.timestamp_ns:
-            notes = handed_over_in(handed_over.receiver_data)
-            older = _begun_before(flush.muted_among or unmuted, handed_over.timestamp_ns)
-            record = record.owing(older.intersection(notes.owed, inheritable))
+        if handed_over is not None and dealt_with_ns <= handed_over.entry.timestamp_ns:
+            notes = handed_over.value
+            older = _begun_before(flush.muted_among or unmuted, handed_over.entry.timestamp_ns)
+            record = record.owing(older.intersection(notes.undelivered, inheritable))
             # This group may have sent a resolution that another one of the integration still owes.
             record = record.with_pending((older & notes.pending).difference(record.resolved))
         if owed_before:

@@ -1,23 +1,35 @@
 """Tells all members that a node has lost a post of alerts, whose repeats they may therefore all lack.
 
-``alerts/unconfirmed.py`` says what follows from that. The entry's time is that of the last loss, and in place of a
-firing alert it has the time of the first.
+``alerts/unconfirmed.py`` says what follows from that.
 """
+
+from typing import Final
+
+from msgspec import Struct
 
 from amfast.model.timestamp import NS
 from amfast.model.unconfirmed import SENDER_AWAITED_US, LostPosts
-from amfast.notify.log.log_keys import key_of_lost_posts
-from amfast.notify.log.nflog import LOGGED_INTERVALS, NotificationLog
+from amfast.notify.log.facts import Facts, Unsigned, standalone_key
+from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.writer import writer_of
+
+
+class RunOfLosses(Struct, frozen=True):
+    """When the first post of a run was lost. The time of the fact's entry is that of the last loss."""
+
+    first_ns: Unsigned
+
+
+LOST_POSTS: Final = Facts("lost posts", RunOfLosses, outlasts_retention=True)
+_KEY: Final = standalone_key(LOST_POSTS.name, "(all groups)", "requests")
 
 
 def lost_posts(nflog: NotificationLog) -> LostPosts | None:
     """The latest run of losses in the cluster; None if there has been none for a long time."""
-    entry = nflog.peek(key_of_lost_posts())
-    if entry is None or not entry.firing:
+    if (fact := LOST_POSTS.get(nflog, _KEY)) is None:
         return None
-    writer = writer_of(entry)
-    return LostPosts(min(entry.firing[0], writer.at_ns), writer.at_ns, writer.name)
+    writer = writer_of(fact.entry)
+    return LostPosts(min(fact.value.first_ns, writer.at_ns), writer.at_ns, writer.name)
 
 
 def record_lost_post(nflog: NotificationLog, now_ns: int) -> None:
@@ -28,4 +40,4 @@ def record_lost_post(nflog: NotificationLog, now_ns: int) -> None:
         if 0 <= now_ns - known.last_ns < NS:
             return
         first_ns = min(known.first_ns, now_ns)
-    nflog.record(key_of_lost_posts(), (first_ns,), (), kept_ns // LOGGED_INTERVALS)
+    LOST_POSTS.put(nflog, _KEY, RunOfLosses(first_ns), kept_ns)

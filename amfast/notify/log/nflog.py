@@ -3,12 +3,12 @@
 It is what keeps a second node, a restart or a reload from sending again. The entry with the latest timestamp wins
 wherever two meet (docs/development/alertmanager/storage.md, Merging). Beside the entries it holds the notes that make
 each a record (``record.py``). Both are filed under the keys that the configuration in force gives their audiences
-(``audiences.py``).
+(``audiences.py``). Replicated facts (``facts.py``) are entries too, but ``entries`` and ``peer_watchers`` skip them.
 """
 
 from collections.abc import Callable, Collection, Generator, Iterable, Iterator, Sequence
 from copy import replace
-from typing import Final
+from typing import Any, Final
 
 from amfast._ext.codec.log_records import LogRecord, without_known
 from amfast._ext.codec.pb import EntryFields, decode_entries, record_batches
@@ -16,12 +16,14 @@ from amfast._ext.containers.large import LargeDict, large_list
 from amfast._ext.http.request_timer import TimedFunction
 from amfast.dispatch.flush import Flush
 from amfast.memory.estimates import ENTRY_BYTES, HASH_BYTES
-from amfast.memory.log_room import LogRoom, is_finished
+from amfast.memory.log_room import LogRoom, is_finished, value_bytes
 from amfast.model.metric import Family, Histogram, single
 from amfast.notify.log import formats
 from amfast.notify.log.audiences import Audiences, at_position, unparked
+from amfast.notify.log.conversion import converted
+from amfast.notify.log.facts import FACT_MARK, Fact, kind_of, subject_of
 from amfast.notify.log.formats import hidden, is_amendment, revealed
-from amfast.notify.log.log_keys import ALL_GROUPS, RATE, IntegrationName, Key
+from amfast.notify.log.log_keys import IntegrationName, Key
 from amfast.notify.log.receiver_data import texts_in
 from amfast.notify.log.record import NO_HASHES, NO_RECORD, NO_TIMES, RESOLVED_KEPT_NS, Record
 from amfast.notify.log.writer import is_later, signature, writer_of
@@ -37,8 +39,6 @@ COLLISION_NS: Final = 2_000_000_000
 """Two nodes whose entries are this close have collided: neither could know of the other's notification in time."""
 ABANDONED_US: Final = 86_400 * 1_000_000
 """If a group's flush is overdue by this much, the group is gone, and nothing is owed or pending for it."""
-_WITHOUT_NOTES: Final = (*formats.SIDE_SUFFIXES, RATE)
-"""The entries with these ends of their receivers stand for no message, so nothing is noted of what they drop."""
 
 
 class NotificationLog:
@@ -53,10 +53,12 @@ class NotificationLog:
         """Is called with the delimited record of every entry that this node writes."""
         self.on_hurry: Callable[[], object] = bool
         """Is called if the peers have to get those records at once."""
-        self.on_groupless: Callable[[str], object] = bool
-        """Is called with the receiver of every entry that belongs to no group, as that of an outage does."""
         self.peer_watchers: list[Callable[[EntryFields], object]] = []
-        """Each is called with every entry that is taken over from a peer."""
+        """Each is called with every notification's entry that is taken over from a peer."""
+        self.fact_watchers: dict[str, list[Callable[[EntryFields, bool], object]]] = {}
+        """By kind of fact, who gets each stored entry of that kind, and whether a peer has sent it."""
+        self.decoded_facts: dict[Key, Fact[Any] | None] = {}
+        """The facts that were read since their entries were stored."""
         self._writer = ""
         self.audiences: Audiences | None = None
         """Set this before any entry comes, and then change it with :meth:`follow`. With None, no entry moves."""
@@ -124,7 +126,11 @@ class NotificationLog:
         return len(self._logged)
 
     def entries(self) -> Iterator[EntryFields]:
-        """Yield all entries. The log may change meanwhile."""
+        """Yield the entries of notifications. The log may change meanwhile."""
+        return (entry for entry in self.all_entries() if FACT_MARK not in entry.integration)
+
+    def all_entries(self) -> Iterator[EntryFields]:
+        """Yield the entries of notifications and of facts. The log may change meanwhile."""
         return (logged.entry for logged in map(self._logged.get, self._logged) if logged is not None)
 
     def query(self, key: Key) -> EntryFields | None:
@@ -176,42 +182,50 @@ class NotificationLog:
 
         ``is_on_time`` says that it was sent right after the peer wait, however long its answer took.
         ``hides_firing`` is explained at :func:`amfast.notify.log.formats.hidden`.
+        """
+        now_ns = self._clock.now_ns()
+        kept_ns = LOGGED_INTERVALS * repeat_interval_ns
+        if not firing:
+            kept_ns = min(kept_ns, self._retention_ns)
+        old = self._logged.get(key)
+        timestamp_ns, signed = self._dated(key, old, now_ns)
+        alerts = tuple(sorted(firing)), tuple(sorted(resolved))
+        entry = EntryFields(*key, timestamp_ns, *alerts, receiver_data, signed, now_ns + kept_ns)
+        self._merge_into_record(key, old, entry)
+        logged = self._store(key, entry, old, hidden(entry) if hides_firing else entry)
+        if is_on_time:
+            logged.notified_ns = timestamp_ns
+        self._publish(logged.record)
+        return now_ns
+
+    def write_fact(self, key: Key, field: bytes, kept_ns: int, *, outlasts_retention: bool) -> None:
+        """Write the entry of a fact, for :meth:`amfast.notify.log.facts.Facts.put`."""
+        now_ns, old = self._clock.now_ns(), self._logged.get(key)
+        timestamp_ns, signed = self._dated(key, old, now_ns)
+        expires_ns = now_ns + (kept_ns if outlasts_retention else min(kept_ns, self._retention_ns))
+        entry = EntryFields(*key, timestamp_ns, (), (), b"", signed, expires_ns, field)
+        self._publish(self._store(key, entry, old, entry).record)
+
+    def _dated(self, key: Key, old: LogRecord | None, now_ns: int) -> tuple[int, bytes]:
+        """The timestamp and the signature of a new entry of this node.
 
         The entry is dated later than the one that it replaces, even if that came from a peer whose clock is ahead.
         Alertmanager keeps the peer's entry then, which goes on deduplicating against an outdated state.
         """
-        now_ns = self._clock.now_ns()
-        old = self._logged.get(key)
-        timestamp_ns = now_ns if old is None else max(now_ns, old.entry.timestamp_ns + 1)
-        kept_ns = LOGGED_INTERVALS * repeat_interval_ns
-        if not firing:
-            kept_ns = min(kept_ns, self._retention_ns)
-        expires_ns = now_ns + kept_ns
+        if old is not None and old.entry.timestamp_ns >= now_ns:
+            return old.entry.timestamp_ns + 1, self._signed(key, now_ns)
         if (signed := self._own_fields.get(key[1:])) is None:
             signed = self._signed(key)
             if self.audiences is None or self.audiences.slot(key)[1:] not in self.audiences.by_route:
                 self._own_fields[key[1:]] = signed
-        if timestamp_ns != now_ns:
-            signed = self._signed(key, now_ns)
-        entry = EntryFields(
-            *key,
-            timestamp_ns,
-            tuple(sorted(firing)),
-            tuple(sorted(resolved)),
-            receiver_data,
-            signed,
-            expires_ns,
-        )
-        self._merge_into_record(key, old, entry)
-        shared = hidden(entry) if hides_firing else entry
-        logged = self._store(key, entry, old, shared)
-        if is_on_time:
-            logged.notified_ns = timestamp_ns
-        if record := logged.record:
+        return now_ns, signed
+
+    def _publish(self, record: bytes) -> None:
+        """Give a record of this node to the disk and the peers. An entry that is too long has an empty record."""
+        if record:
             self.persistence.add(record)
             if self.on_change is not None:
                 self.on_change(record)
-        return now_ns
 
     def _signed(self, key: Key, true_ns: int | None = None) -> bytes:
         stamp = b"" if self.audiences is None else self.audiences.field_of(key)
@@ -228,10 +242,7 @@ class NotificationLog:
         resolved = old.entry.resolved if firing else ()
         entry = old.entry._replace(timestamp_ns=old.entry.timestamp_ns + 1, firing=firing, resolved=resolved)
         shared = entry if _shared_form(old).firing else hidden(entry)
-        record = self._store(key, entry, old, shared).record
-        self.persistence.add(record)
-        if self.on_change is not None:
-            self.on_change(record)
+        self._publish(self._store(key, entry, old, shared).record)
 
     def prolong(self, key: Key, until_ns: int) -> None:
         """Keep a record until a time, although no message renews it. Each node does that by itself."""
@@ -240,14 +251,20 @@ class NotificationLog:
             shared = _shared_form(logged)._replace(expires_at_ns=until_ns)
             self.persistence.add(self._store(key, revealed(shared), logged, shared).record)
 
-    def _store(self, key: Key, entry: EntryFields, old: LogRecord | None, shared: EntryFields) -> LogRecord:
+    def _store(
+        self,
+        key: Key,
+        entry: EntryFields,
+        old: LogRecord | None,
+        shared: EntryFields,
+        *,
+        is_from_peer: bool = False,
+    ) -> LogRecord:
         """Store an entry, which files and peers get in the form of ``shared``."""
         if self._ahead_since_us:
             self._ahead_since_us.pop(key, None)
         if key[1] in self._changes:
             self._changes[key[1]] += 1
-        if key[0] == ALL_GROUPS:
-            self.on_groupless(key[1])
         record = None if shared is entry else LogRecord(shared).record
         notified_ns = 0 if old is None else old.notified_ns
         logged = self._logged[key] = LogRecord(entry, notified_ns, record)
@@ -257,9 +274,17 @@ class NotificationLog:
         if (noted := self._noted.get(key)) is not None and noted.entry is not entry:
             # Deliveries compare entries by identity, so a record must never have another one than the log.
             self._noted[key] = replace(noted, entry=entry)
-        if key[1].endswith(formats.SIDE_SUFFIXES):
-            self._note(*formats.read_side_entry(key, entry, self.record_of))
+        if FACT_MARK in key[2]:
+            self.room.sizes[key[1]] += value_bytes(entry) - (0 if old is None else value_bytes(old.entry))
+            self._on_fact_changed(key, entry)
+            for watch in self.fact_watchers.get(kind_of(entry), ()):
+                watch(entry, is_from_peer)
         return logged
+
+    def _on_fact_changed(self, key: Key, entry: EntryFields) -> None:
+        self.decoded_facts.pop(key, None)
+        if kind_of(entry) in formats.NOTE_KINDS:
+            self._note(subject := subject_of(key), formats.with_note(self.record_of(subject), entry))
 
     # Another configuration
 
@@ -283,7 +308,9 @@ class NotificationLog:
         if audiences.listed == before.listed and self._has_followed:
             return moved
         self._has_followed = True
-        leaving = dict.fromkeys(entry[:4] for entry in self.entries() if audiences.filed(entry) is not entry)
+        leaving = dict.fromkeys(
+            entry[:4] for entry in self.all_entries() if audiences.filed(entry) is not entry
+        )
         entries = [audiences.filed(_shared_form(self._logged[key])) for key in leaving]
         notes = {
             key: (self._noted[key], self._next_flush_us.get(key))
@@ -312,11 +339,21 @@ class NotificationLog:
             self.newly_parked[new] = None
 
     def _filed(self, entries: list[EntryFields]) -> list[EntryFields]:
-        """File entries from a file or a peer. At a start, those that move show which positions an edit has changed."""
-        if (audiences := self.audiences) is None:
+        """Convert and file entries from a file or a peer. At a start, moves show which positions an edit changed."""
+        audiences = self.audiences
+        # A receiver of the configuration may have a name such as ``team (failing)``.
+        configured = () if audiences is None else audiences.listed
+        entries = [
+            converted(entry) if entry[1][-1:] == ")" and (b"", *entry[1:4]) not in configured else entry
+            for entry in entries
+        ]
+        if audiences is None:
             return entries
         filed = list(map(audiences.filed, entries))
         for old, new in () if self._has_followed else zip(entries, filed, strict=True):
+            # A member that does not know a kind of fact parks it, which says nothing of an edit.
+            if FACT_MARK in new.integration:
+                continue
             if (is_moved := old[:4] != new[:4]) or unparked(new.receiver)[1]:
                 self._note_if_parked(old[:4], new[:4])
                 slot = audiences.slot(at_position(old[:4]))
@@ -352,9 +389,8 @@ class NotificationLog:
         if record.owed or record.pending:
             next_us = self._next_flush_us.get(key) if flush is None else flush.next_us
             self._next_flush_us[key] = max(next_us or 0, self._clock.monotonic_us())
-        interval_ns = 0 if flush is None else flush.repeat_interval_ns
-        for side_entry in formats.side_entries(key, before, record, self._clock.now_ns(), interval_ns):
-            self.record(*side_entry)
+        kept_ns = 0 if flush is None else LOGGED_INTERVALS * flush.repeat_interval_ns
+        formats.replicate_notes(self, key, before, record, self._clock.now_ns(), kept_ns)
 
     def _note(self, key: Key, record: Record) -> None:
         if record.has_notes:
@@ -372,7 +408,7 @@ class NotificationLog:
         says_all = old is None or (
             not old.entry.resolved and old.entry.firing in ((), new.firing, new.resolved)
         )
-        if self._noted.get(key) is None and (says_all or key[1].endswith(_WITHOUT_NOTES)):
+        if self._noted.get(key) is None and (says_all or FACT_MARK in key[2]):
             return
         is_of_go_member = key in self.owing and self.is_of_go_member(new)
         self._note(key, self.record_of(key).merge(new, self._clock.now_ns(), is_of_go_member=is_of_go_member))
@@ -421,8 +457,7 @@ class NotificationLog:
 
     def hand_over(self) -> None:
         """At a stop: leave the owed and pending alerts to the peers."""
-        for side_entry in formats.hand_over_entries(self.records_with_notes()):
-            self.record(*side_entry)
+        formats.hand_over(self, self.records_with_notes())
 
     def _forget_old_notes(self, key: Key, now_ns: int) -> None:
         record = self.record_of(key)
@@ -433,14 +468,16 @@ class NotificationLog:
         self._note(key, record)
 
     def _forget_entry(self, key: Key) -> None:
-        self.room.note_forgotten(key[1], self._logged[key].hashes)
+        logged = self._logged[key]
+        if FACT_MARK in key[2]:
+            self.room.sizes[key[1]] -= value_bytes(logged.entry)
+            self._on_fact_changed(key, logged.entry._replace(envelope=b""))
+        self.room.note_forgotten(key[1], logged.hashes)
         self._logged.pop(key)
         self._ahead_since_us.pop(key, None)
         self._collided.discard(key[0])
         if (record := self._noted.get(key)) is not None:
             self._note(key, replace(record, entry=None, left_out=NO_HASHES))
-        if key[1].endswith(formats.SIDE_SUFFIXES):
-            self._note(*formats.read_side_entry(key, None, self.record_of))
 
     # Collisions
 
@@ -518,11 +555,11 @@ class NotificationLog:
             old = None if logged is None else logged.entry
             if (old is None or is_later(entry, old)) and entry.expires_at_ns >= now_ns:
                 self._merge_into_record(key, logged, entry)
-                logged = self._store(key, entry, logged, shared)
+                logged = self._store(key, entry, logged, shared, is_from_peer=True)
                 self.persistence.add(logged.record)
                 changed += 1
                 # The comparisons before the call spare ordinary entries its cost.
-                if (
+                if FACT_MARK in key[2] or (
                     old is not None
                     and (entry.expires_at_ns == old.expires_at_ns or entry.unknown[:1] == formats.MUTED_TAG)
                     and is_amendment(entry, old)
@@ -547,8 +584,10 @@ class NotificationLog:
         for portion in record_batches(data, STEP_BYTES, of_entries=True):
             entries = decode_entries(portion if len(portion) < 2 * STEP_BYTES else self._decodable(portion))
             for shared in self.room.admitted(self._filed(entries), self._logged.get, are_saved=True):
-                key = shared[:4]
-                self._store(key, revealed(shared), self._logged.get(key), shared)
+                old = self._logged.get(key := shared[:4])
+                # A file that an older release or Alertmanager wrote may have a fact in both forms, in any order.
+                if old is None or not (FACT_MARK in key[2] and is_later(old.entry, shared)):
+                    self._store(key, revealed(shared), old, shared)
 
     def _decodable(self, records: bytes) -> bytes:
         if self.room.takes_records(len(records)):

@@ -45,7 +45,7 @@ NOTES: Final = (
 )
 """The texts that the node adds to an entry. An integration does not get them back as its own."""
 WARNING_CHARS_MAX: Final = 300
-_TIME_DIGITS_MAX: Final = 20
+_DIGITS_MAX: Final = 20
 _FIELD: Final = b"\x42"
 """The tag of each field of the entry."""
 _TEXT: Final = b"\x0a"
@@ -103,9 +103,13 @@ def acknowledged_ns(entry: EntryFields) -> int:
 
 
 def _time_ns(entry: EntryFields, name: str) -> int:
-    text = texts_in(entry.receiver_data).get(name, "")
-    is_time = text.isdecimal() and len(text) <= _TIME_DIGITS_MAX
-    return min(int(text), entry.timestamp_ns) if is_time else entry.timestamp_ns
+    return min([*numbers_in(texts_in(entry.receiver_data).get(name, ""))[:1], entry.timestamp_ns])
+
+
+def numbers_in(text: str) -> list[int]:
+    """The words of a text that are unsigned 64-bit numbers."""
+    numbers = (int(word) for word in text.split() if word.isdecimal() and len(word) <= _DIGITS_MAX)
+    return [number for number in numbers if number < 1 << 64]
 
 
 def with_texts(data: bytes, texts: Mapping[str, str]) -> bytes:

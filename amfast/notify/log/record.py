@@ -14,13 +14,14 @@ from collections.abc import Collection, Iterable, Mapping
 from copy import replace
 from itertools import chain, filterfalse, repeat
 from types import MappingProxyType
-from typing import Final, NamedTuple
+from typing import Final
 
 from msgspec import Struct
 from msgspec.structs import astuple
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.timestamp import NS
+from amfast.notify.log.facts import Unsigned
 from amfast.notify.log.receiver_data import announced_in
 
 Hashes = frozenset[int]
@@ -34,16 +35,16 @@ _MESSAGES_MAX: Final = 30
 """The resolutions of so many messages are remembered."""
 
 
-class Lost(NamedTuple):
+class Lost(Struct, frozen=True):
     """The alerts that were last given up, after they had ended without arriving."""
 
-    hashes: Hashes
+    hashes: frozenset[Unsigned]
     at_ns: int
     is_refused: bool
     """Whether the service has refused their message for good, as for its size."""
 
 
-class Partial(NamedTuple):
+class Partial(Struct, frozen=True):
     """A mail that some recipients have got, while others are refused. The entry is written only when all have it.
 
     Say Bob's mailbox is full. At 0 s Ann gets the mail, and Bob is tried again and again. At 40 s another alert joins
@@ -51,8 +52,8 @@ class Partial(NamedTuple):
     """
 
     recipients: frozenset[str]
-    firing: tuple[int, ...]
-    resolved: tuple[int, ...]
+    firing: tuple[Unsigned, ...]
+    resolved: tuple[Unsigned, ...]
     at_ns: int
     follows_ns: int
     """The timestamp of the entry when the mail was sent. If that has changed, all were notified since."""

@@ -24,6 +24,7 @@ from amfast.notify.log.log_keys import key_of_readings
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.sending.delivery import DeliveryTarget
+from amfast.notify.view.ages import AGES
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.slices import in_steps
 from amfast.runtime.tracing import CurrentTracer
@@ -176,11 +177,12 @@ class DryRun:
         self._integrations = [_DryIntegration(delivery.integration) for delivery in pipeline.deliveries]
         deliveries = pipeline.deliveries + (pipeline.fallback.deliveries if pipeline.fallback else ())
         keys = [delivery.key_of(group.key, group.rows.receiver) for delivery in deliveries]
+        keys.append(AGES.entry_key(key_of_readings(group.key, group.rows.receiver)))
         dry_context = replace(
             context,
             clock=self._clock,
             log=NO_LOG,
-            nflog=context.nflog.part([*keys, key_of_readings(group.key, group.rows.receiver)], self._clock),
+            nflog=context.nflog.part(keys, self._clock),
             counts=NotifyCounts(),
             cluster_wait_s=lambda: 0.0,
             cluster=None,
@@ -296,3 +298,4 @@ def _without(alerts: Alerts, is_omitted: Callable[[int], bool]) -> Alerts:
 def stop_watching_peers(context: DeliveryContext) -> None:
     """End the cycle of references between a context's outbox and its copy of the log, which no peer writes to."""
     context.nflog.peer_watchers.clear()
+    context.nflog.fact_watchers.clear()

@@ -9,8 +9,8 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.attempts import Attempt, Attempts
 from amfast.notify.health.failing import untried_outage
 from amfast.notify.health.failure_log import SetAside
-from amfast.notify.health.losses import recent_loss
 from amfast.notify.log.log_keys import IntegrationName
+from amfast.notify.log.loss_log import recent_loss
 from amfast.notify.sending.delivery import Delivery
 
 _LABELS_CHARS_MAX: Final = 150
@@ -74,7 +74,7 @@ def health_of(
         attempt=attempt and attempt._replace(error=shown.trouble(now_us) or shown.error),
         is_throttled=not failure and shown.is_queued(now_us),
         flaw=attempts.flaw,
-        loss=loss and (loss.group[:_LABELS_CHARS_MAX], loss.error),
+        loss=(loss.group[:_LABELS_CHARS_MAX], loss.error) if loss else None,
         unproven=tuple(_unproven(name, delivery)) if delivery and not failure else (),
     )
 

@@ -11,8 +11,8 @@ from typing import Final
 
 from amfast.notify.health.attempts import TrackedIntegration
 from amfast.notify.health.failing import named_integrations
-from amfast.notify.health.failure_log import logged_outage
-from amfast.notify.log.log_keys import OUTAGE, key_of_integration
+from amfast.notify.health.failure_log import OUTAGES, integration_of, logged_outage
+from amfast.notify.log.log_keys import key_of_integration
 from amfast.notify.log.nflog import NotificationLog
 from amfast.runtime.clock import Clock
 
@@ -32,13 +32,13 @@ class HealthWatch:
         self._stirred: set[str] = set()
         """All receivers that are not at rest, and those that have come to rest since they were last looked at."""
         self._zero_ns = 0
+        OUTAGES.watch(nflog, lambda outage: self.stir(integration_of(outage)[0]), own_too=True)
 
     def follow(self, known: Mapping[str, Sequence[TrackedIntegration]]) -> None:
         """Watch the integrations of another configuration."""
         self._known = known
         self._versions = dict.fromkeys(known, 0)
         self._stirred = set(known)
-        self._nflog.on_groupless = lambda logged_as: self.stir(logged_as.removesuffix(OUTAGE))
         for receiver, integrations in known.items():
             for _, attempts in integrations:
                 attempts.on_change = partial(self._stirred.add, receiver)

@@ -207,7 +207,7 @@ class IntegrationReader:
     @cached_property
     def _outage(self) -> tuple[int, str, str] | None:
         outage = logged_outage(self._nflog, self._key(""))
-        return outage and (outage.since_ns, outage.group_key, outage.error)
+        return (outage.since_ns, outage.group_key, outage.error) if outage else None
 
 
 class ReceiverReader:
@@ -283,7 +283,7 @@ def deliveries_state(dispatcher: Dispatcher) -> tuple[int, int, int]:
         if not isinstance(pipeline, Pipeline):
             continue
         nflog = pipeline.context.nflog
-        logged += nflog.changes_of(receiver) + outage_changes(nflog, receiver)
+        logged += nflog.changes_of(receiver) + outage_changes(nflog)
         if pipeline.fallback:
             logged += sum(nflog.changes_of(delivery.logged_as) for delivery in pipeline.fallback.deliveries)
         for delivery in pipeline.deliveries:

@@ -25,7 +25,6 @@ from amfast.notify.health.failure_log import (
     last_failure_ns,
     undelivered_alerts,
 )
-from amfast.notify.log.formats import SIDE_SUFFIXES
 from amfast.notify.log.record import NO_HASHES, NO_RECORD, Hashes
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget, FinishDelivery, Renew
 from amfast.notify.sending.fallback_clock import FIRST_POLL_S, FallbackClock, Watched
@@ -80,10 +79,7 @@ def notified_and_owner(logged_as: str) -> tuple[str, str]:
     if _OF not in logged_as:
         return logged_as, logged_as
     receiver, _, owner = logged_as.partition(_OF)
-    # The log also has entries for bookkeeping, under names such as ``sms (fallback of pager) (never arrived)``. Such an
-    # entry records no notification, so its name is not split.
-    is_fallback = owner.endswith(")") and not owner.endswith(tuple(")" + suffix for suffix in SIDE_SUFFIXES))
-    return (receiver, owner[:-1]) if is_fallback else (logged_as, logged_as)
+    return (receiver, owner[:-1]) if owner.endswith(")") else (logged_as, logged_as)
 
 
 class Fallback:

@@ -22,9 +22,10 @@ from amfast.model.pace import Destination, Rate
 from amfast.notify.decision.due import Due
 from amfast.notify.decision.rules import Fate, settle
 from amfast.notify.health.failure_log import outage_since_ns
-from amfast.notify.log.formats import key_named_in
+from amfast.notify.log.facts import Fact, subject_of
+from amfast.notify.log.formats import NAMED
 from amfast.notify.log.inheritance import Inheritance
-from amfast.notify.log.log_keys import RATE, IntegrationName, Key
+from amfast.notify.log.log_keys import IntegrationName, Key
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.writer import writer_of
 from amfast.notify.queue import rate_log
@@ -163,9 +164,10 @@ class Outbox:
 
         The arguments are the log key of the waiting message and the hashes of those alerts.
         """
-        for entry in nflog.entries():
-            if entry.receiver == RATE:
-                self._take_rate_use(entry)
+        for report in rate_log.RATE_USE.all(nflog):
+            self._take_rate_use(report)
+        rate_log.RATE_USE.watch(nflog, self._take_rate_use)
+        NAMED.watch(nflog, lambda named: self._refresh(subject_of(named.entry)))
         nflog.peer_watchers.append(self._on_peer_entry)
 
     def on_reload(
@@ -432,10 +434,7 @@ class Outbox:
         return left_us <= 0
 
     def _on_peer_entry(self, entry: EntryFields) -> None:
-        """Handle an entry that a peer has written to the log, such as a report of a rate or a delivered message."""
-        if entry.receiver == RATE:
-            self._take_rate_use(entry)
-            return
+        """Handle the entry of a notification that a peer has delivered."""
         waiting = self.waiting.pop(entry[:4], None) if self.waiting else None
         if waiting is not None and waiting.spent_us and waiting.queue is not None:
             # The peer's delivery counts against the rate, so this node's attempt at the same message no longer does.
@@ -443,7 +442,7 @@ class Outbox:
         if entry.firing and self._nflog.owing and entry.receiver in self.on_peer_page:
             self.on_peer_page[entry.receiver](entry.group_key.decode(errors="replace"))
         if self.sending:
-            self._refresh(key_named_in(entry) or entry[:4])
+            self._refresh(entry[:4])
         destination, send_resolved = self._integrations.get(entry[1:4], (None, False))
         if destination is not None and (entry.firing or (entry.resolved and send_resolved)):
             self._count_delivery(destination, entry)
@@ -470,13 +469,14 @@ class Outbox:
             arrivals_us = sorted([*period.peers_us.get((name, 0), ()), arrival_us])[-messages_max:]
             period.set_peer((name, 0), arrivals_us, now_us - DAY_US)
 
-    def _take_rate_use(self, entry: EntryFields) -> None:
+    def _take_rate_use(self, report: Fact[rate_log.RateReport]) -> None:
         """Tell a destination's queue how much of the rate a peer, or an earlier process of this node, has used."""
+        entry = report.entry
         # An entry whose key is not hexadecimal is ignored, because no version of amfast writes one.
         with suppress(ValueError):
-            queue = self._state_of(entry.integration, bytes.fromhex(entry.group_key.decode())).queue
+            queue = self._state_of(subject_of(entry)[2], bytes.fromhex(entry.group_key.decode())).queue
             is_news = self._clock.monotonic_us() - self._started_us > _JOINED_US
-            use = rate_log.read_use(entry, self._clock, is_news=is_news)
+            use = rate_log.read_use(report, self._clock, is_news=is_news)
             name = writer_of(entry).name
             queue.period.peers_us.pop((name, 0), None)
             withdrawn = len(queue.period.peers_us.get((name, entry.idx), ())) - len(use.arrivals_us)

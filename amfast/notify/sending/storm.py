@@ -18,7 +18,6 @@ from typing import Final, Protocol
 
 from msgspec import Struct, field
 
-from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US
 from amfast.model.notice import Notice
 from amfast.model.notification import NotifyError
@@ -26,6 +25,7 @@ from amfast.model.pace import Destination, Rate
 from amfast.notify.decision.due import Due
 from amfast.notify.decision.storms import is_long_over
 from amfast.notify.log import storm_log
+from amfast.notify.log.facts import Fact
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.storm_log import news_digest
@@ -152,7 +152,7 @@ class StormWatcher:
         """
         self._end: Timer | None = None
         self._is_sending = False
-        self._entry: EntryFields | None = None
+        self._entry: Fact[storm_log.LoggedNotice] | None = None
         """The notification log's entry for the last notice that any node has sent to this channel.
 
         Two fields are read from it: ``_told``, the hashes of the alerts that notices have named (:func:`news_digest`),
@@ -324,11 +324,11 @@ class StormWatcher:
         entry = storm_log.last_notice(self._nflog, self._destination, self._channel)
         if entry is not self._entry:
             self._entry = entry
-            self._told = frozenset(() if entry is None else entry.resolved)
+            self._told = frozenset() if entry is None else entry.value.digests
             self._failures = 0
             self._note_need(0)
             if entry is not None:
-                age_us = max(self._clock.now_ns() - entry.timestamp_ns, 0) // 1000
+                age_us = max(self._clock.now_ns() - entry.entry.timestamp_ns, 0) // 1000
                 self._noticed_us = self._clock.monotonic_us() - age_us
 
     def _waiting_for_rate(self) -> list[WatchedMessage]:
@@ -456,7 +456,7 @@ class StormWatcher:
             self._replace_only(set())
             self._end_if_empty()
 
-    def _is_still_due(self, entry: EntryFields | None) -> bool:
+    def _is_still_due(self, entry: Fact[storm_log.LoggedNotice] | None) -> bool:
         """Whether messages still wait, and no peer has sent a notice since the one that ``entry`` stands for."""
         self._read_log()
         return self._entry is entry and bool(self._messages)

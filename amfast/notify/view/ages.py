@@ -5,8 +5,7 @@ nothing but their episode. For the others a *reading* says how old they were at 
 ended. An alert that fires from 10:00 and is silenced from 10:05 to 11:00 may have the reading "5 minutes at 10:07,
 muted" and then "7 minutes at 11:02". With a ``min_age`` of 15 minutes it is due at 11:10.
 
-The readings of a group are an entry of the notification log, so they are on disk and with the peers. Alertmanager
-carries the entry along without looking at it.
+The readings of a group are a replicated fact, so they are on disk and with the peers.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
@@ -15,10 +14,11 @@ from typing import Final, NamedTuple
 from amfast.model.episode import QUIET_S
 from amfast.model.span import UNKNOWN_STOP_NS, Span
 from amfast.model.timestamp import NS
-from amfast.notify.log.formats import READINGS_KEPT_NS, readings_entry, readings_in
+from amfast.notify.log.facts import ByAlert, Facts, by_alert
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import NotificationLog
 
+READINGS_KEPT_NS: Final = 86_400 * NS
 _SKEW_NS: Final = 5 * NS
 """Nodes may see a mute begin or end this far apart."""
 
@@ -76,18 +76,19 @@ class Reading(NamedTuple):
         return self if still_holds else Reading(now_ns, age_ns, is_muted)
 
 
+AGES: Final = Facts("ages", ByAlert[Reading])
+
+
 def read_readings(nflog: NotificationLog, key: Key) -> dict[int, Reading]:
     """The readings by the hashes of their alerts."""
-    readings: dict[int, Reading] = {}
-    for numbers, hashes in readings_in(nflog.peek(key)):
-        readings |= dict.fromkeys(hashes, Reading(*numbers))
-    return readings
+    fact = AGES.get(nflog, key)
+    return {} if fact is None else fact.value.as_dict()
 
 
 def are_expiring(nflog: NotificationLog, key: Key, now_ns: int) -> bool:
     """Whether readings have to be written again although they have not changed."""
-    entry = nflog.peek(key)
-    return entry is not None and now_ns > (entry.timestamp_ns + entry.expires_at_ns) // 2
+    fact = AGES.get(nflog, key)
+    return fact is not None and fact.needs_renewal(now_ns)
 
 
 def still_needed(readings: Mapping[int, Reading], in_group: Iterable[int], now_ns: int) -> dict[int, Reading]:
@@ -102,4 +103,4 @@ def still_needed(readings: Mapping[int, Reading], in_group: Iterable[int], now_n
 
 def write_readings(nflog: NotificationLog, key: Key, readings: Mapping[int, Reading]) -> None:
     """Replace the readings of a group."""
-    nflog.record(*readings_entry(key, readings))
+    AGES.put(nflog, key, by_alert(readings.items()), 2 * READINGS_KEPT_NS)

@@ -21,7 +21,7 @@ from amfast.model.notification import ESCALATION_LABEL
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.log.formats import READINGS_MAX
+from amfast.notify.log.facts import ALERTS_MAX
 from amfast.notify.log.log_keys import key_of_readings
 from amfast.notify.view import ages
 from amfast.notify.view.ages import Reading
@@ -243,7 +243,7 @@ class MinAge(Stage):
             inhibited, silenced = {}, {}
         audible = frozenset(unmuted.hashes)
         # Alerts for whose readings there is no room count their muted time too.
-        room = READINGS_MAX - len(saved)
+        room = ALERTS_MAX - len(saved)
         has_peers = bool(self._context.last_peer_wait_s())
         readings: dict[int, Reading] = {}
         changed: dict[int, Reading] = {}

@@ -32,7 +32,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.news import only
 from amfast.model.timestamp import NS
-from amfast.notify.health.failure_log import is_failure
+from amfast.notify.log.formats import with_alerts
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.receiver_data import surely_firing_in
@@ -248,8 +248,6 @@ class DowntimeNews:
         self._nflog.peer_watchers.append(self._note)
 
     def _note(self, entry: EntryFields) -> None:
-        if is_failure(entry):
-            return
         _note_latest(self.doubted_ns, entry.resolved, entry.timestamp_ns)
         if self._started_ns is None:
             _note_latest(self._resolved_ns, entry.resolved, entry.timestamp_ns)
@@ -266,7 +264,7 @@ class DowntimeNews:
         if not lasting:
             return
         for entry in self._nflog.entries():
-            if not is_failure(entry) and (hashes := lasting.intersection(entry.firing)):
+            if hashes := lasting.intersection(entry.firing):
                 yield entry[:4], sorted(hashes)
 
     async def recall(
@@ -304,9 +302,9 @@ class DowntimeNews:
         the lease are left to their senders.
         """
         firing_ns: dict[int, int] = {}
-        for entries in batches(self._nflog.entries()):
-            for entry in entries:
-                if entry.timestamp_ns > saved_at_ns and not is_failure(entry):
+        for entries in batches(self._nflog.all_entries()):
+            for entry in map(with_alerts, entries):
+                if entry.timestamp_ns > saved_at_ns:
                     _note_latest(self._resolved_ns, entry.resolved, entry.timestamp_ns)
                     _note_latest(self.doubted_ns, entry.resolved, entry.timestamp_ns)
                     _note_latest(firing_ns, entry.firing, entry.timestamp_ns)

@@ -242,7 +242,7 @@ class ShadowRun:
         receivers = observed.configs[observed.states[-1][1].config_digest].receivers
         for entry in entries:
             if entry.receiver not in receivers:
-                continue  # amfast keeps notes under other names.
+                continue  # The entry is a fallback's, or a fact about no receiver. Other facts list no alerts.
             whom, at_ns = f"{entry.receiver}/{entry.integration}[{entry.idx}]", entry.timestamp_ns
             older = [
                 hashed

@@ -104,9 +104,9 @@ class DiskChecker:
             is_there = versions.get(silence.id, 0) >= silence.updated_at_ns
             if not is_there and silence.expires_at_ns > now_ns:
                 self._forgotten(node, f"silence {silence.id}")
-        stamps = {(entry.group_key, entry.receiver): entry.timestamp_ns for entry in decode_entries(entries)}
+        stamps = {entry[:3]: entry.timestamp_ns for entry in decode_entries(entries)}
         for entry in decode_entries(written[1]):
-            is_there = stamps.get((entry.group_key, entry.receiver), 0) >= entry.timestamp_ns
+            is_there = stamps.get(entry[:3], 0) >= entry.timestamp_ns
             if not is_there and entry.expires_at_ns > now_ns:
                 self._forgotten(node, f"that it notified {entry.receiver} of {entry.group_key.decode()}")
 

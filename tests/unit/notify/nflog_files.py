@@ -2,6 +2,7 @@
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.codec.pb import EntryFields, decode_entries, encode_entry
+from amfast.notify.log.facts import kind_of
 from tests.support.nodes import Nodes
 from tests.support.official_records import OFFICIAL
 
@@ -53,5 +54,6 @@ def gossip(nodes: Nodes, data: bytes) -> None:
 
 
 def read_nflog(nodes: Nodes) -> dict[str, EntryFields]:
-    """The entries in the first node's file, by receiver. A stop and the maintenance write that file."""
-    return {entry.receiver: entry for entry in decode_entries(nodes.nodes[0].machine.names["nflog"].data)}
+    """The notifications' entries in the first node's file, by receiver. A stop and the maintenance write that file."""
+    entries = decode_entries(nodes.nodes[0].machine.names["nflog"].data)
+    return {entry.receiver: entry for entry in entries if not kind_of(entry)}

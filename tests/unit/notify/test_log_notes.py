@@ -7,8 +7,9 @@ import pytest
 from amfast._ext.codec.pb import EntryFields
 from amfast.config.extra import Expectation
 from amfast.notify.decision.rules import Fate, decide, settle
+from amfast.notify.log.facts import subject_of
 from amfast.notify.log.formats import revealed
-from amfast.notify.log.heartbeat_log import HeartbeatEntry
+from amfast.notify.log.heartbeat_log import HEARTBEATS, HeartbeatEntry
 from amfast.notify.log.nflog import ABANDONED_US, NotificationLog
 from amfast.notify.log.receiver_data import listed_in, listed_text, with_texts
 from amfast.notify.log.writer import is_later, signature
@@ -212,6 +213,6 @@ def test_a_time_that_is_missing_or_fresh_is_not_gossiped_again(nflog, clock, hea
 @NO_NUMBERS
 def test_a_time_of_a_heartbeat_that_cannot_be_read_is_unknown(nflog, heartbeat, word):
     heartbeat.write(42)
-    (entry,) = nflog.entries()
-    nflog.record(entry[:4], entry.firing, (), HOUR_NS, with_texts(b"", {"at": word}))
+    (entry,) = nflog.all_entries()
+    HEARTBEATS.put(nflog, subject_of(entry), {"time_ns": word}, HOUR_NS)
     assert heartbeat.read_ns() is None

@@ -1,6 +1,7 @@
 """What the notification log says of a failing integration, after successes, reloads and a cut-off network."""
 
 from contextlib import closing
+from copy import replace
 
 import pytest
 
@@ -18,7 +19,7 @@ from amfast.notify.health.failing import (
 )
 from amfast.notify.health.failure_log import end_outage, logged_outage, outage_since_ns
 from amfast.notify.health.outage_changes import excuse_unreached, follow_configuration, follow_moves
-from amfast.notify.log.log_keys import key_of_addresses, log_key
+from amfast.notify.log.log_keys import log_key
 from amfast.notify.queue.outage import Outage
 from amfast.runtime.slices import exhaust
 from tests.support.alerts import at
@@ -89,7 +90,7 @@ class OutageLog:
         """Fail in a way that only the log remembers, and return the time."""
         outage = outage_of(self.attempts, KEY, self.attempt(is_unreached=is_unreached))
         now_ns = self.clock.now_ns()
-        outage = outage._replace(**{"since_ns": now_ns, "down_ns": now_ns, **fields})
+        outage = replace(outage, **{"since_ns": now_ns, "down_ns": now_ns, **fields})
         note_overdue(self.log, NAME, self.attempts, outage, now_ns)
         self.attempts.mark_done(GROUP)
         return now_ns
@@ -184,9 +185,9 @@ def test_an_outage_that_is_over_keeps_its_error_for_the_group_that_began_it(node
 
 
 def test_no_other_entry_is_taken_for_an_outage(node):
-    node.record([], key_of_addresses("0c2d15ff", "webhook"))
+    failure_log.record_failure(node.log, KEY, node.tick(), (1,))
     node.record([1], log_key(GROUP, "network (outage)", "webhook", 0))
-    assert [failure_log.outage_of_entry(entry) for entry in node.log.entries()] == [None, None]
+    assert not list(failure_log.OUTAGES.all(node.log))
 
 
 # A notification that is given up

@@ -9,9 +9,8 @@ import pytest
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.pace import UNPACED, Destination, Pace, Rate
 from amfast.notify.health.failure_log import LoggedOutage, end_outage, write_outage
-from amfast.notify.log.log_keys import RATE
+from amfast.notify.log.facts import Fact
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.log.receiver_data import with_texts
 from amfast.notify.queue import rate_log
 from amfast.notify.sending.fallback import notified_and_owner
 from amfast.notify.sending.outbox import Outbox
@@ -80,7 +79,7 @@ def test_a_quick_answer_needs_no_second_report_and_no_peer_sends_too_soon(answer
     async def main(clock: VirtualClock) -> None:
         first, second = pair(clock, paced(1, 60))
         reports = []
-        second.log.peer_watchers.append(reports.append)
+        rate_log.RATE_USE.watch(second.log, reports.append)
         ticket = first.begin()
         await first.outbox.report_attempt(first.destination)
         await clock.sleep(answer_s)
@@ -120,7 +119,7 @@ def test_a_peer_learns_of_a_burst_in_two_reports() -> None:
     async def main(clock: VirtualClock) -> None:
         first, second = pair(clock, paced(10, 60))
         reports = []
-        second.log.peer_watchers.append(reports.append)
+        rate_log.RATE_USE.watch(second.log, reports.append)
         for _ in range(5):
             first.send()
         await clock.sleep(1)
@@ -245,8 +244,8 @@ def test_a_long_report_is_small_and_has_the_latest_arrivals_exactly_and_none_too
         arrivals_us = [clock.us_at(second) for second in range(-1000, 0)]
         use = rate_log.RateUse(arrivals_us, 0, 0, Rate(1000, 3600))
         rate_log.record_use(member.log, clock, member.destination, 1, use, 3600 * 10**6)
-        (entry,) = member.log.entries()
-        read = rate_log.read_use(entry, clock, is_news=True)
+        (report,) = rate_log.RATE_USE.all(member.log)
+        read = rate_log.read_use(report, clock, is_news=True)
         assert len(marshalled(member.log)) < 1400
         assert read.announced == use.announced
         assert read.arrivals_us[-50:] == pytest.approx(arrivals_us[-50:], abs=1000)
@@ -255,12 +254,12 @@ def test_a_long_report_is_small_and_has_the_latest_arrivals_exactly_and_none_too
     run_virtual(main)
 
 
-@pytest.mark.parametrize("texts", [{"messages": "5"}, {"messages": "0", "seconds": "60"}])
-def test_half_of_an_announced_rate_is_ignored(texts) -> None:
+@pytest.mark.parametrize("announced", [(5, 0), (0, 60)])
+def test_half_of_an_announced_rate_is_ignored(announced) -> None:
     async def main(clock: VirtualClock) -> None:
         log = Member(clock, "first").log
-        log.record(KEY, (), (), HOUR_NS, with_texts(b"", texts))
-        assert rate_log.read_use(log.peek(KEY), clock, is_news=True).announced is None
+        rate_log.RATE_USE.put(log, KEY, rate_log.RateReport(0, [], announced=announced), HOUR_NS)
+        assert rate_log.read_use(rate_log.RATE_USE.get(log, KEY), clock, is_news=True).announced is None
 
     run_virtual(main)
 
@@ -354,7 +353,7 @@ def test_a_notification_that_nobody_sends_keeps_its_place_for_two_days(days, is_
 
 def test_only_the_entry_of_a_fallbacks_notification_names_two_receivers():
     assert notified_and_owner("sms (fallback of pager)") == ("sms", "pager")
-    for name in ("pager", "pager (night)", "sms (fallback of pager) (never arrived)"):
+    for name in ("pager", "pager (night)"):
         assert notified_and_owner(name) == (name, name)
 
 
@@ -366,7 +365,7 @@ def test_a_report_of_any_number_of_arrivals_is_small_and_makes_none_older(count:
         arrivals_us = sorted(clock.us_at(rng.uniform(0, 3600)) for _ in range(count))
         use = rate_log.RateUse(arrivals_us, clock.us_at(3000), 0, None)
         rate_log.record_use(nflog, clock, Destination("wechat", b"digest"), 7, use, 3600 * 10**6)
-        read = rate_log.read_use(next(nflog.entries()), clock, is_news=False)
+        read = rate_log.read_use(next(rate_log.RATE_USE.all(nflog)), clock, is_news=False)
         assert len(marshalled(nflog)) < 1100
         assert all(later >= true for later, true in zip(read.arrivals_us, arrivals_us, strict=True))
         assert (read.busy_us, read.urgent_us) == (pytest.approx(use.busy_us, abs=1000), 0)
@@ -377,9 +376,10 @@ def test_a_report_of_any_number_of_arrivals_is_small_and_makes_none_older(count:
 def test_a_report_from_a_wrong_clock_or_with_odd_content_blocks_no_destination_for_long() -> None:
     async def main(clock: VirtualClock) -> None:
         ahead_ns = clock.now_ns() + 10**17
-        texts = with_texts(b"", {"busy": "9" * 15, "urgent": "soon", "messages": "0", "seconds": "9" * 99})
-        entry = EntryFields(b"00", RATE, "slack", 1, ahead_ns, (), (2**64 - 1,) * 999, texts, b"", 0)
-        use = rate_log.read_use(entry, clock, is_news=False)
+        report = rate_log.RateReport(2**64 - 1, [(0, 2**64 - 1)] * 999, busy_ms=10**15, announced=(0, 2**63))
+        entry = EntryFields(b"00", "(rate use)", "slack", 1, ahead_ns, (), (), b"", b"", 0)
+        use = rate_log.read_use(Fact(report, entry), clock, is_news=False)
+        assert len(use.arrivals_us) < 100_000
         assert max(*use.arrivals_us, use.busy_us) <= clock.us_at(1.001)
         assert (use.urgent_us, use.announced) == (0, None)
 

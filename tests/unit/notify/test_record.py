@@ -7,7 +7,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from amfast._ext.codec.pb import EntryFields, encode_entry
-from amfast.notify.log.formats import READING_STEP_NS, handed_over_in, key_of_hand_over
+from amfast.notify.log.formats import HAND_OVER, READING_STEP_NS, HandOver
+from amfast.notify.log.log_keys import ALL_GROUPS
 from amfast.notify.log.receiver_data import UNHEARD, listed_text, with_texts
 from amfast.notify.log.record import NO_RECORD, Lost, Partial, Record
 from amfast.notify.log.writer import signature
@@ -149,5 +150,4 @@ def test_a_node_that_stops_hands_over_the_debts_of_all_groups_in_one_entry(owed,
     nflog.keep(KEY, Record(owed=owed))
     nflog.keep((b"other", *KEY[1:]), Record(owed=also_owed, pending=pending))
     nflog.hand_over()
-    entry = nflog.peek(key_of_hand_over(KEY))
-    assert handed_over_in(entry.receiver_data) == Record(owed=owed | also_owed, pending=pending)
+    assert HAND_OVER.get(nflog, (ALL_GROUPS, *KEY[1:])).value == HandOver(owed | also_owed, pending)

@@ -1,7 +1,8 @@
-"""The stored forms of a record. Commit 2c99d281 has written the expected values, and other releases read them."""
+"""The stored forms of a record, which other releases read."""
 
 from copy import replace
 
+import msgpack
 import pytest
 
 from amfast._ext.codec.pb import EntryFields, decode_entries
@@ -12,7 +13,7 @@ from tests.support.states import marshalled
 
 NOW_NS = 1_800_000_000_000_000_000
 DEBTS = Record(owed=frozenset({26, 27}), pending=frozenset({28}))
-MAIL = Record(last_partial=Partial(frozenset({"bob", "ann"}), (26,), (27,), NOW_NS, 0))
+MAIL = Record(last_partial=Partial(frozenset({"ann"}), (26,), (27,), NOW_NS, 0))
 
 
 @pytest.fixture
@@ -25,41 +26,32 @@ def stored(name: str, data: bytes = b"", *, hours: int = 2, **fields) -> EntryFi
     return entry._replace(**fields)
 
 
+def fact(name: str, value: object, *, group: bytes = b"{}:{}", **fields) -> EntryFields:
+    packed = msgpack.packb(value)
+    field = b"\xda\x3e%c%b" % (len(packed), packed)
+    return stored("team", group_key=group, integration=f"webhook:{name}", envelope=field, **fields)
+
+
 @pytest.mark.parametrize(
     ("record", "entry"),
     [
-        (
-            Record(ended_ns={26: NOW_NS, 27: NOW_NS}),
-            stored("team (recovered)", b"B\x1c\n\x111800000000000 0 0\x12\x07\n\x051a 1b", hours=48),
-        ),
-        (
-            Record(corrected_ns={26: NOW_NS}),
-            stored("team (corrected)", b"B\x19\n\x111800000000000 0 0\x12\x04\n\x021a", hours=48),
-        ),
-        (
-            Record(named_ns={26: NOW_NS}),
-            stored("team (named as over)", b"B\x19\n\x111800000000000 0 0\x12\x04\n\x021a", hours=48),
-        ),
-        (
-            Record(lost=Lost(frozenset({26}), NOW_NS, is_refused=False)),
-            stored("team (never arrived)", resolved=(26,)),
-        ),
+        (Record(ended_ns={26: NOW_NS, 27: NOW_NS}), fact("ended", {"rows": [[NOW_NS, [26, 27]]]}, hours=48)),
+        (Record(corrected_ns={26: NOW_NS}), fact("corrected", {"rows": [[NOW_NS, [26]]]}, hours=48)),
+        (Record(named_ns={26: NOW_NS}), fact("named", {"rows": [[NOW_NS, [26]]]}, hours=48)),
         (
             Record(lost=Lost(frozenset({26}), NOW_NS, is_refused=True)),
-            stored("team (never arrived)", b"B\x11\n\x07refused\x12\x06\n\x04true", resolved=(26,)),
+            fact("lost", {"hashes": [26], "at_ns": NOW_NS, "is_refused": True}),
         ),
         (
             MAIL,
-            stored(
-                "team (some recipients)",
-                b"B\x17\n\nrecipients\x12\t\n\x07ann\nbobB\x0e\n\x07follows\x12\x03\n\x010",
-                firing=(26,),
-                resolved=(27,),
+            fact(
+                "partial",
+                {"recipients": ["ann"], "firing": [26], "resolved": [27], "at_ns": NOW_NS, "follows_ns": 0},
             ),
         ),
     ],
 )
-def test_a_side_entry_keeps_its_form(nflog, record, entry):
+def test_the_fact_of_a_note_keeps_its_form(nflog, record, entry):
     nflog.keep(KEY, record, flush_at(NOW_NS))
     assert decode_entries(marshalled(nflog)) == [entry]
 
@@ -70,17 +62,17 @@ def test_a_further_end_with_the_time_of_an_entry_of_yesterday_displaces_no_other
     assert nflog.record_of(KEY).ended_ns.keys() == {26, 27}
 
 
-def test_an_empty_side_entry_withdraws_a_mail_to_some_recipients(nflog):
+def test_an_empty_fact_withdraws_a_mail_to_some_recipients(nflog):
     for record in MAIL, NO_RECORD:
         nflog.keep(KEY, record, flush_at(NOW_NS))
-    assert decode_entries(marshalled(nflog)) == [stored("team (some recipients)", timestamp_ns=NOW_NS + 1)]
+    assert decode_entries(marshalled(nflog)) == [fact("partial", None, timestamp_ns=NOW_NS + 1)]
 
 
 def test_the_entry_of_a_stop_keeps_its_form(nflog):
     nflog.keep(KEY, DEBTS)
     nflog.hand_over()
-    data = b"B\x16\n\x0bunannounced\x12\x07\n\x0526 27B\x0f\n\x07pending\x12\x04\n\x0228"
-    assert decode_entries(marshalled(nflog)) == [stored("team (owed)", data, group_key=b"(all groups)")]
+    value = {"undelivered": [26, 27], "pending": [28]}
+    assert decode_entries(marshalled(nflog)) == [fact("hand-over", value, group=b"(all groups)")]
 
 
 def test_hidden_firing_alerts_keep_their_form(nflog):
