@@ -17,7 +17,7 @@ from amfast.config import files
 from tests.support import tiers
 from tests.support.attempts import option as attempts_option
 from tests.support.loop_errors import no_loop_hides_an_error
-from tests.support.predictions import predictions, the_rules_agree_with_the_short_way
+from tests.support.predictions import predictions, the_rules_agree_with_the_fast_path
 from tests.support.seclusion import (
     pytest_configure,
     pytest_report_header,
@@ -37,7 +37,7 @@ __all__ = [
     "pytest_runtest_teardown",
     "pytest_sessionstart",
     "pytest_unconfigure",
-    "the_rules_agree_with_the_short_way",
+    "the_rules_agree_with_the_fast_path",
 ]
 
 # Tests give the tool a HOME of their own, and these variables would still lead it to the developer's defaults.

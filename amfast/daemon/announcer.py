@@ -16,7 +16,7 @@ from amfast.alerts.episodes import Episodes
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.flush import DetachedGroup
 from amfast.dispatch.route import Route
-from amfast.dispatch.snapshots import take_held_snapshot
+from amfast.dispatch.snapshots import take_snapshot
 from amfast.model.labels import Labels
 from amfast.model.news import only
 from amfast.model.notification import Notification
@@ -157,10 +157,9 @@ class Announcer:
         if group is None or not len(group.rows):
             # The alerts are in a gap of their episodes, and their group has ended.
             standing = StandingClock(clock, now_ns)
-            group = held.enter_context(supposed_group(told.labels, route, route.options, pipeline, standing))
-        flush = group.flush_at(now_ns, 0, DetachedGroup())
-        snapshot, stored = await in_steps(take_held_snapshot(group.rows, now_ns), clock.pause)
-        held.callback(stored.clear)
-        alerts = snapshot.alerts()
+            group = held.enter_context(supposed_group(told.labels, route, pipeline, standing))
+        alerts = (await in_steps(take_snapshot(group.rows, now_ns), clock.pause)).alerts()
         sent = only(alerts, told.hashes.union(told.record.firing)) or alerts
-        return await supposed_notification(dispatcher, route, told.delivery, flush, sent)
+        return await supposed_notification(
+            dispatcher, route, told.delivery, group.flush_at(now_ns, sent, DetachedGroup())
+        )

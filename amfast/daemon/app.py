@@ -71,7 +71,7 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.queue.traffic import files_for_attempts
-from amfast.notify.view.unconfirmed import RunOut
+from amfast.notify.trust.report_gaps import RunOut
 from amfast.read_side.answers.fate import Fates
 from amfast.read_side.answers.health_check import HealthCheck
 from amfast.read_side.answers.status import StatusQueries
@@ -313,7 +313,7 @@ class App:
         templates = self._config_file.load_templates(config)
         sources = Sources(templates.definitions_for, self._secret_files.destinations)
         is_per_node = self._options.cluster_per_node_destinations
-        self._nflog.audiences = audiences_of(config, sources, is_per_node=is_per_node)
+        self._nflog.identities = audiences_of(config, sources, is_per_node=is_per_node)
         return config
 
     def _open_folder(self) -> None:
@@ -374,7 +374,7 @@ class App:
         # As if the alerts had been saved just now, so that a replay does not begin with a cold start.
         restored = Restored(saved_at_ns=self._clock.now_ns())
         if has_files:
-            self._nflog.audiences = audiences_of(config)
+            self._nflog.identities = audiences_of(config)
             self._folder.open()
             self._restoring.news.begin()
             from_files = await self._restoring.restore(self._folder, config, self._tasks)
@@ -513,14 +513,14 @@ class App:
             recording=self._recording,
             removes_muted="muted-alerts-in-nflog" in self._options.features,
         )
-        context.outbox.traffic.lacks_memory = self._memory.lacks_room_for_attempts
-        context.outbox.traffic.files_max = files_for_attempts()
+        context.outbox.queues.traffic.lacks_memory = self._memory.lacks_room_for_attempts
+        context.outbox.queues.traffic.files_max = files_for_attempts()
         return LastingParts(
             load_config=self._config_file.load,
             load_templates=self._config_file.load_templates,
             store=self._store,
             queries=self._queries,
-            stages=self._muting.stages,
+            muters=self._muting.muters,
             context=context,
             clock=self._clock,
             http=self._http,

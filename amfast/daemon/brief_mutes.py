@@ -14,6 +14,7 @@ from amfast.dispatch.group import Group
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS
 from amfast.notify.pipeline import Pipeline
+from amfast.notify.sending.delivery import last_firing_ns
 from amfast.read_side.queries.alert_queries import AlertQueries
 from amfast.runtime.clock import Clock
 from amfast.runtime.tasks import Tasks
@@ -83,7 +84,7 @@ class BriefMutes:
     def _flush(self, name: _GroupOf, watch: _MuteWatch, audible: frozenset[int]) -> None:
         """Flush for some alerts of a watch, and take them out of it."""
         for group, pipeline in self._groups(name, watch.alerts[min(audible)]):
-            watch.messages_ns.add(pipeline.last_message_ns(name.key, name.receiver))
+            watch.messages_ns.add(last_firing_ns(pipeline.all_deliveries, name.key, name.receiver))
             if len(watch.messages_ns) > _MESSAGES_MAX:
                 watch.alerts = {}
                 return

@@ -9,6 +9,7 @@ from typing import Final
 from msgspec import Struct
 
 from amfast._ext.alerts.table import StoredAlert
+from amfast._ext.codec.pb import EntryFields
 from amfast.alerts.store import AlertStore
 from amfast.client.http import HttpClient
 from amfast.config.integration_digests import service_digest
@@ -30,7 +31,6 @@ from amfast.events import NodeChanged
 from amfast.memory.groups import GroupCosts
 from amfast.memory.messages import MessageTurns
 from amfast.model.errors import AmfastError
-from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName
 from amfast.model.health_check import FailedReload
 from amfast.model.labels import Labels
@@ -41,22 +41,21 @@ from amfast.model.timestamp import NS
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import IntervalsByName
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.escalation.group import GroupMaker
 from amfast.notify.health.attempts import TrackedIntegration, carried_over, note_changes
 from amfast.notify.health.failing import named_integrations
 from amfast.notify.health.failure_log import renew_outage
 from amfast.notify.health.outage_changes import excuse_unreached, follow_configuration, follow_moves
-from amfast.notify.log.audiences import Audiences
+from amfast.notify.log.identities import Identities
 from amfast.notify.log.log_keys import key_of_integration
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.pipeline import Pipeline
+from amfast.notify.pipeline import Pipeline, min_ages_ns
 from amfast.notify.reading.backlogs import backlogs
 from amfast.notify.reading.channel_groups import GroupsByChannel
 from amfast.notify.reading.health import IntegrationHealth, health_of
 from amfast.notify.reading.health_watch import HealthWatch
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget
-from amfast.notify.sending.outgoing import Outgoing
-from amfast.notify.sending.progress import MessageState
-from amfast.notify.view.stages import Stage
+from amfast.notify.stages.stage import Muters
 from amfast.read_side.queries.alert_queries import AlertQueries
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.template_warnings import Typos
@@ -84,8 +83,8 @@ class LastingParts(Struct, frozen=True):
     load_templates: Callable[[Config], Renderer]
     store: AlertStore
     queries: AlertQueries
-    stages: Callable[[Config, Inhibitor], Sequence[Stage]]
-    """Makes the stages that every flush passes, for a configuration and its inhibition rules."""
+    muters: Callable[[Config, Inhibitor], Muters]
+    """Makes what the stages of every flush ask, for a configuration and its inhibition rules."""
     context: DeliveryContext
     clock: Clock
     """The clock for everything except flushes, which use the clock of ``context``."""
@@ -104,8 +103,8 @@ class LastingParts(Struct, frozen=True):
     """A replay builds the integrations with this."""
     prepare_access: Callable[[Config], Callable[[], None]] = lambda _config: lambda: None
     """See :meth:`amfast.daemon.web_access.WebAccess.prepare`."""
-    on_flushed: Callable[[Group, Flush, Alerts], Awaitable[None]] | None = None
-    """See :attr:`amfast.dispatch.group.GroupContext.on_flushed`."""
+    on_concluded: Callable[[Group, Flush], None] | None = None
+    """Is called when all integrations have finished with a flush."""
     group_costs: GroupCosts | None = None
     message_turns: MessageTurns | None = None
     secret_files: SecretFiles | None = None
@@ -125,7 +124,7 @@ class PreparedConfig(Struct, frozen=True):
     builder: PipelineBuilder
     known: Mapping[str, Sequence[TrackedIntegration]]
     """The integrations of each receiver, with the state of sending through them."""
-    audiences: Audiences
+    audiences: Identities
     route_labels: RouteLabels
     destination_files: Mapping[str, str] | None
     routed_receivers: int
@@ -142,6 +141,7 @@ class Coordinator:
 
     def __init__(self, parts: LastingParts) -> None:
         parts.context.storms.groups = GroupsByChannel(lambda: parts.queries.dispatcher, parts.context.clock)
+        parts.context.nflog.peer_watchers.append(self._on_peer_entry)
         self._parts = parts
         self._in_force: PreparedConfig | None = None
         self.resolve_timeout_ns = 0
@@ -279,8 +279,7 @@ class Coordinator:
     async def _log_hanging(self) -> float:
         for batch in batches(list(self._parts.context.outbox.sending.values())):
             for sending in [sending for of_key in batch for sending in of_key]:
-                if isinstance(sending, Outgoing) and sending.state is MessageState.ATTEMPTING:
-                    sending.note_if_hanging(is_down=False)
+                sending.note_if_hanging()
             await self._parts.clock.pause()
         return 0.0 if self._parts.context.outbox.sending else UNTIL_WOKEN
 
@@ -375,9 +374,9 @@ class Coordinator:
             self._reading.cancel()
         async with self._lock:  # This waits for the end of a reload.
             self._parts.store.place = lambda _unplaced: None
-            if self._parts.queries.dispatcher is not None:
-                await self._parts.queries.dispatcher.halt()
             await self._former.halt()
+            if self._parts.queries.dispatcher is not None:
+                await self._parts.queries.dispatcher.halt(drain=self._parts.context.outbox.drain)
             await self._late_inhibitions.stop()
 
     async def stop(self) -> None:
@@ -442,13 +441,13 @@ class Coordinator:
 
     def _build_audiences(
         self, config: Config, templates: Renderer, files: Mapping[str, str] | None
-    ) -> tuple[Audiences, RouteLabels]:
+    ) -> tuple[Identities, RouteLabels]:
         old = self._in_force
         if old is not None and (
             old.config is config and old.templates is templates and old.destination_files == files
         ):
             same = old.audiences
-            return Audiences(same.listed.values(), same.routing, same.by_position), old.route_labels
+            return Identities(same.listed.values(), same.routing, same.by_position), old.route_labels
         labels = route_labels_of(config, None if old is None else old.route_labels)
         sources, is_per_node = (
             Sources(templates.definitions_for, files),
@@ -481,7 +480,7 @@ class Coordinator:
             partial(self._build_audiences, config, templates, files)
         )
         root, route_cache, inhibitor = await self._parts.run(partial(self._build_indexes, config))
-        stages = self._parts.stages(config, inhibitor)
+        muters = self._parts.muters(config, inhibitor)
         previous = {} if self._in_force is None else self._in_force.known
         by_receiver = {
             receiver.name: carried_over(receiver.integrations, previous.get(receiver.name, ()))
@@ -491,7 +490,7 @@ class Coordinator:
         builder = PipelineBuilder(
             config,
             templates,
-            stages,
+            muters,
             by_receiver,
             parts.context,
             (parts.http, parts.mail),
@@ -521,6 +520,7 @@ class Coordinator:
         """Give posted alerts to the new groups at once, and then, in steps, the stored ones."""
         parts = self._parts
         intervals = IntervalsByName(new.config.intervals)
+        muting = partial(_muting_now, intervals, parts.clock)
         dispatcher = Dispatcher(
             new.root,
             new.pipelines,
@@ -537,18 +537,20 @@ class Coordinator:
             route_cache=new.route_cache,
             arrivals=parts.store.arrivals,
             is_shared_copy=parts.store.unconfirmed.is_shared_copy,
-            on_flushed=parts.on_flushed,
-            muting=intervals.muting,
+            on_concluded=parts.on_concluded,
+            counts=parts.context.counts.flushes,
+            make_group=GroupMaker(new.route_cache, min_ages_ns(new.pipelines), muting),
             gate=None if parts.group_costs is None else parts.group_costs.gate,
         )
         await parts.record(new.config.event_recorder)
         self._reading = None
         await parts.queries.lists.finish()
         await self._observe_all(new.inhibitor)
-        if parts.queries.dispatcher is not None:
-            await parts.queries.dispatcher.halt(is_reload=True, end_waits=parts.context.outbox.end_waits)
-            self._leaving.append(parts.queries.dispatcher)
+        parts.context.outbox.before_reload()
         await self._former.halt()
+        if parts.queries.dispatcher is not None:
+            await parts.queries.dispatcher.halt(is_reload=True, drain=parts.context.outbox.drain)
+            self._leaving.append(parts.queries.dispatcher)
         deficit_bytes = self._deficit_bytes()
         parts.queries.dispatcher = dispatcher
         parts.queries.intervals = intervals
@@ -581,7 +583,7 @@ class Coordinator:
         if timers:
             dispatcher.resume(timers)
         await self._follow_former_groups(new, dispatcher)
-        parts.context.outbox.on_flushing_again()
+        parts.context.outbox.after_reload()
         await dispatcher.run()
         await parts.queries.let_go()
 
@@ -610,15 +612,15 @@ class Coordinator:
             if receiver.name in new.pipelines
             for integration in receiver.integrations
         )
-        context.outbox.on_reload(
-            dict(pair for name, pipeline in new.pipelines.items() for pair in pipeline.destinations(name)),
-            moved,
+        context.outbox.on_reload(moved)
+        context.outbox.queues.integrations = dict(
+            pair for name, pipeline in new.pipelines.items() for pair in pipeline.destinations(name)
         )
-        context.outbox.on_peer_page = {
-            name: pipeline.fallback.debts.on_peer_page
-            for name, pipeline in new.pipelines.items()
-            if pipeline.fallback
-        }
+
+    def _on_peer_entry(self, entry: EntryFields) -> None:
+        pipeline = self._in_force and self._in_force.pipelines.get(entry.receiver)
+        if pipeline and pipeline.fallback:
+            pipeline.fallback.on_peer_entry(entry)
 
     def _deficit_bytes(self) -> int:
         """See :meth:`amfast.memory.admission.Admission.deficit_bytes`. A start has not lived with any."""
@@ -667,7 +669,7 @@ class Coordinator:
 
     def _warn_of_removed(self, previous: PreparedConfig | None, new: PreparedConfig) -> None:
         """Log the alerts that have waited for a receiver which the routes no longer name."""
-        for (name, kind, index), hashes in self._parts.context.outbox.inheritance.owed.items():
+        for (name, kind, index), hashes in self._parts.context.outbox.inheritance.undelivered.items():
             count = len(hashes)
             if previous is not None and name in previous.pipelines and name not in new.pipelines:
                 attrs = {"receiver": name, "integration": f"{kind}[{index}]", "alerts": count}
@@ -754,8 +756,14 @@ class Coordinator:
                 yield from dispatcher.metrics()
 
 
+def _muting_now(
+    intervals: IntervalsByName, clock: Clock, active: tuple[str, ...], mute: tuple[str, ...]
+) -> tuple[str, ...]:
+    return intervals.muting(active, mute, clock.now_ns())
+
+
 def _render_labels(
-    templates: Renderer, external_url: str, flush: Flush, alerts: Alerts
+    templates: Renderer, external_url: str, flush: Flush
 ) -> Generator[None, None, tuple[Labels, Sequence[str]]]:
     """Render the route labels of a flush, in steps. Gives the texts and an error for each that has failed."""
     notification = Notification(
@@ -763,7 +771,7 @@ def _render_labels(
         group_key=flush.group_key,
         group_labels=flush.group_labels,
         route_labels=flush.route_labels,
-        alerts=alerts,
+        alerts=flush.alerts,
         reason="unknown",
         external_url=external_url,
         now_ns=flush.now_ns,

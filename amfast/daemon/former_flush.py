@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Sequence
+from contextlib import suppress
 from copy import replace
 from typing import Final
 
@@ -9,19 +10,19 @@ from amfast._ext.alerts.grouping import GroupRows
 from amfast._ext.alerts.table import StoredAlert
 from amfast.alerts.store import AlertStore
 from amfast.config.types import DEFAULT_GROUP_INTERVAL_NS, DEFAULT_REPEAT_INTERVAL_NS
-from amfast.dispatch.flush import DetachedGroup, Flush, RenderLabels, finished
+from amfast.dispatch.flush import DetachedGroup, Flush, RenderLabels
 from amfast.dispatch.snapshots import RouteSnapshots
 from amfast.events import GroupInfo
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
-from amfast.model.notification import Integration, Notification, NotifyError
+from amfast.model.notification import Integration, Notification
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.record import NO_HASHES, Hashes
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.reading.peer_notifications import group_labels_in
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget
-from amfast.notify.view.stages import Stage
+from amfast.notify.stages.stage import Muters
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import in_steps
 
@@ -54,11 +55,15 @@ class FormerGroup(DetachedGroup):
         self._due_us = 0
         self._flushes = 1  # The first flush of a group would take over the debts of others.
 
-    def let_go(self) -> None:
-        """Release the alerts. A flush under way does that when it ends."""
+    def halt(self) -> None:
+        """Send nothing more, but go on holding the alerts."""
         self.is_halted = True
-        if not self.is_flushing:
-            self.rows.close()
+        for consumer in self.consumers:
+            consumer.suspend()
+
+    def let_go(self) -> None:
+        self.halt()
+        self.rows.close()
 
     def is_due(self) -> bool:
         now_ns = self._clock.now_ns()
@@ -73,12 +78,13 @@ class FormerGroup(DetachedGroup):
         nflog, now_us = pipeline.context.nflog, self._clock.monotonic_us()
         record = nflog.record_of(self.key)
         # What has waited was taken over by the new groups. An attempt without an answer may have opened the incident.
-        nflog.keep(self.key, replace(record, owed=NO_HASHES).with_pending(record.maybe_fired))
+        nflog.keep(self.key, replace(record, undelivered=NO_HASHES).with_pending(record.maybe_fired))
         group_key = self.key[0].decode(errors="replace")
         labels = group_labels_in(group_key)
         self._flushes += 1
         flush = Flush(
             self,
+            await self._alerts(),
             receiver,
             group_key,
             labels,
@@ -93,34 +99,29 @@ class FormerGroup(DetachedGroup):
             aggregation=aggregation,
         )
         try:
-            async with asyncio.timeout(_INTERVAL_US / 1e6):
-                flush, alerts = await self._with_alerts(flush)
-                if route_labels and alerts:
-                    rendered, _ = await in_steps(render(flush, alerts), self._clock.pause)
-                    flush = replace(flush, route_labels=rendered)
-                await finished(await pipeline(flush, alerts))
-            self._due_us = self._clock.monotonic_us() + _HELD_US
-        except TimeoutError:
-            pass  # The service is down, and the next flush goes on trying.
-        except NotifyError as error:
-            # The delivery has logged it, and the traceback refers to the error itself.
-            error.with_traceback(None)
-            self._due_us, self.was_refused = now_us + _INTERVAL_US, not error.retry
+            if route_labels and flush.alerts:
+                rendered, _ = await in_steps(render(flush), self._clock.pause)
+                flush = replace(flush, route_labels=rendered)
+            # If the service is down for longer, the next flush finds the reconciler still retrying.
+            with suppress(TimeoutError):
+                async with asyncio.timeout(_INTERVAL_US / 1e6):
+                    await pipeline(flush)
+                    await self.wait_idle()
+                self.was_refused = bool(self.consumers)
+                self._due_us = (
+                    now_us + _INTERVAL_US if self.was_refused else self._clock.monotonic_us() + _HELD_US
+                )
         finally:
             self.is_flushing = False
-            if self.is_halted:
-                self.rows.close()
 
-    async def renew(self, flush: Flush, _alerts: Alerts) -> tuple[Flush, Alerts]:
-        return await self._with_alerts(
-            replace(flush, now_ns=self._clock.now_ns(), muted=(), muted_resolved=())
-        )
+    async def renew(self, flush: Flush) -> Flush:
+        return replace(flush, alerts=await self._alerts(), now_ns=self._clock.now_ns())
 
-    async def _with_alerts(self, flush: Flush) -> tuple[Flush, Alerts]:
+    async def _alerts(self) -> Alerts:
         """If an alert fires again, the flush gets none: its present group notifies it."""
         snapshot = await RouteSnapshots().take(self.rows, self._arrivals, self._clock, None, with_texts=True)
         alerts = snapshot.alerts()
-        return flush, alerts.first(0) if alerts.firing else alerts
+        return alerts.first(0) if alerts.firing else alerts
 
 
 class _FormerDelivery(Delivery):
@@ -135,10 +136,10 @@ class FormerPipeline(Pipeline):
     _delivery_class = _FormerDelivery
 
     def __init__(
-        self, stages: Sequence[Stage], target: DeliveryTarget, receiver: str, context: DeliveryContext
+        self, muters: Muters, target: DeliveryTarget, receiver: str, context: DeliveryContext
     ) -> None:
         integration = _InTheNameOf(receiver, target.integration)
-        super().__init__(stages, [target._replace(integration=integration, storm_notices=False)], context)
+        super().__init__(muters, [target._replace(integration=integration, storm_notices=False)], context)
 
 
 class _InTheNameOf:

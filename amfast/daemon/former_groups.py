@@ -30,8 +30,9 @@ from amfast.model.labels import Labels
 from amfast.model.stranded import Stranded
 from amfast.model.timestamp import NS
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.log.audiences import (
-    Audiences,
+from amfast.notify.log.fallback_names import notified_and_owner
+from amfast.notify.log.identities import (
+    Identities,
     Listed,
     at_position,
     decoded,
@@ -41,7 +42,6 @@ from amfast.notify.log.audiences import (
 from amfast.notify.log.log_keys import IntegrationName, Key, log_key
 from amfast.notify.log.record import Hashes, Record
 from amfast.notify.pipeline import Pipeline
-from amfast.notify.sending.fallback import notified_and_owner
 from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import UNTIL_WOKEN, Rounds
 from amfast.runtime.slices import STEP_ITEMS, batches
@@ -75,7 +75,7 @@ class FormerGroups:
         self._log = log
         self._tasks = Tasks(clock)
         self._rounds = Rounds(clock, ROUND_S)
-        self._audiences = Audiences()
+        self._audiences = Identities()
         self._route_labels: RouteLabels = {}
         self._aggregations: dict[tuple[bytes, str], str] = {}
         """By the key and the receiver of each present route."""
@@ -93,7 +93,7 @@ class FormerGroups:
 
     async def follow(
         self,
-        audiences: Audiences,
+        audiences: Identities,
         route_labels: RouteLabels,
         dispatcher: Dispatcher,
         pipeline_for: PipelineFor,
@@ -122,7 +122,7 @@ class FormerGroups:
         await self._tasks.cancel()
         self._flushing = 0
         for group in self._groups.values():
-            group.is_flushing = False  # A task that is cancelled before it has begun runs no code.
+            group.halt()
 
     def let_go(self) -> None:
         for key in list(self._groups):
@@ -176,7 +176,7 @@ class FormerGroups:
             self._suspect(entry[:4])
 
     def _suspect(self, key: Key) -> None:
-        if self._audiences.stamp_of(key):
+        if self._audiences.identity_digest_of(key):
             self._suspects.setdefault(key, self._clock.monotonic_us() + _SOUGHT_US)
             self._rounds.wake()
 
@@ -191,7 +191,7 @@ class FormerGroups:
         for keys in batches(key for key in parked if key in self._suspects):
             for key in keys:
                 heir = audiences.listed.get(audiences.slot(at_position(key)))
-                if heir is not None and heir.stamp.send_resolved and audiences.sender_for(key) is None:
+                if heir is not None and heir.digest.send_resolved and audiences.sender_for(key) is None:
                     by_group[_group_of((key[0], *heir.name))].append((key, (key[0], *heir.name)))
             await self._clock.pause()
         for groups in batches(self._dispatcher.groups() if by_group else ()):
@@ -206,7 +206,9 @@ class FormerGroups:
             await self._clock.pause()
 
     def _is_stranded(self, key: Key) -> bool:
-        was_to_close = _keeps_incidents(key) and decoded(self._audiences.stamp_of(key)).send_resolved
+        was_to_close = (
+            _keeps_incidents(key) and decoded(self._audiences.identity_digest_of(key)).send_resolved
+        )
         return was_to_close and self._audiences.sender_for(key) is None
 
     async def _examine(self) -> None:
@@ -219,7 +221,7 @@ class FormerGroups:
             for key in keys:
                 sender = self._audiences.sender_for(key)
                 # Those that are stranded hold their alerts, in case their audience is put back.
-                may_close = sender.stamp.send_resolved if sender else key in self._stranded
+                may_close = sender.digest.send_resolved if sender else key in self._stranded
                 if may_close and _open_in(self._nflog.record_of(key)):
                     sought[key] = None
                 else:
@@ -357,7 +359,7 @@ class FormerGroups:
         if not unparked(key[1])[1]:
             return False
         at_ns = self._nflog.record_of(key).at_ns
-        others = ((key[0], *each.name) for each in self._audiences.with_audience_of(key))
+        others = ((key[0], *each.name) for each in self._audiences.with_identity_of(key))
         former = set(others).difference(self._audiences.beside(key), [at_position(key)])
         return any(0 < at_ns <= self._nflog.record_of(other).at_ns for other in former)
 
@@ -373,21 +375,21 @@ class FormerGroups:
 
     def _hears_elsewhere(self, group: FormerGroup) -> bool:
         """Whether a channel hears of the alerts in their new groups. It has no incident and wants one resolution."""
-        alike = self._audiences.with_audience_of(group.key)
+        alike = self._audiences.with_identity_of(group.key)
         for stored in group.rows.stored()[:STEP_ITEMS]:
             hashed = alert_hash(stored.labels)
             for group_key, receiver in self._groups_of(stored.labels):
                 listed = {log_key(group_key, *each.name) for each in alike if each.name[0] == receiver}
                 keys = [key for key in listed if self._audiences.sender_for(key) in alike]
                 for record in map(self._nflog.record_of, keys):
-                    if hashed in record.told_or_owed or record.recovered_ns([hashed]):
+                    if hashed in record.notified_or_due or record.recovered_ns([hashed]):
                         return True
         return False
 
 
 def _open_in(record: Record) -> Hashes:
     """The alerts for which an incident may be open."""
-    return record.told | record.maybe_fired
+    return record.notified | record.maybe_fired
 
 
 def _keeps_incidents(key: Key) -> bool:

@@ -28,12 +28,12 @@ class _Routed(NamedTuple):
 
     def last_words(self, began_ns: Mapping[int, int]) -> Iterator[tuple[LastWord, frozenset[int]]]:
         """What people take the alerts for. One that was last sent as firing seems to fire on, in any episode."""
-        for integration in (*self.receiver.integrations, *self.receiver.stand_ins):
+        for integration in (*self.receiver.integrations, *self.receiver.fallbacks):
             for receipt in integration.receipts(self.group_key, self.hashes):
                 yield "muted", receipt.muted
                 if receipt.at_ns is not None:
                     word: LastWord = "firing" if receipt.fires else "resolved"
-                    alerts = receipt.alerts if receipt.fires else integration.told(receipt, began_ns, {})
+                    alerts = receipt.alerts if receipt.fires else integration.notified(receipt, began_ns, {})
                     yield word if integration.send_resolved else "fired", alerts - receipt.muted
 
     def heard(self, alerts: Mapping[int, tuple[Labels, int]]) -> set[int]:
@@ -61,10 +61,10 @@ class HeardAlerts:
                 began_ns[hashed], starts_ns[hashed] = alert.episode_began_ns, alert.starts_at_ns
             await self._clock.pause()
         async for _, group_key, receiver, hashes in self._by_group(by_hash):
-            for integration in (*receiver.integrations, *receiver.stand_ins):
+            for integration in (*receiver.integrations, *receiver.fallbacks):
                 is_first = not receiver.min_age_ns and integration in receiver.integrations
                 for receipt in integration.shown_receipts(group_key, hashes):
-                    heard[receiver.name] |= integration.told(receipt, began_ns, starts_ns)
+                    heard[receiver.name] |= integration.notified(receipt, began_ns, starts_ns)
                     if is_first and integration.send_resolved and not receipt.fires:
                         # After a resolution it gets the next episode although that is acknowledged.
                         heard[receiver.name] |= receipt.alerts
@@ -84,7 +84,7 @@ class HeardAlerts:
         services = set[str]()
         by_hash = {alert_hash(labels): labels for labels in alerts}
         async for _, group_key, receiver, hashes in self._by_group(by_hash):
-            for integration in (*receiver.integrations, *receiver.stand_ins):
+            for integration in (*receiver.integrations, *receiver.fallbacks):
                 if not (service := block_of(integration.kind).ringing_service):
                     continue
                 attempt = integration.progress(group_key).attempt

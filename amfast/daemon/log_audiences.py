@@ -1,4 +1,4 @@
-"""Lists the integrations of a configuration for the notification log (``notify/log/audiences.py``)."""
+"""Lists the integrations of a configuration for the notification log (``notify/log/identities.py``)."""
 
 import hashlib
 from collections import Counter, defaultdict
@@ -15,18 +15,18 @@ from amfast.config.types import Config, IntegrationConfig, Receiver
 from amfast.daemon.used_values import Sources, is_plain
 from amfast.dispatch.route import route_outlines
 from amfast.model.labels import Labels
-from amfast.notify.log.audiences import (
+from amfast.notify.log.fallback_names import logged_as_fallback
+from amfast.notify.log.identities import (
     LINEAGE_BYTES,
     RECEIVER_BYTES,
     ROUTING_BYTES,
-    Audiences,
-    Duty,
+    Identities,
+    IdentityDigest,
     Listed,
-    Stamp,
+    ReceiverRole,
     route_in,
 )
 from amfast.notify.log.log_keys import IntegrationName
-from amfast.notify.sending.fallback import logged_as_fallback
 
 type RouteLabels = Mapping[tuple[str, bytes], Sequence[Labels]]
 """The labels of routes by their receiver and key. Sibling routes with the same matchers have one key."""
@@ -48,7 +48,7 @@ def audiences_of(
     route_labels: RouteLabels | None = None,
     *,
     is_per_node: bool = False,
-) -> Audiences:
+) -> Identities:
     """All integrations, also those that no route leads to. Those of a fallback are listed once more as such.
 
     An integration whose file was never readable is left out, and its entries stay at its position until that changes.
@@ -64,9 +64,11 @@ def audiences_of(
     listed: list[Listed] = []
     by_position: set[IntegrationName] = set()
     for name, receiver in receivers.items():
-        roles = [(receiver, name, Duty.ESCALATION if receiver.extra.min_age_ns else Duty.FIRST)]
+        roles = [
+            (receiver, name, ReceiverRole.ESCALATION if receiver.extra.min_age_ns else ReceiverRole.FIRST)
+        ]
         if (fallback := receivers.get(receiver.extra.fallback)) is not None:
-            roles.append((fallback, logged_as_fallback(fallback.name, name), Duty.FALLBACK))
+            roles.append((fallback, logged_as_fallback(fallback.name, name), ReceiverRole.FALLBACK))
         for notified, logged_as, duty in roles:
             usual = dict(_stamps(notified, logged_as, duty, sources, [{}]))
             by_position.update(each for each, stamp in usual.items() if is_per_node or stamp is None)
@@ -78,12 +80,12 @@ def audiences_of(
                     if stamp and stamp != usual[each]
                 ]
     routing = _digest(ascii([outline[:4] for outline in outlines]), ROUTING_BYTES)
-    return Audiences(_with_lineage(listed), routing, by_position)
+    return Identities(_with_lineage(listed), routing, by_position)
 
 
 def _stamps(
-    receiver: Receiver, logged_as: str, duty: Duty, sources: Sources, labels: Sequence[Labels]
-) -> Iterator[tuple[IntegrationName, Stamp | None]]:
+    receiver: Receiver, logged_as: str, duty: ReceiverRole, sources: Sources, labels: Sequence[Labels]
+) -> Iterator[tuple[IntegrationName, IdentityDigest | None]]:
     """The ``lineage`` of these stamps is only that of the message's templates."""
     audiences = [_audience(config, receiver.name, sources, labels) for config in receiver.integrations]
     of_audience = Counter(audiences)
@@ -93,7 +95,7 @@ def _stamps(
     for config, audience in zip(receiver.integrations, audiences, strict=True):
         credentials, wording = credentials_digest(config), wording_digest(config).encode()
         variant = _digest(f"{credentials.hex()} {alike[audience + credentials]}", len(credentials))
-        stamp = Stamp(
+        stamp = IdentityDigest(
             audience, variant, name_digest, of_audience[audience] == 1, config.send_resolved, duty, wording
         )
         yield (logged_as, config.kind, of_kind[config.kind]), stamp if audience else None
@@ -115,14 +117,16 @@ def _audience(config: IntegrationConfig, receiver: str, sources: Sources, labels
 def _with_lineage(listed: list[Listed]) -> Iterator[Listed]:
     """The digests of names are combined by exclusive or, so that each can take its own out again."""
     names: dict[tuple[bytes, bytes, int], int] = defaultdict(int)
-    stamps = (each.stamp for each in listed)
-    for alike, receiver in {((each.audience, each.variant, each.duty), each.receiver) for each in stamps}:
+    stamps = (each.digest for each in listed)
+    for alike, receiver in {
+        ((each.identity, each.variant, each.receiver_role), each.receiver) for each in stamps
+    }:
         names[alike] ^= int.from_bytes(receiver)
     for each in listed:
-        stamp = each.stamp
-        others = names[stamp.audience, stamp.variant, stamp.duty] ^ int.from_bytes(stamp.receiver)
+        stamp = each.digest
+        others = names[stamp.identity, stamp.variant, stamp.receiver_role] ^ int.from_bytes(stamp.receiver)
         lineage = _digest(f"{others} {stamp.lineage.hex()}", LINEAGE_BYTES)
-        yield each._replace(stamp=stamp._replace(lineage=lineage))
+        yield each._replace(digest=stamp._replace(lineage=lineage))
 
 
 def route_prefix(route_key: str) -> bytes:

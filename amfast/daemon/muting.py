@@ -11,8 +11,8 @@ from amfast.mute.in_force import MutesInForce
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import IntervalsByName
 from amfast.mute.recorded import LastMutes, RecordingInhibitor, RecordingSilences
-from amfast.notify.view.cold_start import REPEATED_S, ColdStart
-from amfast.notify.view.stages import Muters, Stage, build_stages
+from amfast.notify.stages.stage import Muters
+from amfast.notify.trust.cold_start import REPEATED_S, ColdStart
 from amfast.read_side.queries.mutes import Mutes
 from amfast.runtime.clock import Clock
 from amfast.sharing.sharing import Sharing
@@ -59,33 +59,31 @@ class Muting:
             lambda: sharing is not None and sharing.longest_running_s >= REPEATED_S,
         )
 
-    def stages(self, config: Config, inhibitor: Inhibitor) -> list[Stage]:
-        """The stages that every flush passes under a configuration."""
+    def muters(self, config: Config, inhibitor: Inhibitor) -> Muters:
+        """What the stages of every flush ask under a configuration."""
         mutes = self._mutes
         clock = self._clock
         recording = self._recording
         marks = partial(mutes.inhibition_marks, inhibitor)
         in_force = self.in_force.note(config, clock.now_ns())
-        return build_stages(
-            Muters(
-                RecordingInhibitor(
-                    inhibitor,
-                    marks,
-                    clock,
-                    recording,
-                    self._last_inhibited,
-                    may_block=self._environment.may_block,
-                    rules_since_ns=in_force.inhibitions_ns,
-                ),
-                RecordingSilences(
-                    self._silences,
-                    mutes.silence_marks,
-                    clock,
-                    recording,
-                    self._last_silenced,
-                    may_block=self._environment.may_block,
-                ),
-                IntervalsByName(config.intervals),
-                *in_force,
-            )
+        return Muters(
+            RecordingInhibitor(
+                inhibitor,
+                marks,
+                clock,
+                recording,
+                self._last_inhibited,
+                may_block=self._environment.may_block,
+                rules_since_ns=in_force.inhibitions_ns,
+            ),
+            RecordingSilences(
+                self._silences,
+                mutes.silence_marks,
+                clock,
+                recording,
+                self._last_silenced,
+                may_block=self._environment.may_block,
+            ),
+            IntervalsByName(config.intervals),
+            *in_force,
         )

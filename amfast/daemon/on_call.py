@@ -24,6 +24,8 @@ from amfast.model.own_alerts import HEARTBEAT_MISSING, USUAL_HEARTBEATS
 from amfast.model.permission import ALL_GRANTS, Grants
 from amfast.model.silence import ACKNOWLEDGED, Silence, SilenceRefused
 from amfast.model.timestamp import NS
+from amfast.notify.escalation.group import EscalationGroup
+from amfast.notify.pipeline import min_age_of
 from amfast.oncall import rules
 from amfast.oncall.acknowledgements import (
     ALERTS_MAX,
@@ -106,7 +108,8 @@ class OnCall:
             return
         for groups in batches(list(dispatcher.groups())):
             for group in groups:
-                group.on_older_episodes()
+                if isinstance(group, EscalationGroup):
+                    group.on_older_episodes()
             await self._clock.pause()
 
     async def _check(self) -> float:
@@ -259,9 +262,9 @@ class OnCall:
     def can_escalate(self, labels: Labels) -> bool:
         """See :attr:`amfast.notify.delivery_context.DeliveryContext.can_escalate`."""
         dispatcher = self._queries.dispatcher
-        if dispatcher is None or not any(pipeline.min_age_ns for pipeline in dispatcher.pipelines().values()):
+        if dispatcher is None or not any(map(min_age_of, dispatcher.pipelines().values())):
             return False
-        return any(dispatcher.pipeline_of(route).min_age_ns for route in dispatcher.root.match(labels))
+        return any(min_age_of(dispatcher.pipeline_of(route)) for route in dispatcher.root.match(labels))
 
     async def planned(self, count: int) -> Sequence[Planned]:
         return await in_steps(self._recurring_silences.planned(count), self._clock.pause)

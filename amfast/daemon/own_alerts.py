@@ -16,7 +16,7 @@ from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.own_alerts import SILENCE_ENDS_SOON
 from amfast.model.wire import Nothing
 from amfast.notify.log.heartbeat_log import HEARTBEATS, HeartbeatEntry
-from amfast.notify.view.cold_start import REPEATED_S
+from amfast.notify.trust.cold_start import REPEATED_S
 from amfast.oncall.heartbeats import HeartbeatAnswers, Heartbeats, HeartbeatSighting
 from amfast.oncall.own_alerts import OwnAlert
 from amfast.oncall.reminders import Reminders

@@ -37,7 +37,7 @@ from amfast.model.group_name import GroupName
 from amfast.mute.silences import SilenceLimits, Silences
 from amfast.notify.log.lost_post_log import lost_posts, record_lost_post
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.view.restored_alerts import DowntimeNews
+from amfast.notify.trust.restored_alerts import DowntimeNews
 from amfast.receivers.payload import JSON_HEADERS
 from amfast.runtime.clock import Clock
 from amfast.runtime.work_queue import WorkQueue
@@ -172,8 +172,8 @@ def saved_alerts(
         notified=lambda: news.notified(store.table, clock.now_ns()),
         config_hash=config_hash,
         doubted=news.doubted_ns.items,
-        latest_debt=lambda: nflog.debts_added if nflog.owing else 0,
-        debt_added=nflog.debt_added,
+        latest_debt=lambda: nflog.backlogs_added if nflog.undelivered_keys else 0,
+        backlog_added=nflog.backlog_added,
     )
     if sharing is None:
         return contents

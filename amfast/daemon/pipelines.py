@@ -16,14 +16,15 @@ from amfast.model.errors import AmfastError
 from amfast.model.notification import Integration, NotifyError
 from amfast.model.pace import ChannelOf, DestinationOf, TemplatedAddress
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.fallback.receiver import FallbackSettings
 from amfast.notify.health.attempts import Attempts, TrackedIntegration
 from amfast.notify.health.failed_addresses import FailedAddresses
+from amfast.notify.log.fallback_names import notified_and_owner
 from amfast.notify.log.log_keys import IntegrationName
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.sending.delivery import DeliveryTarget
-from amfast.notify.sending.fallback import FallbackSettings, notified_and_owner
+from amfast.notify.stages.stage import Muters
 from amfast.notify.traced import TracedPipeline
-from amfast.notify.view.stages import Stage
 from amfast.receivers.destinations import address_of, announcing_channel_of, channel_of, destination_of
 from amfast.receivers.factory import build, files_needed
 from amfast.receivers.mail.client import MailClient
@@ -49,7 +50,7 @@ class PipelineBuilder:
         self,
         config: Config,
         templates: Renderer,
-        stages: Sequence[Stage],
+        muters: Muters,
         known: Mapping[str, Sequence[TrackedIntegration]],
         context: DeliveryContext,
         clients: tuple[HttpClient, MailClient],
@@ -58,7 +59,7 @@ class PipelineBuilder:
     ) -> None:
         self._config = config
         self._templates = templates
-        self._stages = stages
+        self._muters = muters
         self._known = known
         self._context = context
         self._clients = clients
@@ -98,7 +99,7 @@ class PipelineBuilder:
         colliding = _with_colliding_fallback(config, root)
         return {
             receiver.name: pipeline(
-                self._stages,
+                self._muters,
                 targets[receiver.name],
                 self._context,
                 _fallback(receiver, targets, has_own_key=receiver.name in colliding),
@@ -123,7 +124,7 @@ class PipelineBuilder:
                     self._targets[name] = []
             for target in self._targets[name]:
                 if (target.integration.kind, target.integration.index) == sender[1:]:
-                    self._former[sender, named] = FormerPipeline(self._stages, target, named, self._context)
+                    self._former[sender, named] = FormerPipeline(self._muters, target, named, self._context)
         return self._former.get((sender, named))
 
     def _targets_of(self, receiver: Receiver) -> list[DeliveryTarget]:

@@ -10,7 +10,7 @@ from amfast.daemon.past_mutes import PastMutes
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.silences import Silences
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.view.restored_alerts import DowntimeNews
+from amfast.notify.trust.restored_alerts import DowntimeNews
 from amfast.runtime.clock import Clock
 from amfast.runtime.tasks import Tasks
 from amfast.storage.alerts import Restored

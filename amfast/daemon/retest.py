@@ -14,7 +14,7 @@ from amfast.model.entry_kinds import TEST_REASON
 from amfast.model.errors import drop_frames
 from amfast.model.labels import Labels, format_labels, make_labels
 from amfast.model.notification import ANSWER_S, Notification, NotifyError
-from amfast.notify.decision.due import FIRST
+from amfast.notify.decision.case import FIRST
 from amfast.notify.health.attempts import Attempt
 from amfast.notify.health.failed_addresses import FailedAddress
 from amfast.notify.health.failing import has_one_address, note_overdue, untried_outage

@@ -62,7 +62,7 @@ These are easy to overlook:
 * A flush reads the time once, and takes its snapshot between two requests (``runtime/arrivals.py``).
 * Flushes of one group may overlap. One that removes resolved alerts first has the others hold their rows.
 * A *twin* is a route with the key and receiver of another, such as one for the night beside one for the day. Twins
-  share their entries in the log, so the one that is outside its *shift* changes nothing there (``Flush.is_off_duty``).
+  share their entries in the log, so the one that is outside its *shift* changes nothing there (``View.is_left``).
 * The groups of an escalation receiver take the timers of the *pager*, the route that notifies without a ``min_age``.
   A *relief* is a route that takes those alerts to another escalation receiver, who is on duty at other hours.
 * A sender's first post to a node moves the phase. So does a *collision*, in which two nodes notify the same group at

@@ -5,18 +5,16 @@ import contextlib
 import logging
 from collections.abc import Awaitable, Callable, Generator, Iterable, Iterator, Mapping, Sequence
 from functools import partial
-from itertools import islice
 
 from amfast._ext.alerts.grouping import GroupRows, Places
 from amfast._ext.alerts.table import StoredAlert
 from amfast._ext.containers.large import LargeDict
-from amfast.dispatch.flush import Flush, FlushPipeline, PagerTimers, RenderLabels
+from amfast.dispatch.flush import Flush, FlushCounts, FlushPipeline, RenderLabels
 from amfast.dispatch.flush_timers import SPACING_US, Entry, FlushTimers
 from amfast.dispatch.group import Group, GroupContext, GroupRoute
 from amfast.dispatch.group_details import GroupDetails, recorded_route
 from amfast.dispatch.group_list import GroupList
-from amfast.dispatch.group_timer import GroupTimer, GroupTiming
-from amfast.dispatch.pagers import Muting, PagerBook
+from amfast.dispatch.group_timer import GroupTimer, GroupTiming, RouteTiming
 from amfast.dispatch.route import Route
 from amfast.dispatch.route_cache import RouteCache, RoutedTo
 from amfast.events import AlertCreated, AlertGrouped, Event, Recording
@@ -24,20 +22,25 @@ from amfast.matching.budget import Budget, OverBudgetError
 from amfast.matching.search_thread import SearchThread
 from amfast.memory.flush_gate import FlushGate
 from amfast.model.alert import Alert, make_alert
-from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, single
 from amfast.runtime.arrivals import OTHERS_S, Arrivals
 from amfast.runtime.clock import Clock
-from amfast.runtime.gate import FEW, MANY
+from amfast.runtime.gate import MANY
 from amfast.runtime.slices import batches, emptying, in_steps
 from amfast.runtime.work_queue import WorkQueue
 
-ANSWER_S = 1.0
-"""At a reload or a stop, attempts that are under way get this long to be answered."""
+MakeGroup = Callable[[GroupRoute, tuple[str, ...], int, tuple[Route, ...]], Group]
+"""Builds a group, from the arguments of :class:`Group` and all routes that take its first alert."""
 _LATE_ROUTING = "late routing"
 """All alerts that wait for a long search count as one arrival, so that a stream of them does not delay every flush."""
+
+
+def plain_group(
+    shared: GroupRoute, values: tuple[str, ...], starts_ns: int, _routes: tuple[Route, ...]
+) -> Group:
+    return Group(shared, values, starts_ns)
 
 
 class Dispatcher:
@@ -61,12 +64,13 @@ class Dispatcher:
         recording: Recording | None = None,
         take_collision: Callable[[str], bool] = lambda _key: False,
         collided_us: Callable[[], int] = lambda: 0,
-        on_flushed: Callable[[Group, Flush, Alerts], Awaitable[None]] | None = None,
+        on_concluded: Callable[[Group, Flush], None] | None = None,
+        counts: FlushCounts | None = None,
         flush_clock: Clock | None = None,
         spacing_us: int = SPACING_US,
         route_cache: RouteCache | None = None,
         arrivals: Arrivals | None = None,
-        muting: Muting = lambda _active, _mute, _at_ns: (),
+        make_group: MakeGroup = plain_group,
         is_shared_copy: Callable[[StoredAlert], bool] = lambda _alert: False,
         gate: FlushGate | None = None,
     ) -> None:
@@ -81,10 +85,11 @@ class Dispatcher:
         self._cancelled: list[list[Entry]] = []
         """The cancelled timers, kept until there is time to free them."""
         self._group_routes: dict[Route, GroupRoute] = {}
-        self._pagers = PagerBook(self._route_cache, pipelines, muting, clock)
+        self._make_group = make_group
+        self._is_shared_copy = is_shared_copy
         flush_clock = flush_clock or clock
         self._arrivals = arrivals or Arrivals(clock)
-        timing = GroupTiming(
+        self._timing = GroupTiming(
             flush_clock,
             FlushTimers(flush_clock, MANY, origin=GroupTimer.origin),
             FlushTimers(flush_clock, MANY, spacing_us, GroupTimer.origin),
@@ -94,19 +99,13 @@ class Dispatcher:
             not_before_us,
         )
         self._context = GroupContext(
-            flush_clock,
-            timing,
-            FlushTimers(flush_clock, FEW),
-            FlushTimers(flush_clock, MANY, origin=lambda peer_wait: peer_wait.staged.flush.group.origin()),
-            FlushTimers(flush_clock, MANY, origin=lambda resumption: resumption.group.origin()),
             log,
             self._groups.forget,
             render_labels,
             recording or Recording(),
             self._arrivals,
-            on_flushed,
-            self._pagers.of_alert,
-            is_shared_copy,
+            counts or FlushCounts(),
+            on_concluded,
             gate,
         )
         self._late = WorkQueue(clock, on_done=partial(self._arrivals.end, _LATE_ROUTING))
@@ -178,19 +177,15 @@ class Dispatcher:
             values = route.group_values(labels)
             group = self._groups.get(route, values)
             if group is None:
-                pager = self._pagers.of(route, routed_to.routes)
-                group = Group(self._group_route(route), values, stored.starts_at_ns, pager)
+                shared = self._group_route(route)
+                group = self._make_group(shared, values, stored.starts_at_ns, routed_to.routes)
                 self._groups.add(group)
                 if self._is_running:
                     group.start(self._clock.now_ns(), self._clock.monotonic_us())
-                    if self._context.is_shared_copy(stored):
+                    if self._is_shared_copy(stored):
                         group.await_post()
             groups.append(group.rows)
         self._places.put(stored, tuple(groups), routed_to.receivers_json, routed_to.receivers)
-
-    def pager_of(self, route: Route, routes: Sequence[Route], at_ns: int | None = None) -> PagerTimers:
-        """See :meth:`PagerBook.make`."""
-        return self._pagers.make(route, routes, at_ns)
 
     async def _place_late(self, stored: StoredAlert) -> None:
         """Find the groups of one alert, and record them."""
@@ -214,14 +209,11 @@ class Dispatcher:
         if group_route is None:
             context = self._context
             pipeline = self.pipeline_of(route)
-            details = GroupDetails(
-                route, context.clock, context.render_labels, recorded_route(route, pipeline)
-            )
-            interval_us = route.options.group_interval_ns // 1000
-            needs_task = route.options.labels_are_templates or context.on_flushed is not None
-            has_short_way = pipeline.has_short_way and not needs_task
+            clock = self._timing.clock
+            details = GroupDetails(route, clock, context.render_labels, recorded_route(route, pipeline))
+            timing = RouteTiming(self._timing, route.options.group_interval_ns // 1000)
             group_route = GroupRoute(
-                route, pipeline, self._places, details, context, interval_us, has_short_way
+                route, pipeline, clock, timing, self._is_shared_copy, self._places, details, context
             )
             self._group_routes[route] = group_route
         return group_route
@@ -266,8 +258,8 @@ class Dispatcher:
         """All groups. The event loop may go on meanwhile: see :meth:`GroupList.__iter__`."""
         return iter(self._groups)
 
-    def flushes_under_way(self) -> int:
-        return len(self._context.flushing) + len(self._context.peer_waits)
+    def flushes_in_progress(self) -> int:
+        return len(self._context.busy)
 
     def routes_with_groups(self) -> list[Route]:
         return self._groups.routes()
@@ -320,40 +312,21 @@ class Dispatcher:
                 group.flush_by(self._clock.monotonic_us())
             await self._clock.pause()
 
-    async def halt(self, *, is_reload: bool = False, end_waits: Callable[[], None] = lambda: None) -> None:
-        """Flush no more. Attempts get a moment to be answered; then their flushes are cut off, to be made again.
-
-        At a reload, a flush that waits for the peers is cut off at once. It could begin an attempt in that moment but
-        miss the answer, and this node would send the notification again. ``end_waits`` ends the flushes that stand in
-        line or hang, or they would use up that moment, in which no group is flushed.
-        """
+    async def halt(
+        self, *, is_reload: bool = False, drain: Callable[[], Awaitable[None]] | None = None
+    ) -> None:
+        """Flush no more, and suspend the groups' consumers. ``drain`` waits for those that cannot stop at once."""
         self._is_running = False
         await self._late.stop()
-        context = self._context
-        all_timers = context.timing.on_time, context.timing.together, context.turns, context.deadlines
+        all_timers = self._timing.on_time, self._timing.together
         self._cancelled += [timers.clear() for timers in all_timers]
         for groups in batches(self._groups):
-            for group in groups:
-                group.halt(is_reload=is_reload)
+            if cancelled := [task for group in groups if (task := group.halt()) is not None]:
+                await asyncio.wait(cancelled)
             await self._clock.pause()
         self._cancelled += [timers.clear() for timers in all_timers]  # Flushes may have set timers meanwhile.
-        end_waits()
-        flushing = context.flushing
-        # At a reload all that waited in line were woken. They only have to end, which the second below is not for.
-        for flushes in batches(list(flushing.items()) if is_reload else ()):
-            for running, group in flushes:
-                group.resume_flush(running.number, is_urgent=True)
-            await self._clock.pause()
-        if flushing:
-            context.last_flush_ended.clear()
-            with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(ANSWER_S):
-                    await context.last_flush_ended.wait()
-        while latest := dict(islice(reversed(flushing.items()), FEW)):
-            for group in latest.values():
-                group.cut_off()
-            await asyncio.wait([running.task for running in latest if running.task is not None])
-        self._cancelled.append(context.resumptions.clear())
+        if drain is not None:
+            await drain()
         if is_reload:
             await self._note_firing()
 
@@ -373,6 +346,7 @@ class Dispatcher:
         """Release all alerts."""
         groups = iter(self._groups)
         leaving = self._groups.clear()
+        self._context.busy.clear()
         for group in groups:
             self._firing_at_halt.pop(group, None)
             await group.let_go()

@@ -5,7 +5,7 @@ from collections.abc import Generator
 from amfast._ext.alerts.grouping import GroupRows
 from amfast.dispatch.flush import DetachedGroup, Flush, FlushPipeline, RenderLabels
 from amfast.dispatch.route import Route
-from amfast.dispatch.snapshots import take_held_snapshot
+from amfast.dispatch.snapshots import take_snapshot
 from amfast.model.duration import format_duration
 from amfast.model.group_name import GroupName
 from amfast.model.json_text import encode
@@ -26,11 +26,8 @@ def recorded_route(route: Route, pipeline: FlushPipeline) -> bytes:
         "receiver": options.receiver,
         "groupWait": format_duration(options.group_wait_ns),
         "groupInterval": format_duration(options.group_interval_ns),
+        **pipeline.recorded_settings,
     }
-    if pipeline.min_age_ns:
-        fields["minAge"] = format_duration(pipeline.min_age_ns)
-    if not pipeline.has_receivers:
-        fields["hasIntegrations"] = False
     return encode(fields)[1:].encode("utf-8", "replace")
 
 
@@ -82,19 +79,18 @@ class GroupDetails:
         if shown is None:
             route = self._route
             now_ns = self._clock.now_ns()
-            snapshot, held = yield from take_held_snapshot(rows, now_ns)
+            snapshot = yield from take_snapshot(rows, now_ns)
             flush = Flush(
                 DetachedGroup(),
+                snapshot.alerts(),
                 receiver=route.options.receiver,
                 group_key=route.group_key(labels),
                 group_labels=labels,
                 repeat_interval_ns=route.options.repeat_interval_ns,
                 now_ns=now_ns,
-                deadline_us=now_us,
                 route_labels=route.options.labels,
                 aggregation=route.aggregation,
             )
-            shown, _problems = yield from self._render_labels(flush, snapshot.alerts())
+            shown, _problems = yield from self._render_labels(flush)
             self._shown[rows.values] = shown
-            del held
         return shown

@@ -10,7 +10,7 @@ then, and may so see a short alert that falls between the flushes of the old pha
 The old phase stays beside the new one only if it is the *common phase*: the one that a new alert has given to all nodes
 at once. The members flush then anyway, so it adds no message, and the first node sends without their peer wait. Any
 other, such as that of the copies at a start, would add a message to each interval of a busy group. Until
-a post moves such a phase, its flushes only stand by (``Unusual.is_standby``). They cannot take the phase of a member
+a post moves such a phase, its flushes only stand by (``Flush.is_standby``). They cannot take the phase of a member
 from the log instead, because an entry is written an unknown time after its flush.
 """
 
@@ -144,6 +144,10 @@ class GroupTimer:
         self._asked_us = time_us if self._asked_us is None else min(self._asked_us, time_us)
         if self._group is not None and self.due_us is not None and time_us < self.due_us:
             self._put(time_us)
+
+    def catch_up(self) -> None:
+        """Be due now, for a flush that could not begin at its time. The phase stays."""
+        self._put(self._route.timing.clock.monotonic_us())
 
     @property
     def is_asked_for(self) -> bool:

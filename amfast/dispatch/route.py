@@ -21,7 +21,7 @@ from amfast.matching.matcher import Matcher, format_matchers
 from amfast.matching.matcher_index import MatcherIndex, fulfils_any
 from amfast.model.group_name import id_of
 from amfast.model.labels import Labels, format_labels, label_values, make_labels
-from amfast.model.shift import ALL_LABELS, NO_ROTA, Rota, Shift
+from amfast.model.shift import ALL_LABELS, Shift
 from amfast.model.timestamp import NS
 
 
@@ -46,11 +46,6 @@ class RouteOptions:
         object.__setattr__(self, "flush_limit_us", int(limit_s * 1e6))
         are_templates = any(TEMPLATE_MARK in value for value in self.labels.values())
         object.__setattr__(self, "labels_are_templates", are_templates)
-
-    @property
-    def rota(self) -> Rota:
-        """These options also serve as the :class:`amfast.dispatch.flush.PagerTimers` of a route that stands alone."""
-        return NO_ROTA
 
 
 _ROOT_DEFAULTS = RouteOptions(
@@ -171,8 +166,8 @@ def build_routes(config: RouteConfig) -> Route:
     for route in _reachable(root):
         shifts[route.key, route.options.receiver].add(route.shift)
     for route in root.walk():
-        twins = shifts[route.key, route.options.receiver] - {route.shift}
-        object.__setattr__(route, "shifts", (route.shift, *sorted(twins)))
+        siblings = shifts[route.key, route.options.receiver] - {route.shift}
+        object.__setattr__(route, "shifts", (route.shift, *sorted(siblings)))
         seen[route.key] += 1
         is_first_with_key = seen[route.key] == 1
         name = route.key if is_first_with_key else f"{route.key}#{seen[route.key]}"

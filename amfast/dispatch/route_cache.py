@@ -57,8 +57,8 @@ class RouteCache:
         for name, value in labels.items():
             if value and name in self._asked_values:
                 values = self._asked_values[name]
-                is_told_apart = values is None or value in values
-                asked_value = value if is_told_apart else None
+                is_distinct = values is None or value in values
+                asked_value = value if is_distinct else None
                 key += name, asked_value
                 letters += len(name) + len(asked_value or "")
         return tuple(key) if letters <= LETTERS_REMEMBERED else hash(tuple(key))

@@ -5,7 +5,6 @@ from typing import Final
 
 from amfast._ext.alerts.grouping import GroupRows
 from amfast._ext.alerts.snapshot import Snapshot
-from amfast._ext.alerts.table import StoredAlert
 from amfast.model.alert import make_alert
 from amfast.runtime.arrivals import OTHERS_S, Arrivals
 from amfast.runtime.clock import Clock
@@ -15,20 +14,6 @@ _COMPARISONS: Final = 20
 """Sorting takes at most this many comparisons for each alert, in a group of up to a million."""
 MANY_ALERTS: Final = 5000
 """A group with so many alerts is large: its snapshot takes a megabyte."""
-
-
-def snapshot_at_once(
-    rows: GroupRows, arrivals: Arrivals, clock: Clock, *, with_texts: bool
-) -> Snapshot | None:
-    """What :meth:`RouteSnapshots.take` gives, if that takes one step and no wait; otherwise None.
-
-    Most flushes send nothing, so the texts are left in the table until ``Snapshot.hold_texts``.
-    """
-    if len(rows) > STEP_ITEMS or arrivals.is_under_way or not rows.sort(STEP_ITEMS * _COMPARISONS):
-        return None
-    snapshot = Snapshot(rows, clock.now_ns(), make_alert)
-    snapshot.read_states(with_texts)
-    return snapshot
 
 
 class RouteSnapshots:
@@ -58,7 +43,7 @@ class RouteSnapshots:
             if being_read is not None or not rows.sort(STEP_ITEMS * _COMPARISONS):
                 await clock.pause()
                 continue
-            if not arrivals.is_under_way:
+            if not arrivals.is_in_flight:
                 break
             if first_waited_us is None:
                 first_waited_us = clock.monotonic_us()
@@ -67,6 +52,9 @@ class RouteSnapshots:
             await arrivals.wait()
         snapshot = Snapshot(rows, clock.now_ns(), make_alert)
         if earlier is not None and with_texts and snapshot.read_like(earlier):
+            return snapshot
+        if len(snapshot) <= STEP_ITEMS:
+            snapshot.read_states(with_texts)  # Most flushes send nothing, so the texts are copied on demand.
             return snapshot
         if with_texts and len(snapshot) >= MANY_ALERTS:
             return await self._read_large(snapshot, rows.values, clock)
@@ -97,16 +85,3 @@ def take_snapshot(
     while not snapshot.read(STEP_ITEMS, with_texts):
         yield
     return snapshot
-
-
-def take_held_snapshot(
-    rows: GroupRows, now_ns: int
-) -> Generator[None, None, tuple[Snapshot, list[StoredAlert]]]:
-    """Take a snapshot outside a flush. It is valid for as long as the caller keeps the list of stored alerts.
-
-    Otherwise a flush might remove alerts from the group meanwhile, and the table would give their rows to others.
-    """
-    while not rows.sort(STEP_ITEMS * _COMPARISONS):
-        yield
-    held = rows.stored()
-    return (yield from take_snapshot(rows, now_ns)), held

@@ -59,7 +59,7 @@ class Alerts(Protocol):
         ...
 
     def marked(self, start: int, count: int, marks: int, /) -> Asked:
-        """The alerts that have one of the marks, among ``count`` from ``start``. Valid only during the flush."""
+        """The alerts that have one of the marks, among ``count`` from ``start``."""
         ...
 
     def cohorts(self, start: int, count: int, marks: int, tested: TestedLabels, /) -> list[Cohort]:
@@ -68,7 +68,7 @@ class Alerts(Protocol):
 
     @property
     def digest(self) -> int:
-        """A number that stands for these alerts in their order, with their starts. Valid only during the flush."""
+        """A number that stands for these alerts in their order, with their starts."""
         ...
 
     def reads_as(self, other: Alerts, /) -> bool:
@@ -76,11 +76,11 @@ class Alerts(Protocol):
         ...
 
     def labels_at(self, position: int, /) -> Labels:
-        """The labels of one alert. Valid only during the flush."""
+        """The labels of one alert."""
         ...
 
     def stored_at(self, position: int, /) -> Any:  # noqa: ANN401 - the model does not know the table
-        """One alert as the table has it by now. Valid only during the flush."""
+        """One alert as the table has it by now."""
         ...
 
     def has_ended(self, position: int, /) -> bool:

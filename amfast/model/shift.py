@@ -22,15 +22,15 @@ class Shift(NamedTuple):
         return {name: labels[name] for name in self.group_by if labels.get(name)}
 
 
-class Rota(NamedTuple):
+class ActiveHours(NamedTuple):
     """The hours of the other routes that take an alert of an escalation receiver, which is one with a ``min_age``."""
 
     pagers: tuple[tuple[Shift, ...], ...] = ()
     """For each receiver without a ``min_age``, the hours of its routes."""
-    reliefs: tuple[Shift, ...] = ()
+    alternates: tuple[Shift, ...] = ()
     """The other routes to escalation receivers that have time intervals."""
     slower: tuple[Shift, ...] = ()
     """Those of them with a longer ``min_age``. One that stays on duty beside this receiver is a later step."""
 
 
-NO_ROTA: Final = Rota()
+NO_HOURS: Final = ActiveHours()

@@ -40,7 +40,7 @@ class GroupWaits(Struct, frozen=True):
     group_wait_ns: int
     group_interval_ns: int
     repeat_interval_ns: int
-    min_age_ns: int
+    min_age_ns: int = 0
     started_ns: int = 0
     """When the group began to wait for its first flush; 0 if that is not known."""
 

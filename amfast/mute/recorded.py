@@ -9,10 +9,10 @@ from typing import Final
 from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
 from amfast._ext.containers.large import LargeDict
 from amfast.events import Inhibited, InhibitionMuted, Recording, Silenced, SilenceMuted
-from amfast.matching.budget import QUICK_STEPS, Budget, OverBudgetError
+from amfast.matching.budget import Budget, OverBudgetError
 from amfast.matching.search_thread import FLUSH_WAIT_US
 from amfast.model.alert import NEVER_NS
-from amfast.model.flush_alerts import Alerts, Asked, Cohort
+from amfast.model.flush_alerts import Alerts, Cohort
 from amfast.model.labels import Labels
 from amfast.model.mutes_found import NO_MUTES, MutesFound
 from amfast.model.silence import Silence
@@ -26,12 +26,14 @@ REMEMBERED_MAX: Final = 100_000
 """For this many alerts the node remembers what muted them last."""
 PASSES_MAX: Final = 5
 """If silences keep changing during a flush, its alerts are checked at most this often."""
-_AT_ONCE_STEPS: Final = 4 * QUICK_STEPS
-"""All matches of a flush that takes the short way share this budget, because it cannot pause."""
-_AT_ONCE_SILENCES: Final = 20
-"""For the same reason, each of its alerts may match only so many silences."""
-_WORTH_REMEMBERING: Final = 3
-"""To ask about fewer alerts costs no more than to check that they are still the same."""
+_CACHED_SIZES: Final = range(3, STEP_ITEMS + 1)
+"""A group of this size caches its mutes, unless the event recorder needs each mute of each flush.
+
+To ask about fewer alerts costs no more than to check that they are still the same. For more, that check needs pauses.
+"""
+_CACHED_SILENCES_MAX: Final = 20
+"""For the same reason, each alert of such a group may match only so many silences."""
+
 Marks = Callable[[], int]
 """Gives the marks of which an alert has one if it may be muted. The other alerts are not checked."""
 _Match = tuple[int, int, tuple[str, ...], bool]
@@ -118,7 +120,7 @@ class _Searches:
 
 
 class RecordingInhibitor:
-    """See :class:`amfast.notify.view.stage.Muter`."""
+    """See :class:`amfast.notify.stages.stage.Muter`."""
 
     def __init__(
         self,
@@ -148,39 +150,6 @@ class RecordingInhibitor:
             return False
         return len(alerts) > STEP_ITEMS or bool(alerts.marked(0, STEP_ITEMS, self._marks()))
 
-    def muted_at_once(
-        self, alerts: Alerts, now_ns: int, before: MutesFound, *, is_recorded: bool
-    ) -> MutesFound | None:
-        """See :meth:`amfast.notify.view.stage.Muter.muted_at_once`."""
-        inhibitor = self._inhibitor
-        if not inhibitor.rules:
-            return NO_MUTES
-        if before.digest and before.digest == alerts.digest and self._are_unchanged(before.sources, now_ns):
-            return before
-        if not (cohorts := inhibitor.cohorts(alerts, 0, STEP_ITEMS, self._marks())):
-            return NO_MUTES
-        sources = []
-        muted = []
-        budget = Budget(_AT_ONCE_STEPS)
-        for key, cohort in cohorts:
-            first, _, _ = cohort[0]
-            verdict, is_known = inhibitor.known(key, now_ns)
-            if not is_known:
-                try:
-                    verdict = inhibitor.verdict(alerts.labels_at(first), key, now_ns, budget=budget)
-                except OverBudgetError:
-                    return None
-            self._searches.deadlines.pop(key, None)
-            sources.append((key, None if verdict is None else verdict[1].fingerprint))
-            if verdict is not None:
-                muted += [position for position, _, _ in cohort]
-            if is_recorded:
-                self._record(alerts, key, cohort, verdict)
-        muted.sort()
-        if len(alerts) < _WORTH_REMEMBERING:
-            return MutesFound(muted)
-        return MutesFound(muted, alerts.digest, tuple(sources))
-
     def _are_unchanged(self, sources: Sequence[tuple[int, int | None]], now_ns: int) -> bool:
         """Whether each cohort is inhibited by the same alert as before, or still by none."""
         for key, fingerprint in sources:
@@ -189,11 +158,25 @@ class RecordingInhibitor:
                 return False
         return True
 
-    async def muted(self, alerts: Alerts, now_ns: int, *, is_recorded: bool) -> list[int]:
-        """The positions of the alerts that are inhibited. The first alert of a cohort is asked about for all."""
-        inhibitor = self._inhibitor
-        deadlines = self._searches.deadlines
+    async def muted(
+        self, alerts: Alerts, now_ns: int, before: MutesFound, *, is_recorded: bool
+    ) -> MutesFound:
+        """The alerts that are inhibited. The first alert of a cohort is asked about for all."""
+        if not self._inhibitor.rules:
+            return NO_MUTES
+        if (
+            before.digest
+            and self._recording.to_recorder is None
+            and before.digest == alerts.digest
+            and self._are_unchanged(before.sources, now_ns)
+        ):
+            return before
+        return await self._search(alerts, now_ns, is_recorded=is_recorded)
+
+    async def _search(self, alerts: Alerts, now_ns: int, *, is_recorded: bool) -> MutesFound:
+        inhibitor, deadlines = self._inhibitor, self._searches.deadlines
         muted = []
+        sources = []
         deadline_us = 0
         for start in range(0, len(alerts), STEP_ITEMS):
             if start:
@@ -212,12 +195,15 @@ class RecordingInhibitor:
                     )
                 elif deadlines:
                     deadlines.pop(key, None)
+                sources.append((key, None if verdict is None else verdict[1].fingerprint))
                 if verdict is not None:
                     muted += [position for position, _, _ in cohort]
                 if is_recorded and (verdict is not None or is_known):
                     self._record(alerts, key, cohort, verdict)
         muted.sort()
-        return muted
+        if sources and len(alerts) in _CACHED_SIZES and not deadlines:
+            return MutesFound(muted, alerts.digest, tuple(sources))
+        return MutesFound(muted) if muted else NO_MUTES
 
     async def muted_spans(self, alerts: Alerts, _since_ns: int, _now_ns: int) -> dict[int, Sequence[Span]]:
         """By the positions of alerts, when they were inhibited."""
@@ -276,7 +262,7 @@ class RecordingInhibitor:
 
 
 class RecordingSilences:
-    """See :class:`amfast.notify.view.stage.Silencer`."""
+    """See :class:`amfast.notify.stages.stage.Silencer`."""
 
     def __init__(
         self,
@@ -306,82 +292,53 @@ class RecordingSilences:
             return True
         return bool(alerts.marked(0, STEP_ITEMS, self._marks()))
 
-    def muted_at_once(
+    async def muted(
         self, alerts: Alerts, now_ns: int, before: MutesFound, *, is_recorded: bool
-    ) -> MutesFound | None:
-        """See :meth:`amfast.notify.view.stage.Muter.muted_at_once`. Acknowledgements are left to the long way."""
+    ) -> MutesFound:
+        """The alerts that are silenced."""
         silences = self._silences
-        if not silences.are_indexed:
-            return None
         is_unchanged = before.digest and before.version == silences.version and before.digest == alerts.digest
-        if is_unchanged and before.since_ns <= now_ns < before.until_ns:
+        is_valid = is_unchanged and before.since_ns <= now_ns < before.until_ns and silences.are_indexed
+        if is_valid and self._recording.to_recorder is None:
             silences.count_known(before.asked)
             return before
-        if not (asked := alerts.marked(0, STEP_ITEMS, self._marks())):
+        if not self.may_mute(alerts):
             return NO_MUTES
-        if (matches := self._matching_at_once(alerts, asked)) is None:
-            return None
-        verdicts = [
-            (position, key, matching and silences.active(matching, now_ns))
-            for (position, key), matching in zip(asked, matches, strict=True)
-        ]
-        muted = [position for position, _, ids in verdicts if ids]
-        if is_recorded:
-            self._record(alerts, verdicts)
-        if len(alerts) < _WORTH_REMEMBERING:
-            return MutesFound(muted)
-        # A silence that begins or ends at this very moment is a change too.
-        until_ns = silences.next_change_ns(set().union(*matches), now_ns - 1)
-        return MutesFound(
-            muted, alerts.digest, (), silences.version, now_ns, until_ns or NEVER_NS, len(asked)
-        )
-
-    def _matching_at_once(self, alerts: Alerts, asked: Asked) -> list[tuple[str, ...]] | None:
-        """The silences that match each alert. None if that takes long, or one of them is an acknowledgement."""
-        silences = self._silences
-        acknowledgements = silences.kinds.acknowledgements
-        budget = Budget(_AT_ONCE_STEPS)
-        matches = []
-        cached = 0
-        for position, key in asked:
-            if (matching := silences.known(key)) is not None:
-                cached += 1
-            else:
-                try:
-                    matching = silences.matching(alerts.labels_at(position), key, budget)
-                except OverBudgetError:
-                    return None
-            if len(matching) > _AT_ONCE_SILENCES or any(map(acknowledgements.__contains__, matching)):
-                return None
-            self._searches.deadlines.pop(key, None)
-            matches.append(matching)
-        silences.count_known(cached)
-        return matches
-
-    async def muted(self, alerts: Alerts, now_ns: int, *, is_recorded: bool) -> list[int]:
-        """The positions of the alerts that are silenced."""
-        silences = self._silences
-        muted: list[int] = []
         deadline_us = self._searches.deadline_us()
         for _ in range(PASSES_MAX):
             # A silence that has arrived mutes nothing until its matchers are indexed.
             await silences.wait_indexed()
             version = silences.version
-            muted = []
-            async for matches in self._matching(alerts, deadline_us):
-                verdicts = []
-                for position, key, matching, is_known in matches:
-                    ids = silences.active(matching, now_ns) if matching else ()
-                    if ids:
-                        muted.append(position)
-                    if is_recorded and (ids or is_known):
-                        verdicts.append((position, key, ids))
-                    if len(matching) > STEP_ITEMS:
-                        await self._clock.pause()
-                self._record(alerts, verdicts)
+            muted, matching_ids = await self._check(alerts, now_ns, deadline_us, is_recorded=is_recorded)
             if silences.version == version:
                 break  # Otherwise an alert that was checked early may be silenced by now, or no longer.
-        return muted
+        if matching_ids is None:
+            return MutesFound(muted)
+        # A silence that begins or ends at this very moment is a change too.
+        until_ns = silences.next_change_ns(set().union(*matching_ids), now_ns - 1)
+        return MutesFound(muted, alerts.digest, (), version, now_ns, until_ns or NEVER_NS, len(matching_ids))
+
+    async def _check(
+        self, alerts: Alerts, now_ns: int, deadline_us: int, *, is_recorded: bool
+    ) -> tuple[list[int], list[tuple[str, ...]] | None]:
+        """The positions of the silenced alerts, and the silences of each alert if the answer is to be cached."""
+        muted = []
+        matching_ids: list[tuple[str, ...]] | None = [] if len(alerts) in _CACHED_SIZES else None
+        async for matches in self._matching(alerts, deadline_us):
+            verdicts = []
+            for position, key, matching, is_known in matches:
+                ids = self._silences.active(matching, now_ns) if matching else ()
+                if ids:
+                    muted.append(position)
+                if is_recorded and (ids or is_known):
+                    verdicts.append((position, key, ids))
+                if not is_known or len(matching) > _CACHED_SILENCES_MAX:
+                    matching_ids = None
+                    await self._clock.pause()
+                elif matching_ids is not None:
+                    matching_ids.append(matching)
+            self._record(alerts, verdicts)
+        return muted, matching_ids
 
     @property
     def has_acknowledgements(self) -> bool:
@@ -391,7 +348,7 @@ class RecordingSilences:
     async def acknowledged(
         self, alerts: Alerts, now_ns: int
     ) -> tuple[dict[int, tuple[str, ...]], dict[int, int]]:
-        """See :meth:`amfast.notify.view.stage.Silencer.acknowledged`."""
+        """See :meth:`amfast.notify.stages.stage.Silencer.acknowledged`."""
         silences = self._silences
         acknowledged_by = {}
         ends_ns = {}

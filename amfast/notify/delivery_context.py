@@ -14,11 +14,12 @@ from amfast.notify.decision.case import NodeFacts
 from amfast.notify.health.failure_log import end_outage_by_entry
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.queue.queues import Queues
 from amfast.notify.sending.outbox import Outbox
 from amfast.notify.sending.storm import Storms
-from amfast.notify.view.cold_start import ColdStart
-from amfast.notify.view.restored_alerts import NOTHING_RESTORED, RestoredAlerts
-from amfast.notify.view.unconfirmed import RunOut
+from amfast.notify.trust.cold_start import ColdStart
+from amfast.notify.trust.report_gaps import RunOut
+from amfast.notify.trust.restored_alerts import NOTHING_RESTORED, RestoredAlerts
 from amfast.runtime.clock import Clock
 from amfast.runtime.settling import SettlingCluster
 from amfast.runtime.tracing import CurrentTracer
@@ -81,7 +82,8 @@ class DeliveryContext:
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "started_ns", self.started_ns or self.clock.now_ns())
-        object.__setattr__(self, "outbox", Outbox(self.clock, self.nflog, self.random, self.cluster_wait_s))
+        queues = Queues(self.clock, self.nflog, self.random, self.cluster_wait_s)
+        object.__setattr__(self, "outbox", Outbox(self.clock, self.nflog, queues))
         object.__setattr__(self, "storms", Storms(self.clock, self.nflog, self.outbox, self.external_url))
         facts = NodeFacts(
             self.restored,
@@ -90,6 +92,7 @@ class DeliveryContext:
             self.nflog.is_of_go_member,
             self.nflog.is_of_peer,
             self.nflog.is_of_other_routes,
+            self.nflog.record_of,
         )
         object.__setattr__(self, "facts", facts)
         self.nflog.peer_watchers.append(partial(end_outage_by_entry, self.nflog))

@@ -1,7 +1,8 @@
 """Tells the history why alerts have ended before anybody was told that they fired.
 
 The first flush that finds an alert over decides that. It does so before it delivers, because its own message replaces
-the entry that shows what the receiver knew. It records only afterwards, because a peer's page may have been on its way.
+the entry that shows what the receiver knew. It records only after the peer wait, because a peer's page may have
+been on its way.
 """
 
 from collections import defaultdict
@@ -10,11 +11,10 @@ from itertools import compress
 
 from msgspec import Struct
 
-from amfast.dispatch.flush import Flush
 from amfast.events import Recording, Unannounced
 from amfast.model.flush_alerts import Alerts
 from amfast.model.unannounced import GroupWaits, Hindrance, WhyUnannounced
-from amfast.notify.decision.case import Case
+from amfast.notify.decision.case import Case, View
 from amfast.notify.log.record import united
 from amfast.runtime.slices import STEP_ITEMS
 
@@ -82,20 +82,20 @@ class Departures:
             if len(alerts) > STEP_ITEMS:
                 yield
 
-    def record(self, flush: Flush, recording: Recording) -> None:
-        """Make one entry for each cause, without the alerts that the flush sends late or that a peer has sent."""
+    def record(self, view: View, recording: Recording) -> None:
+        """Make one entry for each cause, without the alerts that are sent late or that a peer has sent."""
         if (
             not self._by_cause
             or recording.to_history is None
-            or flush.group_info is None
-            or flush.is_off_duty
+            or view.flush.group_info is None
+            or view.is_left_to_sibling
         ):
             return
         since = [now.hashes - before.hashes for before, now in zip(self._before, self._read(), strict=True)]
         for cause, hashes in self._by_cause.items():
-            if unannounced := frozenset(hashes).difference(flush.unusual.timed_out, *since):
+            if unannounced := frozenset(hashes).difference(view.timed_out, *since):
                 why = self._waits.with_setting(cause)
-                recording.to_history(Unannounced(flush.group_info, why, tuple(unannounced)))
+                recording.to_history(Unannounced(view.flush.group_info, why, tuple(unannounced)))
 
 
 def record_named(case: Case, recording: Recording) -> None:

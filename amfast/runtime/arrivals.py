@@ -35,7 +35,7 @@ class Arrivals:
             self._review()
 
     @property
-    def is_under_way(self) -> bool:
+    def is_in_flight(self) -> bool:
         """Whether a reader has to wait."""
         return bool(self._deadlines_us) and max(self._deadlines_us.values()) > self._clock.monotonic_us()
 

@@ -37,8 +37,6 @@ class Tracer(Protocol):
         attributes: Mapping[str, Attribute],
         kind: SpanKind,
         caller: Mapping[str, str] | None,
-        *,
-        stays: bool,
     ) -> AbstractContextManager[TraceSpan]:
         """Open a span, with the arguments of :meth:`CurrentTracer.span`."""
         ...
@@ -86,18 +84,16 @@ class CurrentTracer:
         *,
         kind: SpanKind = "internal",
         caller: Mapping[str, str] | None = None,
-        stays: bool = False,
     ) -> AbstractContextManager[TraceSpan]:
         """Return a span that lasts for a ``with`` block.
 
         ``caller`` has the request headers, with lower-case names, that may name a parent; if it is empty, the span has
-        no parent. With None the parent is the task's current span. With ``stays``, the span remains the parent of what
-        the task does after the block.
+        no parent. With None the parent is the task's current span.
         """
         tracer = self.tracer
         if tracer is None:
             return _NO_SPAN
-        return tracer.span(name, attributes, kind, caller, stays=stays)
+        return tracer.span(name, attributes, kind, caller)
 
     def headers(self) -> Mapping[str, str]:
         """Return the W3C Trace Context headers that tie an outgoing request to the current span."""

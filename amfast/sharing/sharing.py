@@ -338,7 +338,7 @@ class Sharing:
         if not self._begun.is_set():
             await self._begun.wait()
         await self._clock.pause()
-        if self._store.bodies_in_parts.is_under_way:
+        if self._store.bodies_in_parts.is_in_flight:
             await self._store.bodies_in_parts.wait()
         await self.watch_clock()
         running = self._running.get(member.name)

@@ -87,7 +87,7 @@ class Contents(Struct, frozen=True):
     """This yields hashes of alerts, each with the time of an entry that speaks against it."""
     latest_debt: Callable[[], int] = int
     """This changes when a further alert has to wait for its first notification, and is 0 while none waits."""
-    debt_added: Signal = field(default_factory=Signal)
+    backlog_added: Signal = field(default_factory=Signal)
     config_hash: Callable[[], int] = int
     """This returns the hash of the configuration under which the timers were set, or 0 if there is none."""
     affordable_bytes: Callable[[], int] = lambda: sys.maxsize
@@ -280,7 +280,7 @@ class AlertsFile:
         written less often.
         """
         saved_debt = 0
-        rounds = Rounds(self._clock, min(seconds, SOON_S), self._contents.debt_added)
+        rounds = Rounds(self._clock, min(seconds, SOON_S), self._contents.backlog_added)
         while True:
             rest_s = min(seconds, max(SOON_S, APART * self._took_s))
             due_us = self._clock.monotonic_us() + int(min(seconds, max(APART_S, rest_s)) * 1e6)

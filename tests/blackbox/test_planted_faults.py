@@ -5,17 +5,17 @@ from contextlib import contextmanager
 from copy import replace
 
 import pytest
+from amfast.notify.sending.fallback_clock import FallbackClock
 
 from amfast.cluster.peer import Peer
 from amfast.dispatch.flush import Background
 from amfast.dispatch.group import Group
 from amfast.notify.decision import rules, terms
-from amfast.notify.decision.due import MORE_FIRING
+from amfast.notify.decision.case import MORE_FIRING
+from amfast.notify.escalation.ages import Reading
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
-from amfast.notify.sending.fallback_clock import FallbackClock
-from amfast.notify.view.ages import Reading
-from amfast.notify.view.stages import SilenceStage
+from amfast.notify.stages.stage import SilenceStage
 from tests.blackbox.draws import PAGER, SPARE
 from tests.blackbox.plan import (
     Acknowledgement,

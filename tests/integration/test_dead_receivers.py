@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from amfast.config.receivers import BUILT
-from amfast.notify.queue.traffic import DEAD_AFTER, DEAD_SPACING_US, UNDER_WAY_MAX
+from amfast.notify.queue.traffic import DEAD_AFTER, DEAD_SPACING_US, IN_FLIGHT_MAX
 from tests.support.certificates import Authority
 from tests.support.every_kind import entry, friendly
 from tests.support.node_process import NodeProcess
@@ -125,7 +125,7 @@ def test_a_thousand_groups_of_a_dead_receiver_cost_little_and_delay_no_other(
         assert attempts - 2 * OTHERS <= GROUPS + OTHERS
     else:
         assert attempts - 2 * OTHERS <= breakers * DEAD_AFTER * 2 + lasted_s * 1e6 / DEAD_SPACING_US
-    assert dead.connections_max <= UNDER_WAY_MAX
+    assert dead.connections_max <= IN_FLIGHT_MAX
     assert "attempts=0" not in (tmp_path / "log").read_text(), "who only waited in line is worth no warning"
     if how != "refuses":
         assert dead.requests > DEAD_AFTER / 2, "the storm did not come"

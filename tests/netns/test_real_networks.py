@@ -153,11 +153,11 @@ def test_a_node_without_peers_and_prometheus_closes_no_incident_where_alertmanag
     report(nodes)
     network.switch.cut(three.hosts[:1], three.hosts[1:])
 
-    def has_run_out() -> bool:
+    def has_expired() -> bool:
         report(others)
         return not alone.api.alerts()
 
-    eventually(has_run_out, "the alert runs out on the node that is cut off", within_s=2 * LIFE_S)
+    eventually(has_expired, "the alert runs out on the node that is cut off", within_s=2 * LIFE_S)
     network.sink.wait_for("cut off", len(statuses))
     stays_quiet(quiet_s(len(nodes)))
     assert network.sink.statuses("cut off") == statuses

@@ -15,9 +15,9 @@ from amfast.mute.silences import Silences
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.view.cold_start import REPEATED_S, ColdStart
-from amfast.notify.view.restored_alerts import DowntimeNews, RestoredAlerts
-from amfast.notify.view.stages import AwaitInhibitors, Inhibit
+from amfast.notify.stages.stage import AwaitInhibitors, Inhibit
+from amfast.notify.trust.cold_start import REPEATED_S, ColdStart
+from amfast.notify.trust.restored_alerts import DowntimeNews, RestoredAlerts
 from amfast.read_side.queries.alert_queries import AlertQueries
 from amfast.read_side.queries.mutes import Mutes
 from amfast.receivers.mail.client import MailClient

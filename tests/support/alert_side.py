@@ -14,7 +14,6 @@ from amfast.dispatch.flush import Flush, FlushPipeline
 from amfast.dispatch.route import Route, build_routes
 from amfast.events import Recording
 from amfast.model.alert import Alert, make_alert
-from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS, format_nano
 from amfast.mute.inhibition import Inhibitor
@@ -35,11 +34,19 @@ class Nobody:
     """A pipeline without receivers."""
 
     has_receivers = False
-    has_short_way = False
-    min_age_ns = 0
+    recorded_settings = {}  # noqa: RUF012 - it is never changed
 
-    async def __call__(self, _flush: Flush, _alerts: Alerts) -> frozenset[int]:
-        return frozenset()
+    def wants_flap(self, _group_key: str, _labels: Labels, *, is_rested: bool) -> bool:  # noqa: ARG002
+        return False
+
+    def wants_flush_at_start(self, _group_key: str) -> bool:
+        return False
+
+    def notified_ns(self, _group_key: str, _receiver: str) -> int:
+        return 0
+
+    async def __call__(self, flush: Flush) -> None:
+        flush.group.conclude(flush, frozenset())
 
 
 def make_store(clock: Clock, *, limit: int = 0, offset_s: int = 0, seed: int = 1) -> AlertStore:
@@ -136,9 +143,9 @@ def route_to(
     return dispatcher
 
 
-def _unrendered(flush: Flush, alerts: Alerts) -> Generator[None, None, tuple[Labels, Sequence[str]]]:
+def _unrendered(flush: Flush) -> Generator[None, None, tuple[Labels, Sequence[str]]]:
     """Give the route labels as they are, after going through the alerts as a template would."""
-    for one in alerts:
+    for one in flush.alerts:
         assert isinstance(one, Alert)
         yield
     return flush.route_labels, ()

@@ -13,15 +13,15 @@ from amfast.notify.decision.case import Case, IntegrationRole, NodeFacts
 from amfast.notify.log.log_keys import Key, log_key
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.record import NO_RECORD, Record
-from amfast.notify.view.restored_alerts import NOTHING_RESTORED
+from amfast.notify.trust.restored_alerts import NOTHING_RESTORED
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert, at
-from tests.support.flushes import HOUR_NS, flush_at
+from tests.support.flushes import HOUR_NS, flush_at, view_at
 from tests.support.states import marshalled
 
 KEY = log_key("{}:{}", "team", "webhook", 0)
 NOW_NS = at(100_000).ns
-NODE = NodeFacts(NOTHING_RESTORED, at(0).ns, *[lambda _: False] * 4)
+NODE = NodeFacts(NOTHING_RESTORED, at(0).ns, *[lambda _: False] * 4, lambda _key: NO_RECORD)
 
 
 def hashes(letters: str) -> frozenset[int]:
@@ -49,10 +49,11 @@ def case_of(
     is_fallback: bool = False,
     **fields,
 ) -> Case:
-    """``fields`` are those of the flush."""
-    role = IntegrationRole("webhook", send_resolved, is_fallback=is_fallback)
+    """``fields`` are those of the view or of its flush."""
+    role = IntegrationRole("webhook", send_resolved, fallback_for="pager" if is_fallback else "")
     age_ns = 0 if record.entry is None else NOW_NS - record.at_ns
-    return Case(KEY, flush_at(NOW_NS, **fields), alerts_of(text), role, record, NODE, NOW_NS, age_ns)
+    view = view_at(NOW_NS, alerts_of(text), **fields)
+    return Case(KEY, view, view.alerts, role, record, NODE, NOW_NS, age_ns)
 
 
 class SteppedClock:

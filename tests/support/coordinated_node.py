@@ -14,7 +14,6 @@ from amfast.mute.silences import Silences
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.view.stages import Inhibit
 from amfast.read_side.queries.alert_queries import AlertQueries
 from amfast.read_side.queries.mutes import Mutes
 from amfast.receivers.mail.pool import SmtpPool
@@ -77,7 +76,7 @@ class CoordinatedNode:
                 load_templates=lambda config: load_templates(config.templates, lambda: gotime.ZERO),
                 store=self.store,
                 queries=self.queries,
-                stages=lambda _config, inhibitor: [Inhibit(muters(inhibitor, None, clock))],
+                muters=lambda _config, inhibitor: muters(inhibitor, silences, clock),
                 context=context,
                 http=self.http,
                 mail=SmtpPool(),

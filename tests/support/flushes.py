@@ -3,27 +3,32 @@
 from copy import replace
 
 from amfast._ext.alerts.table import ALL_MARKS
-from amfast.dispatch.flush import DetachedGroup, Flush, Unusual
+from amfast.dispatch.flush import DetachedGroup, Flush
 from amfast.events import Recording
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import IntervalsByName
 from amfast.mute.recorded import RecordingInhibitor, RecordingSilences
 from amfast.mute.silences import Silences
-from amfast.notify.view.stages import Muters
+from amfast.notify.stages.stage import Muters
 from amfast.runtime.clock import Clock
+from amfast.model.flush_alerts import Alerts
+from amfast.notify.decision.case import View
+from tests.models.flush_alerts import PlainAlerts
 
 HOUR_NS = 3600 * 10**9
 
 
-def flush_at(now_ns: int, **fields) -> Flush:
+def flush_at(now_ns: int, alerts: Alerts | None = None, **fields) -> Flush:
     """A flush that belongs to no group."""
-    return with_fields(Flush(DetachedGroup(), "team", "{}:{}", {}, HOUR_NS, now_ns, 0), **fields)
+    alerts = PlainAlerts((), now_ns) if alerts is None else alerts
+    return replace(Flush(DetachedGroup(), alerts, "team", "{}:{}", {}, HOUR_NS, now_ns), **fields)
 
 
-def with_fields(flush: Flush, **fields) -> Flush:
-    """A copy of a flush with other fields, which may be its own or those of what is unusual about it."""
-    unusual = {name: fields.pop(name) for name in Unusual.__struct_fields__ if name in fields}
-    return replace(flush, unusual=replace(flush.unusual, **unusual), **fields)
+def view_at(now_ns: int, alerts: Alerts | None = None, **fields) -> View:
+    """A view of such a flush. ``fields`` may be those of the view or of the flush."""
+    of_view = {name: fields.pop(name) for name in View.__struct_fields__ if name in fields}
+    flush = flush_at(now_ns, alerts, **fields)
+    return View(flush, flush.alerts, **of_view)
 
 
 def silencer(silences: Silences, clock: Clock, recording: Recording | None = None) -> RecordingSilences:

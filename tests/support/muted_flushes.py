@@ -4,22 +4,21 @@ from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS
+from tests.support.alert_side import Nobody
 from tests.support.virtual import VirtualClock
 
 EQUAL, REGEXP, NOT_EQUAL, NOT_REGEXP = range(4)
 
 
-class Flushed:
+class Flushed(Nobody):
     """A pipeline that keeps the alerts it was given last."""
 
     has_receivers = True
-    has_short_way = False
-    min_age_ns = 0
     alerts: Alerts
 
-    async def __call__(self, _flush: Flush, alerts: Alerts) -> frozenset[int]:
-        self.alerts = alerts
-        return frozenset()
+    async def __call__(self, flush: Flush) -> None:
+        self.alerts = flush.alerts
+        await super().__call__(flush)
 
 
 def silence(clock: VirtualClock, *specs: tuple[int, str, str]) -> Silence:

@@ -1,10 +1,10 @@
-"""Has the rules run behind every decision of the short way, in all tests that run a node in their own process.
+"""Has the rules run behind every decision of the fast path, in all tests that run a node in their own process.
 
 Likewise a mute that a group has remembered is worked out anew.
 """
 
 import inspect
-from collections.abc import Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from copy import replace
 from functools import wraps
@@ -15,9 +15,8 @@ import pytest
 from amfast.model.mutes_found import NO_MUTES, MutesFound
 from amfast.mute.recorded import RecordingInhibitor, RecordingSilences
 from amfast.mute.silences import Silences
-from amfast.notify.decision import plain, rules
+from amfast.notify.decision import fast_path, rules
 from amfast.notify.decision.case import Case
-from amfast.notify.pipeline import Pipeline
 from amfast.notify.sending import delivery
 
 
@@ -37,22 +36,22 @@ class Predictions:
         self.disagreements: list[str] = []
 
     def predict(self, case: Case) -> rules.Decision | None:
-        predicted = plain.predict(case)
+        predicted = fast_path.predict(case)
         if predicted is not None:
             ours, theirs = _comparable(predicted), _comparable(rules.decide(case))
             if ours != theirs:
-                self.disagreements.append(f"the short way says {ours}, and the rules say {theirs}")
+                self.disagreements.append(f"the fast path says {ours}, and the rules say {theirs}")
         return predicted
 
-    def checked(self, muted_at_once: Callable[..., MutesFound | None]) -> Callable[..., MutesFound | None]:
-        @wraps(muted_at_once)
-        def check(muter, alerts, now_ns, before, *, is_recorded):
-            found = muted_at_once(muter, alerts, now_ns, before, is_recorded=is_recorded)
+    def checked(self, muted: Callable[..., Awaitable[MutesFound]]) -> Callable[..., Awaitable[MutesFound]]:
+        @wraps(muted)
+        async def check(muter, alerts, now_ns, before, *, is_recorded):
+            found = await muted(muter, alerts, now_ns, before, is_recorded=is_recorded)
             if found is before and before is not NO_MUTES:
                 # The second question must not show in the metrics.
                 with patch.object(Silences, "count_known"):
-                    anew = muted_at_once(muter, alerts, now_ns, NO_MUTES, is_recorded=False)
-                if anew is not None and anew.positions != found.positions:
+                    anew = await muted(muter, alerts, now_ns, NO_MUTES, is_recorded=False)
+                if anew.positions != found.positions:
                     self.disagreements.append(f"a group remembers {found}, and the truth is {anew}")
             return found
 
@@ -64,11 +63,11 @@ _MUTERS = RecordingInhibitor, RecordingSilences
 
 @contextmanager
 def unchecked() -> Iterator[None]:
-    """Have the short way work as in a real node."""
+    """Have the fast path work as in a real node."""
     with pytest.MonkeyPatch.context() as patches:
-        patches.setattr(delivery, "predict", plain.predict)
+        patches.setattr(delivery, "predict", fast_path.predict)
         for muter in _MUTERS:
-            patches.setattr(muter, "muted_at_once", inspect.unwrap(muter.muted_at_once))
+            patches.setattr(muter, "muted", inspect.unwrap(muter.muted))
         yield
 
 
@@ -79,18 +78,17 @@ def predictions() -> Iterator[Predictions]:
     with pytest.MonkeyPatch.context() as patches:
         patches.setattr(delivery, "predict", checked.predict)
         for muter in _MUTERS:
-            patches.setattr(muter, "muted_at_once", checked.checked(muter.muted_at_once))
+            patches.setattr(muter, "muted", checked.checked(muter.muted))
         yield checked
 
 
 @pytest.fixture(autouse=True)
-def the_rules_agree_with_the_short_way(predictions: Predictions) -> Iterator[None]:
+def the_rules_agree_with_the_fast_path(predictions: Predictions) -> Iterator[None]:
     yield
     disagreements, predictions.disagreements = predictions.disagreements, []
     assert not disagreements, disagreements[0]
 
 
 def leave_all_to_the_rules(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Switch the short way off, so that a fault which a test plants in a stage or a rule takes effect."""
-    monkeypatch.setattr(Pipeline, "stage_at_once", lambda *_: None)
+    """Switch the fast path off, so that a fault which a test plants in a rule takes effect."""
     monkeypatch.setattr(delivery, "predict", lambda _case: None)

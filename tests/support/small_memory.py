@@ -62,7 +62,7 @@ class _Memory:
             own += 1000 + _text_bytes(group.rows) + 600 * group.rows.has_flushed
             own += group.is_flushing * (4500 + 100 * len(group.rows))
         if (coordinator := self.app._coordinator) is not None:
-            own += self._machines.attempt_bytes * coordinator._parts.context.outbox.traffic.under_way
+            own += self._machines.attempt_bytes * coordinator._parts.context.outbox.queues.traffic.in_flight
         self._machines.peak_bytes = max(self._machines.peak_bytes, own)
         return own
 

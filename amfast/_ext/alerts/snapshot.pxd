@@ -25,7 +25,7 @@ cdef class Snapshot:
     cdef tuple all_hashes
 
     cpdef bint read(self, uint32_t count, bint with_texts) except -1
-    cpdef int hold_texts(self) except -1
+    cdef int hold_texts(self) except -1
     cpdef SnapshotAlerts alerts(self)
     cpdef uint32_t forget_resolved(self, pending=*) except? 0xFFFFFFFF
     cdef int _note_states(self, bint with_texts) except -1

@@ -19,7 +19,7 @@ class Snapshot:
     @property
     def has_texts(self) -> bool: ...
     def read(self, count: int, with_texts: bool) -> bool:
-        """Copy the texts of up to ``count`` more alerts; True when all are read. The group must still hold them.
+        """Copy the texts of up to ``count`` more alerts; True when all are read.
 
         The first call copies the times of all alerts, and decides whether the snapshot has texts.
         """
@@ -37,14 +37,8 @@ class Snapshot:
     def read_states(self, with_texts: bool) -> None:
         """Do as :meth:`read` does for all alerts, but leave their texts until something asks for them."""
 
-    def hold_texts(self) -> int:
-        """Copy the texts that were left, as they are now. Raises ValueError if the group has let go of an alert."""
-
     def alerts(self) -> SnapshotAlerts:
         """All alerts. Raises ValueError before all were read."""
-
-    def stored_resolved(self) -> list[StoredAlert]:
-        """The alerts that :meth:`forget_resolved` is about to remove, if none is pending."""
 
     def forget_resolved(self, pending: Container[int] = ...) -> int:
         """Remove the resolved alerts from the group unless they were posted again since, and give their number.

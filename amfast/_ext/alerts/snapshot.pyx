@@ -41,9 +41,10 @@ cdef inline void* memory(size_t size) except NULL:
 @cython.final
 @cython.no_gc_clear  # the texts are given back to a table that is still there
 cdef class Snapshot:
-    """The sorted rows of a group. The group holds these rows for as long as the flush goes on."""
+    """The sorted rows of a group. It holds a reference to each, so it stays valid when alerts leave the group."""
 
     def __cinit__(self, GroupRows group not None, now_ns, make_alert):
+        cdef uint32_t i
         self.group = group
         self.table = group.table
         self.make_alert = make_alert
@@ -52,12 +53,16 @@ cdef class Snapshot:
         self.rows = <uint32_t*>memory(2 * <size_t>group.sorted_size * sizeof(uint32_t))
         self.changes = self.rows + group.sorted_size
         self.size = group.sorted_size
-        if self.size:
-            memcpy(self.rows, group.rows, self.size * sizeof(uint32_t))
+        for i in range(self.size):
+            self.rows[i] = group.rows[i]
+            self.table.rows[self.rows[i]].refs += 1
 
     def __dealloc__(self):
         cdef size_t i
         cdef Pair* pair
+        for i in range(self.size):
+            self.table.rows[self.rows[i]].refs -= 1
+            self.table.let_go(self.rows[i])
         free(self.rows)
         if self.lender is not None:
             return
@@ -129,18 +134,9 @@ cdef class Snapshot:
         self.read_count = self.size
         self.lacks_texts = with_texts
 
-    cpdef int hold_texts(self) except -1:
-        cdef uint32_t i, row
+    cdef int hold_texts(self) except -1:
         if not self.lacks_texts:
             return 0
-        for i in range(self.size):
-            row = self.rows[i]
-            if (
-                row >= self.table.rows_size
-                or self.table.rows[row].labels == NULL
-                or self.table.rows[row].hash != self.seen[i].hash
-            ):
-                raise ValueError("an alert of the snapshot is gone")
         read_texts(self, 0, self.size)
         self.lacks_texts = False
         return 0
@@ -234,14 +230,6 @@ cdef class Snapshot:
         if is_roomy(group.room, kept_count):
             group._resize(kept_count + kept_count // 2 + 4)
         return removed
-
-    def stored_resolved(self):
-        cdef list resolved = []
-        cdef uint32_t at = self._next_resolved(0)
-        while at < self.size:
-            resolved.append(self.table.look_at(self.rows[at]))
-            at = self._next_resolved(at + 1)
-        return resolved
 
     cdef uint32_t _next_resolved(self, uint32_t at) except? 0xFFFFFFFF:
         """The next alert that was resolved, was not posted again since, and whose resolution is not pending."""

@@ -44,7 +44,7 @@ cdef struct Row:
     uint32_t placed  # how many groups of its own place hold it
     uint32_t job  # the pair of the label "job", NOTHING without one
     uint32_t instance
-    uint32_t refs  # how many Python objects refer to it
+    uint32_t refs  # how many stored alerts and snapshots refer to it
     uint32_t changes
     uint32_t marks  # the marks of its pairs, valid for the version ``marks_seen``
     uint32_t marks_seen

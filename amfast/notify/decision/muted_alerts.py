@@ -16,12 +16,10 @@ def muted_to_remove(case: Case) -> Hashes:
     """
     flush, record = case.flush, case.record
     # An entry that is later than the flush may be a peer's page after the end of the mute.
-    if not case.is_first_to_hear or record.at_ns >= flush.now_ns:
+    if not case.is_primary or record.at_ns >= flush.now_ns:
         return NO_HASHES
-    listed = frozenset(record.firing)
-    if flush.unusual.acknowledged is not None:
-        listed -= flush.unusual.acknowledged.hashes
+    listed = frozenset(record.firing) - case.view.acknowledged
     if case.role.send_resolved:
-        return listed.intersection(flush.muted)
+        return listed.intersection(case.view.muted)
     # As in Alertmanager, the alerts that have resolved without a message leave too.
     return listed.difference(case.alerts.firing)

@@ -10,24 +10,20 @@ from copy import replace
 
 from amfast.model.news import only
 from amfast.model.unconfirmed import RESOLVED_WITHIN_NS
-from amfast.notify.decision.case import Case
-from amfast.notify.decision.due import Due
+from amfast.notify.decision.case import Case, Due
 from amfast.notify.decision.terms import named_as_over
 
 
 def is_long_over(due: Due, now_ns: int) -> bool:
-    """Whether a notice may stand in for all missed alerts of a waiting message. Its flush must not have ended.
+    """Whether a notice may stand in for all missed alerts of a waiting message.
 
     Their sender must have resolved them a ``group_interval`` ago. An event that is posted once only expires, and its
     message is all that anybody will learn of it. An alert that the channel has got as firing keeps its resolution.
     """
     case = due.case
-    if not (case.missed and case.role.has_storm_notices) or case.role.is_fallback:
+    if not (case.missed and case.role.has_storm_notices) or case.role.fallback_for or case.down_error:
         return False
-    if case.delay is not None and case.delay.down_error is not None:
-        return False
-    unusual = case.flush.unusual
-    ended = only(case.alerts, case.missed - case.record.told - unusual.unconfirmed - unusual.cut_off)
+    ended = only(case.alerts, case.missed - case.record.notified - case.view.unconfirmed)
     limit_ns = now_ns - case.flush.interval_us * 1000
     # The table is asked, because an alert may have come back since the message took it.
     return len(ended) == len(case.missed) and all(
@@ -40,6 +36,6 @@ def drop_named(case: Case) -> Case:
     """An alert that a notice has named as over is owed no more, and its resolution is no news."""
     if not (named := named_as_over(case.record, case.alerts)):
         return case
-    case = replace(case, record=case.record.not_owing(named), named=named & case.record.owed)
+    case = replace(case, record=case.record.without_undelivered(named), named=named & case.record.undelivered)
     # Without send_resolved no message shows them, and they may have to clear the entry.
     return case.without(named) if case.role.send_resolved else case

@@ -5,16 +5,16 @@ from copy import replace
 from typing import Final
 
 from amfast.config.receivers.common import block_of
-from amfast.dispatch.flush import TIMER_RESOLUTION_US, Flush
+from amfast.dispatch.flush import TIMER_RESOLUTION_US
 from amfast.events import NotNotified, fallback_details
 from amfast.model.notification import FailureReason, Integration, Notification, NotifyError
-from amfast.notify.decision.due import Due
+from amfast.notify.decision.case import Due
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.health.attempts import UNANSWERED_US, Attempt, Attempts, Doubt
+from amfast.notify.health.attempts import HANG_US, Attempt, Attempts, Doubt
 from amfast.notify.health.failed_addresses import FailedAddresses
 from amfast.notify.health.failing import note_overdue, outage_of, was_sent
 from amfast.notify.health.failure_log import NOTHING_WRITTEN, LoggedOutage, end_outage, logged_outage
-from amfast.notify.health.metrics import IntegrationCounts, shown_reason
+from amfast.notify.health.metrics import shown_reason
 from amfast.notify.log.log_keys import Key
 from amfast.notify.queue.limits import PAUSE_MAX_S
 from amfast.notify.queue.outage import Outage
@@ -42,12 +42,12 @@ class AttemptReport:
         "_context",
         "_counts",
         "_failed_addresses",
-        "_flush",
         "_integration",
         "_is_starved",
         "_logged_error",
         "_paused_until_us",
         "attempt",
+        "flush",
         "is_failing",
         "is_unanswered",
     )
@@ -57,16 +57,15 @@ class AttemptReport:
         integration: Integration,
         attempts: Attempts,
         failed_addresses: FailedAddresses | None,
-        counts: IntegrationCounts,
         context: DeliveryContext,
-        flush: Flush,
+        due: Due,
     ) -> None:
         self._integration = integration
         self._attempts = attempts
         self._failed_addresses = failed_addresses
-        self._counts = counts
+        self.flush = due.case.view.flush
+        self._counts = context.counts.of(integration.kind, self.flush.receiver)
         self._context = context
-        self._flush = flush
         self.attempt = _NO_ATTEMPT
         self._is_starved = False
         self._logged_error = ""
@@ -79,14 +78,8 @@ class AttemptReport:
     @property
     def _key(self) -> Key:
         """Names the group, and the integration's outage. That of a fallback has the fallback's own name."""
-        flush, integration = self._flush, self._integration
+        flush, integration = self.flush, self._integration
         return flush.group_key.encode(), flush.receiver, integration.kind, integration.index
-
-    def go_on(self, attempt: Attempt) -> None:
-        """Continue the failed attempts of an earlier flush, whose error has been reported."""
-        self.attempt = attempt
-        self._logged_error = attempt.error
-        self.is_failing = True
 
     def begin(self, notification: Notification) -> None:
         """Report that an attempt begins."""
@@ -97,7 +90,7 @@ class AttemptReport:
         entry = self._context.nflog.peek(self._key)
         self.attempt.entry_ns = 0 if entry is None else entry.timestamp_ns
         now_us = self._context.clock.monotonic_us()
-        self._attempts.begin(self._flush.group_key, self.attempt, now_us, notification.alerts)
+        self._attempts.begin(self.flush.group_key, self.attempt, now_us, notification.alerts)
 
     def succeeded(self) -> None:
         """Report that an attempt has ended with a success."""
@@ -108,7 +101,7 @@ class AttemptReport:
         if attempt.may_have_arrived:
             self._attempts.unanswered_ns = self._context.clock.now_ns()
 
-    def ended_in_vain(
+    def record_failed_attempt(
         self, notification: Notification, error: NotifyError | None, outage: Outage | None
     ) -> None:
         """Report that an attempt has failed, or was cut off without an error. ``outage`` may have caused that."""
@@ -131,7 +124,7 @@ class AttemptReport:
         if attempt.may_have_arrived:
             self._attempts.unanswered_ns = self._context.clock.now_ns()
         if (
-            self._has_hung()
+            self.has_hung()
             if error is None
             else error.may_have_arrived and attempt.took_us >= _CLOSED_AT_ONCE_US
         ):
@@ -142,7 +135,7 @@ class AttemptReport:
         self.attempt.unanswered_count += 1
         duplicates = self._context.counts.duplicates
         if duplicates is not None and not block_of(self._integration.kind).kept_for_a_group:
-            name = f"{self._flush.receiver}/{self._name}"
+            name = f"{self.flush.receiver}/{self._name}"
             duplicates.note_unanswered(name, took_us, self.attempt.unanswered_count)
 
     def delivered(self, notification: Notification, waited_us: int) -> None:
@@ -214,7 +207,7 @@ class AttemptReport:
         is_first_refusal = error.is_too_many and self.attempt.number == 1 and not follows_pause
         if is_first_refusal and error.after_s <= _SHORT_PAUSE_S and not self._is_starved:
             self._log(logging.DEBUG, "The destination takes no more, waiting in line", err=why)
-            self._attempts.mark_done(self._flush.group_key)
+            self._attempts.mark_done(self.flush.group_key)
             self.attempt.error = why
             return
         self.is_failing = True
@@ -248,12 +241,12 @@ class AttemptReport:
                 if self._attempts.outages_begun > 1:
                     self._attempts.doubt = Doubt(_ONLY_PEERS, outage)
 
-    def hanging(self, due: Due, *, is_down: bool) -> None:
+    def hanging(self, due: Due) -> None:
         """Report that an attempt is overdue. The history does not wait for its end, which may be minutes away."""
-        self.note_overdue(due, _NO_ANSWER, is_down=is_down)
+        self.note_overdue(due, _NO_ANSWER, is_down=True)
         waited_us = self._context.clock.monotonic_us() - (self.attempt.began_us or 0)
         is_overtaken = self._context.nflog.has_peer_delivered(due.key, due.entry)
-        is_reported = is_down or self.attempt.error or self._logged_error
+        is_reported = self.attempt.error or self._logged_error
         if waited_us >= _SLOW_US and not (is_overtaken or is_reported):
             self._logged_error = _NO_ANSWER
             self._record(due, NotifyError(_NO_ANSWER, retry=True), is_retried=True)
@@ -268,12 +261,10 @@ class AttemptReport:
             text = "The destination asks for a pause, all its notifications wait"
             self._log(logging.WARNING, text, asked=pause, err=str(error))
 
-    def refused(self, due: Due, error: NotifyError) -> NotifyError:
-        """Report an error that no retry can mend, and return the error of the flush."""
+    def rejected(self, due: Due, error: NotifyError) -> None:
+        """Report an error that no retry can fix."""
         self.given_up(due, error)
         self._log(logging.ERROR, "Sending failed, trying again at the next interval", err=str(error))
-        text = f"{self._flush.receiver}/{self._name}: {error}"
-        return NotifyError(text, retry=False, reason=error.reason, cause=error.cause)
 
     def cut_off(self, due: Due, error: NotifyError | None, *, is_dead: bool) -> None:
         """Report that the flush has ended without a success. ``is_dead`` says that the destination fails for all."""
@@ -282,9 +273,9 @@ class AttemptReport:
             self.record_if_failed_meanwhile(due)
             return
         now_us = self._context.clock.monotonic_us()
-        is_late = now_us + TIMER_RESOLUTION_US >= self._flush.deadline_us
+        is_late = now_us + TIMER_RESOLUTION_US >= self.flush.deadline_us
         reason: FailureReason = "contextDeadlineExceeded" if is_late else "contextCanceled"
-        has_hung = self._has_hung()
+        has_hung = self.has_hung()
         if error is None or not self.is_failing:
             error = NotifyError(_NO_ANSWER, retry=True, reason=reason)
         if has_hung or is_dead:
@@ -296,15 +287,15 @@ class AttemptReport:
 
     def overtaken(self, due: Due) -> None:
         """Report that a peer has delivered meanwhile. An attempt that hangs here may have arrived too."""
-        if self._has_hung():
+        if self.has_hung():
             self._record(
                 due, NotifyError("no answer, and a peer has notified", retry=False), is_retried=False
             )
 
-    def _has_hung(self) -> bool:
+    def has_hung(self) -> bool:
         """An attempt that a stop cuts off after a moment says nothing of the service."""
         waited_us = self._context.clock.monotonic_us() + TIMER_RESOLUTION_US - (self.attempt.began_us or 0)
-        return self.is_unanswered and waited_us >= UNANSWERED_US
+        return self.is_unanswered and waited_us >= HANG_US
 
     def given_up(self, due: Due, error: NotifyError) -> None:
         """Report that a notification has failed for a reason of its own."""
@@ -326,7 +317,7 @@ class AttemptReport:
 
     def record_if_failed_meanwhile(self, due: Due) -> None:
         """Record a throttled attempt whose destination has taken nothing for too long since, as in a long pause."""
-        attempt = self._attempts.of(self._flush.group_key)
+        attempt = self._attempts.of(self.flush.group_key)
         if attempt and attempt.is_unrecorded and attempt.trouble(self._context.clock.monotonic_us()):
             attempt.is_unrecorded = False
             self._record(due, NotifyError(attempt.error, retry=True), is_retried=True, attempt=attempt)
@@ -335,10 +326,10 @@ class AttemptReport:
         self, due: Due, error: NotifyError, *, is_retried: bool, attempt: Attempt | None = None
     ) -> None:
         recording = self._context.recording
-        group = self._flush.group_info
+        group = self.flush.group_info
         if recording.to_history is not None and group is not None:
             resolved = due.resolved if self._integration.send_resolved else ()
-            role = fallback_details(self._flush.unusual.fallback_for)
+            role = fallback_details(due.case.role.fallback_for)
             recording.to_history(
                 NotNotified(
                     group,
@@ -357,7 +348,7 @@ class AttemptReport:
 
     def _show(self, why: str, retry_us: int | None) -> None:
         """Have the API show the error and the time of the next attempt, which may be one of the next flush."""
-        flush = self._flush
+        flush = self.flush
         if self.attempt.began_us is None:
             return
         next_us = retry_us
@@ -374,9 +365,9 @@ class AttemptReport:
 
     def _log_fields(self) -> dict[str, object]:
         return {
-            "receiver": self._flush.receiver,
+            "receiver": self.flush.receiver,
             "integration": self._name,
-            "aggrGroup": self._flush.group_key,
+            "aggrGroup": self.flush.group_key,
         }
 
     @property

@@ -19,7 +19,7 @@ from amfast.notify.queue.outage import Outage
 
 FAILING_MAX: Final = 16
 """An integration remembers the failures of this many groups, those that failed last."""
-UNANSWERED_US: Final = 10_000_000
+HANG_US: Final = 10_000_000
 """A notification is overdue when an attempt has failed, or has had no answer for this long."""
 _ABANDONED_US: Final = 120_000_000
 """If the next attempt of a group is late by this much, the group is gone or muted, and its failure is not shown."""
@@ -70,7 +70,7 @@ class Attempt(Struct, eq=False):
         return self.next_us is not None and self.next_us <= now_us - _ABANDONED_US
 
     def _hangs(self, now_us: int) -> bool:
-        return self.began_us is not None and self.took_us is None and now_us - self.began_us >= UNANSWERED_US
+        return self.began_us is not None and self.took_us is None and now_us - self.began_us >= HANG_US
 
     def is_queued(self, now_us: int) -> bool:
         """Whether the notification was only throttled, by a service that is not failing."""
@@ -114,7 +114,7 @@ class Attempts:
         self._last: Attempt | None = None
         self._failing: dict[str, Attempt] = {}
         """The group that has failed last comes last."""
-        self._under_way: dict[str, tuple[Attempt, Alerts | None]] = {}
+        self._in_flight: dict[str, tuple[Attempt, Alerts | None]] = {}
 
     @property
     def failing_count(self) -> int:
@@ -131,7 +131,7 @@ class Attempts:
         """Whether all attempts have ended, and none is to be repeated."""
         last = self._last
         has_last_ended = last is None or (last.took_us is not None and last.next_us is None)
-        return has_last_ended and not self._failing and not self._under_way
+        return has_last_ended and not self._failing and not self._in_flight
 
     def begin(self, group_key: str, attempt: Attempt, now_us: int, alerts: Alerts | None = None) -> None:
         """Note that an attempt begins. If the group's last notification has failed, its error stays on show."""
@@ -142,7 +142,7 @@ class Attempts:
         attempt.number += 1
         attempt.first_began_us = attempt.first_began_us or now_us
         self._last = attempt
-        self._under_way[group_key] = attempt, alerts
+        self._in_flight[group_key] = attempt, alerts
         if (failed := self._failing.get(group_key)) is not None:
             attempt.error = failed.error
             attempt.outage = failed.outage
@@ -160,7 +160,7 @@ class Attempts:
         attempt.error = error
         attempt.next_us = next_us
         if is_given_up:
-            self._under_way.pop(group_key, None)
+            self._in_flight.pop(group_key, None)
         self._failing.pop(group_key, None)
         self._failing[group_key] = attempt
         if len(self._failing) > FAILING_MAX:
@@ -168,20 +168,20 @@ class Attempts:
 
     def mark_done(self, group_key: str) -> Attempt | None:
         """Note that a group has nothing left to send. Returns its last attempt if that was among the failing."""
-        self._under_way.pop(group_key, None)
+        self._in_flight.pop(group_key, None)
         if (attempt := self._failing.pop(group_key, None)) is not None:
             attempt.next_us = None
         return attempt
 
     def of(self, group_key: str) -> Attempt | None:
         """The attempt of a group that is under way or has failed; None if there is none, or it is forgotten."""
-        under_way = self._under_way.get(group_key)
-        return self._failing.get(group_key) if under_way is None else under_way[0]
+        in_flight = self._in_flight.get(group_key)
+        return self._failing.get(group_key) if in_flight is None else in_flight[0]
 
-    def alerts_under_way(self, group_key: str) -> Alerts | None:
+    def alerts_in_flight(self, group_key: str) -> Alerts | None:
         """The alerts of a group's notification that is being sent or will be retried."""
-        under_way = self._under_way.get(group_key)
-        return None if under_way is None else under_way[1]
+        in_flight = self._in_flight.get(group_key)
+        return None if in_flight is None else in_flight[1]
 
     @property
     def last(self) -> Attempt | None:
@@ -198,7 +198,7 @@ class Attempts:
         """The attempts of the overdue notifications that no other node has delivered, the latest first."""
         hanging = [
             (group_key, attempt)
-            for group_key, (attempt, _) in self._under_way.items()
+            for group_key, (attempt, _) in self._in_flight.items()
             if attempt.took_us is None
         ]
         overdue = [

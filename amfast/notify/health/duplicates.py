@@ -17,7 +17,7 @@ from amfast.model.duplication import COPY_NS, DuplicateCause, Duplication
 from amfast.model.health_check import CLOCKS_APART_MAX_S
 from amfast.model.metric import Family
 from amfast.model.timestamp import NS
-from amfast.notify.log.audiences import at_position
+from amfast.notify.log.identities import at_position
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import COLLISION_NS, NotificationLog
 from amfast.notify.log.writer import writer_of

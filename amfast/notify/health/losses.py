@@ -13,8 +13,7 @@ from amfast.notify.log.loss_log import record_loss
 def report_loss(context: DeliveryContext, case: Case) -> None:
     """Report the alerts that a decision has given up."""
     key, flush, lost = case.key, case.flush, case.given_up
-    down_error = None if case.delay is None else case.delay.down_error
-    cause = down_error or NotifyError(WAITED_FOR_PERMIT, retry=False)
+    cause = case.down_error or NotifyError(WAITED_FOR_PERMIT, retry=False)
     why = str(cause)
     counts = context.counts.of(key[2], flush.receiver)
     counts.failures[shown_reason(key[2], cause)] += 1
@@ -28,7 +27,7 @@ def report_loss(context: DeliveryContext, case: Case) -> None:
         outcome = NEVER_CONFIRMED if cause.may_have_arrived else NEVER_ARRIVED
         error = f"{outcome}: {why}"
         attempt = flush.group_info, key[2], key[3], tuple(sorted(lost)), (), error, 0
-        role = fallback_details(flush.unusual.fallback_for)
+        role = fallback_details(case.role.fallback_for)
         to_history(
             NotNotified(*attempt, goes_on=False, may_have_arrived=cause.may_have_arrived, details=role)
         )

@@ -7,6 +7,7 @@ from typing import get_args
 from msgspec import Struct, field
 
 from amfast.config.receivers import BUILT
+from amfast.dispatch.flush import FlushCounts
 from amfast.model.metric import Family, Histogram
 from amfast.model.notification import FailureCause, FailureReason, NotifyError
 from amfast.notify.health.duplicates import Duplicates
@@ -50,7 +51,7 @@ class NotifyCounts:
         """The alerts that stages have dropped, by reason."""
         self.notices: defaultdict[tuple[str, str], int] = defaultdict(int)
         """The attempts to send a notice, by the kind of integration and the result."""
-        self.short_flushes = self.long_flushes = 0
+        self.flushes = FlushCounts()
         self.decisions = self.decisions_of_rules = 0
         self.duplicates: Duplicates | None = None
         """This is None until the node has started."""
@@ -120,8 +121,8 @@ class NotifyCounts:
         yield Family(
             "amfast_flushes_total",
             "counter",
-            "Flushes of groups. On the short way, they need no task of the event loop unless they send something.",
-            [(("short",), self.short_flushes), (("long",), self.long_flushes)],
+            "Flushes of groups. A `short` one has handed over its alerts without waiting for the event loop.",
+            [(("short",), self.flushes.short), (("long",), self.flushes.long)],
             ("way",),
         )
         if self.duplicates is not None:

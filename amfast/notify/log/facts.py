@@ -11,7 +11,7 @@ MessagePack in a field that Alertmanager passes on unread. No integration has su
 alerts, so no member mistakes it for a notification. As with all entries, the later write wins.
 
 A fact under the key of an integration moves with that integration's records when the configuration changes
-(``audiences.py``). :func:`standalone_key` makes the key of a fact that stays where it is.
+(``identities.py``). :func:`standalone_key` makes the key of a fact that stays where it is.
 """
 
 from collections.abc import Callable, Iterable, Iterator

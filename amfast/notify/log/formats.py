@@ -9,13 +9,13 @@ A *fact* (``facts.py``) is on disk and with the peers. A *row* stands in the nod
 ``lost``           the fact ``lost``
 ``last_partial``   the fact ``partial``
 ``pending``        the row ``pager``; and at a stop the fact ``hand-over``, which is one for all groups
-``owed``           the row ``pager (unannounced)``; and at a stop that same fact
+``undelivered``           the row ``pager (unannounced)``; and at a stop that same fact
 ``resolved_ns``    a row ``pager (recovered at 1700000000000000000)`` for each time
 the others         are only in memory
 =================  ===================================================================================================
 
 The file may be read under another configuration. So before the first row of an integration stands the row
-``pager (stamp)``, with the bytes of its stamp (``audiences.py``) in place of alerts.
+``pager (stamp)``, with the bytes of its stamp (``identities.py``) in place of alerts.
 """
 
 from collections import defaultdict
@@ -39,9 +39,9 @@ READING_STEP_NS: Final = 1_000_000
 _DAY_NS: Final = 86_400 * NS
 _KEPT_NS: Final = 7200 * NS
 """How long lost alerts and a hand-over are kept."""
-_OWED_ROW: Final = " (unannounced)"
+_UNDELIVERED_ROW: Final = " (unannounced)"
 _RESOLVED_ROW: Final = " (recovered at "
-_STAMP_ROW: Final = " (stamp)"
+_DIGEST_ROW: Final = " (stamp)"
 _HIDDEN: Final = "amfast.firing"
 MUTED_TAG: Final = b"\x4a"
 """The tag of field 9 with a length."""
@@ -120,13 +120,15 @@ def with_alerts(entry: EntryFields) -> EntryFields:
 
 def hand_over(log: FactLog, records: Iterable[tuple[Key, Record]]) -> None:
     """Write a :class:`HandOver` for each integration with owed or pending alerts."""
-    debts: dict[IntegrationName, tuple[set[int], set[int]]] = defaultdict(lambda: (set(), set()))
+    backlogs: dict[IntegrationName, tuple[set[int], set[int]]] = defaultdict(lambda: (set(), set()))
     for key, record in records:
-        if record.owed or record.pending:
-            debts[key[1:]][0].update(record.owed)
-            debts[key[1:]][1].update(record.pending)
-    for name, (owed, pending) in debts.items():
-        HAND_OVER.put(log, (ALL_GROUPS, *name), HandOver(frozenset(owed), frozenset(pending)), _KEPT_NS)
+        if record.undelivered or record.pending:
+            backlogs[key[1:]][0].update(record.undelivered)
+            backlogs[key[1:]][1].update(record.pending)
+    for name, (undelivered, pending) in backlogs.items():
+        HAND_OVER.put(
+            log, (ALL_GROUPS, *name), HandOver(frozenset(undelivered), frozenset(pending)), _KEPT_NS
+        )
 
 
 # Rows
@@ -134,7 +136,7 @@ def hand_over(log: FactLog, records: Iterable[tuple[Key, Record]]) -> None:
 
 def rows_of(key: Key, record: Record) -> Iterator[list[object]]:
     """What the file of alerts keeps of a record."""
-    by_suffix = defaultdict(list, {"": list(record.pending), _OWED_ROW: list(record.owed)})
+    by_suffix = defaultdict(list, {"": list(record.pending), _UNDELIVERED_ROW: list(record.undelivered)})
     for alert_hash, at_ns in record.resolved_ns.items():
         by_suffix[f"{_RESOLVED_ROW}{at_ns})"].append(alert_hash)
     for suffix, hashes in by_suffix.items():
@@ -142,17 +144,17 @@ def rows_of(key: Key, record: Record) -> Iterator[list[object]]:
             yield [key[0].decode(), key[1] + suffix, key[2], key[3], sorted(hashes)]
 
 
-def stamp_row(name: IntegrationName, stamp: bytes) -> list[object]:
-    return [ALL_GROUPS.decode(), name[0] + _STAMP_ROW, name[1], name[2], list(stamp)]
+def digest_row(name: IntegrationName, digest: bytes) -> list[object]:
+    return [ALL_GROUPS.decode(), name[0] + _DIGEST_ROW, name[1], name[2], list(digest)]
 
 
-def read_stamp_row(row: object) -> tuple[IntegrationName, bytes] | None:
-    """What :func:`stamp_row` was given; None for any other row."""
+def read_digest_row(row: object) -> tuple[IntegrationName, bytes] | None:
+    """What :func:`digest_row` was given; None for any other row."""
     match row:
-        case [str(), str(name), str(kind), int(index), [*stamp]] if name.endswith(_STAMP_ROW):
+        case [str(), str(name), str(kind), int(index), [*digest]] if name.endswith(_DIGEST_ROW):
             with suppress(ValueError):
-                numbers = [number for number in stamp if isinstance(number, int)]
-                return (name.removesuffix(_STAMP_ROW), kind, index), bytes(numbers)
+                numbers = [number for number in digest if isinstance(number, int)]
+                return (name.removesuffix(_DIGEST_ROW), kind, index), bytes(numbers)
     return None
 
 
@@ -176,12 +178,12 @@ def read_row(
         return key, replace(
             record, resolved_ns=latest(record.resolved_ns, dict.fromkeys(hashes, times_ns[0]))
         )
-    record = record_of(key := filed(log_key(group_key, name.removesuffix(_OWED_ROW), kind, index)))
+    record = record_of(key := filed(log_key(group_key, name.removesuffix(_UNDELIVERED_ROW), kind, index)))
     # An entry that is older than the file may list an alert for an earlier outage.
     if record.at_ns >= saved_ns:
         hashes = hashes.difference(record.firing, record.resolved)
-    if name.endswith(_OWED_ROW):
-        return key, record.owing(hashes)
+    if name.endswith(_UNDELIVERED_ROW):
+        return key, record.with_undelivered(hashes)
     # A row does not say whether a pending alert has arrived, or was only in an attempt without an answer.
     unsure = record.maybe_fired | hashes.difference(record.firing)
     return key, replace(record.with_pending(hashes), maybe_fired=unsure)

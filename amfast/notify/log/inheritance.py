@@ -14,8 +14,9 @@ from msgspec import Struct, field
 
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
-from amfast.notify.log.audiences import at_position
+from amfast.notify.decision.case import View
 from amfast.notify.log.formats import HAND_OVER
+from amfast.notify.log.identities import at_position
 from amfast.notify.log.log_keys import ALL_GROUPS, IntegrationName, Key
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.record import Hashes, Record, among, latest
@@ -39,38 +40,42 @@ class Inheritance:
         self._clock = clock
         self._nflog = nflog
         self._reloaded_ns = 0
-        self.owed: dict[IntegrationName, set[int]] = {}
+        self.undelivered: dict[IntegrationName, set[int]] = {}
         """The alerts from before the reload that no new group has taken over yet."""
         self._heard: dict[IntegrationName, _Heard] | None = None
 
     def on_reload(self) -> None:
         """Note what waits to be announced."""
-        self.owed = {}
+        self.undelivered = {}
         self._heard = None
         self._reloaded_ns = self._clock.now_ns()
-        for key in self._nflog.owing:
-            self.owed.setdefault(at_position(key)[1:], set()).update(self._nflog.record_of(key).owed)
+        for key in self._nflog.undelivered_keys:
+            self.undelivered.setdefault(at_position(key)[1:], set()).update(
+                self._nflog.record_of(key).undelivered
+            )
 
-    def take_debts(self, key: Key, flush: Flush, unmuted: Alerts) -> None:
+    def take_undelivered(self, key: Key, view: View) -> None:
         """Owe what a stopped node, or a group from before the reload, has owed for the alerts of a flush."""
         handed_over = HAND_OVER.get(self._nflog, (ALL_GROUPS, *key[1:]))
-        owed_before = self.owed.get(key[1:])
-        if handed_over is None and not owed_before:
+        undelivered_before = self.undelivered.get(key[1:])
+        if handed_over is None and not undelivered_before:
             return
-        record = self._nflog.record_of(key)
-        inheritable = _inheritable(flush, unmuted, record)
+        record, flush, unmuted = self._nflog.record_of(key), view.flush, view.alerts
+        inheritable = _inheritable(view, record)
         dealt_with_ns = max(record.at_ns, 0 if record.lost is None else record.lost.at_ns)
         if handed_over is not None and dealt_with_ns <= handed_over.entry.timestamp_ns:
             notes = handed_over.value
-            older = _begun_before(flush.muted_among or unmuted, handed_over.entry.timestamp_ns)
-            record = record.owing(older.intersection(notes.undelivered, inheritable))
+            older = _begun_before(flush.alerts, handed_over.entry.timestamp_ns)
+            record = record.with_undelivered(older.intersection(notes.undelivered, inheritable))
             # This group may have sent a resolution that another one of the integration still owes.
             record = record.with_pending((older & notes.pending).difference(record.resolved))
-        if owed_before:
+        if undelivered_before:
             # The debt of a group that is gone comes again with each reload, also after this group has sent the alert.
             sent = _begun_before(unmuted, record.at_ns).intersection(record.firing)
-            record = record.owing(owed_before.intersection(inheritable).difference(record.resolved, sent))
-            owed_before.difference_update(unmuted.hashes, flush.muted)
+            record = record.with_undelivered(
+                undelivered_before.intersection(inheritable).difference(record.resolved, sent)
+            )
+            undelivered_before.difference_update(unmuted.hashes, view.muted)
         self._nflog.keep(key, record, flush)
 
     def take_older(self, key: Key, flush: Flush, alerts: Alerts) -> None:
@@ -112,14 +117,14 @@ class Inheritance:
         self._heard = None
 
 
-def _inheritable(flush: Flush, unmuted: Alerts, record: Record) -> Collection[int]:
+def _inheritable(view: View, record: Record) -> Collection[int]:
     """The alerts that a new group may be owed. A muted one is owed to nobody, unless the mute only puts it off."""
-    if flush.is_quiet_time:
-        return flush.muted
+    if view.is_quiet_time:
+        return view.muted
     return (
-        frozenset(unmuted.firing)
+        frozenset(view.alerts.firing)
         .difference(record.firing)
-        .union(unmuted.resolved, flush.unusual.muted_after_end)
+        .union(view.alerts.resolved, view.muted_after_end)
     )
 
 

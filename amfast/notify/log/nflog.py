@@ -3,7 +3,7 @@
 It is what keeps a second node, a restart or a reload from sending again. The entry with the latest timestamp wins
 wherever two meet (docs/development/alertmanager/storage.md, Merging). Beside the entries it holds the notes that make
 each a record (``record.py``). Both are filed under the keys that the configuration in force gives their audiences
-(``audiences.py``). Replicated facts (``facts.py``) are entries too, but ``entries`` and ``peer_watchers`` skip them.
+(``identities.py``). Replicated facts (``facts.py``) are entries too, but ``entries`` and ``peer_watchers`` skip them.
 """
 
 from collections.abc import Callable, Collection, Generator, Iterable, Iterator, Sequence
@@ -19,10 +19,10 @@ from amfast.memory.estimates import ENTRY_BYTES, HASH_BYTES
 from amfast.memory.log_room import LogRoom, is_finished, value_bytes
 from amfast.model.metric import Family, Histogram, single
 from amfast.notify.log import formats
-from amfast.notify.log.audiences import Audiences, at_position, unparked
 from amfast.notify.log.conversion import converted
 from amfast.notify.log.facts import FACT_MARK, Fact, kind_of, subject_of
 from amfast.notify.log.formats import hidden, is_amendment, revealed
+from amfast.notify.log.identities import Identities, at_position, unparked
 from amfast.notify.log.log_keys import IntegrationName, Key
 from amfast.notify.log.receiver_data import texts_in
 from amfast.notify.log.record import NO_HASHES, NO_RECORD, NO_TIMES, RESOLVED_KEPT_NS, Record
@@ -60,7 +60,7 @@ class NotificationLog:
         self.decoded_facts: dict[Key, Fact[Any] | None] = {}
         """The facts that were read since their entries were stored."""
         self._writer = ""
-        self.audiences: Audiences | None = None
+        self.identities: Identities | None = None
         """Set this before any entry comes, and then change it with :meth:`follow`. With None, no entry moves."""
         self._own_fields: dict[IntegrationName, bytes] = {}
         """The signature and the stamp of this node's entries, which all groups of an integration share."""
@@ -68,7 +68,7 @@ class NotificationLog:
         """The first configuration also adopts what the members have sent while the node joined."""
         self.newly_parked: dict[Key, None] = {}
         """The keys that a start or a reload has parked, until somebody has dealt with them."""
-        self._saved_stamps: dict[IntegrationName, bytes] = {}
+        self._saved_digests: dict[IntegrationName, bytes] = {}
         """The stamps in the rows that were read so far, which come in several calls."""
         self.persistence: Persistence = NoPersistence()
         self.room = LogRoom()
@@ -79,11 +79,11 @@ class NotificationLog:
         """Gives the record of a key, if it has notes. No method wraps it, because every flush asks."""
         self._next_flush_us: LargeDict[Key, int] = LargeDict()
         """For those with owed or pending alerts, when their group is flushed next."""
-        self.owing: dict[Key, None] = {}
+        self.undelivered_keys: dict[Key, None] = {}
         """The keys of those with owed alerts."""
-        self.debts_added = 0
+        self.backlogs_added = 0
         """How often one of them has got further owed alerts."""
-        self.debt_added = Signal()
+        self.backlog_added = Signal()
         self._ahead_since_us: dict[Key, int] = {}
         """When an entry arrived whose timestamp lay in the future."""
         self._collided: set[bytes] = set()
@@ -109,7 +109,9 @@ class NotificationLog:
     def is_of_other_routes(self, entry: EntryFields) -> bool:
         """Whether another member has written an entry, and surely under other routes."""
         return (
-            self.audiences is not None and self.audiences.is_of_other_routes(entry) and self.is_of_peer(entry)
+            self.identities is not None
+            and self.identities.is_of_other_routes(entry)
+            and self.is_of_peer(entry)
         )
 
     def notes_of(self, entry: EntryFields) -> dict[str, str]:
@@ -216,7 +218,7 @@ class NotificationLog:
             return old.entry.timestamp_ns + 1, self._signed(key, now_ns)
         if (signed := self._own_fields.get(key[1:])) is None:
             signed = self._signed(key)
-            if self.audiences is None or self.audiences.slot(key)[1:] not in self.audiences.by_route:
+            if self.identities is None or self.identities.slot(key)[1:] not in self.identities.by_route:
                 self._own_fields[key[1:]] = signed
         return now_ns, signed
 
@@ -228,8 +230,8 @@ class NotificationLog:
                 self.on_change(record)
 
     def _signed(self, key: Key, true_ns: int | None = None) -> bytes:
-        stamp = b"" if self.audiences is None else self.audiences.field_of(key)
-        return signature(self._writer, true_ns) + stamp if self._writer else stamp
+        digest = b"" if self.identities is None else self.identities.field_of(key)
+        return signature(self._writer, true_ns) + digest if self._writer else digest
 
     def amend(self, key: Key, hashes: Collection[int]) -> None:
         """Take firing alerts out of an entry, without a message. Its notes, its writer and its expiry stay.
@@ -290,28 +292,28 @@ class NotificationLog:
 
     def adopt(self) -> None:
         """Adopt the entries of members that were joined only after the first configuration."""
-        if self.audiences is not None:
+        if self.identities is not None:
             self._has_followed = False
-            self.follow(self.audiences)
+            self.follow(self.identities)
 
-    def follow(self, audiences: Audiences) -> Callable[[Key], Key]:
+    def follow(self, identities: Identities) -> Callable[[Key], Key]:
         """File all entries and notes for another configuration. Returns what gives the new key for an old one.
 
         There is no pause, or the entry of a peer could replace one that has yet to move.
         """
-        before, self.audiences, self._own_fields = self.audiences or audiences, audiences, {}
-        audiences.succeed(before, self._clock.now_ns())
+        before, self.identities, self._own_fields = self.identities or identities, identities, {}
+        identities.succeed(before, self._clock.now_ns())
 
         def moved(key: Key) -> Key:
-            return audiences.key_for(key, before.stamp_of(key))
+            return identities.key_for(key, before.identity_digest_of(key))
 
-        if audiences.listed == before.listed and self._has_followed:
+        if identities.listed == before.listed and self._has_followed:
             return moved
         self._has_followed = True
         leaving = dict.fromkeys(
-            entry[:4] for entry in self.all_entries() if audiences.filed(entry) is not entry
+            entry[:4] for entry in self.all_entries() if identities.filed(entry) is not entry
         )
-        entries = [audiences.filed(_shared_form(self._logged[key])) for key in leaving]
+        entries = [identities.filed(_shared_form(self._logged[key])) for key in leaving]
         notes = {
             key: (self._noted[key], self._next_flush_us.get(key))
             for key in self._noted
@@ -328,7 +330,11 @@ class NotificationLog:
                 self.persistence.add(self._store(shared[:4], revealed(shared), there, shared).record)
         for key, (record, next_flush_us) in notes.items():
             present = self.record_of(new_key := moved(key))
-            joined = replace(record, entry=present.entry).owing(present.owed).with_pending(present.pending)
+            joined = (
+                replace(record, entry=present.entry)
+                .with_undelivered(present.undelivered)
+                .with_pending(present.pending)
+            )
             self._note(new_key, joined)
             if next_flush_us is not None:
                 self._next_flush_us[new_key] = next_flush_us
@@ -340,28 +346,28 @@ class NotificationLog:
 
     def _filed(self, entries: list[EntryFields]) -> list[EntryFields]:
         """Convert and file entries from a file or a peer. At a start, moves show which positions an edit changed."""
-        audiences = self.audiences
+        identities = self.identities
         # A receiver of the configuration may have a name such as ``team (failing)``.
-        configured = () if audiences is None else audiences.listed
+        configured = () if identities is None else identities.listed
         entries = [
             converted(entry) if entry[1][-1:] == ")" and (b"", *entry[1:4]) not in configured else entry
             for entry in entries
         ]
-        if audiences is None:
+        if identities is None:
             return entries
-        filed = list(map(audiences.filed, entries))
+        filed = list(map(identities.filed, entries))
         for old, new in () if self._has_followed else zip(entries, filed, strict=True):
             # A member that does not know a kind of fact parks it, which says nothing of an edit.
             if FACT_MARK in new.integration:
                 continue
             if (is_moved := old[:4] != new[:4]) or unparked(new.receiver)[1]:
                 self._note_if_parked(old[:4], new[:4])
-                slot = audiences.slot(at_position(old[:4]))
+                slot = identities.slot(at_position(old[:4]))
                 until_ns = self._clock.now_ns() if is_moved else old.timestamp_ns
-                audiences.changed_ns[slot] = max(until_ns, audiences.changed_ns.get(slot, 0))
-        if not audiences.changed_ns:
+                identities.changed_ns[slot] = max(until_ns, identities.changed_ns.get(slot, 0))
+        if not identities.changed_ns:
             return filed
-        return [new for old, new in zip(entries, filed, strict=True) if not audiences.is_outdated(old)]
+        return [new for old, new in zip(entries, filed, strict=True) if not identities.is_outdated(old)]
 
     # Records
 
@@ -382,11 +388,11 @@ class NotificationLog:
         if record.entry is not before.entry and record.entry is not None:
             logged = self._logged[key]
             self._logged[key] = LogRecord(record.entry, logged.notified_ns, logged.record)
-        if len(record.owed) > len(before.owed):
-            self.debts_added += 1
-            self.debt_added.send()
+        if len(record.undelivered) > len(before.undelivered):
+            self.backlogs_added += 1
+            self.backlog_added.send()
         self._note(key, record)
-        if record.owed or record.pending:
+        if record.undelivered or record.pending:
             next_us = self._next_flush_us.get(key) if flush is None else flush.next_us
             self._next_flush_us[key] = max(next_us or 0, self._clock.monotonic_us())
         kept_ns = 0 if flush is None else LOGGED_INTERVALS * flush.repeat_interval_ns
@@ -398,10 +404,10 @@ class NotificationLog:
         else:
             self._noted.pop(key)
             self._next_flush_us.pop(key)
-        if record.owed:
-            self.owing[key] = None
+        if record.undelivered:
+            self.undelivered_keys[key] = None
         else:
-            self.owing.pop(key, None)
+            self.undelivered_keys.pop(key, None)
 
     def _merge_into_record(self, key: Key, old: LogRecord | None, new: EntryFields) -> None:
         """Before an entry is stored: bring the notes up to date. Most entries say all that the last one did."""
@@ -410,7 +416,7 @@ class NotificationLog:
         )
         if self._noted.get(key) is None and (says_all or FACT_MARK in key[2]):
             return
-        is_of_go_member = key in self.owing and self.is_of_go_member(new)
+        is_of_go_member = key in self.undelivered_keys and self.is_of_go_member(new)
         self._note(key, self.record_of(key).merge(new, self._clock.now_ns(), is_of_go_member=is_of_go_member))
 
     def part(self, keys: Iterable[Key], clock: Clock) -> NotificationLog:
@@ -426,28 +432,28 @@ class NotificationLog:
 
     def rows(self) -> Iterator[list[object]]:
         """The notes that the file of alerts keeps."""
-        stamps: dict[IntegrationName, bytes] = {}
+        digests: dict[IntegrationName, bytes] = {}
         for key, record in self.records_with_notes():
-            stamp = b"" if self.audiences is None else self.audiences.stamp_of(key)
+            digest = b"" if self.identities is None else self.identities.identity_digest_of(key)
             for row in formats.rows_of(key, record):
-                if stamps.get(key[1:], b"") != stamp:
-                    stamps[key[1:]] = stamp
-                    yield formats.stamp_row(key[1:], stamp)
+                if digests.get(key[1:], b"") != digest:
+                    digests[key[1:]] = digest
+                    yield formats.digest_row(key[1:], digest)
                 yield row
 
     def restore_rows(self, rows: Sequence[object], saved_ns: int) -> None:
         """Take back what :meth:`rows` gave at a time. Raises ValueError, after all others, for what it never gave."""
         wrong = []
-        stamps = self._saved_stamps
+        digests = self._saved_digests
 
         def filed(key: Key) -> Key:
-            new = key if self.audiences is None else self.audiences.key_for(key, stamps.get(key[1:], b""))
+            new = key if self.identities is None else self.identities.key_for(key, digests.get(key[1:], b""))
             self._note_if_parked(key, new)
             return new
 
         for row in rows:
-            if stamped := formats.read_stamp_row(row):
-                stamps[stamped[0]] = stamped[1]
+            if stamped := formats.read_digest_row(row):
+                digests[stamped[0]] = stamped[1]
             elif restored := formats.read_row(row, saved_ns, filed, self.record_of):
                 self.keep(*restored)
             else:
@@ -462,7 +468,7 @@ class NotificationLog:
     def _forget_old_notes(self, key: Key, now_ns: int) -> None:
         record = self.record_of(key)
         if (self._next_flush_us.get(key) or 0) + ABANDONED_US <= self._clock.monotonic_us():
-            record = replace(record, owed=NO_HASHES, pending=NO_HASHES, maybe_fired=NO_HASHES)
+            record = replace(record, undelivered=NO_HASHES, pending=NO_HASHES, maybe_fired=NO_HASHES)
         if record.resolved_ns and abs(max(record.resolved_ns.values()) - now_ns) >= RESOLVED_KEPT_NS:
             record = replace(record, resolved_ns=NO_TIMES)
         self._note(key, record)
@@ -642,7 +648,7 @@ class NotificationLog:
                 if (logged := self._logged.get(key)) is None or key[1] not in crowded:
                     continue
                 record = self.record_of(key)
-                if is_finished(logged.entry) and not (record.owed or record.pending):
+                if is_finished(logged.entry) and not (record.undelivered or record.pending):
                     self._forget_entry(key)
                     self._note(key, NO_RECORD)
             yield

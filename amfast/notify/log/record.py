@@ -67,7 +67,7 @@ class Record(Struct, frozen=True):
     """They were sent as firing, and the entry lacks them. The next flush finds out whether that matters."""
     pending: Hashes = NO_HASHES
     """They may have been sent as firing, and are muted or doubted. Their group keeps them for their resolution."""
-    owed: Hashes = NO_HASHES
+    undelivered: Hashes = NO_HASHES
     """Their first message was due, and has had to wait. It stays due when they end."""
     maybe_fired: Hashes = NO_HASHES
     """An attempt without an answer has had them as firing. This holds while its message waits or they are pending."""
@@ -109,13 +109,13 @@ class Record(Struct, frozen=True):
         return united(self.left_out, self.pending)
 
     @property
-    def told(self) -> Hashes:
+    def notified(self) -> Hashes:
         """The alerts whose last word is "firing"."""
         return self.left_out.union(self.pending, self.firing)
 
     @property
-    def told_or_owed(self) -> Hashes:
-        return self.left_out.union(self.pending, self.owed, self.firing)
+    def notified_or_due(self) -> Hashes:
+        return self.left_out.union(self.pending, self.undelivered, self.firing)
 
     @property
     def unlogged_ends(self) -> Hashes:
@@ -143,15 +143,17 @@ class Record(Struct, frozen=True):
 
     # Changes
 
-    def owing(self, hashes: Collection[int]) -> Record:
+    def with_undelivered(self, hashes: Collection[int]) -> Record:
         return (
-            replace(self, owed=self.owed.union(hashes) if self.owed else frozenset(hashes))
+            replace(
+                self, undelivered=self.undelivered.union(hashes) if self.undelivered else frozenset(hashes)
+            )
             if hashes
             else self
         )
 
-    def not_owing(self, hashes: Iterable[int]) -> Record:
-        return replace(self, owed=self.owed.difference(hashes)) if self.owed else self
+    def without_undelivered(self, hashes: Iterable[int]) -> Record:
+        return replace(self, undelivered=self.undelivered.difference(hashes)) if self.undelivered else self
 
     def with_pending(self, hashes: Collection[int]) -> Record:
         if not hashes:
@@ -173,10 +175,10 @@ class Record(Struct, frozen=True):
         listed = frozenset(chain(entry.firing, entry.resolved))
         # A difference would need a second set of all alerts.
         left_out = frozenset(filterfalse(listed.__contains__, self.firing))
-        owed, resolved_ns = self.owed, self.resolved_ns
-        if owed:
+        undelivered, resolved_ns = self.undelivered, self.resolved_ns
+        if undelivered:
             # A peer whose flush has found an alert over lists it as resolved, even if nobody has announced it.
-            owed = owed.difference(entry.firing if is_of_go_member else announced_in(entry))
+            undelivered = undelivered.difference(entry.firing if is_of_go_member else announced_in(entry))
         if self.resolved not in ((), entry.resolved) and self.at_ns > now_ns - RESOLVED_KEPT_NS:
             resolved_ns = _of_last_messages(
                 dict(chain(resolved_ns.items(), zip(self.resolved, repeat(self.at_ns))))
@@ -188,7 +190,7 @@ class Record(Struct, frozen=True):
             entry=entry,
             left_out=left_out or self.left_out - listed or NO_HASHES,
             pending=self.pending if self.pending.isdisjoint(listed) else self.pending - listed,
-            owed=owed,
+            undelivered=undelivered,
             maybe_fired=self.maybe_fired and (self.maybe_fired & self.pending) - listed,
             resolved_ns=resolved_ns,
         )

@@ -11,8 +11,8 @@ from amfast._ext.codec.pb import EntryFields, decode_part, encode_part
 
 _TAG: Final = b"\xca\x3e"
 """This is the tag of field 1001 with a length."""
-STAMP_HEAD: Final = b"\xd2\x3e\x11"
-"""The tag and the length of field 1002, which follows it and names the audience (``audiences.py``)."""
+DIGEST_HEAD: Final = b"\xd2\x3e\x11"
+"""The tag and the length of field 1002, which follows it and names the audience (``identities.py``)."""
 _DATA_TAG: Final = b"\x12"
 """A Part has this tag before its data. Its codec writes and reads the length here, too."""
 _NAME_BYTES_MAX: Final = 255
@@ -34,7 +34,7 @@ def signature(name: str, at_ns: int | None = None) -> bytes:
 
 def writer_of(entry: EntryFields) -> Writer:
     """Read who wrote an entry, whatever a peer has put into it."""
-    name, at_ns = _read(entry.unknown.partition(STAMP_HEAD)[0][: _NAME_BYTES_MAX + 2 * _DIGITS_MAX])
+    name, at_ns = _read(entry.unknown.partition(DIGEST_HEAD)[0][: _NAME_BYTES_MAX + 2 * _DIGITS_MAX])
     return Writer(name, at_ns or entry.timestamp_ns)
 
 

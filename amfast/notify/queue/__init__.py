@@ -70,7 +70,7 @@ message                                                     leaves so many reser
 a new critical alert                                        0                               25        5
 a critical alert whose acknowledgement has ended            0.5                             22        4
 other new alerts, and the end of a critical alert           1                               20        4
-other resolutions, and repeats                              ``RESERVES_OF_OLD_NEWS`` = 1.5  18        4
+other resolutions, and repeats                              ``RESERVES_OF_REPEATS`` = 1.5  18        4
 other alerts that ended before anybody was told             ``RESERVES_OF_LAST`` = 2        15        3
 ==========================================================  ==============================  ========  =======
 
@@ -202,8 +202,8 @@ among those after ``HUNG_US`` = 10 s without an answer, or a few that hang would
     *Example 4.* Pushover takes 2 at once, and the attempts that began at 0 and 4 s hang. Messages that are due at 5
     and 6 s leave at 10 and 14 s, if the first of them hangs too. At a webhook both would leave when they are due.
 
-**Beyond** ``UNDER_WAY_MAX`` = 2000 **attempts, a destination gets one a second**, or its connections would use up the
-memory and the open files. That begins at ``UNDER_WAY_MIN`` = 100 if the node is short of either, or if the destination
+**Beyond** ``IN_FLIGHT_MAX`` = 2000 **attempts, a destination gets one a second**, or its connections would use up the
+memory and the open files. That begins at ``IN_FLIGHT_MIN`` = 100 if the node is short of either, or if the destination
 hangs or is dead while the whole node has 2,000 attempts under way. Attempts from before the last success are not
 counted.
 ``test_a_receiver_that_hangs_holds_so_many_connections_and_no_other_counts_them``

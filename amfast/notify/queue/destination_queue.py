@@ -16,11 +16,11 @@ from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Pace, Rate
 from amfast.notify.queue import limits
-from amfast.notify.queue.line import Line, Ticket
 from amfast.notify.queue.outage import OUTAGE_DETECTION_US, Outage
 from amfast.notify.queue.rate_period import Process, RatePeriod, capacity_beside
-from amfast.notify.queue.traffic import DEAD_AFTER, DEAD_SPACING_US, UNDER_WAY_MAX, UNDER_WAY_MIN, Traffic
-from amfast.notify.queue.urgency import RESERVES_OF_OLD_NEWS
+from amfast.notify.queue.tickets import Ticket, TicketQueue
+from amfast.notify.queue.traffic import DEAD_AFTER, DEAD_SPACING_US, IN_FLIGHT_MAX, IN_FLIGHT_MIN, Traffic
+from amfast.notify.queue.urgency import RESERVES_OF_REPEATS
 from amfast.runtime.clock import Timer
 from amfast.runtime.gate import MANY
 
@@ -51,7 +51,6 @@ class DestinationQueue:
         "_counted_drops",
         "_counts_arrivals",
         "_dead_attempt_us",
-        "_line",
         "_next_throttled_retry_us",
         "_pause_probe",
         "_probe_timer",
@@ -61,13 +60,14 @@ class DestinationQueue:
         "_success_reserves",
         "_throttled_retries",
         "_throttled_spacing_s",
+        "_tickets_in_order",
         "_timer",
-        "_tolerated_at_once",
+        "_tolerated_concurrency",
         "_traffic",
         "_unanswered_since_us",
         "announced",
         "hanging_peers",
-        "in_line",
+        "in_flight_us",
         "is_emptied_by_reload",
         "notices_due_us",
         "outage",
@@ -75,9 +75,9 @@ class DestinationQueue:
         "peer_busy_us",
         "peer_urgent_us",
         "period",
+        "queued",
         "shared",
         "tickets",
-        "under_way_us",
         "worked_us",
     )
 
@@ -89,11 +89,11 @@ class DestinationQueue:
         """Every ticket that waits, whether it stands in line or is still in its back-off."""
         # The tickets that are in their back-off, each with the timer that will put it in line.
         self._back_offs: dict[Ticket, Timer] = {}
-        self.in_line = 0
+        self.queued = 0
         """How many tickets are past their back-off, and wait only for a permit."""
-        self._line = Line(self.tickets)
+        self._tickets_in_order = TicketQueue(self.tickets)
         # Throttled retries leave one by one. They have their own line, so that they hold up no other ticket.
-        self._throttled_retries = Line(self.tickets)
+        self._throttled_retries = TicketQueue(self.tickets)
         self._timer: Timer | None = None
         # After a reload or an outage, no permit is granted before this time, so that all messages can line up again.
         self._refilled_us = 0
@@ -117,11 +117,11 @@ class DestinationQueue:
         # The last ticket that got a permit during a pause. If its attempt succeeds, the pause ends.
         self._pause_probe: Ticket | None = None
         # After a 429, how many attempts may be under way at once; 0 if no such limit is in force.
-        self._tolerated_at_once = 0.0
+        self._tolerated_concurrency = 0.0
         self._next_throttled_retry_us = 0
         self._throttled_spacing_s = limits.PAUSE_MIN_S
 
-        self.under_way_us: list[int] = []
+        self.in_flight_us: list[int] = []
         """The start times of the attempts that are under way to this destination, oldest first."""
         # When a ticket last left the queue, or an attempt last ended.
         self._active_us = 0
@@ -159,7 +159,7 @@ class DestinationQueue:
 
     @property
     def has_urgent(self) -> bool:
-        return self._line.has_urgent or self._throttled_retries.has_urgent
+        return self._tickets_in_order.has_urgent or self._throttled_retries.has_urgent
 
     def is_down_for(self, ticket: Ticket) -> bool:
         """Whether an outage of the service has kept the ticket's message from arriving, ever since it was queued."""
@@ -205,16 +205,16 @@ class DestinationQueue:
     def is_limited(self, pace: Pace) -> bool:
         """Whether a rate or throttling may hold tickets back. If not, they wait only for peers or other attempts."""
         throttled_until_us = max(self.paused_until_us, self._next_throttled_retry_us)
-        is_throttled = self._tolerated_at_once or throttled_until_us > self._clock.monotonic_us()
+        is_throttled = self._tolerated_concurrency or throttled_until_us > self._clock.monotonic_us()
         return bool(is_throttled or self.rates(pace) or pace.of_service)
 
     # Waiting for a permit
 
-    def begin_at_once(self, ticket: Ticket) -> bool:
+    def try_begin(self, ticket: Ticket) -> bool:
         """Grant a ticket its permit if the line is empty and no limit holds it back. False if the ticket must wait."""
         now_us = self._clock.monotonic_us()
         self._forget_throttling_if_idle(now_us)
-        if self.in_line or self._ready_us(ticket, now_us, ticket.reserves) > now_us:
+        if self.queued or self._ready_us(ticket, now_us, ticket.reserves) > now_us:
             return False
         self._begin(ticket, now_us)
         return True
@@ -229,10 +229,10 @@ class DestinationQueue:
         self.tickets[ticket] = waiter
         if (back_off_us := not_before_us - now_us) > 0:
             self._back_offs[ticket] = self._clock.call_later(
-                back_off_us / 1e6, partial(self._line_up, ticket)
+                back_off_us / 1e6, partial(self._enqueue, ticket)
             )
         else:
-            self._line_up(ticket)
+            self._enqueue(ticket)
 
     async def wait_for_permit(self, ticket: Ticket, not_before_us: int) -> bool:
         """Call :meth:`enter`, and wait in the present task. False if the wait has ended without a permit."""
@@ -250,7 +250,7 @@ class DestinationQueue:
             self.end(ticket, is_counted=False)
         self.wake(ticket)
 
-    def is_in_line(self, ticket: Ticket) -> bool:
+    def awaits_permit(self, ticket: Ticket) -> bool:
         """Whether a ticket is past its back-off, and waits only for a permit."""
         return ticket in self.tickets and ticket not in self._back_offs
 
@@ -272,20 +272,20 @@ class DestinationQueue:
         """Check after ``after_us`` which tickets can have a permit. Call this whenever a limit may have changed."""
         if self._timer is not None:
             self._timer.cancel()
-        self._timer = self._clock.call_later(after_us / 1e6, self._grant_permits) if self.in_line else None
+        self._timer = self._clock.call_later(after_us / 1e6, self._grant_permits) if self.queued else None
 
     def _forget_throttling_if_idle(self, now_us: int) -> None:
         is_quiet = self.worked_us and now_us - self._active_us > limits.IDLE_US
-        if is_quiet and not (self.tickets or self.under_way_us):
-            self._tolerated_at_once = 0.0
+        if is_quiet and not (self.tickets or self.in_flight_us):
+            self._tolerated_concurrency = 0.0
             self._throttled_spacing_s = limits.PAUSE_MIN_S
 
-    def _line_up(self, ticket: Ticket) -> None:
+    def _enqueue(self, ticket: Ticket) -> None:
         if (back_off := self._back_offs.pop(ticket, None)) is not None:
             back_off.cancel()
-        self.in_line += 1
-        line = self._throttled_retries if ticket.claim.is_throttled_retry else self._line
-        if line.add(ticket, self.in_line) or self._timer is None:
+        self.queued += 1
+        line = self._throttled_retries if ticket.claim.is_throttled_retry else self._tickets_in_order
+        if line.add(ticket, self.queued) or self._timer is None:
             self.reconsider()
 
     def _probe_later(self) -> None:
@@ -298,14 +298,14 @@ class DestinationQueue:
         probes = [ticket for ticket in self._back_offs if ticket.claim.may_probe]
         ticket = min(probes, key=attrgetter("reserves", "claim.order_us"), default=None)
         if self.outage.failures and ticket is not None:
-            self._line_up(ticket)
+            self._enqueue(ticket)
             self._probe_later()
 
     def _take_out(self, ticket: Ticket, *, has_permit: bool) -> None:
         waiter = self.tickets.pop(ticket)
         self._active_us = self._clock.monotonic_us()
         if (back_off := self._back_offs.pop(ticket, None)) is None:
-            self.in_line -= 1
+            self.queued -= 1
         else:
             back_off.cancel()
         waiter.on_wait_over(has_permit=has_permit)
@@ -314,17 +314,17 @@ class DestinationQueue:
         """Grant the permits that the limits allow now, and set the timer for the next one."""
         now_us = self._clock.monotonic_us()
         retries = self._throttled_retries
-        lines = (retries, self._line) if retries.has_urgent else (self._line, retries)
+        lines = (retries, self._tickets_in_order) if retries.has_urgent else (self._tickets_in_order, retries)
         waits_us = [self._serve(line, now_us) for line in lines]
         left_us = min((wait_us for wait_us in waits_us if wait_us is not None), default=0)
         is_long_pause = self.paused_until_us > now_us + limits.LONG_PAUSE_US
-        if is_long_pause and self._line.has_urgent:
+        if is_long_pause and self._tickets_in_order.has_urgent:
             self._probe_pause(now_us)
         if is_long_pause or self.shared or self._traffic.peer_wait_s():
             left_us = min(left_us, limits.POLL_US)
         self.reconsider(max(left_us, TIMER_RESOLUTION_US) if left_us > 0 else 0)
 
-    def _serve(self, line: Line, now_us: int) -> int | None:
+    def _serve(self, line: TicketQueue, now_us: int) -> int | None:
         """Grant a line the permits that it can have now. Return the wait for the next, or None if it is empty."""
         for _ in range(MANY):
             ticket, reserves = line.first(now_us)
@@ -355,10 +355,10 @@ class DestinationQueue:
 
         A message that the service has throttled already is not tried.
         """
-        if self.under_way_us and now_us < self.under_way_us[-1] + limits.ANSWER_WAIT_US:
+        if self.in_flight_us and now_us < self.in_flight_us[-1] + limits.ANSWER_WAIT_US:
             return
         for ticket in self.tickets:
-            if ticket.is_urgent and not ticket.claim.throttled_attempts and self.is_in_line(ticket):
+            if ticket.is_urgent and not ticket.claim.throttled_attempts and self.awaits_permit(ticket):
                 if self._ready_us(ticket, now_us, 0, ignores_pause=True) <= now_us:
                     self._pause_probe = ticket
                     self._begin(ticket, now_us)
@@ -384,7 +384,7 @@ class DestinationQueue:
             # The rate ``after_refusal`` is kept only after a 429, but the messages from before the 429 count against it
             # too. So their times are always remembered.
             self.period.keep_for(pace.after_refusal)
-            if self._tolerated_at_once:
+            if self._tolerated_concurrency:
                 ready_us = max(ready_us, self.period.free_us(pace.after_refusal))
         if ready_us and not (ticket.claim.is_reply or self._is_working_node(ready_us, peer_us, reserves)):
             # The limits above end at the same moment on all nodes. So that the nodes do not then send the same
@@ -392,7 +392,7 @@ class DestinationQueue:
             ready_us += int(self._traffic.peer_wait_s() * 1e6)
         if self._dead_attempt_us > ready_us and self._takes_nothing:
             ready_us = self._dead_attempt_us
-        connection_us = self._connection_capacity_us(pace) if self.under_way_us else 0
+        connection_us = self._connection_capacity_us(pace) if self.in_flight_us else 0
         return max(ready_us, connection_us, self._refilled_us)
 
     def _rate_capacity_us(self, ticket: Ticket, now_us: int, reserves: float) -> int:
@@ -409,18 +409,18 @@ class DestinationQueue:
                 free_us = max(free_us - limits.REPLY_HEAD_START_US, period.free_us(rate))
             elif self._has_spent_permit(ticket, now_us):
                 free_us = period.free_for_retry_us(rate)
-            elif pace.lends_reserve and reserves != RESERVES_OF_OLD_NEWS and self.in_line:
+            elif pace.lends_reserve and reserves != RESERVES_OF_REPEATS and self.queued:
                 # Exceeding this service's rate causes no ban, so lesser messages may borrow the permits that are
                 # reserved for critical alerts. A ticket borrows one shortly after its message became due, if one was
                 # free by then. Otherwise it waits until all tickets in line fit into the rate together.
-                shown_us = max(ticket.claim.queued_us, ticket.claim.news_us) + limits.STORM_SHOWS_US
+                shown_us = max(ticket.claim.queued_us, ticket.claim.new_alert_us) + limits.STORM_SHOWS_US
                 if period.free_us(rate) <= shown_us:
                     free_us = min(free_us, shown_us)
-                elif self.in_line <= rate.messages:
+                elif self.queued <= rate.messages:
                     # The line may fit into the rate only because a ticket has just left it, on all nodes at once. So
                     # a ticket borrows no earlier than the queue's latest activity, and the peer wait counts from then.
                     # From an earlier time the peer wait could be over already, and all nodes would send together.
-                    free_us = min(free_us, max(period.fits_us(rate, self.in_line), self._active_us))
+                    free_us = min(free_us, max(period.fits_us(rate, self.queued), self._active_us))
             latest_us = max(latest_us, free_us)
         return latest_us
 
@@ -444,7 +444,7 @@ class DestinationQueue:
             return 0
         capacity = max(capacity_beside(rate, 1) - (due or 1), 1)
         free_us = period.fits_us(rate, rate.messages - capacity + 1)
-        is_unseen_storm = self.in_line > capacity and not self.notices_due_us
+        is_unseen_storm = self.queued > capacity and not self.notices_due_us
         kept_us = limits.NOTICE_COMES_US if is_unseen_storm else limits.STORM_SHOWS_US
         return free_us if due else min(free_us, ticket.claim.queued_us + kept_us)
 
@@ -461,41 +461,41 @@ class DestinationQueue:
 
     def _connection_capacity_us(self, pace: Pace) -> int:
         """The time from which the limits on concurrent attempts allow one more, if no attempt ends in the meantime."""
-        under_way_us = self.under_way_us
-        under_way = len(under_way_us)
+        in_flight_us = self.in_flight_us
+        in_flight = len(in_flight_us)
         capacity_us = 0
-        if under_way >= UNDER_WAY_MIN and self._has_too_many_connections():
-            capacity_us = under_way_us[-1] + limits.ANSWER_WAIT_US
-        if 0 < pace.at_once <= under_way:
-            capacity_us = max(capacity_us, under_way_us[-pace.at_once] + limits.HUNG_US)
-        if 1 <= self._tolerated_at_once < under_way + 1:
-            capacity_us = max(capacity_us, under_way_us[-int(self._tolerated_at_once)] + limits.HUNG_US)
-        if pace.is_announced and not self.worked_us and under_way >= limits.UNTIL_ANNOUNCED:
-            capacity_us = max(capacity_us, under_way_us[-limits.UNTIL_ANNOUNCED] + limits.ANSWER_WAIT_US)
+        if in_flight >= IN_FLIGHT_MIN and self._has_too_many_connections():
+            capacity_us = in_flight_us[-1] + limits.ANSWER_WAIT_US
+        if 0 < pace.at_once <= in_flight:
+            capacity_us = max(capacity_us, in_flight_us[-pace.at_once] + limits.HUNG_US)
+        if 1 <= self._tolerated_concurrency < in_flight + 1:
+            capacity_us = max(capacity_us, in_flight_us[-int(self._tolerated_concurrency)] + limits.HUNG_US)
+        if pace.is_announced and not self.worked_us and in_flight >= limits.UNTIL_ANNOUNCED:
+            capacity_us = max(capacity_us, in_flight_us[-limits.UNTIL_ANNOUNCED] + limits.ANSWER_WAIT_US)
         if self.outage.failures and self.rates(pace):
             # All nodes retry during an outage, so each makes one attempt at a time. If each sent a burst, together they
             # would exceed the rate when the service is back.
-            capacity_us = max(capacity_us, under_way_us[-1] + limits.ANSWER_WAIT_US)
+            capacity_us = max(capacity_us, in_flight_us[-1] + limits.ANSWER_WAIT_US)
         if self.hanging_peers:
-            capacity_us = max(capacity_us, under_way_us[-1] + limits.PEER_HANGS_US)
+            capacity_us = max(capacity_us, in_flight_us[-1] + limits.PEER_HANGS_US)
         return capacity_us
 
     def _has_too_many_connections(self) -> bool:
         """Whether the destination holds so many connections that it gets only one probe each second.
 
-        ``UNDER_WAY_MAX`` are always too many. ``UNDER_WAY_MIN`` are too many if the node is short of open files or
-        memory, or if this destination hangs or is dead while the whole node has ``UNDER_WAY_MAX`` attempts under way.
+        ``IN_FLIGHT_MAX`` are always too many. ``IN_FLIGHT_MIN`` are too many if the node is short of open files or
+        memory, or if this destination hangs or is dead while the whole node has ``IN_FLIGHT_MAX`` attempts under way.
         """
         # Attempts from an outage may still hang although the service works again, and must not slow new ones. So
         # attempts that began before the last successful one are not counted.
-        unanswered = len(self.under_way_us) - bisect_left(self.under_way_us, self._success_began_us)
-        if not UNDER_WAY_MIN <= unanswered < UNDER_WAY_MAX:
-            return unanswered >= UNDER_WAY_MAX
-        now_us, of_node_us = self._clock.monotonic_us(), self._traffic.under_way_us
+        unanswered = len(self.in_flight_us) - bisect_left(self.in_flight_us, self._success_began_us)
+        if not IN_FLIGHT_MIN <= unanswered < IN_FLIGHT_MAX:
+            return unanswered >= IN_FLIGHT_MAX
+        now_us, of_node_us = self._clock.monotonic_us(), self._traffic.in_flight_us
         if len(of_node_us) >= self._traffic.files_max or self._traffic.lacks_memory(of_node_us):
             return True
         hangs = self.is_dead or 0 < self.hangs_from_us() <= now_us
-        return hangs and len(of_node_us) >= UNDER_WAY_MAX
+        return hangs and len(of_node_us) >= IN_FLIGHT_MAX
 
     # The beginning and the end of an attempt
 
@@ -503,9 +503,9 @@ class DestinationQueue:
         traffic = self._traffic
         ticket.began_us = now_us
         self._unanswered_since_us = self._unanswered_since_us or now_us
-        traffic.under_way_us.append(now_us)
-        self.under_way_us.append(now_us)
-        self._line.on_attempt(ticket)
+        traffic.in_flight_us.append(now_us)
+        self.in_flight_us.append(now_us)
+        self._tickets_in_order.on_attempt(ticket)
         if ticket.claim.is_throttled_retry:
             self._next_throttled_retry_us = now_us + limits.ANSWER_WAIT_US
         if ticket.spent_us:
@@ -529,7 +529,7 @@ class DestinationQueue:
         """Stop counting one arrival against the rates. By default, the arrival is that of an unanswered attempt."""
         for queue in (self, *self.shared):
             queue.period.remove(arrival_us, is_unanswered=is_unanswered)
-            if queue.in_line:
+            if queue.queued:
                 queue.reconsider()
 
     def end(self, ticket: Ticket, *, is_counted: bool, is_unanswered: bool = False) -> None:
@@ -538,17 +538,17 @@ class DestinationQueue:
         With ``is_counted`` the message may have arrived, so the attempt goes on counting against the rates, and a retry
         reuses its permit.
         """
-        for under_way_us in (self.under_way_us, self._traffic.under_way_us):
-            del under_way_us[bisect_left(under_way_us, ticket.began_us)]
+        for in_flight_us in (self.in_flight_us, self._traffic.in_flight_us):
+            del in_flight_us[bisect_left(in_flight_us, ticket.began_us)]
         self._active_us = self._clock.monotonic_us()
         if not is_unanswered:
-            self._unanswered_since_us = self._active_us if self.under_way_us else 0
+            self._unanswered_since_us = self._active_us if self.in_flight_us else 0
             self._counted_drops = 0
         elif is_counted and not self._is_overtaken(ticket):
             self._counted_drops += 1
         if not self._counts_arrivals:
             # No rate has counted the attempt, but a ticket in line may have waited for its connection.
-            if self.in_line:
+            if self.queued:
                 self.reconsider()
             return
         assumed_us = ticket.began_us + limits.ARRIVAL_US
@@ -597,11 +597,11 @@ class DestinationQueue:
             self._next_throttled_retry_us = 0
             spacing_s = self._throttled_spacing_s * limits.THROTTLED_SPACING_KEPT
             self._throttled_spacing_s = max(spacing_s, limits.PAUSE_MIN_S)
-        if self._tolerated_at_once:
+        if self._tolerated_concurrency:
             if self.tickets or self.is_emptied_by_reload:
-                self._tolerated_at_once += 1 / limits.SUCCESSES_PER_STEP
+                self._tolerated_concurrency += 1 / limits.SUCCESSES_PER_STEP
             else:
-                self._tolerated_at_once = 0.0
+                self._tolerated_concurrency = 0.0
         self.on_working()
 
     def on_announced(self, rate: Rate | None) -> None:
@@ -620,7 +620,7 @@ class DestinationQueue:
         if self.outage.failures:
             for ticket in list(self.tickets):
                 ticket.has_outlasted_outage = self.is_down_for(ticket)
-                is_held = not self.is_in_line(ticket) and self.outage.spans(ticket)
+                is_held = not self.awaits_permit(ticket) and self.outage.spans(ticket)
                 if ticket.has_outlasted_outage or is_held:
                     self._take_out(ticket, has_permit=False)
                     if self.period.length_us:
@@ -645,7 +645,7 @@ class DestinationQueue:
     def on_failed(self, error: NotifyError, ticket: Ticket) -> bool:
         """Take in the error of an attempt, after :meth:`end`. Return True if the error begins a pause."""
         if not (error.is_too_many and ticket.pace.has_pauses):
-            self._line.on_failed(ticket)
+            self._tickets_in_order.on_failed(ticket)
         if error.is_unanswered and self._is_overtaken(ticket):
             return False
         now_us = self._clock.monotonic_us()
@@ -661,11 +661,11 @@ class DestinationQueue:
         if not (ticket.pace.has_pauses or error.is_crowded):
             # The service documents no limit for the whole destination, so it may have throttled this message alone.
             return False
-        under_way = len(self.under_way_us)
-        self._tolerated_at_once = max(min(under_way, self._tolerated_at_once or under_way), 1)
-        if under_way and not error.after_s:
+        in_flight = len(self.in_flight_us)
+        self._tolerated_concurrency = max(min(in_flight, self._tolerated_concurrency or in_flight), 1)
+        if in_flight and not error.after_s:
             # The 429 names no time, and other attempts are under way, so the service may only object to concurrent
-            # requests. ``_tolerated_at_once`` now limits those, and no pause is needed.
+            # requests. ``_tolerated_concurrency`` now limits those, and no pause is needed.
             return False
         was_paused = self.paused_until_us > now_us
         ticket.was_first_after_pause = self._success_ended_us < self.paused_until_us <= ticket.began_us

@@ -9,7 +9,7 @@ from typing import Final
 from msgspec import Struct
 
 from amfast.model.notification import NotifyError
-from amfast.notify.queue.line import Ticket
+from amfast.notify.queue.tickets import Ticket
 
 OUTAGE_DETECTION_US: Final = 2_000_000
 """An outage is expected to show, by a failed attempt, within this time after a message was queued.

@@ -9,13 +9,13 @@ from msgspec import Struct, field
 
 from amfast.runtime.clock import Clock
 
-UNDER_WAY_MAX: Final = 2_000
+IN_FLIGHT_MAX: Final = 2_000
 """The most attempts that one destination may have under way, apart from one probe each second.
 
 Each attempt holds a connection, and a destination that hangs would otherwise collect one for every group. Raising the
 number costs memory and open files. Lowering it delays the messages of a storm at a service that is slow but works.
 """
-UNDER_WAY_MIN: Final = 100
+IN_FLIGHT_MIN: Final = 100
 """The number of attempts that a destination may have under way, however busy the node is with other destinations.
 
 This minimum keeps destinations that hang from blocking one that works. Raising it lets each of them hold more
@@ -46,21 +46,21 @@ class Traffic(Struct):
     clock: Clock
     peer_wait_s: Callable[[], float]
     """Gives the node's present peer wait: its position in the cluster times the peer timeout, so 0 on the first."""
-    under_way_us: list[int] = field(default_factory=list)
+    in_flight_us: list[int] = field(default_factory=list)
     """The start times of the attempts that are under way to any destination, oldest first."""
     next_dead_attempt_us: int = 0
     """The latest time for which a retry to any dead destination is scheduled.
 
     The next such retry is scheduled ``DEAD_SPACING_US`` later, so that these retries cannot occupy the node.
     """
-    lacks_memory: Callable[[Sequence[int]], bool] = lambda _under_way_us: False
-    """Says whether memory is too short for more connections. Each destination is then held to ``UNDER_WAY_MIN``."""
+    lacks_memory: Callable[[Sequence[int]], bool] = lambda _in_flight_us: False
+    """Says whether memory is too short for more connections. Each destination is then held to ``IN_FLIGHT_MIN``."""
     files_max: float = math.inf
     """With this many attempts under way, open files are short.
 
-    The node then holds each destination to ``UNDER_WAY_MIN``.
+    The node then holds each destination to ``IN_FLIGHT_MIN``.
     """
 
     @property
-    def under_way(self) -> int:
-        return len(self.under_way_us)
+    def in_flight(self) -> int:
+        return len(self.in_flight_us)

@@ -6,12 +6,12 @@ from itertools import compress, islice
 from typing import Final
 
 from amfast.model.severity import URGENCIES, urgency_of
-from amfast.notify.decision.due import REPEAT, Due
+from amfast.notify.decision.case import REPEAT, Due
 from amfast.runtime.slices import STEP_ITEMS
 
 NEW_AND_CRITICAL: Final = 0
 """The best rank: a critical alert has begun to fire. A part of each rate is reserved for such messages."""
-RESERVES_OF_OLD_NEWS: Final = 1.5
+RESERVES_OF_REPEATS: Final = 1.5
 """Repeats, and the resolutions of alerts that are not critical, leave this many fifths of a rate free.
 
 One fifth is for critical alerts, and the further half is for other new alerts, which a backlog of repeats would
@@ -45,7 +45,7 @@ class News(IntEnum):
     """Alerts have ended before the receiver was notified of them."""
 
 
-def order_in_line(rank: int, since_us: int, *, is_reminder: bool = False) -> tuple[int, float]:
+def queue_order(rank: int, since_us: int, *, is_reminder: bool = False) -> tuple[int, float]:
     """Return the time by which a message is sorted in line, and how many fifths of a rate it has to leave free.
 
     The message has waited since ``since_us``. ``is_reminder`` says that it is only sent because an acknowledgement has
@@ -58,13 +58,13 @@ def order_in_line(rank: int, since_us: int, *, is_reminder: bool = False) -> tup
     if rank >= News.MISSED * URGENCIES:
         return order_us + _LAST_US, 1 if rank == News.MISSED * URGENCIES else RESERVES_OF_LAST
     if rank > News.RESOLVED * URGENCIES:
-        return order_us, RESERVES_OF_OLD_NEWS
+        return order_us, RESERVES_OF_REPEATS
     if rank == NEW_AND_CRITICAL:
         return order_us, 0
     return order_us, 1
 
 
-def is_firing_news(rank: int) -> bool:
+def has_new_firing(rank: int) -> bool:
     """Whether a notification of this rank has an alert that has begun to fire."""
     return rank < News.RESOLVED * URGENCIES
 

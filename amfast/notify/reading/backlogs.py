@@ -18,7 +18,7 @@ async def backlogs(
     One that the service has throttled counts whatever it holds, until it is sent or dropped.
     """
 
-    async def has_unmuted_news(sending: Sending) -> bool:
+    async def has_unmuted_changes(sending: Sending) -> bool:
         news = only(sending.due.alerts, sending.due.newly_firing() | sending.due.reminders)
         for position in range(len(news)):
             if not sending.is_backlog:
@@ -32,7 +32,7 @@ async def backlogs(
     for key, of_key in list(outbox.sending.items()):
         for sending in of_key:
             is_news = sending.is_long_backlog > is_long[key[1:]] if key[1:] in is_long else sending.is_backlog
-            if is_news and await has_unmuted_news(sending):
+            if is_news and await has_unmuted_changes(sending):
                 is_long[key[1:]] = sending.is_long_backlog
             elif sending.is_throttled_backlog:
                 is_long.setdefault(key[1:], False)

@@ -6,17 +6,19 @@ from functools import partial
 from typing import Final
 
 from amfast.dispatch.dispatcher import Dispatcher
-from amfast.dispatch.flush import DetachedGroup, Flush, FlushPipeline
+from amfast.dispatch.flush import DetachedGroup, Flush
 from amfast.dispatch.route import Route
-from amfast.dispatch.snapshots import take_held_snapshot
+from amfast.dispatch.snapshots import take_snapshot
 from amfast.model.duration import format_duration
 from amfast.model.flush_alerts import Alerts
 from amfast.model.news import only
 from amfast.model.notification import ESCALATION_LABEL, Notification, receiver_seen
+from amfast.notify.decision.case import View
+from amfast.notify.fallback.receiver import FOR_LABEL
+from amfast.notify.log.fallback_names import notified_and_owner
 from amfast.notify.log.log_keys import Key
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.sending.delivery import Delivery
-from amfast.notify.sending.fallback import FOR_LABEL, notified_and_owner
 from amfast.notify.sending.storm_draft import ChannelAlert, ChannelGroup
 from amfast.runtime.clock import Clock
 from amfast.runtime.pausing import steps_of
@@ -31,17 +33,19 @@ _MakeNotification = Callable[[], Awaitable[Notification]]
 
 
 async def supposed_notification(
-    dispatcher: Dispatcher, route: Route, delivery: Delivery, flush: Flush, alerts: Alerts
+    dispatcher: Dispatcher, route: Route, delivery: Delivery, flush: Flush
 ) -> Notification:
     """A notification of some alerts as a flush would make it now, so that templates render the same for it."""
     context = delivery.context
     route_labels = flush.route_labels
     if route.options.labels_are_templates:
-        route_labels, _ = await in_steps(dispatcher.render_labels(flush, alerts), context.clock.pause)
+        route_labels, _ = await in_steps(dispatcher.render_labels(flush), context.clock.pause)
     receiver, owner = notified_and_owner(delivery.logged_as or flush.receiver)
     if delivery.logged_as:
         route_labels = {**route_labels, FOR_LABEL: receiver_seen(owner)}
-    if min_age_ns := dispatcher.pipeline_of(route).min_age_ns:
+    if isinstance(pipeline := dispatcher.pipeline_of(route), Pipeline) and (
+        min_age_ns := pipeline.min_age_ns
+    ):
         route_labels = {**route_labels, ESCALATION_LABEL: format_duration(min_age_ns)}
     route_labels = dict(sorted(route_labels.items()))
     return Notification(
@@ -49,7 +53,7 @@ async def supposed_notification(
         flush.group_key,
         flush.group_labels,
         route_labels,
-        alerts,
+        flush.alerts,
         "unknown",
         context.external_url,
         flush.now_ns,
@@ -79,32 +83,34 @@ class GroupsByChannel:
         if (dispatcher := self._dispatcher()) is None:
             return False
         clock = self._clock
+        pipelines = {
+            name: each for name, each in dispatcher.pipelines().items() if isinstance(each, Pipeline)
+        }
         deliveries = {
             receiver: [each for each in pipeline.all_deliveries if _may_notify(each, channel)]
-            for receiver, pipeline in dispatcher.pipelines().items()
-            if isinstance(pipeline, Pipeline)
+            for receiver, pipeline in pipelines.items()
         }
         for group in dispatcher.groups():
             for delivery in deliveries.get(group.rows.receiver, ()):
                 key = delivery.key_of(group.key, group.rows.receiver)
                 if group.rows.is_closed or (key not in waiting and self._chosen.get(key, channel) != channel):
                     continue
-                flush = group.flush_at(clock.now_ns(), 0, DetachedGroup())
-                snapshot, held = await in_steps(take_held_snapshot(group.rows, flush.now_ns), clock.pause)
-                pipeline = dispatcher.pipeline_of(group.route)
-                alerts, listed, unsent = await _counted(pipeline, delivery, flush, snapshot.alerts())
+                snapshot = await in_steps(take_snapshot(group.rows, clock.now_ns()), clock.pause)
+                flush = group.flush_at(snapshot.now_ns, snapshot.alerts(), DetachedGroup())
+                alerts, listed, unsent = await _counted(pipelines[group.rows.receiver], delivery, flush)
                 # The group's real message shows as firing those alerts that ended before they could be notified. The
                 # message that is rendered here does the same, or it would miss the names that a template shows only for
                 # firing alerts.
-                sent = (alerts or unsent).as_firing(delivery.record(flush).owed)
-                notification = partial(supposed_notification, dispatcher, group.route, delivery, flush, sent)
+                sent = (alerts or unsent).as_firing(delivery.record(flush).undelivered)
+                notification = partial(
+                    supposed_notification, dispatcher, group.route, delivery, replace(flush, alerts=sent)
+                )
                 if sent and (
                     key in waiting or await self._channel_of(key, delivery, notification) == channel
                 ):
                     described = _described(alerts, listed), _described(unsent, frozenset())
                     texts = partial(_shown_texts, delivery, notification)
                     await visitor(ChannelGroup(key, flush.receiver, *described, texts))
-                held.clear()
             await clock.pause()
         return dispatcher is self._dispatcher()
 
@@ -132,28 +138,28 @@ async def _shown_texts(delivery: Delivery, make_notification: _MakeNotification)
 
 
 async def _counted(
-    pipeline: FlushPipeline, delivery: Delivery, flush: Flush, alerts: Alerts
+    pipeline: Pipeline, delivery: Delivery, flush: Flush
 ) -> tuple[Alerts, frozenset[int], Alerts]:
     """The alerts of a group that a notice counts, the hashes of those that are ``is_listed``, and the ``unsent`` ones.
 
     An alert that the channel has got as firing counts while it fires, even under a mute, because a silence is no
     recovery. A resolved alert counts only while the channel has yet to hear of its end.
     """
-    context = delivery.context
-    unmuted = alerts
-    for stage in pipeline.stages if isinstance(pipeline, Pipeline) else ():
-        if not (stage.is_by_age or stage.is_idle(flush, unmuted)):
-            unmuted = await stage(flush, unmuted)
+    context, alerts, view = delivery.context, flush.alerts, View(flush, flush.alerts)
+    for stage in pipeline.stages:
+        if stage.is_mute:
+            await stage.run(view)
+    unmuted = view.alerts
     if context.run_out is not None and context.run_out.may_concern(alerts):
         # An alert that has run out while the node could not hear its sender may well fire on.
         alerts = alerts.as_firing(await context.run_out.among(alerts, context.clock))
     record = delivery.record(flush)
-    told, firing = record.told, frozenset(alerts.firing)
-    known = record.owed | (told if delivery.role.send_resolved else told & firing)
+    notified, firing = record.notified, frozenset(alerts.firing)
+    known = record.undelivered | (notified if delivery.role.send_resolved else notified & firing)
     listed = known.intersection(unmuted.hashes)
-    counted = listed | (told & firing)
+    counted = listed | (notified & firing)
     # A fallback and an escalation step get only some alerts of a group, so they count only those that they know of.
-    if not (delivery.role.is_fallback or pipeline.min_age_ns):
+    if not (delivery.role.fallback_for or pipeline.min_age_ns):
         counted |= firing.intersection(unmuted.hashes)
     return only(alerts, counted), listed, only(alerts, firing - counted)
 

@@ -10,21 +10,21 @@ from collections.abc import Set as AbstractSet
 from copy import replace
 from typing import Final, NamedTuple
 
-from amfast._ext.alerts.table import StoredAlert
-from amfast.dispatch.flush import TIMER_RESOLUTION_US, DetachedGroup, Unusual, finished
+from amfast.dispatch.flush import TIMER_RESOLUTION_US, DetachedGroup
 from amfast.dispatch.group import Group
-from amfast.dispatch.snapshots import take_held_snapshot
+from amfast.dispatch.snapshots import take_snapshot
 from amfast.events import Recording
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, Notification
 from amfast.model.unconfirmed import ReportGap
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.escalation.ages import AGES
+from amfast.notify.escalation.group import Escalation, escalation_of
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.log_keys import key_of_readings
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.sending.delivery import DeliveryTarget
-from amfast.notify.view.ages import AGES
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.slices import in_steps
 from amfast.runtime.tracing import CurrentTracer
@@ -69,7 +69,7 @@ class Scope(NamedTuple):
     """How a flush that has begun already, or an extra flush, differs from a regular one."""
 
     only_for: frozenset[int] = frozenset()
-    """See :attr:`amfast.dispatch.flush.Unusual.only_for`."""
+    """See :attr:`amfast.dispatch.flush.Flush.only_for`."""
     alerts: Callable[[], Alerts | None] = lambda: None
     """Gives the alerts that are being delivered, as others may have joined the group since."""
     positions: Sequence[int] | None = None
@@ -155,17 +155,16 @@ class DryRun:
         self._alert_hash = alert_hash
         self._flushes = 0
         self._choose = choose
-        self.escalation = group.escalation
+        self.stage_state = group.stage_state
         self._context = context
         self._alerts: Alerts | None = None
         self._remaining: Alerts
         """The alerts that would be left in the group after the last flush."""
-        self._held: list[StoredAlert] = []
         self._hashes: frozenset[int] | None = None
         self.restored: frozenset[int] = frozenset()
         """The alerts that were read from disk at the start and have not been received since."""
         self.unconfirmed: dict[int, ReportGap] = {}
-        """See :meth:`amfast.notify.view.unconfirmed.RunOut.among`."""
+        """See :meth:`amfast.notify.trust.report_gaps.RunOut.among`."""
         self.maybe_inhibited: frozenset[int] = frozenset()
         """The alerts whose inhibiting alert may not have been received since the start."""
         self.kept_open: set[int] = set()
@@ -175,7 +174,7 @@ class DryRun:
         self._now_ns = clock.now_ns()
         self._clock = ShiftedClock(clock, self._now_ns)
         self._integrations = [_DryIntegration(delivery.integration) for delivery in pipeline.deliveries]
-        deliveries = pipeline.deliveries + (pipeline.fallback.deliveries if pipeline.fallback else ())
+        deliveries = pipeline.all_deliveries
         keys = [delivery.key_of(group.key, group.rows.receiver) for delivery in deliveries]
         keys.append(AGES.entry_key(key_of_readings(group.key, group.rows.receiver)))
         dry_context = replace(
@@ -207,9 +206,8 @@ class DryRun:
             )
             for position in positions
         ]
-        pipeline = Pipeline(real.stages, targets, context, None, real.min_age_ns)
-        for dry, position in zip(pipeline.deliveries, positions, strict=True):
-            dry.stand_ins = real.deliveries[position].stand_ins
+        pipeline = Pipeline(real.muters, targets, context, None, real.min_age_ns)
+        pipeline.extensions = real.extensions
         return pipeline
 
     async def flush(self, at_ns: int, scope: Scope = WHOLE) -> DryFlush:
@@ -219,41 +217,39 @@ class DryRun:
         for integration in self._integrations:
             integration.notification = None
         if self._alerts is None:
-            snapshot, self._held = await in_steps(
-                take_held_snapshot(self._group.rows, self._now_ns), self._clock.pause
-            )
+            snapshot = await in_steps(take_snapshot(self._group.rows, self._now_ns), self._clock.pause)
             chosen: Alerts = snapshot.alerts()
             if self._choose is not None:
                 chosen = await self._choose(chosen, self._pipeline.context.nflog)
             self._alerts = self._remaining = chosen
         alerts = scope.alerts() or self._remaining
-        group = DetachedGroup(self.escalation)
+        group = DetachedGroup(self.stage_state)
         at_us = self._clock.monotonic_us()
         # Wall times are converted to monotonic ones, so a regular time is met only roughly.
         is_extra_flush = (
             self._group.timer.due_after(at_us - TIMER_RESOLUTION_US) > at_us + TIMER_RESOLUTION_US
         )
-        flush = replace(self._group.flush_at(at_ns, at_us, group), is_extra_flush=is_extra_flush)
+        flush = replace(self._group.flush_at(at_ns, alerts, group, at_us), is_extra=is_extra_flush)
         if scope.only_for:
             # Who is passed over depends on the last regular flush, which is worked out from these two times.
             regular_us = self._group.timer.due_after(at_us)
-            flush = replace(
-                flush, unusual=Unusual(only_for=scope.only_for), began_us=at_us, next_us=regular_us
-            )
+            flush = replace(flush, only_for=scope.only_for, began_us=at_us, next_us=regular_us)
         pipeline = self._pipeline
         if scope.positions is not None:
             pipeline = self._pipeline_for(scope.positions, pipeline.context)
-        pending = await finished(await pipeline(flush, alerts))
+        await pipeline(flush)
+        await group.wait_idle()
         is_for_all = not scope.only_for and len(pipeline.deliveries) == len(self._integrations)
         if alerts is self._remaining:  # Those of a flush under way are only a part of the group.
-            self.escalation = group.escalation
+            self.stage_state = group.stage_state
         if is_for_all:
-            self._forget_resolved(alerts, pending)
+            self._forget_resolved(alerts, group.retained)
         watched = self._alerts
         self._flushes += 1
-        if group.escalation.has_young and not group.escalation.has_begun and group.flush_by_us is not None:
+        escalation = escalation_of(group)
+        if escalation.has_young and not escalation.has_begun and group.flush_by_us is not None:
             # The first escalation has asked for its own flush. Until then, others matter only if any mute changes.
-            group.escalation = group.escalation._replace(has_young=False)
+            group.stage_state = {**group.stage_state, Escalation: escalation._replace(has_young=False)}
         elif self._alert_hash is not None and self._flushes > FLUSHES_FOR_ALL:
             watched = _without(watched, self._alert_hash.__ne__)
         notifications = [integration.notification for integration in self._integrations]

@@ -3,11 +3,11 @@
 from typing import Final, Literal, NamedTuple
 
 from amfast.dispatch.group import Group
-from amfast.dispatch.group_state import GroupState
 from amfast.model.flush_alerts import Alerts
-from amfast.notify.decision.due import MORE_FIRING, REPEAT, SOME_RESOLVED
+from amfast.notify.decision.case import MORE_FIRING, REPEAT, SOME_RESOLVED
+from amfast.notify.escalation.group import EscalationGroup
 from amfast.notify.reading.dry_run import FLUSHES_FOR_ALL, WHOLE, Choose, DryNotification, DryRun, Scope
-from amfast.notify.reading.readers import ReceiverReader
+from amfast.notify.reading.readers import ReceiverReader, outgoing_of
 from amfast.runtime.clock import Clock
 
 FLUSHES_MAX: Final = 16 + FLUSHES_FOR_ALL
@@ -79,9 +79,11 @@ class Forecast:
         self._is_flushing = group.is_flushing
         self._scopes = [self._present_scope()] if group.is_flushing else []
         """These are for the flush under way and the next one. All later flushes are regular."""
-        self._scopes.append(Scope(group.only_for(is_under_way=False)))
+        self._scopes.append(Scope(group.next_only_for))
         # Once a group has escalated, no flush is skipped while an alert is too young. Half may be extra flushes.
-        interval_ns = min(group.pager.group_interval_ns, group.route.options.group_interval_ns)
+        interval_ns = group.route.options.group_interval_ns
+        if isinstance(group, EscalationGroup):
+            interval_ns = min(interval_ns, group.primaries.group_interval_ns)
         self._flushes_max = flushes_max + min(2 * pipeline.min_age_ns // interval_ns, _YOUNG_MAX)
         self._flushes: list[_Flushed] = []
         self._earliest_ns: int | None = None
@@ -129,13 +131,13 @@ class Forecast:
         at_ns = self._next_ns
         if at_ns is None or at_ns > _HORIZON_NS:
             return False
-        is_under_way = not self._flushes and self._is_flushing
+        is_in_flight = not self._flushes and self._is_flushing
         scope = self._scopes.pop(0) if self._scopes else WHOLE
         flushed = await self.dry_run.flush(at_ns, scope)
         self._flushes.append(_Flushed(at_ns, flushed.notifications, self._earliest_ns))
         self._earliest_ns = None
         change_ns = flushed.next_change_ns
-        if is_under_way:
+        if is_in_flight:
             self._next_ns = self._due_ns()  # Alerts may have joined since the present flush began.
         elif change_ns is None:
             self._next_ns = None
@@ -157,21 +159,21 @@ class Forecast:
 
     def _present_scope(self) -> Scope:
         group = self._group
-        scope = Scope(group.only_for(is_under_way=True), self._under_way)
-        if group.state is not GroupState.DELIVERING:
+        scope = Scope(group.only_for, self._in_flight)
+        if not group.is_delivering:
             return scope
         outgoing = [
-            delivery.outgoing(delivery.key_of(group.key, group.rows.receiver))
+            outgoing_of(delivery, delivery.key_of(group.key, group.rows.receiver))
             for delivery in self._deliveries
         ]
         return scope._replace(
             positions=[position for position, notification in enumerate(outgoing) if notification is not None]
         )
 
-    def _under_way(self) -> Alerts | None:
+    def _in_flight(self) -> Alerts | None:
         """The alerts of the present flush, if an integration is attempting to deliver them or will retry."""
-        under_way = (delivery.attempts.alerts_under_way(self._group.key) for delivery in self._deliveries)
-        return next((alerts for alerts in under_way if alerts is not None), None)
+        in_flight = (delivery.attempts.alerts_in_flight(self._group.key) for delivery in self._deliveries)
+        return next((alerts for alerts in in_flight if alerts is not None), None)
 
     def _due_ns(self) -> int | None:
         return None if self._due_us is None else self._shift_ns + self._due_us * 1000
@@ -181,7 +183,7 @@ class Forecast:
         if (at_us := self._due_us) is None:
             return None
         target_us = -((self._shift_ns - time_ns) // 1000)
-        watch_us = self._group.watch_after(max(target_us, at_us) - 1, self.dry_run.escalation)
+        watch_us = self._group.next_check_us(max(target_us, at_us) - 1, self.dry_run.stage_state)
         if at_us < target_us:
             period_us = self._group.route.options.group_interval_ns // 1000
             # A group that has put its flush off after a collision keeps the new phase.

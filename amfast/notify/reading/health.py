@@ -20,7 +20,7 @@ class SeenAttempt(NamedTuple):
     """An attempt to notify, with wall times."""
 
     began_at_ns: int
-    is_under_way: bool
+    is_in_flight: bool
     error: str
     """The error of the last attempt that has ended; empty if there was none."""
     next_at_ns: int | None
@@ -84,13 +84,13 @@ def seen_attempt(attempt: Attempt, now_ns: int, now_us: int) -> SeenAttempt | No
     if attempt.began_us is None:
         return None
     zero_ns = now_ns - now_us * 1000  # Monotonic time was 0 at this wall time.
-    is_under_way = attempt.next_us is None and attempt.took_us is None
+    is_in_flight = attempt.next_us is None and attempt.took_us is None
     return SeenAttempt(
         zero_ns + attempt.began_us * 1000,
-        is_under_way,
+        is_in_flight,
         attempt.error,
         None if attempt.next_us is None or attempt.is_abandoned(now_us) else zero_ns + attempt.next_us * 1000,
-        is_under_way or attempt.may_have_arrived,
+        is_in_flight or attempt.may_have_arrived,
         None if attempt.took_us is None else attempt.took_us * 1000,
     )
 

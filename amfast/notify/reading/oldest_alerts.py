@@ -10,14 +10,14 @@ from typing import Final
 
 from msgspec import Struct
 
-from amfast.dispatch.flush import spacing_ns
 from amfast.dispatch.group import Group
 from amfast.model.flush_alerts import Alerts
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.silences import Silences
+from amfast.notify.escalation.ages import Reading, read_readings, write_readings
+from amfast.notify.escalation.group import spacing_ns
 from amfast.notify.log.log_keys import key_of_readings
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.view.ages import Reading, read_readings, write_readings
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS
 

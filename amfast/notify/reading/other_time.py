@@ -5,30 +5,31 @@ and stages, so the usual forecast answers. Only the mutes differ: nothing inhibi
 their windows.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from copy import replace
 from itertools import islice
 from typing import Final
 
-from amfast.dispatch.flush import PagerTimers
+from amfast.dispatch.flush import FlushPipeline
 from amfast.dispatch.route import Route
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
+from amfast.model.mutes_found import NO_MUTES, MutesFound
 from amfast.model.schedule import ScheduleError, schedule_of
 from amfast.model.schedule_exceptions import exceptions_of, planned_windows
 from amfast.model.silence import DAY, REPEAT, WINDOW, Silence
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
 from amfast.mute.intervals import IntervalsByName
-from amfast.notify.pipeline import Pipeline
+from amfast.notify.escalation.group import GroupMaker
+from amfast.notify.pipeline import Pipeline, min_ages_ns
 from amfast.notify.reading.dry_run import stop_watching_peers
 from amfast.notify.reading.forecast import Forecast
 from amfast.notify.reading.readers import ReceiverReader
 from amfast.notify.reading.supposed_group import StandingClock, supposed_group
-from amfast.notify.view.restored_alerts import NOTHING_RESTORED
-from amfast.notify.view.stages import Muters, build_stages
-from amfast.runtime.clock import Clock
+from amfast.notify.stages.stage import Muters
+from amfast.notify.trust.restored_alerts import NOTHING_RESTORED
 
 _SUCCESSOR_DUE_NS: Final = 16 * NS
 """So long after a window has begun, the node may not have made the next one yet."""
@@ -57,23 +58,20 @@ def as_of(silences: Sequence[Silence], at_ns: int, now_ns: int) -> Iterator[Sile
 
 
 class _NoInhibitions:
-    """See :class:`amfast.notify.view.stage.Muter`. Nobody knows which other alerts will fire."""
+    """See :class:`amfast.notify.stages.stage.Muter`. Nobody knows which other alerts will fire."""
 
     def may_mute(self, _alerts: Alerts) -> bool:
         return False
 
-    def muted_at_once(self, *_arguments: object, **_options: object) -> None:
-        """A forecast takes the long way."""
-
-    async def muted(self, _alerts: Alerts, _now_ns: int, *, is_recorded: bool) -> list[int]:  # noqa: ARG002
-        return []
+    async def muted(self, *_arguments: object, **_options: object) -> MutesFound:
+        return NO_MUTES
 
     async def muted_spans(self, _alerts: Alerts, _since_ns: int, _now_ns: int) -> dict[int, Sequence[Span]]:
         return {}
 
 
 class _PlannedSilences:
-    """See :class:`amfast.notify.view.stage.Silencer`. It has the silences that match the one alert of a group."""
+    """See :class:`amfast.notify.stages.stage.Silencer`. It has the silences that match the one alert of a group."""
 
     has_acknowledgements = False
     """Before the first notification, an acknowledgement does the same as any other silence."""
@@ -85,13 +83,10 @@ class _PlannedSilences:
     def may_mute(self, _alerts: Alerts) -> bool:
         return bool(self._silences)
 
-    def muted_at_once(self, *_arguments: object, **_options: object) -> None:
-        """A forecast takes the long way."""
-
-    async def muted(self, alerts: Alerts, now_ns: int, *, is_recorded: bool) -> list[int]:  # noqa: ARG002
+    async def muted(self, alerts: Alerts, now_ns: int, _before: MutesFound, **_options: object) -> MutesFound:
         coming = as_of(self._silences, now_ns, self._today_ns)
         is_muted = any(silence.starts_at_ns <= now_ns for silence in coming)
-        return list(range(len(alerts))) if is_muted else []
+        return MutesFound(list(range(len(alerts)))) if is_muted else NO_MUTES
 
     async def next_change_ns(self, _alerts: Alerts, since_ns: int) -> int | None:
         coming = list(as_of(self._silences, since_ns, self._today_ns))
@@ -120,15 +115,19 @@ async def first_notification_ns(
     labels: Labels,
     route: Route,
     receiver: ReceiverReader,
-    clock: Clock,
     *,
-    pager: PagerTimers,
+    routes: Sequence[Route],
+    pipelines: Mapping[str, FlushPipeline],
     silences: Sequence[Silence],
     intervals: IntervalsByName,
     at_ns: int,
 ) -> int | None:
-    """The second of the first notification of an alert that begins at ``at_ns``; None if none is found."""
+    """The second of the first notification of an alert that begins at ``at_ns``; None if none is found.
+
+    ``routes`` are all that take the alert, and ``pipelines`` those of the active configuration.
+    """
     pipeline = receiver.pipeline
+    clock = pipeline.context.clock
     later_clock = StandingClock(clock, at_ns)
     muters = Muters(_NoInhibitions(), _PlannedSilences(silences, clock.now_ns()), intervals)
     context = replace(
@@ -142,8 +141,11 @@ async def first_notification_ns(
     )
     stop_watching_peers(context)
     integrations = [delivery.integration for delivery in pipeline.deliveries]
-    later_pipeline = Pipeline(build_stages(muters), integrations, context, None, pipeline.min_age_ns)
-    with supposed_group(labels, route, pager, later_pipeline, later_clock) as group:
+    later_pipeline = Pipeline(muters, integrations, context, None, pipeline.min_age_ns)
+    maker = GroupMaker(
+        None, min_ages_ns(pipelines), lambda active, mute: intervals.muting(active, mute, at_ns)
+    )
+    with supposed_group(labels, route, later_pipeline, later_clock, maker, tuple(routes)) as group:
         later_receiver = ReceiverReader(later_pipeline, receiver.name)
         forecast = Forecast(group, later_receiver, later_clock, at_ns, flushes_max=_FLUSHES_MAX)
         first_ns = await forecast.first_firing_ns()

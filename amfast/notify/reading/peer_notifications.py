@@ -18,6 +18,7 @@ from amfast.events import (
 )
 from amfast.matching.matcher import MatcherError, MatcherMode, parse_matcher
 from amfast.notify.log.destination_details import destination_details
+from amfast.notify.log.fallback_names import notified_and_owner
 from amfast.notify.log.log_keys import IntegrationName
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.receiver_data import (
@@ -29,7 +30,6 @@ from amfast.notify.log.receiver_data import (
     listed_in,
 )
 from amfast.notify.log.writer import Writer, writer_of
-from amfast.notify.sending.fallback import notified_and_owner
 from amfast.runtime.slices import batches
 
 EARLY_MAX: Final = 20_000

@@ -9,8 +9,9 @@ from amfast._ext.containers.hash_table import HashTable
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.flush import FlushPipeline
 from amfast.dispatch.group import Group
-from amfast.dispatch.snapshots import take_held_snapshot
-from amfast.notify.health.attempts import UNANSWERED_US
+from amfast.dispatch.snapshots import take_snapshot
+from amfast.notify.escalation.group import Escalation, EscalationGroup, escalation_of
+from amfast.notify.health.attempts import HANG_US
 from amfast.notify.health.failing import Failing
 from amfast.notify.health.failure_log import (
     clock_since_ns,
@@ -19,14 +20,15 @@ from amfast.notify.health.failure_log import (
     logged_outage,
     outage_changes,
 )
+from amfast.notify.log.last_notified_log import notified_before_mute
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import COLLISION_NS
-from amfast.notify.log.told_log import told_before_mute
 from amfast.notify.log.writer import writer_of
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.reading.health import SeenAttempt, seen_attempt
 from amfast.notify.reading.receipts import Receipt, of_present_episodes, receipts_of, with_expired
 from amfast.notify.sending.delivery import Delivery
+from amfast.notify.sending.outgoing import Outgoing
 from amfast.runtime.slices import batches
 
 
@@ -35,13 +37,19 @@ class MessageProgress(NamedTuple):
 
     is_on_its_way: bool
     attempt: SeenAttempt | None
-    owed: frozenset[int]
+    undelivered: frozenset[int]
     """The alerts whose first notification has had to wait, and is not sent yet."""
     is_refused: bool
     """Whether it waits in line because its destination has failed for everybody lately."""
     is_paced: bool
     """Whether it waits for a rate or a pause, or was only throttled."""
     paused_until_ns: int | None
+
+
+def outgoing_of(delivery: Delivery, key: Key) -> Outgoing | None:
+    """The notification that is in progress for a key of the log; None if there is none."""
+    sending = next(iter(delivery.context.outbox.sending.get(key, ())), None)
+    return sending if isinstance(sending, Outgoing) else None
 
 
 class IntegrationReader:
@@ -76,7 +84,7 @@ class IntegrationReader:
         """See :func:`with_expired`."""
         return with_expired(self._delivery, self._key(group_key), hashes)
 
-    def told(
+    def notified(
         self, receipt: Receipt, began_ns: Mapping[int, int], starts_ns: Mapping[int, int]
     ) -> frozenset[int]:
         """See :func:`of_present_episodes`."""
@@ -91,12 +99,16 @@ class IntegrationReader:
         record = self._nflog.record_of(self._key(group_key))
         return bool(record.firing or (or_resolved and record.resolved))
 
-    def told_as_firing(self, group_key: str) -> HashTable:
+    def notified_as_firing(self, group_key: str) -> HashTable:
         """The alerts of a group of which its last word is that they fire."""
         record = self._nflog.record_of(key := self._key(group_key))
-        expired = () if record.entry else told_before_mute(self._nflog, key, self._clock.now_ns()).values()
-        told = chain(record.firing, record.left_out, record.pending, *expired)
-        return HashTable(filterfalse(record.owed.__contains__, told) if record.owed else told)
+        expired = (
+            () if record.entry else notified_before_mute(self._nflog, key, self._clock.now_ns()).values()
+        )
+        notified = chain(record.firing, record.left_out, record.pending, *expired)
+        return HashTable(
+            filterfalse(record.undelivered.__contains__, notified) if record.undelivered else notified
+        )
 
     def logged_ns(self, group_key: str) -> int:
         """When a group's last message was logged; 0 if the log has none."""
@@ -111,9 +123,9 @@ class IntegrationReader:
         outage = logged_outage(self._nflog, self._key(group_key))
         return since_ns if outage is None else min(since_ns, outage.since_ns)
 
-    def owed(self, group_key: str) -> frozenset[int]:
+    def undelivered(self, group_key: str) -> frozenset[int]:
         """The alerts whose first notification has had to wait, and is not sent yet."""
-        return self._nflog.record_of(self._key(group_key)).owed
+        return self._nflog.record_of(self._key(group_key)).undelivered
 
     # What waits or fails
 
@@ -135,8 +147,8 @@ class IntegrationReader:
     def progress(self, group_key: str) -> MessageProgress:
         key = self._key(group_key)
         now_ns, now_us = self._clock.now_ns(), self._clock.monotonic_us()
-        outgoing = self._delivery.outgoing(key)
-        queue = outgoing.queue if outgoing is not None and outgoing.is_in_line else None
+        outgoing = outgoing_of(self._delivery, key)
+        queue = outgoing.queue if outgoing is not None and outgoing.awaits_permit else None
         paused_us = 0 if queue is None else queue.paused_until_us - now_us
         attempt = self._delivery.attempts.of(group_key)
         seen = seen_attempt(attempt, now_ns, now_us) if attempt and not attempt.is_abandoned(now_us) else None
@@ -147,7 +159,7 @@ class IntegrationReader:
         return MessageProgress(
             is_on_its_way=outgoing is not None or attempt is not None,
             attempt=None if is_throttled else seen,
-            owed=self._nflog.record_of(key).owed,
+            undelivered=self._nflog.record_of(key).undelivered,
             is_refused=queue is not None and queue.is_dead,
             is_paced=is_throttled or (queue is not None and not queue.is_dead),
             paused_until_ns=now_ns + paused_us * 1000 if paused_us > 0 else None,
@@ -155,7 +167,7 @@ class IntegrationReader:
 
     def is_queued(self, group: Group) -> bool:
         """Whether this node's notification of a group waits for a rate limit, which is no failure."""
-        outgoing = self._delivery.outgoing(self._key(group.key)) if group.is_flushing else None
+        outgoing = outgoing_of(self._delivery, self._key(group.key)) if group.is_flushing else None
         if outgoing is None or not outgoing.is_only_queued:
             return False
         # A peer or an earlier process may have been throttled for longer than this one.
@@ -174,8 +186,8 @@ class IntegrationReader:
         if attempt is not None and attempt.began_us is not None:
             has_hung = group.has_failed and not attempt.is_queued(now_us)
             return attempt.trouble(now_us) or ("no answer" if has_hung else "")
-        outgoing, waiting = delivery.outgoing(key), delivery.context.outbox.waiting.get(key)
-        is_held = outgoing and outgoing.is_in_line and waiting and now_us - waiting.since_us >= UNANSWERED_US
+        outgoing, waiting = outgoing_of(delivery, key), delivery.context.outbox.places.get(key)
+        is_held = outgoing and outgoing.awaits_permit and waiting and now_us - waiting.since_us >= HANG_US
         # An integration remembers only a few failing groups, so the error of another one has to do.
         if (group.has_failed or is_held) and (latest := delivery.attempts.overdue(now_us)):
             return latest.trouble(now_us)
@@ -215,9 +227,9 @@ class ReceiverReader:
 
     def __init__(self, pipeline: FlushPipeline, name: str) -> None:
         self.name = name
-        self.min_age_ns = pipeline.min_age_ns
+        self.min_age_ns = pipeline.min_age_ns if isinstance(pipeline, Pipeline) else 0
         self.integrations: list[IntegrationReader] = []
-        self.stand_ins: list[IntegrationReader] = []
+        self.fallbacks: list[IntegrationReader] = []
         """The integrations of its fallback."""
         self.fallback, self.fallback_after_ns = "", 0
         if not isinstance(pipeline, Pipeline):
@@ -227,7 +239,7 @@ class ReceiverReader:
         self.integrations = [IntegrationReader(delivery, name, name) for delivery in pipeline.deliveries]
         if (fallback := pipeline.fallback) is not None:
             self.fallback, self.fallback_after_ns = fallback.settings.receiver, fallback.settings.after_ns
-            self.stand_ins = [IntegrationReader(each, name, self.fallback) for each in fallback.deliveries]
+            self.fallbacks = [IntegrationReader(each, name, self.fallback) for each in fallback.deliveries]
 
     @property
     def fails_or_throttles(self) -> bool:
@@ -239,11 +251,19 @@ class ReceiverReader:
             return None
         return group.due_us + int(group.timer.postponement_s(self.pipeline.context.nflog.has_collision) * 1e6)
 
+    def escalation(self, group: Group) -> Escalation:
+        return escalation_of(group)
+
+    def has_alternates(self, group: Group) -> bool:
+        """Whether other routes take a group's alerts to an escalation receiver at other hours."""
+        return isinstance(group, EscalationGroup) and bool(group.primaries.hours.alternates)
+
     def is_fallback_in_use(self, group_key: str) -> bool:
         """Whether the fallback is in charge of a group, or is still owed a message of it."""
         fallback = self.pipeline.fallback
-        return (fallback is not None and fallback.stands_in(group_key)) or any(
-            stand_in.has_any(group_key) or stand_in.progress(group_key).owed for stand_in in self.stand_ins
+        return (fallback is not None and fallback.is_in_charge(group_key)) or any(
+            fallback.has_any(group_key) or fallback.progress(group_key).undelivered
+            for fallback in self.fallbacks
         )
 
     def fallback_times_ns(self, group_key: str, flush_ns: int | None) -> tuple[int | None, int | None]:
@@ -258,15 +278,19 @@ class ReceiverReader:
         if fallback is None or not clocks_ns:
             return None, None
         since_ns = min(clock_ns for _, clock_ns in clocks_ns)
-        due_ns = min(fallback.clock.due_ns(*times_ns) for times_ns in clocks_ns)
+        after_ns = fallback.settings.after_ns
+        due_ns = min(
+            fallback.due_ns(failing_ns, clock_ns + after_ns - failing_ns)
+            for failing_ns, clock_ns in clocks_ns
+        )
         if flush_ns and due_ns <= context.clock.now_ns():
-            due_ns = fallback.clock.due_ns(flush_ns, since_ns)
+            due_ns = fallback.due_ns(flush_ns, since_ns + after_ns - flush_ns)
         return since_ns, due_ns
 
 
 def starts_after(group: Group, after_ns: int, now_ns: int) -> Generator[None, None, dict[int, int]]:
     """Find in steps, by hash, those starts that the senders of a group's alerts name which are after a time."""
-    snapshot, _held = yield from take_held_snapshot(group.rows, now_ns)
+    snapshot = yield from take_snapshot(group.rows, now_ns)
     alerts = snapshot.alerts()
     alerts = alerts.without(alerts.begun_before(after_ns + 1))
     starts_ns: dict[int, int] = {}
@@ -290,5 +314,5 @@ def deliveries_state(dispatcher: Dispatcher) -> tuple[int, int, int]:
             failed += delivery.attempts.failing_count
             if delivery.failing(receiver):
                 # In an outage that the log has already, a further group is undelivered as soon as it is flushed.
-                flushing = dispatcher.flushes_under_way()
+                flushing = dispatcher.flushes_in_progress()
     return failed, logged, flushing

@@ -11,10 +11,10 @@ from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
+from amfast.notify.log.last_notified_log import notified_before_mute
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.receiver_data import ALL_LISTED_AT, NO_RESOLUTIONS, WARNING, WAS_CUT, listed_in
-from amfast.notify.log.told_log import told_before_mute
 from amfast.notify.log.writer import writer_of
 from amfast.notify.sending.delivery import Delivery
 
@@ -74,7 +74,7 @@ def receipts_of(delivery: Delivery, key: Key, hashes: Iterable[int]) -> list[Rec
             others = others.difference(*by_time.values())
     if others:
         left_out = (others & record.left_out) | (others & record.pending)
-        sure = left_out - record.owed - record.maybe_fired
+        sure = left_out - record.undelivered - record.maybe_fired
         perhaps = (left_out | (others & record.maybe_fired)) - sure
         receipts += Receipt(sure, True), Receipt(perhaps, True, is_sure=False)
     if record.pending:
@@ -87,8 +87,8 @@ def with_expired(delivery: Delivery, key: Key, hashes: Iterable[int]) -> list[Re
     hashes = frozenset(hashes)
     receipts = receipts_of(delivery, key, hashes)
     context = delivery.context
-    for writer, told in told_before_mute(context.nflog, key, context.clock.now_ns()).items():
-        if alerts := (told & hashes).difference(*(each.alerts for each in receipts if each.at_ns)):
+    for writer, notified in notified_before_mute(context.nflog, key, context.clock.now_ns()).items():
+        if alerts := (notified & hashes).difference(*(each.alerts for each in receipts if each.at_ns)):
             receipts = [each._replace(alerts=each.alerts - alerts) for each in receipts]
             receipts.append(Receipt(alerts, True, writer.at_ns, SentMessage(*writer, False, "", None)))
     return [receipt for receipt in receipts if receipt.alerts]

@@ -5,14 +5,14 @@ from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import contextmanager
 
 from amfast.alerts.store import AlertStore
-from amfast.dispatch.flush import Flush, PagerTimers
+from amfast.dispatch.dispatcher import MakeGroup, plain_group
+from amfast.dispatch.flush import Flush
 from amfast.dispatch.flush_timers import FlushTimers
 from amfast.dispatch.group import Group, GroupContext, GroupRoute
 from amfast.dispatch.group_details import GroupDetails
-from amfast.dispatch.group_timer import GroupTiming
+from amfast.dispatch.group_timer import GroupTiming, RouteTiming
 from amfast.dispatch.route import Route
 from amfast.events import Recording
-from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS
 from amfast.notify.pipeline import Pipeline
@@ -31,7 +31,12 @@ class StandingClock(ShiftedClock):
 
 @contextmanager
 def supposed_group(
-    labels: Labels, route: Route, pager: PagerTimers, pipeline: Pipeline, clock: StandingClock
+    labels: Labels,
+    route: Route,
+    pipeline: Pipeline,
+    clock: StandingClock,
+    make_group: MakeGroup = plain_group,
+    routes: tuple[Route, ...] = (),
 ) -> Iterator[Group]:
     """A group that has just got its first alert, and has set the time of its first flush. It never flushes."""
     store = AlertStore(
@@ -43,8 +48,11 @@ def supposed_group(
     )
     places = store.places
     timers = FlushTimers(clock, 1)
-    group = Group(
-        _group_route(route, pipeline, store, timers, clock), route.group_values(labels), clock.now_ns(), pager
+    group = make_group(
+        _group_route(route, pipeline, store, timers, clock),
+        route.group_values(labels),
+        clock.now_ns(),
+        routes,
     )
     try:
         group.start(clock.now_ns(), clock.monotonic_us())
@@ -74,24 +82,14 @@ def _group_route(
         collided_us=lambda: 0,
         not_before_us=0,
     )
-    context = GroupContext(
-        clock,
-        timing,
-        timers,
-        timers,
-        timers,
-        NO_LOG,
-        lambda _group: None,
-        _unrendered,
-        Recording(),
-        store.arrivals,
-    )
+    context = GroupContext(NO_LOG, lambda _group: None, _unrendered, Recording(), store.arrivals)
     details = GroupDetails(route, clock, _unrendered)
+    route_timing = RouteTiming(timing, route.options.group_interval_ns // 1000)
     return GroupRoute(
-        route, pipeline, store.places, details, context, route.options.group_interval_ns // 1000
+        route, pipeline, clock, route_timing, lambda _alert: False, store.places, details, context
     )
 
 
-def _unrendered(flush: Flush, _alerts: Alerts) -> Generator[None, None, tuple[Labels, Sequence[str]]]:
+def _unrendered(flush: Flush) -> Generator[None, None, tuple[Labels, Sequence[str]]]:
     yield
     return flush.route_labels, ()

@@ -1,15 +1,17 @@
 """Says how long a message waits after a failed attempt, before it lines up again."""
 
+from random import Random
 from typing import Final
+
+from msgspec import Struct
 
 from amfast.config.receivers.common import block_of
 from amfast.model.notification import NotifyError
-from amfast.notify.decision.due import Due
-from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.decision.case import Due
 from amfast.notify.queue.destination_queue import DestinationQueue
 from amfast.notify.queue.limits import PAUSE_MAX_S, PAUSE_MIN_S
-from amfast.notify.queue.line import Ticket
-from amfast.notify.sending.progress import FlushWait
+from amfast.notify.queue.tickets import Ticket
+from amfast.notify.queue.traffic import Traffic
 
 FIRST_BACKOFF_S: Final = 0.5
 """The back-off after a message's first failed attempt, as in Alertmanager.
@@ -56,49 +58,69 @@ because that could deliver a copy. A higher value risks more such copies.
 """
 
 
-def back_off(
-    wait: FlushWait,
-    error: NotifyError,
-    attempts: int,
-    due: Due,
-    ticket: Ticket,
-    queue: DestinationQueue,
-    context: DeliveryContext,
-) -> None:
-    """Note in ``wait`` when a message may line up again after a failed attempt. It has made ``attempts`` so far.
+class BackOff(Struct, eq=False):
+    """The delay before a notification's next attempt. As in Alertmanager, each flush starts with a new one."""
 
-    An ordinary error gives an exponential back-off. So does a 429 that pauses only this message. If a 429 pauses the
-    whole destination, the queue keeps that pause, and the message usually needs no back-off of its own.
+    not_before_us: int = 0
+    """The end of the back-off or of a new peer wait. The message's next ticket does not stand in line before then."""
+    throttled_after_pause: int = 0
+    """How many 429s the message has got since it was first throttled right after a pause, including that one.
 
-    A back-off counts from the start of the attempt, as in Alertmanager before 0.35, which retries sooner than
-    later versions. A time that the service names counts from now.
+    The service should have had capacity after the pause, so it may be throttling this message alone.
     """
-    now_us = context.clock.monotonic_us()
-    jitter = 1 - BACKOFF_JITTER + 2 * BACKOFF_JITTER * context.random.random()
-    took_us = now_us - ticket.began_us
-    growths = attempts - wait.attempts_in_outage - 1
-    wait.is_throttled_retry = False
-    if not error.is_too_many:
-        wait_s = max(_back_off_s(growths) * jitter - took_us / 1e6, _asked_s(error))
-        wait.may_probe = _shows_outage(error, took_us)
-    elif _is_throttled_without_pause(error, ticket):
-        wait.is_throttled_retry = not block_of(due.case.role.kind).is_retried_on_429
-        if ticket.is_urgent:
-            growths = min(growths, _URGENT_GROWTHS_MAX if wait.is_throttled_retry else _THROTTLED_GROWTHS_MAX)
-        wait_s = max(_back_off_s(growths) * jitter - took_us / 1e6, 0)
-        if error.after_s and (wait.is_throttled_retry or not due.newly_firing()):
-            # The service names the same time to all nodes. Each adds its peer wait, or they would send together.
-            wait_s = max(wait_s, _asked_s(error) + context.cluster_wait_s())
-    elif wait.throttled_after_pause or ticket.was_first_after_pause:
-        # This message was throttled even right after a pause, so the service may object to it alone. It backs off
-        # beyond the next pause, so that another message gets the first permit then.
-        wait.throttled_after_pause += 1
-        growths_max = _URGENT_GROWTHS_MAX if ticket.is_urgent else _GROWTHS_MAX
-        wait_s = _back_off_s(min(wait.throttled_after_pause, growths_max)) * jitter
-        wait_s += max(queue.paused_until_us - now_us, 0) / 1e6
-    else:
-        wait_s = PAUSE_MIN_S if attempts > 1 and queue.paused_until_us <= now_us else 0
-    wait.not_before_us = now_us + int(wait_s * 1e6)
+    attempts_in_outage: int = 0
+    """How many attempts the message had made when an outage ended. They no longer lengthen its back-off."""
+    is_throttled_retry: bool = False
+    """Whether the next attempt is a retry after a 429, where Alertmanager would wait for the next flush instead."""
+    may_probe: bool = False
+    """Whether the queue may cut the message's back-off short, to learn whether the destination works again."""
+
+    def after(
+        self,
+        error: NotifyError,
+        attempts: int,
+        due: Due,
+        ticket: Ticket,
+        queue: DestinationQueue,
+        traffic: Traffic,
+        random: Random,
+    ) -> None:
+        """Set the delay after a failed attempt. The notification has had ``attempts`` so far.
+
+        An ordinary error gives an exponential back-off. So does a 429 that pauses only this message. If a 429 pauses
+        the whole destination, the queue keeps that pause, and the message usually needs no back-off of its own.
+
+        A back-off counts from the start of the attempt, as in Alertmanager before 0.35, which retries sooner than
+        later versions. A time that the service names counts from now.
+        """
+        now_us = traffic.clock.monotonic_us()
+        jitter = 1 - BACKOFF_JITTER + 2 * BACKOFF_JITTER * random.random()
+        took_us = now_us - ticket.began_us
+        growths = attempts - self.attempts_in_outage - 1
+        self.is_throttled_retry = False
+        if not error.is_too_many:
+            wait_s = max(_back_off_s(growths) * jitter - took_us / 1e6, _asked_s(error))
+            self.may_probe = _shows_outage(error, took_us)
+        elif _is_throttled_without_pause(error, ticket):
+            self.is_throttled_retry = not block_of(due.case.role.kind).is_retried_on_429
+            if ticket.is_urgent:
+                growths = min(
+                    growths, _URGENT_GROWTHS_MAX if self.is_throttled_retry else _THROTTLED_GROWTHS_MAX
+                )
+            wait_s = max(_back_off_s(growths) * jitter - took_us / 1e6, 0)
+            if error.after_s and (self.is_throttled_retry or not due.newly_firing()):
+                # The service names the same time to all nodes. Each adds its peer wait, or they would send together.
+                wait_s = max(wait_s, _asked_s(error) + traffic.peer_wait_s())
+        elif self.throttled_after_pause or ticket.was_first_after_pause:
+            # This message was throttled even right after a pause, so the service may object to it alone. It backs off
+            # beyond the next pause, so that another message gets the first permit then.
+            self.throttled_after_pause += 1
+            growths_max = _URGENT_GROWTHS_MAX if ticket.is_urgent else _GROWTHS_MAX
+            wait_s = _back_off_s(min(self.throttled_after_pause, growths_max)) * jitter
+            wait_s += max(queue.paused_until_us - now_us, 0) / 1e6
+        else:
+            wait_s = PAUSE_MIN_S if attempts > 1 and queue.paused_until_us <= now_us else 0
+        self.not_before_us = now_us + int(wait_s * 1e6)
 
 
 def follows_pause(error: NotifyError, ticket: Ticket, queue: DestinationQueue) -> bool:

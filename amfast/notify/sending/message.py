@@ -4,13 +4,10 @@ from collections.abc import Mapping
 from operator import attrgetter
 from typing import Final
 
-from amfast.dispatch.flush import Flush
 from amfast.model.notification import Need, Notification
-from amfast.notify.decision.case import Case
-from amfast.notify.decision.due import FIRST, Due
-from amfast.notify.decision.terms import new_episodes, old_resolutions, relapses, reminders
+from amfast.notify.decision.case import FIRST, Due
+from amfast.notify.decision.terms import old_resolutions
 from amfast.notify.log.receiver_data import (
-    ACKNOWLEDGED_AT,
     ALL_LISTED_AT,
     ENDED,
     KEY_SUFFIX,
@@ -61,7 +58,7 @@ def build_notification(due: Due, external_url: str) -> Notification:
     if due.reminders:
         known_firing = tuple(frozenset(known_firing) - due.reminders)
     # The arguments are passed by position, because with keywords this frequent call takes twice as long.
-    return Notification(
+    notification = Notification(
         flush.receiver,
         flush.group_key + _key_suffix_of(due),
         flush.group_labels,
@@ -74,10 +71,13 @@ def build_notification(due: Due, external_url: str) -> Notification:
         known_firing,
         known_resolved,
         due.is_repeat_due,
-        _must_be_noticed(flush, due),
-        _needs(case, due),
+        False,
+        dict.fromkeys(case.missed, Need.MISSED) if case.missed else {},
         flush.aggregation,
     )
+    for extension in case.view.extensions:
+        extension.annotate(notification, due)
+    return notification
 
 
 def renewed_notification(sent: Notification, before: Due, due: Due) -> Notification:
@@ -110,36 +110,6 @@ def kept_texts(receiver_data: bytes) -> dict[str, str]:
     return {name: text for name, text in texts_in(receiver_data).items() if name not in NOTES}
 
 
-def _needs(case: Case, due: Due) -> dict[int, Need]:
-    """Say by hash how much attention each alert needs, so that a message that is too long keeps those that matter.
-
-    A firing alert that nobody has answered yet, which is the usual case, is not listed.
-    """
-    needs = dict.fromkeys(case.missed, Need.MISSED) if case.missed else {}
-    if due.reminders and (newly_firing := due.newly_firing()):
-        needs |= dict.fromkeys(due.reminders.intersection(due.firing) - newly_firing, Need.REMINDED)
-    if case.firsts:
-        needs_by_first = [_still_known(case.of(first)) for first in case.firsts]
-        for alert_hash in set(needs_by_first[0]).intersection(*needs_by_first[1:]):
-            needs[alert_hash] = min(of_first[alert_hash] for of_first in needs_by_first)
-    if case.flush.unusual.acknowledged is not None:
-        needs |= dict.fromkeys(case.flush.unusual.acknowledged.firing, Need.ACKNOWLEDGED)
-        needs |= dict.fromkeys(relapses(case), Need.RELAPSED)
-    return needs
-
-
-def _still_known(first: Case) -> dict[int, Need]:
-    """For a message to a fallback, find the firing alerts that reached the original integration before it failed.
-
-    ``first`` describes the original integration. Somebody already knows of these alerts, so they are less important if
-    the message has to be shortened.
-    """
-    paged = frozenset(first.alerts.firing).intersection(first.record.firing)
-    paged -= new_episodes(first, first.alerts)
-    reminded = paged & reminders(first.flush, first.record.at_ns)
-    return dict.fromkeys(paged, Need.PAGED) | dict.fromkeys(reminded, Need.REMINDED)
-
-
 def _key_suffix_of(due: Due) -> str:
     """The text that a message appends to its group key.
 
@@ -159,12 +129,11 @@ def texts_to_log(due: Due, record: Record, notification: Notification) -> Mappin
     """
     case = due.case
     flush, send_resolved = case.flush, case.role.send_resolved
-    acknowledged = flush.unusual.acknowledged
     texts = notification.kept
     if notification.listed is not None and due.entry is not None:
         texts = {**texts, ALL_LISTED_AT: str(all_listed_ns(due.entry)), **listed_text(notification.listed)}
-    if acknowledged is not None and not acknowledged.firing.isdisjoint(due.firing):
-        texts = {**texts, ACKNOWLEDGED_AT: str(flush.now_ns)}
+    for extension in case.view.extensions:
+        texts = {**texts, **extension.entry_texts(due)}
     if key_suffix := notification.group_key.removeprefix(flush.group_key):
         texts = {**texts, KEY_SUFFIX: key_suffix}
     if send_resolved and len(due.sent_alerts) < len(case.alerts):
@@ -173,26 +142,13 @@ def texts_to_log(due: Due, record: Record, notification: Notification) -> Mappin
         texts = {**texts, NO_RESOLUTIONS: "1"}
     if case.missed:
         texts = {**texts, ENDED: "", **listed_text(case.missed, ENDED)}
-    if due.resolved and (unheard := frozenset(due.resolved) - record.told_or_owed):
+    if due.resolved and (unheard := frozenset(due.resolved) - record.notified_or_due):
         texts = {**texts, UNHEARD: "", **listed_text(unheard, UNHEARD)}
     if notification.is_cut:
         texts = {**texts, WAS_CUT: "true"}
     if notification.trouble:
         texts = {**texts, WARNING: notification.trouble[:WARNING_CHARS_MAX]}
     return texts
-
-
-def _must_be_noticed(flush: Flush, due: Due) -> bool:
-    """Whether a message pages somebody on call, so that a chat must post it, and not silently edit an earlier one.
-
-    That is so if an acknowledgement has ended, or if a new alert escalates, goes to a fallback or joins acknowledged
-    alerts.
-    """
-    if due.reminders:
-        return True
-    unusual = flush.unusual
-    has_acknowledged = unusual.acknowledged is not None and unusual.acknowledged.hashes
-    return bool((flush.is_escalation or unusual.fallback_for or has_acknowledged) and due.newly_firing())
 
 
 def carried_receiver_data(due: Due) -> bytes:

@@ -12,7 +12,7 @@ from amfast.model.errors import drop_frames
 from amfast.model.notification import ANSWER_S, Integration, Notification, NotifyError
 from amfast.model.pace import Destination
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.queue.line import Ticket
+from amfast.notify.queue.tickets import Ticket
 
 _ANSWER_S: Final = 10.0
 """A service gets this long to answer a notice.
@@ -33,12 +33,12 @@ async def attempt_notice(
     The notification has the notice, and the alerts by which templates choose the channel.
     """
     outbox = context.outbox
-    queue = outbox.queue(destination)
+    queue = outbox.queues.of(destination)
     failure: NotifyError | None = NotifyError("no answer", retry=True, is_unanswered=True)
     ANSWER_S.set(_ANSWER_S)
     try:
         if destination.shared or queue.rates(destination.pace):
-            await outbox.report_attempt(destination)
+            await outbox.queues.report_attempt(destination)
         async with asyncio.timeout(_ANSWER_S):
             await integration.notify(notification)
         failure = None
@@ -56,7 +56,7 @@ async def attempt_notice(
                 queue.confirm(ticket)  # The notice may have arrived, and no retry will reuse its permit.
             if failure.is_too_many:
                 queue.on_failed(failure, ticket)
-        outbox.report_use(destination, is_delivered=failure is None and not ticket.claim.is_reply)
+        outbox.queues.report_use(destination, is_delivered=failure is None and not ticket.claim.is_reply)
     _record(context, integration, notification, failure)
     return failure
 

@@ -21,10 +21,9 @@ from copy import replace
 from typing import Final
 
 from amfast.config.receivers.common import block_of
-from amfast.dispatch.flush import Flush
 from amfast.model.notification import Integration, Notification
-from amfast.notify.decision.due import Due
-from amfast.notify.decision.rules import Fate
+from amfast.notify.decision.case import Due, View
+from amfast.notify.decision.rules import Outcome
 from amfast.notify.decision.terms import covers
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.log.record import Partial
@@ -52,16 +51,16 @@ class PartialMail:
         self.left_out = _NOBODY
         """The recipients whom the present attempt skips, as they got an earlier version of the mail in this flush."""
 
-    def recall(self, earlier: Partial, flush: Flush, notification: Notification) -> None:
+    def recall(self, earlier: Partial, view: View, notification: Notification) -> None:
         """Before an attempt, skip the recipients of an ``earlier`` mail if the notification has no news for them."""
         clock = self._context.clock
-        if covers(earlier, flush, notification.alerts):
+        if covers(earlier, view, notification.alerts):
             notification.done.update(earlier.recipients)
         elif self._may_leave_out:
             # The same alerts can become news between two retries, as when their acknowledgement ends. The recipients
             # whom an earlier attempt has reached then no longer count as done.
             notification.done.difference_update(earlier.recipients)
-        flushed_ago_us = clock.monotonic_us() - flush.began_us
+        flushed_ago_us = clock.monotonic_us() - view.flush.began_us
         sent_ago_us = (clock.now_ns() - earlier.at_ns) // 1000
         if self._may_leave_out and sent_ago_us <= flushed_ago_us + _SAME_FLUSH_US:
             self._mailed |= earlier.recipients
@@ -75,7 +74,9 @@ class PartialMail:
         """After an attempt that has not reached all recipients, note in the record which of them have the mail."""
         notification.done -= self.left_out
         if notification.done:
-            self._context.outbox.settle(replace(due, reached=frozenset(notification.done)), Fate.REACHED_SOME)
+            self._context.outbox.settle(
+                replace(due, reached=frozenset(notification.done)), Outcome.REACHED_SOME
+            )
 
     def stop_leaving_out(self, notification: Notification) -> bool:
         """After a successful attempt, return whether one more is needed for the recipients who were left out.

@@ -17,12 +17,12 @@ from msgspec import Struct
 from amfast.model.notice import Notice
 from amfast.model.notification import Notification
 from amfast.model.pace import Destination
-from amfast.notify.queue.line import LineClaim, Ticket
+from amfast.notify.queue.tickets import QueueClaim, Ticket
 from amfast.notify.queue.urgency import RESERVES_OF_LAST
 from amfast.notify.sending.delivery import Delivery
 from amfast.notify.sending.notices import attempt_notice
 from amfast.notify.sending.outbox import Outbox
-from amfast.notify.sending.progress import claim_of_notice
+from amfast.notify.sending.place import claim_of_notice
 
 GIVEN_UP_US: Final = 60_000_000
 """A reply is given up this long after the event that it reports, because by then the channel has moved on."""
@@ -102,10 +102,10 @@ async def _keep_trying(unsent: list[Reply], since_us: int) -> str:
     while (left_s := (until_us - context.clock.monotonic_us()) / 1e6) > 0:
         wait_s = _POLL_S
         if reply.is_critical:
-            ticket = await _wait_in_line(context.outbox, destination, since_us, left_s)
+            ticket = await _wait_in_queue(context.outbox, destination, since_us, left_s)
         else:
-            ticket = Ticket(destination.pace, RESERVES_OF_LAST, LineClaim(is_reply=True))
-            context.outbox.queue(destination).begin_at_once(ticket)
+            ticket = Ticket(destination.pace, RESERVES_OF_LAST, QueueClaim(is_reply=True))
+            context.outbox.queues.of(destination).try_begin(ticket)
         if ticket.began_us:
             notification = _joined(unsent)
             error = await attempt_notice(context, delivery.integration, destination, ticket, notification)
@@ -124,12 +124,12 @@ async def _keep_trying(unsent: list[Reply], since_us: int) -> str:
     return trouble
 
 
-async def _wait_in_line(outbox: Outbox, destination: Destination, since_us: int, seconds: float) -> Ticket:
+async def _wait_in_queue(outbox: Outbox, destination: Destination, since_us: int, seconds: float) -> Ticket:
     """Wait for a permit for at most some seconds. The ticket has a ``began_us`` if it has got one."""
     claim = claim_of_notice(since_us, is_reply=True)
     ticket = Ticket(destination.pace._replace(lends_reserve=False), claim=claim)
-    queue = outbox.queue(destination)
-    limit = outbox.traffic.clock.call_later(seconds, lambda: queue.wake(ticket))
+    queue = outbox.queues.of(destination)
+    limit = outbox.queues.traffic.clock.call_later(seconds, lambda: queue.wake(ticket))
     try:
         await queue.wait_for_permit(ticket, 0)
     finally:

@@ -22,7 +22,7 @@ from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US
 from amfast.model.notice import Notice
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Destination, Rate
-from amfast.notify.decision.due import Due
+from amfast.notify.decision.case import Due
 from amfast.notify.decision.storms import is_long_over
 from amfast.notify.log import storm_log
 from amfast.notify.log.facts import Fact
@@ -30,11 +30,12 @@ from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.storm_log import news_digest
 from amfast.notify.queue.destination_queue import DestinationQueue
-from amfast.notify.queue.line import Ticket
+from amfast.notify.queue.queues import DAY_US
 from amfast.notify.queue.rate_period import RESERVED_PART, capacity_beside
+from amfast.notify.queue.tickets import Ticket
 from amfast.notify.queue.urgency import News, news_of
-from amfast.notify.sending.outbox import DAY_US, Outbox
-from amfast.notify.sending.progress import claim_of_notice
+from amfast.notify.sending.outbox import Outbox
+from amfast.notify.sending.place import claim_of_notice
 from amfast.notify.sending.storm_draft import ChannelGroups, NoticeDraft, waiting_news
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.rounds import UNTIL_WOKEN, Rounds
@@ -87,7 +88,7 @@ class WatchedMessage(Protocol):
     ticket: Ticket
 
     @property
-    def is_in_line(self) -> bool: ...
+    def awaits_permit(self) -> bool: ...
 
     def refresh_in_place(self) -> None: ...
 
@@ -155,10 +156,10 @@ class StormWatcher:
         self._entry: Fact[storm_log.LoggedNotice] | None = None
         """The notification log's entry for the last notice that any node has sent to this channel.
 
-        Two fields are read from it: ``_told``, the hashes of the alerts that notices have named (:func:`news_digest`),
-        and ``_noticed_us``, when the notice was sent.
+        Two fields are read from it: ``_notified``, the hashes of the alerts that notices have named
+        (:func:`news_digest`), and ``_noticed_us``, when the notice was sent.
         """
-        self._told: frozenset[int] = frozenset()
+        self._notified: frozenset[int] = frozenset()
         self._noticed_us = 0
         self._untellable: set[int] = set()
         """The hashes (:func:`news_digest`) of the waiting alerts that the last draft of a notice could not name, as
@@ -175,7 +176,7 @@ class StormWatcher:
 
     @property
     def _queue(self) -> DestinationQueue:
-        return self._outbox.queue(self._destination)
+        return self._outbox.queues.of(self._destination)
 
     # What the messages call
 
@@ -198,11 +199,11 @@ class StormWatcher:
         self._set_aside[message] = None
         return now_us + DAY_US
 
-    def leave(self, message: WatchedMessage, *, is_taken_over: bool) -> None:
-        """Stop watching a message. ``is_taken_over`` says that a later flush of its group will send it instead."""
+    def leave(self, message: WatchedMessage, *, comes_back: bool) -> None:
+        """Stop watching a message. ``comes_back`` says that a later flush of its group will send it instead."""
         del self._messages[message]
         self._set_aside.pop(message, None)
-        if is_taken_over:
+        if comes_back:
             self._calm_us = self._clock.monotonic_us() + self._stagger_us() + _CALM_US
         self._end_if_empty()
 
@@ -216,7 +217,7 @@ class StormWatcher:
         The old flush ends at once, but on any node except the first the new one begins late, by ``STAGGER`` times the
         node's peer wait. A watcher allows for that gap, or it would take the storm to be over.
         """
-        return int(STAGGER * self._outbox.traffic.peer_wait_s() * 1e6)
+        return int(STAGGER * self._outbox.queues.traffic.peer_wait_s() * 1e6)
 
     def _end_if_empty(self) -> None:
         """End the watcher's task if no message waits.
@@ -269,7 +270,7 @@ class StormWatcher:
         next_us = self._noticed_us and self._noticed_us + self._spacing_us(rate)
         self._note_need(self._needed_us or now_us, max(next_us, self._retry_us))
         # All nodes find that the notice is needed. Each waits for the peers before it, so that only one sends it.
-        peer_wait_s = (1 + STAGGER) * self._outbox.traffic.peer_wait_s()
+        peer_wait_s = (1 + STAGGER) * self._outbox.queues.traffic.peer_wait_s()
         left_us = max(max(self._needed_us, next_us) + int(peer_wait_s * 1e6), self._retry_us) - now_us
         if left_us > TIMER_RESOLUTION_US:
             return min(left_us / 1e6, _POLL_S if peer_wait_s else wait_s)
@@ -324,7 +325,7 @@ class StormWatcher:
         entry = storm_log.last_notice(self._nflog, self._destination, self._channel)
         if entry is not self._entry:
             self._entry = entry
-            self._told = frozenset() if entry is None else entry.value.digests
+            self._notified = frozenset() if entry is None else entry.value.digests
             self._failures = 0
             self._note_need(0)
             if entry is not None:
@@ -332,7 +333,7 @@ class StormWatcher:
                 self._noticed_us = self._clock.monotonic_us() - age_us
 
     def _waiting_for_rate(self) -> list[WatchedMessage]:
-        return [each for each in self._messages if each.is_in_line or each.due.key in self._to_replace]
+        return [each for each in self._messages if each.awaits_permit or each.due.key in self._to_replace]
 
     def _needing_notice(self, rate: Rate) -> Generator[None, None, bool]:
         """Whether waiting messages have alerts that no notice has named, and the line is long or one is overdue.
@@ -348,15 +349,14 @@ class StormWatcher:
             due = message.due
             # A retry that reuses the permit of an unanswered attempt needs no new one, so it is not counted.
             waiting += not message.ticket.spent_us
-            if (waiting_state := self._outbox.waiting.get(due.key)) is not None:
-                waiting_state.paced_us = waiting_state.paced_us or now_us
+            if (place := self._outbox.places.get(due.key)) is not None:
+                place.paced_us = place.paced_us or now_us
             if any(self._is_unnamed(due, *news) for news in self._tellable(due)):
                 has_news = True
                 # More urgent messages may keep passing this one, so a long wait needs a notice even in a short line. If
                 # a 429 has paused the queue, the wait counts from the end of that pause.
                 is_overdue |= (
-                    waiting_state is not None
-                    and max(waiting_state.paced_us, self._queue.paused_until_us) < overdue_us
+                    place is not None and max(place.paced_us, self._queue.paused_until_us) < overdue_us
                 )
                 reserves = max(reserves, message.ticket.reserves)
             yield
@@ -385,10 +385,10 @@ class StormWatcher:
 
         An alert that a notice has named as firing, and that has resolved since, counts as named.
         """
-        waiting_state = self._outbox.waiting.get(due.key)
-        if waiting_state is not None and waiting_state.since_us > self._noticed_us + _SAME_WAIT_US:
+        place = self._outbox.places.get(due.key)
+        if place is not None and place.since_us > self._noticed_us + _SAME_WAIT_US:
             return True
-        return self._told.isdisjoint(
+        return self._notified.isdisjoint(
             news_digest(alert_hash, due.entry, state) for state in {False, is_resolved}
         )
 
@@ -450,7 +450,7 @@ class StormWatcher:
         finally:
             if not self._is_sending:
                 self._queue.end(ticket, is_counted=False)
-                self._outbox.report_use(destination)
+                self._outbox.queues.report_use(destination)
                 self._retry_us = max(self._retry_us, clock.monotonic_us() + _GATHERING_US)
             self._is_sending = False
             self._replace_only(set())
@@ -489,7 +489,8 @@ class StormWatcher:
         # Templates choose the notice's channel and sender from the alerts of one message. A message that is out of line
         # may be about to change its channel, and a resolution may have a sender such as "RESOLVED".
         sender = min(
-            self._messages, key=lambda each: (not each.is_in_line, not each.due.firing, len(each.due.alerts))
+            self._messages,
+            key=lambda each: (not each.awaits_permit, not each.due.firing, len(each.due.alerts)),
         )
         lines_shown = await sender.send_notice(ticket, draft.notice())
         if isinstance(lines_shown, NotifyError):
@@ -499,7 +500,7 @@ class StormWatcher:
         # replaced. The others go on waiting.
         for due in draft.replaced(lines_shown):
             self._outbox.settle_named(due, due.missed)
-        storm_log.record_notice(self._nflog, self._destination, self._channel, draft.told(lines_shown))
+        storm_log.record_notice(self._nflog, self._destination, self._channel, draft.notified(lines_shown))
 
     def _on_failure(self, error: NotifyError, rate: Rate) -> None:
         """Set the time at which a failed notice is tried again.

@@ -14,7 +14,7 @@ from typing import Final, NamedTuple, Protocol
 from msgspec import Struct, field
 
 from amfast.model.notice import Notice
-from amfast.notify.decision.due import Due
+from amfast.notify.decision.case import Due
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.storm_log import news_digest
 from amfast.notify.sending import storm_text
@@ -98,7 +98,7 @@ def waiting_news(due: Due) -> dict[int, bool]:
     """
     news = dict.fromkeys(due.newly_firing() | due.reminders, False) | dict.fromkeys(due.missed, True)
     if resolved := due.sent_alerts.resolved:
-        news |= dict.fromkeys(due.case.record.told.intersection(resolved), True)
+        news |= dict.fromkeys(due.case.record.notified.intersection(resolved), True)
     return news
 
 
@@ -139,7 +139,7 @@ class NoticeDraft:
         self._listed: dict[tuple[str, str], list[_NameTally]] = defaultdict(list)
         """The alerts that the notice counts, by name and severity. The severity is empty if the template hides it."""
         self._lines: list[storm_text.LineOfNames] = []
-        self._told_before: list[int] = []
+        self._notified_before: list[int] = []
         self.untellable: set[int] = set()
         """The hashes (:func:`news_digest`) of the waiting alerts that the notice does not report, because the channel's
         template withholds their name or they have changed since their message was due.
@@ -266,7 +266,7 @@ class NoticeDraft:
                 if digest not in listed:
                     self.untellable.add(digest)
                 if not self._is_unnamed(due, alert_hash, is_resolved):
-                    self._told_before.append(digest)
+                    self._notified_before.append(digest)
             await self._clock.pause()
 
     def _digests(self, lines: int | None = None) -> set[int]:
@@ -278,12 +278,12 @@ class NoticeDraft:
         tallies = (tally for state in states for tally in self._listed[state.name, state.severity])
         return {digest for tally in tallies for digest in tally.digests}
 
-    def told(self, lines: int) -> list[int]:
+    def notified(self, lines: int) -> list[int]:
         """The hashes (:func:`news_digest`) of the waiting alerts that the channel has been told of.
 
         An earlier notice has named those alerts, or the first ``lines`` text lines of this one do.
         """
-        return [*self._digests(lines), *self._told_before]
+        return [*self._digests(lines), *self._notified_before]
 
     def replaced(self, lines: int | None = None) -> list[Due]:
         """The waiting messages that need not be sent any more, because the notice reports all their alerts as resolved.

@@ -15,8 +15,8 @@ from amfast.dispatch.route import Route, build_routes
 from amfast.model.labels import Labels
 from amfast.model.own_alerts import EXPECT_LABEL
 from amfast.model.timestamp import NS
-from amfast.notify.decision.due import FIRST, REPEAT
-from amfast.notify.log.audiences import Audiences
+from amfast.notify.decision.case import FIRST, REPEAT
+from amfast.notify.log.identities import Identities
 from amfast.notify.log.log_keys import IntegrationName, log_key
 from amfast.programs.replay.node import DryNode, RecordedNotification, ReplayRecord, longest_wait_ns
 from amfast.programs.replay.pairing import Pairing, destinations, paired
@@ -182,8 +182,8 @@ def _stranded(record: ReplayRecord, old: Config, new: Config, end_ns: int) -> Ma
     return stranded
 
 
-def _keeps_sender(group: str, name: IntegrationName, old: Audiences, new: Audiences) -> bool:
-    filed = new.key_for(log_key(group, *name), old.stamp_of(log_key(group, *name)))
+def _keeps_sender(group: str, name: IntegrationName, old: Identities, new: Identities) -> bool:
+    filed = new.key_for(log_key(group, *name), old.identity_digest_of(log_key(group, *name)))
     return new.sender_for(filed) is not None
 
 

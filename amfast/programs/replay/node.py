@@ -20,6 +20,8 @@ from amfast.daemon.coordinator import Coordinator, LastingParts
 from amfast.daemon.environment import Environment
 from amfast.daemon.maintenance import WATCH_INTERVAL_S
 from amfast.daemon.own_alerts import Watchers
+from amfast.dispatch.flush import Flush
+from amfast.dispatch.group import Group
 from amfast.dispatch.route import RouteOptions, build_routes
 from amfast.model.alert import Alert
 from amfast.model.errors import AmfastError
@@ -250,13 +252,17 @@ class DryNode:
             parts,
             load_templates=lambda _config: self.templates,
             dry_targets=self._dry_targets,
-            on_flushed=None if self._skipping is None else self._skipping.on_flushed,
+            on_concluded=None if self._skipping is None else self._on_concluded,
         )
 
     def _on_named(self, key: Key, hashes: Collection[int]) -> None:
         _, receiver, kind, index = key
         whom = f"{receiver}/{kind}[{index}]"
         self.record.named += [NamedAsOver(self.now_ns, whom, hashed) for hashed in sorted(hashes)]
+
+    def _on_concluded(self, group: Group, flush: Flush) -> None:
+        if self._skipping is not None:
+            self._tasks.begin(self._skipping.on_concluded(group, flush))
 
     def _dry_targets(self, receiver: Receiver) -> list[DeliveryTarget]:
         targets = []

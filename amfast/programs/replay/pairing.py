@@ -1,6 +1,6 @@
 """Finds which integration of a new configuration is which of the present one, although names and positions change.
 
-The notification log goes by destinations (``notify/log/audiences.py``), and so does a report. But a node prints masks
+The notification log goes by destinations (``notify/log/identities.py``), and so does a report. But a node prints masks
 for its secrets, and many addresses are secrets. An integration that looks the same is then taken to have the secrets
 and file names of the new file, and the digest of the node's secrets tells whether that is right.
 """

@@ -11,7 +11,6 @@ from amfast.dispatch.flush import Flush
 from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route
 from amfast.matching.matcher_index import MatcherIndex
-from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels, label_values
 from amfast.model.timestamp import NS
 from amfast.notify.pipeline import Pipeline
@@ -53,17 +52,18 @@ class Skipping:
         self._skipping: dict[GroupKey, Group] = {}
         self._changed_us = -1
 
-    async def on_flushed(self, group: Group, flush: Flush, alerts: Alerts) -> None:
+    async def on_concluded(self, group: Group, flush: Flush) -> None:
         """Skip the group's flushes until the next time at which one may notify."""
-        if self.is_reloading:
+        if self.is_reloading or group.is_halted:
             return
-        pipeline = self._dispatcher.pipeline_of(group.route)
+        pipeline, alerts = self._dispatcher.pipeline_of(group.route), flush.alerts
         if not isinstance(pipeline, Pipeline):
             return  # No other kind says when it may notify next, so none of its flushes is skipped.
         if self.has_repeats:
             change_ns = await pipeline.next_change_ns(flush, alerts)
         elif all(
-            delivery.record(flush).told_or_owed.issuperset(alerts.firing) for delivery in pipeline.deliveries
+            delivery.record(flush).notified_or_due.issuperset(alerts.firing)
+            for delivery in pipeline.deliveries
         ):
             change_ns = None
         else:

@@ -17,8 +17,8 @@ from amfast.config.types import Config, IntegrationConfig, Receiver, named
 from amfast.daemon import sample_alerts
 from amfast.dispatch.route import Route
 from amfast.model.notification import Notification, receiver_seen
-from amfast.notify.decision.due import FIRST
-from amfast.notify.sending.fallback import FOR_LABEL, REASON_LABEL
+from amfast.notify.decision.case import FIRST
+from amfast.notify.fallback.receiver import FOR_LABEL, REASON_LABEL
 from amfast.receivers.factory import shown_text
 from amfast.receivers.fallback_texts import FAILED
 from amfast.template.data import data_of

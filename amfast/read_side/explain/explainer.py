@@ -470,8 +470,8 @@ class _Explainer:
             about.labels,
             route,
             ReceiverReader(pipeline, route.options.receiver),
-            self._parts.clock,
-            pager=dispatcher.pager_of(route, routes, self._at_ns),
+            routes=routes,
+            pipelines=dispatcher.pipelines(),
             silences=about.stored,
             intervals=self._intervals,
             at_ns=self._at_ns,
@@ -574,7 +574,7 @@ class _Explainer:
                 is_refusing=False,
                 failure=stand_in.failure,
             )
-            for stand_in in receiver.stand_ins
+            for stand_in in receiver.fallbacks
         )
         is_told = all(stand_in.last and stand_in.last.fires for stand_in in stand_ins)
         times_ns = receiver.fallback_times_ns(group_key, None if is_told else regular_ns)
@@ -654,7 +654,7 @@ class _Explainer:
             last=last,
             next=coming,
             attempt=progress.attempt,
-            has_waited=about.hash in progress.owed
+            has_waited=about.hash in progress.undelivered
             and not (about.doubt and integration.failed_ns > (about.since_ns or 0)),
             is_refusing=progress.is_refused,
             is_waiting=progress.is_paced,

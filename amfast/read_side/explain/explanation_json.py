@@ -128,7 +128,7 @@ def _attempt(attempt: SeenAttempt) -> dict[str, object]:
         "error": attempt.error,
         "next": _time(attempt.next_at_ns),
         "startedAt": _time(attempt.began_at_ns),
-        "underWay": attempt.is_under_way,
+        "underWay": attempt.is_in_flight,
     }
 
 

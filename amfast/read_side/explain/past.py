@@ -9,7 +9,7 @@ from amfast.model.alert import NEVER_NS
 from amfast.model.duration import parse_duration
 from amfast.model.entry_kinds import MUTED_GROUPS, MUTES, NOTIFICATIONS, OF_FLUSHES
 from amfast.model.episode import QUIET_S
-from amfast.model.outcome_words import CUT, ENDED_IN_LINE, NEVER_ARRIVED, NEVER_CONFIRMED
+from amfast.model.outcome_words import CUT, ENDED_IN_QUEUE, NEVER_ARRIVED, NEVER_CONFIRMED
 from amfast.model.silence import Silence
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.model.unannounced import Hindrance, WhyUnannounced
@@ -129,7 +129,7 @@ def _with_late_pages(mentions: Sequence[Mention]) -> list[Mention]:
             ended_ns = _ns(mention.alert["endsAt"]) if mention.kind == "ended" else None
         reason = mention.entry.get("reason", "")
         is_to_fallback = mention.kind == "notified" and is_fallback(_integration(mention))
-        may_be_late = mention.kind == "failed" or ENDED_IN_LINE in reason or is_to_fallback
+        may_be_late = mention.kind == "failed" or ENDED_IN_QUEUE in reason or is_to_fallback
         is_late = may_be_late and mention.alert["state"] == "firing"
         corrected.append(mention._replace(ended_ns=ended_ns) if is_late else mention)
     return corrected[::-1]

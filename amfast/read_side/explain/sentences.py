@@ -205,7 +205,7 @@ def _failures(about: Explanation) -> Iterator[str]:
             attempt = integration.attempt
             said = sentence(about, group, integration)
             # A retry that hangs has only its own time, which hides how long the outage has lasted.
-            is_said = attempt and _attempt(attempt) in said and not (attempt.is_under_way and attempt.error)
+            is_said = attempt and _attempt(attempt) in said and not (attempt.is_in_flight and attempt.error)
             if is_promised and not is_said:
                 yield from _failure(group.receiver, integration)
         if group.fallback is not None and group.fallback.due_at_ns is not None:
@@ -517,7 +517,7 @@ def _not_to_be_denied(
         and integration.attempt is not None
         and integration.attempt.may_have_arrived
     ):
-        but = "" if integration.attempt.is_under_way else f", but {UNANSWERED}"
+        but = "" if integration.attempt.is_in_flight else f", but {UNANSWERED}"
         return f"It is not known whether {name} has been notified: {why}{but}."
     if integration.doubt:
         return (
@@ -650,7 +650,7 @@ def _is_for_others(about: Explanation, group: ExplainedGroup, integration: Expla
 
 
 def _attempt(attempt: SeenAttempt) -> str:
-    if attempt.is_under_way:
+    if attempt.is_in_flight:
         before = f" and failed before ({attempt.error})" if attempt.error else ""
         return f"has not answered since {moment(attempt.began_at_ns)}{before}"
     then = ""

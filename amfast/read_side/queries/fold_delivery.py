@@ -107,14 +107,14 @@ class FoldDelivery:
                 self._of_row.add((receiver, _STATES[at_receiver]))
             else:
                 self._of_row.add((receiver, "muted" if group.rows.muted_by else "toEscalate"))
-            if any(self._told(stand_in, group).has_any(active) for stand_in in receiver.stand_ins):
+            if any(self._told(stand_in, group).has_any(active) for stand_in in receiver.fallbacks):
                 self._of_row.add((receiver, "atFallback"))
         # If no receiver has a say on active alerts, nobody was notified of them.
         return _WAITING if active and state == _ACKNOWLEDGED else state
 
     def _told(self, integration: IntegrationReader, group: Group) -> HashTable:
         if (told := self._told_of_large.get((integration, group))) is None:
-            told = integration.told_as_firing(group.key)
+            told = integration.notified_as_firing(group.key)
             if len(told) > STEP_ITEMS:
                 self._told_of_large[integration, group] = told
         return told

@@ -56,7 +56,7 @@ class GroupDeliveries:
         if _has_yet_to_escalate(receiver, group):
             times_ns = []
             # A quiet route counts no alert as active, but they age while a relief is on duty.
-            is_ageing = active.number or (group.rows.muted_by and group.pager.rota.reliefs)
+            is_ageing = active.number or (group.rows.muted_by and receiver.has_alternates(group))
             twins = _with_twins(dispatcher, group) if is_ageing else []
             for twin in twins:
                 times_ns.append((yield from self.escalation_ns(receiver, twin, active)))  # noqa: PERF401 - it yields
@@ -112,7 +112,7 @@ def _has_yet_to_escalate(receiver: ReceiverReader, group: Group) -> bool:
     if not receiver.min_age_ns or not receiver.integrations:
         return False
     # What has escalated before may be acknowledged, and a further alert then escalates at its own time.
-    is_waiting = group.escalation.has_young and not group.escalation.has_begun
+    is_waiting = receiver.escalation(group).has_young and not receiver.escalation(group).has_begun
     return is_waiting or not any(integration.has_any(group.key) for integration in receiver.integrations)
 
 

@@ -128,9 +128,9 @@ class Stories:
             for group in groups:
                 if (receiver := self.receiver_of(group.route)) is None:
                     continue
-                is_under_way = group.is_flushing or group.has_failed
+                is_in_flight = group.is_flushing or group.has_failed
                 for integration in receiver.integrations:
-                    if is_under_way and (integration.error(group) or integration.why_late(group)):
+                    if is_in_flight and (integration.error(group) or integration.why_late(group)):
                         return ProblemStage.UNDELIVERED
                     if receiver.min_age_ns and integration.has_any(group.key, or_resolved=True):
                         stage = ProblemStage.ESCALATED
@@ -238,7 +238,9 @@ class Stories:
             for receipt in integration.shown_receipts(group.key, began_ns):
                 told = yield from self._told(integration, group, receipt, began_ns)
                 unsent -= told
-                got.unknown.update(() if receipt.is_sure else receipt.alerts - integration.owed(group.key))
+                got.unknown.update(
+                    () if receipt.is_sure else receipt.alerts - integration.undelivered(group.key)
+                )
                 unrecorded.difference_update(receipt.alerts if receipt.at_ns else ())
                 if not receipt.fires:
                     got.earlier.update(
@@ -272,7 +274,7 @@ class Stories:
         if integration.logged_ns(group.key):
             # The last message may have left out a muted alert, which the one before it had.
             since_ns -= group.route.options.group_interval_ns
-        unowed = unrecorded - integration.owed(group.key)
+        unowed = unrecorded - integration.undelivered(group.key)
         return unowed - (yield from self._begun_after(since_ns, integration, group, unowed, began_ns))
 
     def _begun_after(
@@ -308,7 +310,7 @@ class Stories:
     def _add_fallback(
         self, story: _ReceiverStory, group: Group, began_ns: Mapping[int, int]
     ) -> Generator[None]:
-        for stand_in in story.receiver.stand_ins:
+        for stand_in in story.receiver.fallbacks:
             for receipt in stand_in.shown_receipts(group.key, began_ns):
                 message = receipt.message
                 if receipt.fires and message and (yield from self._told(stand_in, group, receipt, began_ns)):
@@ -323,7 +325,7 @@ class Stories:
         key = group, receipt.at_ns
         if receipt.fires and receipt.at_ns and key not in self._starts_ns:
             self._starts_ns[key] = yield from starts_after(group, receipt.at_ns, self._clock.now_ns())
-        return integration.told(receipt, began_ns, self._starts_ns.get(key, {}))
+        return integration.notified(receipt, began_ns, self._starts_ns.get(key, {}))
 
     def _wall_ns(self, monotonic_us: int) -> int:
         return self._clock.now_ns() - (self._clock.monotonic_us() - monotonic_us) * 1000
@@ -355,7 +357,7 @@ class Stories:
         if reason:
             return reason if due_ns <= self._clock.now_ns() else ""
         # A node that still waits for its turn knows from the log that its peer has failed.
-        is_held = group.rows.muted_by or (receiver.min_age_ns and not group.escalation.has_begun)
+        is_held = group.rows.muted_by or (receiver.min_age_ns and not receiver.escalation(group).has_begun)
         is_due = not is_held and due_ns <= flushed_ns
         return integration.error(group) if is_due else ""
 

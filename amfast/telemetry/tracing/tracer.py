@@ -52,13 +52,8 @@ class OtelTracer:
         attributes: Mapping[str, Attribute],
         kind: SpanKind,
         caller: Mapping[str, str] | None,
-        *,
-        stays: bool,
     ) -> Iterator[TraceSpan]:
-        """Run a block in a new span, whose parent is the current span or the one that the headers ``caller`` name.
-
-        With ``stays`` the span remains the current one after it has ended.
-        """
+        """Run a block in a new span, whose parent is the current span or the one that the headers ``caller`` name."""
         from opentelemetry import context as contexts
         from opentelemetry import trace
 
@@ -71,8 +66,7 @@ class OtelTracer:
             yield _ExportedSpan(span)
         finally:
             span.end()
-            if not stays:
-                contexts.detach(token)
+            contexts.detach(token)
 
     def headers(self) -> Mapping[str, str]:
         """Return the HTTP headers that propagate the current span to another service."""

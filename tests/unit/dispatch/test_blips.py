@@ -5,7 +5,7 @@ from collections import Counter
 import pytest
 
 from amfast.dispatch import blips
-from amfast.dispatch.blips import Blips, EndedGroups
+from amfast.dispatch.flaps import Blips, EndedGroups
 from amfast.model.timestamp import NS
 from tests.support.escalation import CONFIG, EXTRA, ONLY_PAGER, A, got
 from tests.support.nodes import Nodes

@@ -4,11 +4,11 @@ import asyncio
 import logging
 
 import pytest
+from amfast.dispatch.group_state import GroupState
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.flush import Escalation
-from amfast.dispatch.group_state import GroupState
 from amfast.dispatch.route import build_routes
 from amfast.events import Recording
 from amfast.model.timestamp import NS
@@ -126,10 +126,10 @@ def test_a_flush_is_only_for_certain_alerts_unless_one_for_all_is_asked_for_too(
             scene.group.flush_by(scene.clock.monotonic_us())
         else:
             scene.group.flush_for(hashes(request))
-    assert scene.group.only_for(is_under_way=False) == hashes(only_for)
+    assert scene.group.only_for(is_in_flight=False) == hashes(only_for)
     release = scene.hold_next_flush()
     scene.until(101)
-    assert scene.group.only_for(is_under_way=True) == hashes(only_for)
+    assert scene.group.only_for(is_in_flight=True) == hashes(only_for)
     release()
     assert scene.flushed_until(400) == [30, 100, 330]
     assert [flush.unusual.only_for for flush in scene.flushes] == [set(), hashes(only_for), set()]
@@ -171,7 +171,7 @@ def test_a_relapse_is_left_to_the_regular_flush_if_its_peer_wait_would_delay_tha
     scene.start()
     scene.end_while_first_flush_waits("a")
     scene.fire("a", 290)
-    assert not scene.group.only_for(is_under_way=False)
+    assert not scene.group.only_for(is_in_flight=False)
     assert scene.flushed_until(400) == [30, 330]
     assert not scene.flushes[1].unusual.only_for
 

@@ -3,11 +3,11 @@
 from types import SimpleNamespace
 
 import pytest
+from amfast.dispatch.pagers import PagerBook
 
 from amfast.config.load import loads
-from amfast.dispatch.pagers import PagerBook
 from amfast.dispatch.route import build_routes
-from amfast.model.shift import Rota
+from amfast.model.shift import ActiveHours
 from amfast.model.timestamp import NS
 
 CONFIG = """
@@ -54,4 +54,4 @@ def test_the_escalation_receiver_waits_as_long_as_a_pager_off_duty_if_there_is_n
 
 def test_other_escalations_with_hours_are_reliefs_and_those_with_a_higher_min_age_are_told_apart():
     day, night = ROUTES["deputy"].shift, ROUTES["director"].shift
-    assert pagers(["lead", "deputy", "director"]).rota == Rota((), (day, night), (night,))
+    assert pagers(["lead", "deputy", "director"]).rota == ActiveHours((), (day, night), (night,))

@@ -14,7 +14,7 @@ from amfast.config.load import loads
 from amfast.model.flush_alerts import Alerts
 from amfast.model.interval import Range, TimeInterval, find_location
 from amfast.mute.intervals import IntervalsByName
-from amfast.notify.view.stages import ActiveIntervals, MuteIntervals, Muters
+from amfast.notify.stages.stage import ActiveIntervals, MuteIntervals, Muters
 from tests.models import minutes
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert

@@ -5,9 +5,9 @@ from copy import replace
 
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Pace, Rate
-from amfast.notify.decision.due import FIRST, Due
+from amfast.notify.decision.case import FIRST, Due
 from amfast.notify.queue.destination_queue import DestinationQueue
-from amfast.notify.queue.line import LineClaim, Ticket
+from amfast.notify.queue.tickets import QueueClaim, Ticket
 from amfast.notify.queue.traffic import Traffic
 from tests.support.alerts import alert
 from tests.support.cases import case_of
@@ -41,12 +41,12 @@ class Sender:
 
     def ticket(self, reserves: float = WARNING, **fields) -> Ticket:
         """A ticket for an alert that has just begun to fire, unless the fields of its claim say otherwise."""
-        times = dict.fromkeys(("order_us", "queued_us", "news_us"), self.clock.monotonic_us())
-        return Ticket(self.pace, reserves, LineClaim(**times | fields))
+        times = dict.fromkeys(("order_us", "queued_us", "new_alert_us"), self.clock.monotonic_us())
+        return Ticket(self.pace, reserves, QueueClaim(**times | fields))
 
     def begin(self, **fields) -> Ticket:
         ticket = self.ticket(**fields)
-        assert self.queue.begin_at_once(ticket)
+        assert self.queue.try_begin(ticket)
         return ticket
 
     def wait(self, until_s: float = 0, **fields) -> Ticket:
@@ -72,7 +72,7 @@ class Sender:
 
     def fill(self) -> int:
         """Begin up to ten attempts, and give the number of those that need not wait."""
-        return sum(self.queue.begin_at_once(self.ticket()) for _ in range(10))
+        return sum(self.queue.try_begin(self.ticket()) for _ in range(10))
 
 
 KEY = LogKey(b"{}:{}", "team", "webhook", 0)

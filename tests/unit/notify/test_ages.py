@@ -4,8 +4,8 @@ import pytest
 
 from amfast.model.span import UNKNOWN_STOP_NS, Span
 from amfast.model.timestamp import NS
+from amfast.notify.escalation.ages import Reading, are_expiring, read_readings, still_needed, write_readings
 from amfast.notify.log.log_keys import key_of_readings
-from amfast.notify.view.ages import Reading, are_expiring, read_readings, still_needed, write_readings
 from tests.support.alerts import at
 from tests.support.notification_log import build
 from tests.support.virtual import run_virtual

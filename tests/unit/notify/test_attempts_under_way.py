@@ -10,13 +10,13 @@ us_at = VirtualClock.us_at
 
 def test_alerts_are_under_way_from_the_first_attempt_until_the_notification_is_given_up() -> None:
     attempts, attempt, alerts = Attempts(), Attempt(), flushed_alerts(alert(alertname="Down"))
-    assert attempts.alerts_under_way("group") is None
+    assert attempts.alerts_in_flight("group") is None
     attempts.begin("group", attempt, us_at(0), alerts)
     attempts.fail("group", attempt, "503", us_at(1))
-    assert attempts.alerts_under_way("group") is alerts
+    assert attempts.alerts_in_flight("group") is alerts
     attempts.begin("group", attempt, us_at(1), alerts)
     attempts.fail("group", attempt, "400", None, is_given_up=True)
-    assert attempts.alerts_under_way("group") is None
+    assert attempts.alerts_in_flight("group") is None
     assert attempt.first_began_us == us_at(0)
 
 

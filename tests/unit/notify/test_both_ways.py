@@ -13,13 +13,13 @@ from typing import NamedTuple
 from unittest.mock import patch
 
 import pytest
+from amfast.notify.sending.fallback import Fallback
 
 from amfast.model.entry_kinds import KINDS
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.sending import back_off
-from amfast.notify.sending.fallback import Fallback
+from amfast.notify.stages.stage import AwaitSenders, Inhibit, MuteIntervals, SilenceStage
 from amfast.notify.unannounced import Departures
-from amfast.notify.view.stages import AwaitSenders, Inhibit, MuteIntervals, SilenceStage
 from amfast.programs.virtual.loop import WallClock
 from tests.sim.contract import receiver as sim_receiver
 from tests.support.nodes import Nodes

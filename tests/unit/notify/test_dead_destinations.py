@@ -7,8 +7,8 @@ import pytest
 from amfast.model.notification import NotifyError
 from amfast.model.pace import UNPACED
 from amfast.notify.queue.destination_queue import DestinationQueue
-from amfast.notify.queue.line import Ticket
-from amfast.notify.queue.traffic import DEAD_AFTER, DEAD_SPACING_US, UNDER_WAY_MAX, UNDER_WAY_MIN, Traffic
+from amfast.notify.queue.tickets import Ticket
+from amfast.notify.queue.traffic import DEAD_AFTER, DEAD_SPACING_US, IN_FLIGHT_MAX, IN_FLIGHT_MIN, Traffic
 from amfast.runtime.gate import MANY
 from tests.support.virtual import VirtualClock, run_virtual
 
@@ -40,7 +40,7 @@ class Receiver:
 
     async def _try(self) -> bool:
         ticket = Ticket(UNPACED)
-        if not self.queue.begin_at_once(ticket):
+        if not self.queue.try_begin(ticket):
             await self.queue.wait_for_permit(ticket, 0)
         self.began_s.append(self._now_s())
         try:
@@ -89,7 +89,7 @@ def test_nobody_waits_where_attempts_work() -> None:
 def test_a_crowd_at_a_slow_receiver_that_works_waits_for_nothing() -> None:
     async def main(clock: VirtualClock) -> None:
         receiver = Receiver(clock, node(clock), takes_s=5, works=True)
-        await asyncio.gather(*notifying(receiver, UNDER_WAY_MAX))
+        await asyncio.gather(*notifying(receiver, IN_FLIGHT_MAX))
         assert max(receiver.began_s) == 0
 
     run_virtual(main)
@@ -132,9 +132,9 @@ def test_the_first_attempt_that_works_lets_in_all_that_wait_some_at_a_time(
         grant_permits = DestinationQueue._grant_permits
 
         def counted(queue: DestinationQueue) -> None:
-            in_line = queue.in_line
+            in_line = queue.queued
             grant_permits(queue)
-            at_once.append(in_line - queue.in_line)
+            at_once.append(in_line - queue.queued)
 
         monkeypatch.setattr(DestinationQueue, "_grant_permits", counted)
         tasks = notifying(receiver, 2000)
@@ -172,7 +172,7 @@ def test_dead_receivers_take_turns() -> None:
         large, small = Receiver(clock, traffic), Receiver(clock, traffic)
         tasks = notifying(large, 5000)
         await clock.sleep(2)
-        tasks += notifying(small, UNDER_WAY_MIN * 2)
+        tasks += notifying(small, IN_FLIGHT_MIN * 2)
         await clock.sleep(10)
         assert abs(large.begun(4, 12) - small.begun(4, 12)) <= 8
         await ended(*tasks)
@@ -200,17 +200,17 @@ def test_a_receiver_that_hangs_holds_so_many_connections_and_no_other_counts_the
     async def main(clock: VirtualClock) -> None:
         traffic = node(clock)
         hanging, healthy = Receiver(clock, traffic, takes_s=1e6), Receiver(clock, traffic, works=True)
-        tasks = notifying(hanging, UNDER_WAY_MAX * 2)
+        tasks = notifying(hanging, IN_FLIGHT_MAX * 2)
         await clock.sleep(0.5)
-        assert traffic.under_way == UNDER_WAY_MAX
+        assert traffic.in_flight == IN_FLIGHT_MAX
         await healthy.notify()
         assert healthy.done_s == [0.5]
         await ended(*tasks[:10])
         await clock.sleep(0.1)
-        assert traffic.under_way == UNDER_WAY_MAX
-        assert len(hanging.began_s) == UNDER_WAY_MAX + 10
+        assert traffic.in_flight == IN_FLIGHT_MAX
+        assert len(hanging.began_s) == IN_FLIGHT_MAX + 10
         await ended(*tasks)
-        assert traffic.under_way == 0
+        assert traffic.in_flight == 0
 
     run_virtual(main)
 
@@ -222,7 +222,7 @@ def test_a_crowd_at_a_slow_receiver_waits_for_nothing_while_others_hang(
     async def main(clock: VirtualClock) -> None:
         traffic = node(clock)
         hanging = [Receiver(clock, traffic, takes_s=1e6) for _ in range(hanging_count)]
-        tasks = [task for each in hanging for task in notifying(each, UNDER_WAY_MAX + UNDER_WAY_MIN)]
+        tasks = [task for each in hanging for task in notifying(each, IN_FLIGHT_MAX + IN_FLIGHT_MIN)]
         await clock.sleep(after_s)
         pager = Receiver(clock, traffic, takes_s=3, works=True)
         await asyncio.gather(*notifying(pager, 800))
@@ -237,9 +237,9 @@ def test_many_receivers_that_begin_to_hang_together_leave_open_files() -> None:
         traffic = node(clock)
         traffic.files_max = 4000
         hanging = [Receiver(clock, traffic, takes_s=1e6) for _ in range(6)]
-        tasks = [task for each in hanging for task in notifying(each, UNDER_WAY_MAX)]
+        tasks = [task for each in hanging for task in notifying(each, IN_FLIGHT_MAX)]
         await clock.sleep(30)
-        assert traffic.under_way <= traffic.files_max + len(hanging) * (UNDER_WAY_MIN + 30)
+        assert traffic.in_flight <= traffic.files_max + len(hanging) * (IN_FLIGHT_MIN + 30)
         await ended(*tasks)
 
     run_virtual(main)
@@ -247,7 +247,7 @@ def test_many_receivers_that_begin_to_hang_together_leave_open_files() -> None:
 
 @pytest.mark.parametrize(
     ("lacks_memory", "of_others", "at_once"),
-    [(False, 0, 2 * UNDER_WAY_MIN), (True, 0, UNDER_WAY_MIN), (False, UNDER_WAY_MAX, UNDER_WAY_MIN)],
+    [(False, 0, 2 * IN_FLIGHT_MIN), (True, 0, IN_FLIGHT_MIN), (False, IN_FLIGHT_MAX, IN_FLIGHT_MIN)],
 )
 def test_a_receiver_gets_only_its_minimum_of_connections_while_the_node_has_none_to_spare(
     lacks_memory: bool, of_others: int, at_once: int
@@ -255,13 +255,13 @@ def test_a_receiver_gets_only_its_minimum_of_connections_while_the_node_has_none
     async def main(clock: VirtualClock) -> None:
         traffic = node(clock)
         other, hanging = DestinationQueue(traffic), DestinationQueue(traffic)
-        assert all(other.begin_at_once(Ticket(UNPACED)) for _ in range(of_others))
-        traffic.lacks_memory = lambda _under_way_us: lacks_memory
-        hanging.begin_at_once(Ticket(UNPACED))
+        assert all(other.try_begin(Ticket(UNPACED)) for _ in range(of_others))
+        traffic.lacks_memory = lambda _in_flight_us: lacks_memory
+        hanging.try_begin(Ticket(UNPACED))
         await clock.sleep(11)
-        for _ in range(2 * UNDER_WAY_MIN - 1):
-            hanging.begin_at_once(Ticket(UNPACED))
-        assert len(hanging.under_way_us) == at_once
+        for _ in range(2 * IN_FLIGHT_MIN - 1):
+            hanging.try_begin(Ticket(UNPACED))
+        assert len(hanging.in_flight_us) == at_once
 
     run_virtual(main)
 
@@ -269,7 +269,7 @@ def test_a_receiver_gets_only_its_minimum_of_connections_while_the_node_has_none
 def test_a_receiver_that_works_again_gets_all_that_waits_although_its_old_attempts_hang() -> None:
     async def main(clock: VirtualClock) -> None:
         receiver = Receiver(clock, node(clock), takes_s=1e6)
-        tasks = notifying(receiver, UNDER_WAY_MAX + 500)
+        tasks = notifying(receiver, IN_FLIGHT_MAX + 500)
         await clock.sleep(25.5)
         receiver.takes_s, receiver.works = 0.1, True
         await clock.sleep(2)
@@ -287,13 +287,13 @@ def test_a_queue_is_hardly_polled_while_only_probes_can_begin(monkeypatch: pytes
             DestinationQueue, "_grant_permits", lambda queue: turns.append(grant_permits(queue))
         )
         hanging = Receiver(clock, node(clock), takes_s=1e6)
-        tasks = notifying(hanging, UNDER_WAY_MAX * 2)
+        tasks = notifying(hanging, IN_FLIGHT_MAX * 2)
         await clock.sleep(0.5)
-        assert len(hanging.began_s) == UNDER_WAY_MAX
+        assert len(hanging.began_s) == IN_FLIGHT_MAX
         turns.clear()
         await clock.sleep(60)
         assert len(turns) <= 2 * 60
-        assert len(hanging.began_s) == UNDER_WAY_MAX + 60, "a probe every second"
+        assert len(hanging.began_s) == IN_FLIGHT_MAX + 60, "a probe every second"
         await ended(*tasks)
 
     run_virtual(main)
@@ -303,9 +303,9 @@ def test_a_receiver_that_holds_all_connections_does_not_keep_another_from_being_
     async def main(clock: VirtualClock) -> None:
         traffic = node(clock)
         hanging, back = Receiver(clock, traffic, takes_s=10**6), Receiver(clock, traffic)
-        tasks = notifying(hanging, UNDER_WAY_MAX + UNDER_WAY_MIN)
+        tasks = notifying(hanging, IN_FLIGHT_MAX + IN_FLIGHT_MIN)
         await clock.sleep(0.5)
-        assert traffic.under_way == UNDER_WAY_MAX
+        assert traffic.in_flight == IN_FLIGHT_MAX
         back.die()
         back.works = True
         asked_s = clock.elapsed_s
@@ -319,11 +319,11 @@ def test_a_receiver_that_holds_all_connections_does_not_keep_another_from_being_
 def test_queued_attempts_are_admitted_however_many_come_after_them() -> None:
     async def main(clock: VirtualClock) -> None:
         receiver = Receiver(clock, node(clock), works=True)
-        tasks = notifying(receiver, 2 * UNDER_WAY_MIN)
-        for _ in range(10 * UNDER_WAY_MIN):
+        tasks = notifying(receiver, 2 * IN_FLIGHT_MIN)
+        for _ in range(10 * IN_FLIGHT_MIN):
             await clock.sleep(0)  # one round of the event loop, as a backlog of flushes takes
             tasks += notifying(receiver, 1)
-        assert len(receiver.done_s) > 11 * UNDER_WAY_MIN
+        assert len(receiver.done_s) > 11 * IN_FLIGHT_MIN
         await ended(*tasks)
 
     run_virtual(main)

@@ -9,7 +9,7 @@ from amfast.model.notification import NotifyError
 from amfast.model.timestamp import NS
 from amfast.notify.decision.case import Case, Delay, Partner
 from amfast.notify.decision.rules import Fate, Why, decide, settle
-from amfast.notify.view.restored_alerts import RestoredAlerts
+from amfast.notify.trust.restored_alerts import RestoredAlerts
 from tests.support.alerts import alert
 from tests.support.cases import NODE, NOW_NS, alerts_of, case_of, hashes, told
 from tests.support.flush_alerts import OneGroup
@@ -42,16 +42,16 @@ SENT = {
 }
 BY_REASON = SENT | {
     Why.MUTED: case_of("", told("a"), muted=tuple(hashes("a"))),
-    Why.FALLBACK_RESTS: case_of("a", is_fallback=True),
+    Why.FALLBACK_IDLE: case_of("a", is_fallback=True),
     Why.NOTHING_OPEN: case_of("-a"),
     Why.NOT_OVER: case_of("-a", told("a"), maybe_inhibited=hashes("b")),
     Why.UNCHANGED: case_of("a", told("a")),
     Why.AWAITS_SENDER: repeat_from_disk(),
 }
 WITH_NOTES = {
-    "missed": case_of("-b -c -d", told("a", owed="b", pending="c", left_out="d")),
+    "missed": case_of("-b -c -d", told("a", undelivered="b", pending="c", left_out="d")),
     "lost": replace(
-        beside_fallback(case_of("a -b", told("", owed="ab", maybe_fired="b")), ""),
+        beside_fallback(case_of("a -b", told("", undelivered="ab", maybe_fired="b")), ""),
         delay=Delay(NOW_NS - NS, NotifyError("400", retry=False, reason="clientError"), NOW_NS, 0),
     ),
     "corrected": beside_fallback(case_of("a", told("a"), send_resolved=False), "-a"),

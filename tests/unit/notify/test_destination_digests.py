@@ -8,7 +8,7 @@ import pytest
 from amfast.config.integration_digests import audience_digest
 from amfast.config.load import loads
 from amfast.daemon.log_audiences import audiences_of
-from amfast.notify.log.audiences import Audiences
+from amfast.notify.log.identities import Identities
 from amfast.notify.log.log_keys import log_key
 from tests.support.edits import DB1, config, end, fire_for, heard
 from tests.support.nodes import Nodes
@@ -24,7 +24,7 @@ OF_RELEASE = Path(__file__).parents[2] / "vectors" / "nflogs" / "0.8.0"
     ("before", "after"), [("quiet loud", "quiet loud"), ("quiet loud", "loud"), ("quiet", "loud")]
 )
 def test_an_entry_does_not_count_for_a_louder_receiver_in_the_same_channel(before, after):
-    def slack(names: str, to: str) -> Audiences:
+    def slack(names: str, to: str) -> Identities:
         text = json.loads(config({}, to=to))
         for name in names.split():
             text["receivers"].append(
@@ -33,7 +33,7 @@ def test_an_entry_does_not_count_for_a_louder_receiver_in_the_same_channel(befor
         return audiences_of(loads(json.dumps(text), ""))
 
     key = log_key('{}/{team="db"}:{}', "quiet", "slack", 0)
-    assert slack(after, "loud").key_for(key, slack(before, "quiet").stamp_of(key))[1] != "loud"
+    assert slack(after, "loud").key_for(key, slack(before, "quiet").identity_digest_of(key))[1] != "loud"
 
 
 @pytest.mark.parametrize("is_per_node", [False, True])

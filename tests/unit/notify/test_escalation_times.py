@@ -4,11 +4,11 @@ from contextlib import contextmanager
 from copy import replace
 
 import pytest
+from amfast.notify.view import ages
+from amfast.notify.view.ages import AGES
 
 from amfast.daemon.restoring import Restoring
 from amfast.notify.log.log_keys import key_of_readings
-from amfast.notify.view import ages
-from amfast.notify.view.ages import AGES
 from tests.support.escalation import OUTAGE, A, B, forecast_s, got
 from tests.support.nodes import Nodes
 

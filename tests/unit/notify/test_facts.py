@@ -7,6 +7,7 @@ from pathlib import Path
 
 import msgpack
 import pytest
+from amfast.notify.view.ages import Reading, read_readings
 from msgspec import Struct
 
 from amfast._ext.codec.pb import decode_entries, encode_entry
@@ -19,6 +20,7 @@ from amfast.notify.health.failure_log import LoggedOutage, SetAside
 from amfast.notify.log.facts import FACT_MARK, Facts, Unsigned, encode_value
 from amfast.notify.log.formats import HAND_OVER, HandOver
 from amfast.notify.log.heartbeat_log import HeartbeatEntry
+from amfast.notify.log.last_notified_log import notified_before_mute
 from amfast.notify.log.log_keys import ALL_GROUPS, key_of_readings, log_key
 from amfast.notify.log.loss_log import Loss, recent_loss
 from amfast.notify.log.lost_post_log import lost_posts
@@ -26,10 +28,8 @@ from amfast.notify.log.receiver_data import texts_in, with_texts
 from amfast.notify.log.record import Lost, Partial, Record
 from amfast.notify.log.refusal_log import refused_until_ns
 from amfast.notify.log.storm_log import last_notice
-from amfast.notify.log.told_log import told_before_mute
 from amfast.notify.log.writer import Writer
 from amfast.notify.queue.rate_log import RATE_USE, RateUse, read_use
-from amfast.notify.view.ages import Reading, read_readings
 from tests.support.cases import KEY, SteppedClock, new_log
 from tests.support.flushes import HOUR_NS
 from tests.support.states import marshalled
@@ -127,7 +127,7 @@ def test_the_notes_of_a_record_of_0_8_0_are_converted(upgraded):
     )
     assert HAND_OVER.get(upgraded, (ALL_GROUPS, *KEY[1:])).value == HandOver(frozenset({8}), frozenset({9}))
     assert read_readings(upgraded, key_of_readings("{}:{}", "team")) == {10: Reading(NOW_NS, 60 * NS, True)}
-    assert told_before_mute(upgraded, KEY, NOW_NS) == {Writer("old", NOW_NS): {1}}
+    assert notified_before_mute(upgraded, KEY, NOW_NS) == {Writer("old", NOW_NS): {1}}
 
 
 def test_the_failures_of_0_8_0_are_converted(upgraded):

@@ -99,8 +99,8 @@ def test_recipients_who_alone_have_got_an_alert_are_owed_its_resolution(send_res
 
 def test_only_further_alerts_count_as_a_new_debt(nflog):
     for owed, additions in (("a", 1), ("a", 1), ("ab", 2), ("b", 2)):
-        set_notes(nflog, KEY, owed=hashes(owed))
-        assert nflog.debts_added == additions
+        set_notes(nflog, KEY, undelivered=hashes(owed))
+        assert nflog.backlogs_added == additions
 
 
 def test_a_debt_lasts_until_a_day_after_the_next_flush_although_another_is_paid(nflog, clock):

@@ -370,10 +370,10 @@ def test_a_restart_keeps_an_unannounced_alert_unless_it_was_notified_after_the_s
 ) -> None:
     async def main(clock: VirtualClock) -> None:
         before, restarted = build(clock), build(clock)
-        set_notes(before, KEY, owed=frozenset({1, 2}))
+        set_notes(before, KEY, undelivered=frozenset({1, 2}))
         notified_ns = restarted.record(KEY, (), {1}, HOUR_NS)
         restarted.restore_rows(list(before.rows()), notified_ns + saved_after_ns)
-        assert restarted.record_of(KEY).owed == owed
+        assert restarted.record_of(KEY).undelivered == owed
 
     run_virtual(main)
 

@@ -1,10 +1,10 @@
 """The daemon, explain, replay and the simulator run one list of stages, for one moment."""
 
 import pytest
+from amfast.notify.view import stages
 
 from amfast.config.load import loads
 from amfast.model.timestamp import NS, Time, format_ms
-from amfast.notify.view import stages
 from amfast.programs.replay.node import replay
 from amfast.programs.replay.past import AlertChange, Past
 from amfast.programs.virtual.loop import START_NS, VirtualLoop, WallClock

@@ -5,16 +5,16 @@ import random
 from copy import replace
 
 import pytest
+from amfast.notify.sending.progress import Hold
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.pace import UNPACED, Destination, Pace, Rate
 from amfast.notify.health.failure_log import LoggedOutage, end_outage, write_outage
 from amfast.notify.log.facts import Fact
+from amfast.notify.log.fallback_names import notified_and_owner
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.queue import rate_log
-from amfast.notify.sending.fallback import notified_and_owner
 from amfast.notify.sending.outbox import Outbox
-from amfast.notify.sending.progress import Hold
 from tests.support.flushes import HOUR_NS, flush_at
 from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
@@ -271,7 +271,7 @@ def test_what_a_peer_has_delivered_while_an_attempt_hung_is_not_owed() -> None:
         delivered, owed = due.firing
         first.log.record(KEY, {delivered}, (), HOUR_NS)
         second.outbox.note(flush_at(clock.now_ns()), due)
-        assert second.log.record_of(KEY).owed == {owed}
+        assert second.log.record_of(KEY).undelivered == {owed}
 
     run_virtual(main)
 
@@ -283,7 +283,7 @@ def test_an_alert_that_fires_again_is_owed_although_the_last_message_had_it_as_r
         member.outbox.note(
             flush_at(clock.now_ns()), replace(due, case=due.case.noting(member.log.record_of(KEY)))
         )
-        assert member.log.record_of(KEY).owed == set(due.firing)
+        assert member.log.record_of(KEY).undelivered == set(due.firing)
 
     run_virtual(main)
 

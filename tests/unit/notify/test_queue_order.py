@@ -3,7 +3,7 @@
 from amfast.config.load import loads
 from amfast.model.pace import UNPACED, Rate
 from amfast.notify.queue.destination_queue import DestinationQueue
-from amfast.notify.queue.line import URGENT_RUN_MAX, Line, LineClaim, Ticket
+from amfast.notify.queue.tickets import URGENT_RUN_MAX, Line, QueueClaim, Ticket
 from amfast.notify.queue.traffic import Traffic
 from amfast.receivers.destinations import destination_of
 from tests.support.templates import renderer
@@ -26,7 +26,7 @@ def test_the_retries_of_a_critical_alert_do_not_open_the_reserve_to_warnings() -
 def test_a_critical_alert_that_has_failed_keeps_every_second_permit_among_fresh_warnings() -> None:
     line, critical, warning = (
         Line(waiting := set()),
-        Ticket(UNPACED, 0, LineClaim(failures=9)),
+        Ticket(UNPACED, 0, QueueClaim(failures=9)),
         Ticket(UNPACED),
     )
     for ticket in (critical, warning):

@@ -6,9 +6,9 @@ import pytest
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.pace import Pace
-from amfast.notify.decision.due import REPEAT, SOME_RESOLVED, Due
+from amfast.notify.decision.case import REPEAT, SOME_RESOLVED, Due
 from amfast.notify.log.record import Record
-from amfast.notify.queue.urgency import News, news_of, order_in_line, ranking
+from amfast.notify.queue.urgency import News, news_of, queue_order, ranking
 from amfast.runtime.slices import completed
 from tests.support.alerts import alert
 from tests.support.cases import case_of
@@ -36,7 +36,7 @@ def test_the_end_of_an_acknowledgement_follows_a_new_alert_of_its_severity() -> 
 
 @pytest.mark.parametrize(("severity", "reserves"), [("critical", 0.5), ("warning", 1)])
 def test_the_end_of_an_acknowledgement_gets_half_of_the_reserve_if_it_is_critical(severity, reserves) -> None:
-    assert order_in_line(rank_of_reminder(severity), 0, is_reminder=True)[1] == reserves
+    assert queue_order(rank_of_reminder(severity), 0, is_reminder=True)[1] == reserves
 
 
 @pytest.mark.parametrize(

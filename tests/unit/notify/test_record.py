@@ -36,7 +36,7 @@ RECORDS = st.builds(
     entry=st.none() | ENTRIES,
     left_out=HASHES,
     pending=HASHES,
-    owed=HASHES,
+    undelivered=HASHES,
     resolved_ns=TIMES,
 )
 
@@ -69,7 +69,7 @@ def test_an_alert_is_owed_until_an_entry_announces_it(record, entry, unheard, is
         entry = entry._replace(receiver_data=with_texts(b"", listed_text(unheard, UNHEARD)))
     announced_before = () if is_of_go_member else set(entry.resolved) - unheard
     merged = record.merge(entry, NOW_NS, is_of_go_member=is_of_go_member)
-    assert merged.owed == record.owed.difference(entry.firing, announced_before)
+    assert merged.undelivered == record.undelivered.difference(entry.firing, announced_before)
 
 
 @CHEAP
@@ -102,14 +102,14 @@ def test_the_notes_stay_bounded_however_many_new_alerts_the_entries_have(firing,
     for first in range(10, 10 * messages + 1, 10):
         entry = entry_of(range(first - firing, first), range(first, first + resolved), NOW_NS + first)
         record = record.merge(entry, NOW_NS)
-    assert len(record.told_or_owed) <= 2 * firing
+    assert len(record.notified_or_due) <= 2 * firing
     assert len(record.resolved_ns) <= 30 * resolved
 
 
 @CHEAP
 @given(HASHES, HASHES, TIMES)
 def test_a_restart_gets_the_notes_back_from_the_rows_and_is_unsure_of_the_pending(pending, owed, resolved_ns):
-    record = Record(pending=pending, owed=owed, resolved_ns=resolved_ns)
+    record = Record(pending=pending, undelivered=owed, resolved_ns=resolved_ns)
     nflog = new_log("here")
     nflog.keep(KEY, record)
     restarted = new_log()
@@ -147,7 +147,7 @@ def test_a_peer_and_a_restart_get_the_notes_from_the_side_entries(
 @given(st.frozensets(HASH, min_size=1), HASHES, HASHES)
 def test_a_node_that_stops_hands_over_the_debts_of_all_groups_in_one_entry(owed, also_owed, pending):
     nflog = new_log("here")
-    nflog.keep(KEY, Record(owed=owed))
-    nflog.keep((b"other", *KEY[1:]), Record(owed=also_owed, pending=pending))
+    nflog.keep(KEY, Record(undelivered=owed))
+    nflog.keep((b"other", *KEY[1:]), Record(undelivered=also_owed, pending=pending))
     nflog.hand_over()
     assert HAND_OVER.get(nflog, (ALL_GROUPS, *KEY[1:])).value == HandOver(owed | also_owed, pending)

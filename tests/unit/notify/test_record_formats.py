@@ -12,7 +12,7 @@ from tests.support.flushes import HOUR_NS, flush_at
 from tests.support.states import marshalled
 
 NOW_NS = 1_800_000_000_000_000_000
-DEBTS = Record(owed=frozenset({26, 27}), pending=frozenset({28}))
+DEBTS = Record(undelivered=frozenset({26, 27}), pending=frozenset({28}))
 MAIL = Record(last_partial=Partial(frozenset({"ann"}), (26,), (27,), NOW_NS, 0))
 
 

@@ -4,7 +4,7 @@ import pytest
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.alert import Alert
-from amfast.notify.view.restored_alerts import DowntimeNews, RestoredAlerts
+from amfast.notify.trust.restored_alerts import DowntimeNews, RestoredAlerts
 from tests.support.alerts import alert, at
 from tests.support.cases import KEY, SteppedClock, entry_of_peer, hashes, new_log
 from tests.support.flush_alerts import OneGroup

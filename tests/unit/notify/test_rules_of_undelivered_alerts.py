@@ -10,7 +10,7 @@ from amfast.model.timestamp import NS
 from amfast.notify.decision.case import Case, Delay, Partner
 from amfast.notify.decision.rules import after_flush, after_wait, decide
 from amfast.notify.log.record import NO_RECORD, Lost
-from amfast.notify.view.restored_alerts import RestoredAlerts
+from amfast.notify.trust.restored_alerts import RestoredAlerts
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert, at
 from tests.support.cases import NODE, NOW_NS, case_of, hashes, told
@@ -23,7 +23,9 @@ FALLBACK = {"is_fallback": True, "fallback_for": "pager", "is_fallback_due": Tru
 
 @pytest.mark.parametrize(("lost_ago_s", "is_sent"), [(5, False), (15, True)])
 def test_the_loss_that_a_peer_reports_holds_only_for_what_was_waiting_then(lost_ago_s, is_sent):
-    record = replace(told("", owed="a"), lost=Lost(hashes("a"), NOW_NS - lost_ago_s * NS, is_refused=False))
+    record = replace(
+        told("", undelivered="a"), lost=Lost(hashes("a"), NOW_NS - lost_ago_s * NS, is_refused=False)
+    )
     case = replace(case_of("-a", record), delay=Delay(NOW_NS - 10 * NS, None, 0, 0))
     assert (decide(case).due is not None) == is_sent
 
@@ -36,7 +38,7 @@ def test_a_peer_wait_leaves_undelivered_what_really_fired_at_the_flush_unless_it
 ):
     before = PlainAlerts((alert(i="a", starts=0),), NOW_NS - 10 * NS)
     after = PlainAlerts((alert(i="a", starts=0, ends=NOW_S - ended_ago_s),), NOW_NS)
-    assert bool(after_wait(replace(case_of(**role), alerts=after), before).owed) == is_owed
+    assert bool(after_wait(replace(case_of(**role), alerts=after), before).undelivered) == is_owed
 
 
 @pytest.mark.parametrize(
@@ -51,9 +53,9 @@ def test_a_peer_wait_leaves_undelivered_what_really_fired_at_the_flush_unless_it
 def test_a_muted_alert_stays_due_in_a_quiet_time_or_to_a_fallback_if_it_had_ended_before(
     mute, has_fallback, is_owed
 ):
-    case = case_of("", told("", owed="a"), muted=tuple(hashes("a")), **mute)
+    case = case_of("", told("", undelivered="a"), muted=tuple(hashes("a")), **mute)
     stand_ins = [Partner(replace(case.role, is_fallback=True), NO_RECORD)] if has_fallback else []
-    assert bool(after_flush(replace(case, stand_ins=stand_ins)).owed) == is_owed
+    assert bool(after_flush(replace(case, stand_ins=stand_ins)).undelivered) == is_owed
 
 
 @pytest.mark.parametrize(("role", "resolved"), [({}, "ab"), (ESCALATION, "a")])
@@ -93,7 +95,7 @@ def test_a_notified_alert_that_has_expired_in_the_downtime_is_left_out_and_its_r
 @pytest.mark.parametrize(("role", "is_owed"), [({}, True), (ESCALATION, False), (FALLBACK, False)])
 def test_an_unnotified_alert_that_has_expired_is_due_to_the_first_receiver_only(role, is_owed):
     case = after_restart(LAPSED, "a", **role)
-    assert (len(case.alerts), bool(case.record.owed)) == (0, is_owed)
+    assert (len(case.alerts), bool(case.record.undelivered)) == (0, is_owed)
 
 
 @pytest.mark.parametrize(

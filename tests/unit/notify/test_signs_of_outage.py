@@ -4,8 +4,8 @@ import pytest
 
 from amfast.model.notification import NotifyError
 from amfast.model.pace import UNPACED
-from amfast.notify.queue.line import LineClaim, Ticket
 from amfast.notify.queue.outage import Outage
+from amfast.notify.queue.tickets import QueueClaim, Ticket
 from tests.support.virtual import VirtualClock
 from tests.unit.notify.permits import DOWN, too_many
 
@@ -17,7 +17,7 @@ def outage_of(*attempts_s: float, error: NotifyError = DOWN, is_one_message: boo
     outage = Outage()
     for number, began_s in enumerate(attempts_s):
         ticket = Ticket(
-            UNPACED, claim=LineClaim(failures=number if is_one_message else 0), began_us=us_at(began_s)
+            UNPACED, claim=QueueClaim(failures=number if is_one_message else 0), began_us=us_at(began_s)
         )
         outage.on_failed(error, ticket, us_at(began_s + 1))
     return outage
@@ -25,7 +25,7 @@ def outage_of(*attempts_s: float, error: NotifyError = DOWN, is_one_message: boo
 
 def is_down(outage: Outage, *, own_failures: int = 0, now_s: float = 30, has_rate: bool = False) -> bool:
     """Whether the service is down for a notification that came at second 0."""
-    ticket = Ticket(UNPACED, claim=LineClaim(queued_us=us_at(0), failures=own_failures))
+    ticket = Ticket(UNPACED, claim=QueueClaim(queued_us=us_at(0), failures=own_failures))
     return outage.has_held_up(ticket, us_at(now_s), has_rate=has_rate)
 
 

@@ -5,19 +5,19 @@ from random import Random
 from types import SimpleNamespace
 
 import pytest
+from amfast.notify.view.shifts import Stops
 
 from amfast.config.load import loads
 from amfast.dispatch.flush import AwaitedFallback
 from amfast.matching.matcher import MatchType
-from amfast.model.shift import Rota, Shift
+from amfast.model.shift import ActiveHours, Shift
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.mute.intervals import IntervalsByName
 from amfast.mute.silences import Silences
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.view.shifts import Stops
-from amfast.notify.view.stages import ActiveIntervals, MuteIntervals, Muters, SilenceStage
+from amfast.notify.stages.stage import ActiveIntervals, MuteIntervals, Muters, SilenceStage
 from tests.support.alerts import alert, at
 from tests.support.flush_alerts import OneGroup, flushed_alerts
 from tests.support.flushes import HOUR_NS, flush_at, silencer
@@ -90,7 +90,7 @@ def test_every_flush_judges_a_slower_escalation_receiver_by_the_hour_after_the_c
     hours, is_later_step, flush_s
 ):
     slower = (Shift(active=(hours,)),)
-    pager = SimpleNamespace(rota=Rota(reliefs=slower, slower=slower))
+    pager = SimpleNamespace(rota=ActiveHours(reliefs=slower, slower=slower))
     flush = flush_of(Shift(active=("night",)), at_s=flush_s, pager_of=lambda _: pager)
     stopped = Stops(BY_TIME.intervals, flush, at(-9000).ns).of(flushed_alerts(alert(name="a")), 0)
     assert bool(stopped) is is_later_step

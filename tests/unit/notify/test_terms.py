@@ -6,7 +6,7 @@ import pytest
 
 from amfast.dispatch.flush import Acknowledged
 from amfast.model.timestamp import NS
-from amfast.notify.decision.due import ALL_RESOLVED, MORE_FIRING, REPEAT, SOME_RESOLVED, Due
+from amfast.notify.decision.case import ALL_RESOLVED, MORE_FIRING, REPEAT, SOME_RESOLVED, Due
 from amfast.notify.decision.terms import new_episodes, reminders
 from tests.support.alerts import alert, at
 from tests.support.cases import NODE, NOW_NS, alerts_of, case_of, hashes, told

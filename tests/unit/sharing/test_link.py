@@ -54,7 +54,7 @@ class Follower:
             self.failures_left -= 1
             raise RequestError("no answer")
         if kind == PULL:
-            self.held_flushes.append(self.store.arrivals.is_under_way)
+            self.held_flushes.append(self.store.arrivals.is_in_flight)
             return pack(*self.source.pull(ReadPosition(*position)))
         return self.source.fetch(body) if kind == FETCH else self.source.renew(body)
 
@@ -82,7 +82,7 @@ def test_flushes_wait_for_alerts_that_take_several_answers_and_the_member_is_lea
         await clock.sleep(0.5)
         assert node.learned_sizes == [RECORDS_MAX + 1]
         assert node.held_flushes == [False, True]
-        assert not node.store.arrivals.is_under_way
+        assert not node.store.arrivals.is_in_flight
 
     run_virtual(main)
 

@@ -16,7 +16,7 @@ from amfast.dispatch.dispatcher import Dispatcher
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import NS
 from amfast.notify.decision import rules
-from amfast.notify.decision.due import MORE_FIRING
+from amfast.notify.decision.case import MORE_FIRING
 from amfast.notify.log.nflog import NotificationLog
 from amfast.sharing.policy import Policy
 from amfast.storage.alerts import AlertsFile, Restored

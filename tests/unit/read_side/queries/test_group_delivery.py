@@ -5,10 +5,10 @@ import random
 from typing import Any
 
 import pytest
+from amfast.notify.view.min_age import MinAge
 
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.view.min_age import MinAge
 from amfast.programs.virtual.loop import START_NS
 from tests.support.nodes import Nodes
 

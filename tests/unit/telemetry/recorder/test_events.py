@@ -32,7 +32,7 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
-from amfast.notify.view.stages import build_stages
+from amfast.notify.stages.stage import build_stages
 from amfast.telemetry.recorder.event_format import written
 from amfast.telemetry.recorder.event_forms import json_form
 from tests.support.alert_side import make_store, post, route_to

@@ -2,31 +2,36 @@
 
 from collections.abc import Iterable, Iterator, Mapping
 from copy import replace
-from typing import Final
+from typing import Final, NamedTuple
 
-from amfast.dispatch.flush import (
-    MARGIN_US,
-    NO_ESCALATION,
-    Background,
-    Escalation,
-    Flush,
-    call_gap_ns,
-    spacing_ns,
-)
+from amfast.dispatch.flush import MARGIN_US, Flush
 from amfast.model.duration import format_duration
 from amfast.model.episode import QUIET_S
 from amfast.model.flush_alerts import Alerts
+from amfast.model.mutes_found import NO_MUTES
 from amfast.model.news import only
-from amfast.model.notification import ESCALATION_LABEL
+from amfast.model.notification import ESCALATION_LABEL, Notification
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
-from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.decision import terms
+from amfast.notify.decision.case import Case, Draft, Due, Extension, Settled, View
+from amfast.notify.decision.rules import new_again
+from amfast.notify.escalation import ages
+from amfast.notify.escalation.ages import Reading
+from amfast.notify.escalation.group import (
+    NO_ESCALATION,
+    Escalation,
+    call_gap_ns,
+    escalation_of,
+    primaries_of,
+    spacing_ns,
+)
+from amfast.notify.escalation.shifts import Stops
 from amfast.notify.log.facts import ALERTS_MAX
 from amfast.notify.log.log_keys import key_of_readings
-from amfast.notify.view import ages
-from amfast.notify.view.ages import Reading
-from amfast.notify.view.shifts import Stops
-from amfast.notify.view.stage import Stage
+from amfast.notify.log.record import NO_HASHES, Hashes, Times, latest
+from amfast.notify.sending.delivery import last_firing_ns
+from amfast.notify.stages.stage import Stage, StageSetup
 from amfast.runtime.slices import STEP_ITEMS, batches
 
 _SILENCES_KNOWN_NS: Final = 1800 * NS
@@ -35,7 +40,52 @@ _HAND_OVER_NS: Final = NS
 """At a change of shifts, the last message of a twin gets this long to be answered. It would else be sent twice."""
 
 
-class MinAge(Stage):
+class Background(NamedTuple):
+    """What the receiver's integrations and its fallback know of a group. Alerts are named by hash."""
+
+    alerts: Alerts
+    """All alerts of the flush."""
+    notified: Hashes
+    """The alerts that some integration has got as firing, or that are undelivered."""
+    logged: Hashes
+    """The alerts that the last notification of some integration had as firing."""
+    recovered_ns: Times
+    """For the firing alerts that some integration has last got as resolved, when that was."""
+
+
+class _Escalating(Extension):
+    """``young_max_ns`` is 0, or the time within which an alert that was held back escalates if it goes on firing."""
+
+    def __init__(self, young_max_ns: int) -> None:
+        self._young_max_ns = young_max_ns
+
+    def select(self, case: Case) -> Case:
+        """An integration gets no resolution of an alert that has escalated only to another integration."""
+        return case.without(
+            frozenset(case.alerts.resolved).difference(case.record.notified_or_due, case.record.resolved)
+        )
+
+    def holds_resolution(self, draft: Draft) -> bool:
+        """Short alerts may follow each other all day, and an escalation that joins an open incident pages nobody."""
+        case = draft.case
+        ends_ns = terms.ends_ns(case.alerts, case.record.notified.intersection(draft.resolved))
+        return (
+            bool(self._young_max_ns)
+            and case.flush.now_ns < max(ends_ns.values(), default=0) + self._young_max_ns
+        )
+
+    def annotate(self, notification: Notification, due: Due) -> None:
+        notification.must_be_noticed |= bool(due.newly_firing())
+
+    def on_delivered(self, settled: Settled, due: Due) -> Settled:
+        """After a crash the group may lack a notified alert. Its resolution would count as never notified."""
+        if not due.case.role.send_resolved:
+            return settled
+        absent = frozenset(due.case.record.firing).difference(due.firing, due.resolved)
+        return settled._replace(record=settled.record.with_pending(absent))
+
+
+class MinAgeStage(Stage):
     """Drops the alerts that are too young, and the resolutions of those that were never notified.
 
     An alert is notified when it is old enough, by an extra flush. Beside one that has escalated, that flush is
@@ -45,30 +95,45 @@ class MinAge(Stage):
 
     span_name = "notify.MinAgeStage.Exec"
     reason = "min_age"
-    is_by_age = needs_background = True
-    _context: DeliveryContext
-    _min_age_ns: int
-    _built_ns: int
-    """The start or the last reload. The node may have forgotten the inhibitions that ended before it."""
+    runs_without_alerts = True
 
-    def in_pipeline(self, context: DeliveryContext, min_age_ns: int) -> Stage | None:
-        if not min_age_ns:
-            return None
-        stage = MinAge(self._muters)
-        stage._context = context
-        stage._min_age_ns = min_age_ns
-        stage._built_ns = context.clock.now_ns()
-        return stage
+    def __init__(self, setup: StageSetup) -> None:
+        super().__init__(setup)
+        self._min_age_ns = setup.min_age_ns
+        self._built_ns = setup.context.clock.now_ns()
+        """The start or the last reload. The node may have forgotten the inhibitions that ended before it."""
 
-    async def annotate(self, flush: Flush, _alerts: Alerts) -> Flush:
-        labels = {**flush.route_labels, ESCALATION_LABEL: format_duration(self._min_age_ns)}
-        return replace(flush, route_labels=dict(sorted(labels.items())))
+    @classmethod
+    def is_needed(cls, setup: StageSetup) -> bool:
+        return bool(setup.deliveries and setup.min_age_ns)
 
-    async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
-        if (background := flush.unusual.background) is None:  # The receiver has no integrations.
-            return alerts
-        if not alerts and flush.is_quiet_time and await self._await_own_shift(flush, background):
-            return alerts
+    async def run(self, view: View) -> None:
+        labels = {**view.flush.route_labels, ESCALATION_LABEL: format_duration(self._min_age_ns)}
+        view.flush = replace(view.flush, route_labels=dict(sorted(labels.items())))
+        view.is_escalation, view.keeps_ended = (
+            True,
+            False,
+        )  # Nobody has to be paged for an alert that is over.
+        background, firing = self._background(view), len(view.alerts.firing)
+        if view.alerts or not view.is_quiet_time or not await self._await_own_shift(view, background):
+            view.alerts = await self._old_enough(view, background)
+        has_young = len(view.alerts.firing) < firing
+        view.extend(_Escalating(self._min_age_ns + spacing_ns(self._min_age_ns) if has_young else 0))
+
+    def _background(self, view: View) -> Background:
+        flush, setup = view.flush, self._setup
+        cases = [replace(delivery.case(view), alerts=flush.alerts) for delivery in setup.deliveries]
+        notified = NO_HASHES.union(
+            *[delivery.record(flush).notified_or_due for delivery in setup.all_deliveries]
+        )
+        logged = NO_HASHES.union(*[frozenset(case.record.firing) - new_again(case) for case in cases])
+        recovered_ns = latest(
+            *[case.record.recovered_ns(case.alerts.firing) for case in cases if case.role.send_resolved]
+        )
+        return Background(flush.alerts, notified, logged, recovered_ns)
+
+    async def _old_enough(self, view: View, background: Background) -> Alerts:
+        flush, alerts = view.flush, view.alerts
         readings = await self._readings(flush, background, alerts)
         now_ns = flush.now_ns
         downtimes = self._context.restored.downtimes
@@ -90,20 +155,18 @@ class MinAge(Stage):
             ):
                 due_ns |= spared_ns
             due_ns = _with_followers(due_ns, spacing_ns(self._min_age_ns))
-        elif flush.is_extra_flush and (further := due_ns.keys() - background.notified):
+        elif flush.is_extra and (further := due_ns.keys() - background.notified):
             further_ns = {alert_hash: due_ns[alert_hash] for alert_hash in further}
             due_ns |= _with_followers(further_ns, spacing_ns(self._min_age_ns))
         young = {alert_hash: at_ns for alert_hash, at_ns in due_ns.items() if at_ns > flush.now_ns}
         has_passed = len(young) < len(alerts.firing)
-        before = flush.group.escalation
+        before = escalation_of(flush.group)
         # An acknowledged alert leaves the group in each gap, and is remembered while anything is acknowledged.
-        acknowledged = frozenset[int]()
-        if flush.unusual.acknowledged is not None and flush.unusual.acknowledged.hashes:
-            acknowledged = flush.unusual.acknowledged.hashes | before.acknowledged.difference(alerts.hashes)
+        acknowledged = view.acknowledged and view.acknowledged | before.acknowledged.difference(alerts.hashes)
         passed_ns = flush.now_ns if has_passed else before.passed_ns
         is_first = not has_passed and background.notified.isdisjoint(background.alerts.firing)
         watch_ns = self._watch_ns(readings)
-        flush.group.escalation = Escalation(
+        escalation = Escalation(
             flushed_ns=now_ns,
             has_begun=has_passed,
             has_young=bool(young),
@@ -113,12 +176,14 @@ class MinAge(Stage):
             in_gap=self._in_gap(flush, alerts, readings) if has_passed else NO_ESCALATION.in_gap,
             further_watch_ns=0 if is_first else watch_ns,
         )
+        _remember(flush, escalation)
         if young:
             next_ns = min(young.values())
             is_call = len(young) < len(due_ns)
             if is_call or is_escalated:
                 # The clock of the peer that has sent the last message may be ahead.
-                called_ns = now_ns if is_call else min(background.called_ns, now_ns)
+                last_ns = last_firing_ns(self._setup.all_deliveries, flush.group_key, flush.receiver)
+                called_ns = now_ns if is_call else min(last_ns, now_ns)
                 next_ns = max(next_ns, called_ns + call_gap_ns(self._min_age_ns, flush.interval_us))
             self._flush_at(flush, next_ns)
         held = young.keys() | (frozenset(alerts.resolved) - background.notified)
@@ -126,7 +191,7 @@ class MinAge(Stage):
 
     async def next_change_ns(self, flush: Flush, _alerts: Alerts) -> int | None:
         """A regular flush takes the alerts that have become old enough."""
-        return flush.now_ns if flush.group.escalation.has_young else None
+        return flush.now_ns if escalation_of(flush.group).has_young else None
 
     async def _after_swap_ns(self, flush: Flush, alerts: Alerts, due_ns: Mapping[int, int]) -> dict[int, int]:
         """The new times of the alerts that a relief was called for, if this receiver has come with another pager."""
@@ -151,34 +216,37 @@ class MinAge(Stage):
         They flap in blips that the pagers are spared, so nobody could have acknowledged them.
         """
         aged = only(alerts, frozenset(old))
-        blips = {}
+        flaps = {}
         ends_ns = {}
         times_ns = zip(aged.episodes_ns(0, len(aged)), aged.starts_ns(0, len(aged)), strict=True)
         for position, (began_ns, starts_ns) in enumerate(times_ns):
-            if began_ns < starts_ns <= flush.now_ns and flush.pager_of is not None:
+            if began_ns < starts_ns <= flush.now_ns and (primaries := primaries_of(flush, aged, position)):
                 labels = aged.labels_at(position)
                 alert_hash = aged.hashes[position]
-                ends_ns[alert_hash] = starts_ns + flush.pager_of(labels).group_wait_ns
+                ends_ns[alert_hash] = starts_ns + primaries.group_wait_ns
                 if flush.now_ns < ends_ns[alert_hash]:
-                    blips[alert_hash] = labels, began_ns
+                    flaps[alert_hash] = labels, began_ns
                 await self._context.clock.pause()
         heard = self._context.heard
-        if not blips or not heard:
+        if not flaps or not heard:
             return {}
-        return {alert_hash: ends_ns[alert_hash] for alert_hash in await heard.unpaged(blips)}
+        return {alert_hash: ends_ns[alert_hash] for alert_hash in await heard.unpaged(flaps)}
 
-    async def _await_own_shift(self, flush: Flush, background: Background) -> bool:
+    async def _await_own_shift(self, view: View, background: Background) -> bool:
         """In a quiet time, follow the alerts that age under another route. False if there are none.
 
         The group is flushed at the change of shifts, as an alert may be due by then.
         """
-        if flush.unusual.has_twin_on_duty:
-            flush.group.escalation = NO_ESCALATION  # The twin keeps the readings, under the same key.
+        flush = view.flush
+        if view.has_active_sibling:
+            _remember(flush, NO_ESCALATION)  # The sibling route keeps the readings, under the same key.
         elif ageing := await self._ageing(flush, background.alerts):
             for muter in (self._muters.inhibitions, self._muters.silences):
-                ageing = ageing.without(await muter.muted(ageing, flush.now_ns, is_recorded=False))
+                ageing = ageing.without(
+                    (await muter.muted(ageing, flush.now_ns, NO_MUTES, is_recorded=False)).positions
+                )
             await self._readings(flush, background, ageing)
-            flush.group.escalation = Escalation(flush.now_ns)
+            _remember(flush, Escalation(flush.now_ns))
         else:
             return False
         names = flush.active_time_intervals + flush.mute_time_intervals
@@ -197,9 +265,12 @@ class MinAge(Stage):
         return alerts.without(stopped)
 
     def _in_gap(self, flush: Flush, alerts: Alerts, readings: Mapping[int, Reading]) -> Mapping[int, int]:
-        """See :attr:`amfast.dispatch.flush.Escalation.in_gap`. The group forgets such an alert before its gap ends."""
+        """See :attr:`amfast.notify.escalation.group.Escalation.in_gap`.
+
+        The group forgets such an alert before its gap ends.
+        """
         now_ns = flush.now_ns
-        before = flush.group.escalation.in_gap
+        before = escalation_of(flush.group).in_gap
         in_gap = {
             alert_hash: before[alert_hash]
             for alert_hash in before.keys() - alerts.firing
@@ -208,7 +279,7 @@ class MinAge(Stage):
         return in_gap | dict.fromkeys(readings.keys() & alerts.resolved, now_ns)
 
     def _watch_ns(self, readings: Mapping[int, Reading]) -> int:
-        """See :attr:`amfast.dispatch.flush.Escalation.watch_ns`."""
+        """See :attr:`amfast.notify.escalation.group.Escalation.watch_ns`."""
         oldest_ns = max((reading.age_ns for reading in readings.values() if reading.is_muted), default=None)
         if oldest_ns is None:
             return 0
@@ -293,7 +364,7 @@ class MinAge(Stage):
         """By the position of each alert that has yet to escalate, what was known of its age before this flush."""
         alerts = background.alerts
         downtimes = self._context.restored.downtimes
-        if not (flushed_ns := flush.group.escalation.flushed_ns) and downtimes:
+        if not (flushed_ns := escalation_of(flush.group).flushed_ns) and downtimes:
             # The last process has flushed within an interval before its end.
             flushed_ns = downtimes[-1][0] - flush.interval_us * 1000
         earlier = {}
@@ -313,6 +384,10 @@ class MinAge(Stage):
                 earlier[position] = reading
             await self._context.clock.pause()
         return earlier
+
+
+def _remember(flush: Flush, escalation: Escalation) -> None:
+    flush.group.stage_state = {**flush.group.stage_state, Escalation: escalation}
 
 
 def _not_before(mutes: Iterable[Span], since_ns: int) -> Iterator[Span]:

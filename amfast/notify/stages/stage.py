@@ -1,4 +1,4 @@
-"""What a stage of a flush is, and what it may ask. ``stages.py`` has the list of them."""
+"""What a stage of a flush is, and what it may ask. ``amfast.notify.pipeline.STAGES`` lists the stages."""
 
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
@@ -9,7 +9,9 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.mutes_found import MutesFound
 from amfast.model.shift import Shift
 from amfast.model.span import Span
+from amfast.notify.decision.case import View
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.sending.delivery import Delivery
 
 
 class Muter(Protocol):
@@ -19,19 +21,12 @@ class Muter(Protocol):
         """False if a quick look shows that none of the alerts is muted, or ever was."""
         ...
 
-    async def muted(self, alerts: Alerts, now_ns: int, /, *, is_recorded: bool) -> list[int]:
-        """The positions of the alerts that are muted at a time, in order.
+    async def muted(
+        self, alerts: Alerts, now_ns: int, before: MutesFound, /, *, is_recorded: bool
+    ) -> MutesFound:
+        """The alerts that are muted at a time. ``before`` is their group's last answer, which may still hold.
 
         ``is_recorded`` is false for explain, and for real flushes while history and recorder are both off.
-        """
-        ...
-
-    def muted_at_once(
-        self, alerts: Alerts, now_ns: int, before: MutesFound, /, *, is_recorded: bool
-    ) -> MutesFound | None:
-        """What :meth:`muted` gives, for no more alerts than make one step; None if that needs a pause or a wait.
-
-        ``before`` is the answer that their group has got last, which may still hold.
         """
         ...
 
@@ -92,57 +87,47 @@ class Muters(NamedTuple):
     intervals_since_ns: int = 0
 
 
-class Stage(ABC):
-    """Lets some alerts of a flush pass. Even if none passes, an acknowledged one may be sent (``has_muted_news``).
+class StageSetup(NamedTuple):
+    """What the stages of one receiver are built from."""
 
-    Explain runs the same objects for flushes that are yet to come. So a stage takes the time from the flush, changes
-    nothing except through ``flush.group`` and the context of its pipeline, and records events only if the flush has a
-    ``group_info``.
+    muters: Muters
+    context: DeliveryContext
+    deliveries: Sequence[Delivery]
+    """One for each integration of the receiver."""
+    all_deliveries: Sequence[Delivery]
+    """Those, followed by the deliveries of the receiver's fallback."""
+    min_age_ns: int
+
+
+class Stage(ABC):
+    """Drops alerts from a view, or marks some for the decision.
+
+    Explain runs the same classes for flushes that are yet to come. So a stage takes the time from the flush, changes
+    nothing except through ``flush.group`` and its context, and records events only if the flush has a ``group_info``.
     """
 
-    span_name: ClassVar[str]
-    """Empty for a stage that drops nothing."""
-    reason: ClassVar[str]
-    """Why alerts do not pass, as metrics and traces name it."""
-    is_by_time: ClassVar[bool] = False
-    """Whether it drops alerts because of the time of day, and not because of anything about them."""
-    is_by_route_hours: ClassVar[bool] = False
-    """Whether it is idle for every flush without ``has_hours``."""
-    is_by_age: ClassVar[bool] = False
-    """Whether the firing alerts that it drops are only put off until they are old enough."""
-    needs_background: ClassVar[bool] = False
-    """Whether the stage reads ``flush.unusual.background``. Such a stage runs even if no alert has reached it."""
+    span_name: ClassVar[str] = ""
+    reason: ClassVar[str] = ""
+    """Why the stage drops alerts, as metrics and traces name it. Both names are empty if the stage drops none."""
+    is_mute: ClassVar[bool] = False
+    """Whether the stage is one of Alertmanager's mutes. Only these run for a receiver without integrations, whose
+    alerts have labels but no hashes or other texts (``Alerts.has_texts``).
+    """
+    runs_without_alerts: ClassVar[bool] = False
+    """Whether the stage runs even if the stages before it have dropped all alerts."""
 
-    def __init__(self, muters: Muters) -> None:
-        self._muters = muters
+    def __init__(self, setup: StageSetup) -> None:
+        self._setup = setup
+        self._muters, self._context = setup.muters, setup.context
 
-    def in_pipeline(self, _context: DeliveryContext, _min_age_ns: int, /) -> Stage | None:
-        """The stage as one receiver's pipeline runs it; None if it has nothing to do there."""
-        return self
-
-    def is_idle(self, _flush: Flush, _alerts: Alerts, /) -> bool:
-        """Whether it is plain that the stage would let all alerts pass and note nothing, so that it need not run."""
-        return False
-
-    def is_quiet(self, _flush: Flush, /) -> bool:
-        """Whether it would drop any alert at the time of the flush, also if an earlier stage has left it none."""
-        return False
-
-    def at_once(self, flush: Flush, alerts: Alerts, /) -> tuple[Flush, Alerts] | None:
-        """What :meth:`annotate` and the stage itself would give, if that needs no wait; otherwise None.
-
-        None sends the flush the long way, where all stages run again. A stage that does not override this is thus
-        never passed over while it has something to do.
-        """
-        return (flush, alerts) if self.is_idle(flush, alerts) else None
-
-    async def annotate(self, flush: Flush, _alerts: Alerts, /) -> Flush:
-        """Before the stage runs: give the flush with what the deliveries need to know."""
-        return flush
+    @classmethod
+    def is_needed(cls, setup: StageSetup) -> bool:
+        """Whether a receiver's pipeline has this stage."""
+        return cls.is_mute or bool(setup.deliveries)
 
     @abstractmethod
-    async def __call__(self, flush: Flush, alerts: Alerts, /) -> Alerts:
-        """Give the alerts that pass."""
+    async def run(self, view: View, /) -> None:
+        """Change the view: set its ``alerts`` to those that pass, or add an extension."""
 
     async def next_change_ns(self, flush: Flush, _alerts: Alerts, /) -> int | None:
         """The first time at which the stage may decide otherwise although no alert has changed; None for never.

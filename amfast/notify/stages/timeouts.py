@@ -4,51 +4,55 @@ A script posts a failed backup once, just after its group's flush. With a ``reso
 the next flush finds it resolved, and Alertmanager never pages for it. The rules send it as firing all the same.
 """
 
-from collections.abc import Sequence
-from copy import replace
-
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
-from amfast.model.span import Span
-from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.view.stage import Stage
+from amfast.notify.decision import terms
+from amfast.notify.decision.case import Case, Extension, View
+from amfast.notify.stages.stage import Stage, StageSetup
 
 
-class MarkTimeouts(Stage):
-    """Marks those alerts, unless they were muted when they ended. It drops none."""
+class TimeoutStage(Stage):
+    """Marks those alerts, unless they were muted when they ended."""
 
-    span_name = ""
-    reason = "timeout"
+    @classmethod
+    def is_needed(cls, setup: StageSetup) -> bool:
+        return bool(setup.deliveries) and not setup.min_age_ns
 
-    def in_pipeline(self, _context: DeliveryContext, min_age_ns: int) -> Stage | None:
-        return None if min_age_ns else self
-
-    def at_once(self, flush: Flush, alerts: Alerts) -> tuple[Flush, Alerts] | None:
-        return None if alerts.has_texts and alerts.resolved and _timed_out(flush, alerts) else (flush, alerts)
-
-    def is_idle(self, _flush: Flush, alerts: Alerts) -> bool:
-        return not (alerts.has_texts and alerts.resolved)
-
-    async def annotate(self, flush: Flush, alerts: Alerts) -> Flush:
-        if self.is_idle(flush, alerts) or not (ended := alerts.at(_timed_out(flush, alerts))):
-            return flush
+    async def run(self, view: View) -> None:
+        flush, alerts = view.flush, view.alerts
+        if not alerts.resolved or not (ended := alerts.at(_timed_out(flush, alerts))):
+            return
         muters, now_ns = self._muters, flush.now_ns
         since_ns = min(ended.ends_ns(now_ns))
         inhibited = await muters.inhibitions.muted_spans(ended, since_ns, now_ns)
         silenced = await muters.silences.muted_spans(ended, since_ns, now_ns)
         quiet = muters.intervals.muted_spans(flush.shifts, since_ns, now_ns)
-        unmuted = frozenset(
+        view.timed_out = frozenset(
             ended.hashes[position]
             for position, ended_ns in enumerate(ended.ends_ns(now_ns))
-            if not _covers([*inhibited.get(position, ()), *silenced.get(position, ()), *quiet], ended_ns)
+            if not any(
+                mute.since_ns <= ended_ns <= mute.until_ns
+                for mute in (*inhibited.get(position, ()), *silenced.get(position, ()), *quiet)
+            )
         )
-        return replace(flush, unusual=replace(flush.unusual, timed_out=unmuted))
-
-    async def __call__(self, _flush: Flush, alerts: Alerts) -> Alerts:
-        return alerts
+        view.extend(_TimedOut())
 
     async def next_change_ns(self, _flush: Flush, _alerts: Alerts) -> None:
         return None
+
+
+class _TimedOut(Extension):
+    def select(self, case: Case) -> Case:
+        """An alert that has timed out is undelivered, unless its episode was notified."""
+        record, timed_out = case.record, case.view.timed_out.intersection(case.alerts.resolved)
+        if not case.is_primary or (record.entry is None and case.flush.is_first):
+            return (
+                case  # At a first flush, an edit has made the group or the destination after the alert's end.
+            )
+        notified = timed_out & record.notified
+        notified -= terms.later_than(terms.episodes_ns(case.alerts, notified), record.at_ns)
+        resolved = terms.ended_before(case.alerts, record.recovered_ns(timed_out))
+        return case.with_record(record.with_undelivered(timed_out - notified - resolved - record.undelivered))
 
 
 def _timed_out(flush: Flush, alerts: Alerts) -> list[int]:
@@ -59,7 +63,7 @@ def _timed_out(flush: Flush, alerts: Alerts) -> list[int]:
     """
     interval_ns, count = flush.interval_us * 1000, len(alerts)
     # A flush that came later than the last regular one may have been cut off by a reload before it decided anything.
-    flushed_ns = (waits := flush.group.waits()) and waits.flushed_ns
+    flushed_ns = (waits := flush.group.waits(flush)) and waits.flushed_ns
     flushed_ns = flushed_ns and min(flushed_ns, flush.now_ns - interval_ns)
     times = zip(alerts.starts_ns(0, count), alerts.episodes_ns(0, count), alerts.ends_ns(0), strict=True)
     short = [
@@ -75,7 +79,3 @@ def _timed_out(flush: Flush, alerts: Alerts) -> list[int]:
         for position, stored in zip(short, map(alerts.stored_at, short), strict=True)
         if stored.ends_at_ns >= stored.updated_at_ns and stored.fields()[-1]
     ]
-
-
-def _covers(mutes: Sequence[Span], at_ns: int) -> bool:
-    return any(mute.since_ns <= at_ns <= mute.until_ns for mute in mutes)

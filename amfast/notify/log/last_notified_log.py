@@ -7,7 +7,7 @@ So the times are a separate fact, which only explain and the web UI read. The fa
 
 from typing import Final
 
-from amfast.dispatch.flush import Flush
+from amfast.notify.decision.case import View
 from amfast.notify.log.facts import ByAlert, Facts, by_alert
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import NotificationLog
@@ -16,7 +16,7 @@ from amfast.notify.log.writer import Writer, writer_of
 LAST_NOTIFIED: Final = Facts("last notified", ByAlert[Writer])
 
 
-def told_before_mute(nflog: NotificationLog, key: Key, now_ns: int) -> dict[Writer, frozenset[int]]:
+def notified_before_mute(nflog: NotificationLog, key: Key, now_ns: int) -> dict[Writer, frozenset[int]]:
     """By the node and the time of their last message, the alerts."""
     fact = LAST_NOTIFIED.get(nflog, key)
     if fact is None or fact.entry.expires_at_ns < now_ns:
@@ -27,22 +27,23 @@ def told_before_mute(nflog: NotificationLog, key: Key, now_ns: int) -> dict[Writ
     }
 
 
-def keep_told(nflog: NotificationLog, key: Key, flush: Flush, *, at_once: bool) -> None:
+def keep_last_notified(nflog: NotificationLog, key: Key, view: View, *, at_once: bool) -> None:
     """Note the muted alerts of a message that has not been repeated, and keep those that were noted before.
 
     ``at_once`` does not wait until a repeat is due, for an entry that is about to lose these alerts.
     """
+    flush = view.flush
     entry, kept = nflog.peek(key), LAST_NOTIFIED.get(nflog, key)
     is_old = entry is not None and flush.now_ns - entry.timestamp_ns > flush.repeat_interval_ns
     is_fresh = kept is not None and not kept.needs_renewal(flush.now_ns)
-    if not at_once and ((kept is None and not is_old) or (is_fresh and not flush.muted_resolved)):
+    if not at_once and ((kept is None and not is_old) or (is_fresh and not view.muted_resolved)):
         return
-    before = told_before_mute(nflog, key, flush.now_ns)
+    before = notified_before_mute(nflog, key, flush.now_ns)
     writers = {alert_hash: writer for writer, hashes in before.items() for alert_hash in hashes}
-    ended = frozenset(flush.muted_resolved)
+    ended = frozenset(view.muted_resolved)
     if entry is not None:
         writers |= dict.fromkeys(entry.firing, writer_of(entry))
         ended = ended.union(entry.resolved)
-    told = by_alert((muted, writers[muted]) for muted in sorted((writers.keys() & flush.muted) - ended))
-    if (told.rows or before) and not (kept and is_fresh and kept.value == told):
-        LAST_NOTIFIED.put(nflog, key, told, 2 * (flush.repeat_interval_ns + flush.interval_us * 1000))
+    notified = by_alert((muted, writers[muted]) for muted in sorted((writers.keys() & view.muted) - ended))
+    if (notified.rows or before) and not (kept and is_fresh and kept.value == notified):
+        LAST_NOTIFIED.put(nflog, key, notified, 2 * (flush.repeat_interval_ns + flush.interval_us * 1000))

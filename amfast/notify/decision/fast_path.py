@@ -3,8 +3,8 @@
 Most flushes find that the log already says what the group would say, or have one obvious piece of news. For them the
 rules come down to a few comparisons of the alerts with the entry. Whatever else there is goes to the rules.
 
-A case is plain by its structure: nothing in ``Flush.unusual`` is set, and its record has no notes but those of mutes
-and of earlier resolutions. So a new field of either sends its flushes to the rules without a change here.
+A case is plain by its structure: its view has no extension, and its record has no notes but those of mutes and of
+earlier resolutions. So a new extension or note sends its flushes to the rules without a change here.
 
 For example, the entry has db1 and db2 as firing. While both fire, nothing is due. If db3 joins them, or db2 ends, that
 is the news. But if db2 fires with a later start than the entry, only the rules know whether it is a new episode.
@@ -13,21 +13,27 @@ is the news. But if db2 fires with a later start than the entry, only the rules 
 (``tests/support/predictions.py``).
 """
 
-from amfast.dispatch.flush import USUAL
-from amfast.model.notification import ESCALATION_LABEL
-from amfast.notify.decision.case import Case
-from amfast.notify.decision.due import ALL_RESOLVED, FIRST, MORE_FIRING, REPEAT, SOME_RESOLVED, Due
-from amfast.notify.decision.rules import Decision, Why, has_muted_news, muted_alerts_stay_open, news_again
-from amfast.notify.decision.terms import awaits_repeats_for_ns, listed_ago_ns, repeat_after_ns
-from amfast.notify.log.record import NO_HASHES, NO_RECORD, Record
+from amfast.notify.decision.case import (
+    ALL_RESOLVED,
+    FIRST,
+    MORE_FIRING,
+    REPEAT,
+    SOME_RESOLVED,
+    Case,
+    Due,
+    Why,
+)
+from amfast.notify.decision.rules import Decision, has_muted_changes, keep_muted_pending, new_again
+from amfast.notify.decision.terms import listed_ago_ns, repeat_after_ns
+from amfast.notify.log.record import NO_HASHES, Record
 
 
 def predict(case: Case) -> Decision | None:
     """What :func:`amfast.notify.decision.rules.decide` would give; None if the case is not plain."""
     if not _is_plain(case):
         return None
-    if case.flush.muted or case.record.pending:
-        case = muted_alerts_stay_open(case)
+    if case.view.muted or case.record.pending:
+        case = keep_muted_pending(case)
     alerts, entry = case.alerts, case.record.entry
     if not alerts:
         return Decision(Why.MUTED, case)
@@ -36,7 +42,7 @@ def predict(case: Case) -> Decision | None:
     is_repeat_due = entry is not None and listed_ago_ns(case) > repeat_after_ns(case)
     if not known.issuperset(firing):
         why, reason = Why.NEW, MORE_FIRING if known else FIRST
-    elif not firing and ((case.flush.muted and case.record.pending) or awaits_repeats_for_ns(case)):
+    elif not firing and case.view.muted and case.record.pending:
         return None
     elif not firing and not known.isdisjoint(resolved):
         why, reason = Why.OVER, ALL_RESOLVED
@@ -54,22 +60,18 @@ def predict(case: Case) -> Decision | None:
 
 def _is_plain(case: Case) -> bool:
     """Whether no rule would choose other alerts than those that have passed the stages, or find one new again."""
-    flush, alerts, role, record = case.flush, case.alerts, case.role, case.record
+    view, alerts, role, record = case.view, case.alerts, case.role, case.record
     entry = record.entry
-    if flush.unusual != USUAL or role.is_fallback or ESCALATION_LABEL in flush.route_labels:
+    if view.flush.lingering or (view.extensions and not all(each.is_idle(case) for each in view.extensions)):
         return False
     if record != Record(entry, pending=record.pending, resolved_ns=record.resolved_ns):
         return False
-    if case.stand_ins and any(partner.record is not NO_RECORD for partner in case.stand_ins):
-        return False
-    if (role.only_changes and alerts.resolved) or (flush.muted_resolved and has_muted_news(case)):
-        return False
-    if case.node.restored.downtimes and case.node.restored.may_doubt(alerts):
+    if (role.only_changes and alerts.resolved) or (view.muted_resolved and has_muted_changes(case)):
         return False
     may_be_new_again = entry is not None and (
         entry.receiver_data or len(alerts.begun_before(entry.timestamp_ns + 1)) < len(alerts)
     )
-    return not (may_be_new_again and news_again(case))
+    return not (may_be_new_again and new_again(case))
 
 
 def _are_no_news(case: Case) -> bool:

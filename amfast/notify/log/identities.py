@@ -23,18 +23,18 @@ from typing import Final, NamedTuple
 from amfast._ext.codec.pb import EntryFields
 from amfast.notify.log.facts import FACT_MARK
 from amfast.notify.log.log_keys import IntegrationName, Key
-from amfast.notify.log.writer import STAMP_HEAD
+from amfast.notify.log.writer import DIGEST_HEAD
 
 RECEIVER_BYTES: Final = 4
 ROUTING_BYTES: Final = 2
 LINEAGE_BYTES: Final = 2
 _UNKNOWN_ROUTING: Final = bytes(ROUTING_BYTES)
-STAMP_BYTES: Final = 15
-_identity: Final = attrgetter("lineage", "variant", "duty")
-_PARKED: Final = re.compile(rf"\(to ([0-9a-f]{{{2 * STAMP_BYTES}}})\) ")
+DIGEST_BYTES: Final = 15
+_identity: Final = attrgetter("lineage", "variant", "receiver_role")
+_PARKED: Final = re.compile(rf"\(to ([0-9a-f]{{{2 * DIGEST_BYTES}}})\) ")
 
 
-class Duty(IntEnum):
+class ReceiverRole(IntEnum):
     """Why an integration is notified. An entry never moves to a receiver with another duty."""
 
     FIRST = 0
@@ -42,10 +42,10 @@ class Duty(IntEnum):
     FALLBACK = 2
 
 
-class Stamp(NamedTuple):
+class IdentityDigest(NamedTuple):
     """For whom an entry was written. Stored entries have its bytes, so they may not change."""
 
-    audience: bytes
+    identity: bytes
     """See :func:`amfast.config.integration_digests.audience_digest`."""
     variant: bytes
     """Tells apart the integrations of a receiver that have one audience, by their credentials and then their order."""
@@ -54,30 +54,32 @@ class Stamp(NamedTuple):
     is_sole: bool
     """Whether the receiver has no other integration with this audience. A new password is then no new variant."""
     send_resolved: bool
-    duty: int
+    receiver_role: int
     lineage: bytes
     """A digest that only a rename keeps: of the message's templates, and the other receivers with this audience."""
 
     def encoded(self) -> bytes:
-        flags = self.is_sole | self.send_resolved << 1 | self.duty << 2
-        return self.audience + self.variant + self.receiver + bytes([flags]) + self.lineage
+        flags = self.is_sole | self.send_resolved << 1 | self.receiver_role << 2
+        return self.identity + self.variant + self.receiver + bytes([flags]) + self.lineage
 
-    def counts_for(self, other: Stamp) -> bool:
+    def counts_for(self, other: IdentityDigest) -> bool:
         """Whether an entry with this stamp counts for an integration with another stamp in the same receiver."""
         is_same_variant = self.variant == other.variant or (self.is_sole and other.is_sole)
-        return self.audience == other.audience and self.receiver == other.receiver and is_same_variant
+        return self.identity == other.identity and self.receiver == other.receiver and is_same_variant
 
 
-def decoded(stamp: bytes) -> Stamp:
-    flags = stamp[12]
-    return Stamp(stamp[:6], stamp[6:8], stamp[8:12], bool(flags & 1), bool(flags & 2), flags >> 2, stamp[13:])
+def decoded(digest: bytes) -> IdentityDigest:
+    flags = digest[12]
+    return IdentityDigest(
+        digest[:6], digest[6:8], digest[8:12], bool(flags & 1), bool(flags & 2), flags >> 2, digest[13:]
+    )
 
 
 class Listed(NamedTuple):
     """An integration of the configuration, under the name that it has in the log."""
 
     name: IntegrationName
-    stamp: Stamp
+    digest: IdentityDigest
     routes: frozenset[bytes]
     """The routes that lead to it, as :func:`route_in` gives them."""
     only_route: bytes = b""
@@ -96,7 +98,7 @@ def unparked(receiver: str) -> tuple[str, bytes]:
     return receiver, b""
 
 
-class Audiences:
+class Identities:
     """The integrations of one configuration. ``routing`` is a digest of its routes.
 
     The entries of the integrations in ``by_position`` stay where they are, as in Alertmanager.
@@ -111,20 +113,20 @@ class Audiences:
         self.routing = routing
         self.by_position = by_position
         self.listed = {(each.only_route, *each.name): each for each in integrations}
-        self._stamps = {slot: each.stamp.encoded() for slot, each in self.listed.items()}
+        self._digests = {slot: each.digest.encoded() for slot, each in self.listed.items()}
         self.by_route = {each.name for each in self.listed.values() if each.only_route}
-        self._receivers = {each.stamp.receiver for each in self.listed.values()}
-        self._by_audience: dict[bytes, list[Listed]] = defaultdict(list)
+        self._receivers = {each.digest.receiver for each in self.listed.values()}
+        self._by_identity: dict[bytes, list[Listed]] = defaultdict(list)
         for each in self.listed.values():
-            self._by_audience[each.stamp.audience].append(each)
+            self._by_identity[each.digest.identity].append(each)
         self.changed_ns: dict[Key, int] = {}
         """By :meth:`slot`, until when a position had another audience."""
 
-    def succeed(self, old: Audiences, now_ns: int) -> None:
+    def succeed(self, old: Identities, now_ns: int) -> None:
         """Note the positions whose audience a reload changes."""
         self.changed_ns = dict(old.changed_ns)
         for slot in old.listed.keys() | self.listed.keys():
-            if self.key_for(slot, old.stamp_of(slot)) != slot:
+            if self.key_for(slot, old.identity_digest_of(slot)) != slot:
                 self.changed_ns[slot] = now_ns
 
     def slot(self, key: Key) -> Key:
@@ -133,22 +135,22 @@ class Audiences:
         is_chosen = name in self.by_route and (route_in(key[0]), *name) in self.listed
         return route_in(key[0]) if is_chosen else b"", *name
 
-    def stamp_of(self, key: Key) -> bytes:
+    def identity_digest_of(self, key: Key) -> bytes:
         """The stamp of what is filed under a key; empty if that is no integration's, such as the use of a rate."""
-        return self._stamps.get(self.slot(key)) or unparked(key[1])[1]
+        return self._digests.get(self.slot(key)) or unparked(key[1])[1]
 
     def field_of(self, key: Key) -> bytes:
         """The field for an entry that this node writes under a key."""
-        stamp = self.stamp_of(key)
-        return stamp and STAMP_HEAD + stamp + self.routing
+        digest = self.identity_digest_of(key)
+        return digest and DIGEST_HEAD + digest + self.routing
 
     def is_at_home(self, entry: EntryFields) -> bool:
         """Whether a filed entry is that of an integration here, and was surely written under the same routes."""
-        return _field(entry)[STAMP_BYTES:] == self.routing and (b"", *entry[1:4]) in self.listed
+        return _field(entry)[DIGEST_BYTES:] == self.routing and (b"", *entry[1:4]) in self.listed
 
     def is_of_other_routes(self, entry: EntryFields) -> bool:
         """Whether an entry was surely written under other routes, which may have given its group other alerts."""
-        return _field(entry)[STAMP_BYTES:] not in (b"", _UNKNOWN_ROUTING, self.routing)
+        return _field(entry)[DIGEST_BYTES:] not in (b"", _UNKNOWN_ROUTING, self.routing)
 
     def is_outdated(self, entry: EntryFields) -> bool:
         """Whether Alertmanager wrote an entry before its position got the present audience."""
@@ -157,40 +159,43 @@ class Audiences:
     def filed(self, entry: EntryFields) -> EntryFields:
         """The entry with its key and stamp in this configuration. If it has both already, it is the same object."""
         field, old_key = _field(entry), entry[:4]
-        if self._stamps.get((b"", *old_key[1:])) == field[:STAMP_BYTES] and old_key[1:] not in self.by_route:
+        if (
+            self._digests.get((b"", *old_key[1:])) == field[:DIGEST_BYTES]
+            and old_key[1:] not in self.by_route
+        ):
             return entry
-        key = self.key_for(old_key, field[:STAMP_BYTES])
-        stamp = self.stamp_of(key)
-        if key is old_key and (field.startswith(stamp) or (field and key[1:] in self.by_position)):
+        key = self.key_for(old_key, field[:DIGEST_BYTES])
+        digest = self.identity_digest_of(key)
+        if key is old_key and (field.startswith(digest) or (field and key[1:] in self.by_position)):
             return entry
-        signature = entry.unknown.partition(STAMP_HEAD)[0]
-        unknown = signature + STAMP_HEAD + stamp + (field[STAMP_BYTES:] or _UNKNOWN_ROUTING)
+        signature = entry.unknown.partition(DIGEST_HEAD)[0]
+        unknown = signature + DIGEST_HEAD + digest + (field[DIGEST_BYTES:] or _UNKNOWN_ROUTING)
         return entry._replace(receiver=key[1], idx=key[3], unknown=unknown)
 
-    def key_for(self, key: Key, stamp: bytes) -> Key:
+    def key_for(self, key: Key, digest: bytes) -> Key:
         """Where something belongs that has this key and stamp. If it stays, the key is the same object."""
         slot = self.slot(key)
-        if len(stamp) != STAMP_BYTES or self._stamps.get(slot) == stamp:
+        if len(digest) != DIGEST_BYTES or self._digests.get(slot) == digest:
             return key
         # A group whose route labels are gone needs its stamp to find a route with the same ones.
         if slot[1:] in self.by_position and (slot[0] or slot[1:] not in self.by_route):
             return key
-        parked = f"(to {stamp.hex()}) {unparked(slot[1])[0]}", key[2], key[3]
-        home = next(self._homes((key[0], *slot[1:]), decoded(stamp)), parked)
+        parked = f"(to {digest.hex()}) {unparked(slot[1])[0]}", key[2], key[3]
+        home = next(self._homes((key[0], *slot[1:]), decoded(digest)), parked)
         filed = key[0], home[0], key[2], home[2]
         return key if filed == key else filed
 
-    def _homes(self, key: Key, stamp: Stamp) -> Iterator[IntegrationName]:
-        is_gone = stamp.receiver not in self._receivers
-        for name, other, _, only_route in self._by_audience.get(stamp.audience, ()):
+    def _homes(self, key: Key, digest: IdentityDigest) -> Iterator[IntegrationName]:
+        is_gone = digest.receiver not in self._receivers
+        for name, other, _, only_route in self._by_identity.get(digest.identity, ()):
             # Under another name, other credentials may be those of another team behind the same gateway.
-            counts = _identity(stamp) == _identity(other) if is_gone else stamp.counts_for(other)
+            counts = _identity(digest) == _identity(other) if is_gone else digest.counts_for(other)
             if counts and name[1] == key[2] and self.slot((key[0], *name))[0] == only_route:
                 yield name
 
-    def with_audience_of(self, key: Key) -> list[Listed]:
+    def with_identity_of(self, key: Key) -> list[Listed]:
         """All integrations that have the audience of what is filed under a key."""
-        return self._by_audience.get(self.stamp_of(key)[:6], [])
+        return self._by_identity.get(self.identity_digest_of(key)[:6], [])
 
     def beside(self, key: Key) -> list[Key]:
         """The keys that a group has at the other integrations of a key's kind to which its route leads."""
@@ -202,8 +207,8 @@ class Audiences:
 
     def sender_for(self, key: Key) -> Listed | None:
         """The integration that reaches the audience of what is filed under a key, with the same credentials."""
-        variant = self.stamp_of(key)[6:8]
-        others = (each for each in self.with_audience_of(key) if each.stamp.variant == variant)
+        variant = self.identity_digest_of(key)[6:8]
+        others = (each for each in self.with_identity_of(key) if each.digest.variant == variant)
         return self.listed.get(self.slot(key)) or next(others, None)
 
 
@@ -213,4 +218,4 @@ def at_position(key: Key) -> Key:
 
 
 def _field(entry: EntryFields) -> bytes:
-    return entry.unknown.partition(STAMP_HEAD)[2]
+    return entry.unknown.partition(DIGEST_HEAD)[2]

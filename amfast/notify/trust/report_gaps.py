@@ -73,7 +73,7 @@ class RunOut(Struct, frozen=True):
                 gap = self.copies.gap_of_cut_off(stored)
             if gap is None or gap.is_over(clock.monotonic_us()):
                 continue
-            has_run_out = self.copies.given_end_ns(stored) <= alerts.now_ns
-            if has_run_out or (has_doubts and rules.may_still_inhibit(stored.labels)):
+            has_expired = self.copies.given_end_ns(stored) <= alerts.now_ns
+            if has_expired or (has_doubts and rules.may_still_inhibit(stored.labels)):
                 gaps[alert_hash] = gap
         return gaps

@@ -13,10 +13,11 @@ from typing import Final, NamedTuple
 from amfast.dispatch.flush import Flush
 from amfast.model.alert import NEVER_NS
 from amfast.model.flush_alerts import Alerts
-from amfast.model.shift import NO_ROTA, Rota, Shift
+from amfast.model.shift import NO_HOURS, ActiveHours, Shift
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
-from amfast.notify.view.stage import TimeIntervals
+from amfast.notify.escalation.group import primaries_of
+from amfast.notify.stages.stage import TimeIntervals
 
 _OVERLAP_NS: Final = 3600 * NS
 """A slower relief that stays this long after the change is a later step. One that leaves sooner hands over."""
@@ -37,7 +38,7 @@ class Stops:
         self._flush = flush
         self._since_ns = since_ns
         self._quiet = intervals.muted_spans(flush.shifts, since_ns, flush.now_ns)
-        self._by_rota = {NO_ROTA: _Turns(self._quiet)}
+        self._by_hours = {NO_HOURS: _Turns(self._quiet)}
 
     def of(self, alerts: Alerts, position: int) -> Sequence[Span]:
         """The spans in which an alert has not aged. They may overlap."""
@@ -48,31 +49,28 @@ class Stops:
         return self._turns_of(alerts, position).swapped_ns if self._quiet else 0
 
     def _turns_of(self, alerts: Alerts, position: int) -> _Turns:
-        pager_of = self._flush.pager_of
-        rota = NO_ROTA
-        if pager_of is not None:
-            rota = pager_of(alerts.labels_at(position)).rota
-        if rota not in self._by_rota:
-            self._by_rota[rota] = self._turns(rota) if rota.reliefs else _Turns(self._quiet)
-        return self._by_rota[rota]
+        hours = primaries.hours if (primaries := primaries_of(self._flush, alerts, position)) else NO_HOURS
+        if hours not in self._by_hours:
+            self._by_hours[hours] = self._turns(hours) if hours.alternates else _Turns(self._quiet)
+        return self._by_hours[hours]
 
-    def _turns(self, rota: Rota) -> _Turns:
+    def _turns(self, hours: ActiveHours) -> _Turns:
         flush = self._flush
         change_ns = self._quiet[-1].until_ns
         at_ns = flush.now_ns if change_ns == NEVER_NS else change_ns
         later_steps = {
             shift
-            for shift in rota.slower
+            for shift in hours.slower
             if not self._intervals.muted_spans([shift], at_ns, at_ns + _OVERLAP_NS)
         }
-        reliefs = [shift for shift in rota.reliefs if shift not in later_steps]
-        stopped = self._intervals.muted_spans([*flush.shifts, *reliefs], self._since_ns, flush.now_ns)
+        alternates = [shift for shift in hours.alternates if shift not in later_steps]
+        stopped = self._intervals.muted_spans([*flush.shifts, *alternates], self._since_ns, flush.now_ns)
         if change_ns > flush.now_ns:
             return _Turns(stopped)
-        before, after = self._on_duty(rota, change_ns - 1), self._on_duty(rota, change_ns)
+        before, after = self._active_now(hours, change_ns - 1), self._active_now(hours, change_ns)
         is_swapped = after - before and (before - after or not before)
         return _Turns(stopped, change_ns) if is_swapped else _Turns(stopped)
 
-    def _on_duty(self, rota: Rota, at_ns: int) -> set[tuple[Shift, ...]]:
+    def _active_now(self, hours: ActiveHours, at_ns: int) -> set[tuple[Shift, ...]]:
         """The hours of the pagers that are on duty at a time."""
-        return {shifts for shifts in rota.pagers if not self._intervals.muted_spans(shifts, at_ns, at_ns)}
+        return {shifts for shifts in hours.pagers if not self._intervals.muted_spans(shifts, at_ns, at_ns)}

@@ -24,7 +24,7 @@ resolution wait longer.
 """
 
 
-class LineClaim(Struct, frozen=True):
+class QueueClaim(Struct, frozen=True):
     """The facts about a waiting message that decide its place in line. Times are monotonic."""
 
     order_us: int = 0
@@ -37,7 +37,7 @@ class LineClaim(Struct, frozen=True):
     """How much the message matters, however long it has waited. 0 is a new critical alert; see ``urgency.py``."""
     queued_us: int = 0
     """When the message first came to the queue of its destination, which is after the peer wait."""
-    news_us: int = 0
+    new_alert_us: int = 0
     """When a new firing alert last joined the message."""
     throttled_attempts: int = 0
     """How often the service has throttled the message since a new firing alert last joined it."""
@@ -61,7 +61,7 @@ class LineClaim(Struct, frozen=True):
     """
 
 
-NO_CLAIM: Final = LineClaim()
+NO_CLAIM: Final = QueueClaim()
 
 
 class Ticket(Struct, eq=False):
@@ -70,7 +70,7 @@ class Ticket(Struct, eq=False):
     pace: Pace
     reserves: float = 1
     """How much of a rate the attempt must leave free, in fifths of the rate. It is 0 for a new critical alert."""
-    claim: LineClaim = NO_CLAIM
+    claim: QueueClaim = NO_CLAIM
     spent_us: int = 0
     """The assumed arrival time of an earlier attempt of this message that got no answer; 0 if there is none.
 
@@ -177,7 +177,7 @@ class _TurnsOfReaders:
         return True
 
 
-class Line:
+class TicketQueue:
     """Sorts the tickets that wait for a permit. The package's docstring gives the order in words.
 
     There is no method to remove a ticket: one that is no longer in ``waiting`` is dropped when it tops a heap.
@@ -273,7 +273,7 @@ class Line:
             return ordinary, 0
         if urgent is not None:
             return urgent, 0
-        has_just_come = now_us - max(best.claim.queued_us, best.claim.news_us) < _JUST_COME_US
+        has_just_come = now_us - max(best.claim.queued_us, best.claim.new_alert_us) < _JUST_COME_US
         if has_just_come and best.reserves < ordinary.reserves and self._passing_run < URGENT_RUN_MAX:
             return best, best.reserves
         return ordinary, min(ordinary.reserves, best.reserves)

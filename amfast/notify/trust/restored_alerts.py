@@ -36,7 +36,7 @@ from amfast.notify.log.formats import with_alerts
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.receiver_data import surely_firing_in
-from amfast.notify.view.cold_start import REPEATED_S
+from amfast.notify.trust.cold_start import REPEATED_S
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import batches
 
