@@ -15,7 +15,6 @@ from amfast.mute.silences import Silences
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.stages.stage import AwaitInhibitors, Inhibit
 from amfast.notify.trust.cold_start import REPEATED_S, ColdStart
 from amfast.notify.trust.restored_alerts import DowntimeNews, RestoredAlerts
 from amfast.read_side.queries.alert_queries import AlertQueries
@@ -79,8 +78,8 @@ class Life:
     def __init__(self, folder: Path, people: People, clock: VirtualClock, config: str = CONFIG) -> None:
         self.clock = clock
         self.store = make_store(clock)
-        silences = Silences(clock=clock, retention_ns=10**15, new_id=lambda: "s", log=LOG)
-        self.queries = AlertQueries(self.store, Mutes(self.store.table, silences, clock), clock)
+        self._silences = Silences(clock=clock, retention_ns=10**15, new_id=lambda: "s", log=LOG)
+        self.queries = AlertQueries(self.store, Mutes(self.store.table, self._silences, clock), clock)
         self.counts = NotifyCounts()
         self.nflog = NotificationLog(clock=clock, retention_ns=10**15)
         self._people = people
@@ -137,9 +136,7 @@ class Life:
                 load_templates=lambda config: load_templates(config.templates, lambda: gotime.ZERO),
                 store=self.store,
                 queries=self.queries,
-                stages=lambda _config, inhibitor: [
-                    stage(muters(inhibitor, None, self.clock)) for stage in (Inhibit, AwaitInhibitors)
-                ],
+                muters=lambda _config, inhibitor: muters(inhibitor, self._silences, self.clock),
                 context=context,
                 http=self._people,  # type: ignore[arg-type]
                 mail=self.mail,
