@@ -116,10 +116,8 @@ class Fallback:
         """
         context = self._context
         attempts_ns = int((1 + STAGGER) * context.last_peer_wait_s() * NS)
-        if attempts_ns:
-            attempts_ns += (
-                COLLISION_NS  # If the last node succeeds, its entry needs this time to reach the first node.
-            )
+        if attempts_ns:  # If the last node succeeds, its entry needs time to reach the first node.
+            attempts_ns += COLLISION_NS
         return since_ns + max(left_ns, attempts_ns) + int((1 + STAGGER) * context.cluster_wait_s() * NS)
 
     # Views

@@ -13,7 +13,7 @@ resolution. At 200 s the alert fires again, the pager is tried and fails, and th
 from enum import Enum, auto
 from typing import Final, NamedTuple
 
-from amfast.dispatch.flush import TIMER_RESOLUTION_US, FlushedGroup
+from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US, FlushedGroup
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import NS
 from amfast.notify.decision.case import Due, View, Why
@@ -47,6 +47,7 @@ _ERROR_CHARS: Final = 200
 
 A longer one could crowd the alerts out of an SMS.
 """
+_AT_REST: Final = State.IDLE, State.FAILED
 
 
 class _Started(Enum):
@@ -139,31 +140,38 @@ class FallbackReconciler(Reconciler):
             return
         now_us = context.clock.monotonic_us()
         if self._offer is not None and now_us + TIMER_RESOLUTION_US >= self._offer_us:
-            self._watched, self._offer, self._started, self._watched_us = (
-                self._offer,
-                None,
-                _Started.NOTHING,
-                now_us,
-            )
+            self._watched, self._offer = self._offer, None
+            self._started, self._watched_us = _Started.NOTHING, now_us
             self._watched.end_peer_wait()
         times_us = [] if self._offer is None else [self._offer_us]
         if (view := self._watched) is not None:
-            primaries = [each for each in self.group.consumers if type(each) is Reconciler]
-            is_working = any(each.state not in (State.IDLE, State.FAILED) for each in primaries)
-            checks_us = [] if view.is_left_to_sibling else self._check(view, primaries, now_us)
-            times_us += checks_us
-            if not (checks_us or is_working or any(each.is_offered(view) for each in primaries)):
-                self._stop_watching(view, has_failed=any(each.state is State.FAILED for each in primaries))
+            times_us += self._watch(view, now_us)
         if times_us:
             context.outbox.starts.put(min(times_us), self)
         self.group.on_consumer_change()
 
-    def _stop_watching(self, view: View, *, has_failed: bool) -> None:
-        self._watched = None
-        if not (has_failed or view.is_left_to_sibling):
-            _forget_failures(self._fallback, view)
+    def _watch(self, view: View, now_us: int) -> list[int]:
+        """Returns the times of the next checks. The watch ends when there are none, and no primary is working."""
+        primaries = [each for each in self.group.consumers if type(each) is Reconciler]
+        is_working = any(each.state not in _AT_REST or each.is_offered(view) for each in primaries)
+        has_failed = any(each.state is State.FAILED for each in primaries)
+        has_succeeded = not (is_working or has_failed or view.is_left_to_sibling)
+        if has_succeeded:
             self._fallback.trim_backlog(view.flush.group_key, counts_undelivered=True)
-        if self._started is _Started.NOTHING and self.state in (State.IDLE, State.FAILED):
+        times_us = [] if view.is_left_to_sibling else self._check(view, primaries, now_us)
+        if not (times_us or is_working):
+            if has_succeeded:
+                _forget_failures(self._fallback, view)
+            self._stop_watching(view)
+        # Each time includes the peer wait, which is gone if the peers before this node die meanwhile.
+        wait_us = int((1 + STAGGER) * self.delivery.context.cluster_wait_s() * 1e6)
+        return [
+            at_us - wait_us if at_us - wait_us > now_us + TIMER_RESOLUTION_US else at_us for at_us in times_us
+        ]
+
+    def _stop_watching(self, view: View) -> None:
+        self._watched = None
+        if self._started is _Started.NOTHING and self.state in _AT_REST:
             self.state = State.IDLE
             if not view.is_left_to_sibling:
                 case = self.delivery.case(view)
@@ -240,9 +248,9 @@ class FallbackReconciler(Reconciler):
         if primary.error is not None and since_ns is not None:
             delay: _Delay | int | None = _Delay(str(primary.error), is_final=True)
         elif outgoing is None:
-            return None if primary.state in (State.IDLE, State.FAILED) else (now_us + _GRACE_US, "")
-        elif primary.next_view is not None and primary.next_view is view:
-            delay = self._held_up(primary, outgoing, now_us)
+            return None if primary.state in _AT_REST else (now_us + _GRACE_US, "")
+        elif primary.next_view is view:
+            delay = self._held_up(primary, outgoing, view, now_us)
         else:
             delay = self._delay_of(outgoing, now_us)
         if not isinstance(delay, _Delay):
@@ -290,12 +298,12 @@ class FallbackReconciler(Reconciler):
         self._record(due.key, since_us, tuple(due.newly_firing()) or due.firing or due.unnotified_resolved())
         return delay
 
-    def _held_up(self, primary: Reconciler, outgoing: Outgoing, now_us: int) -> _Delay | int | None:
+    def _held_up(
+        self, primary: Reconciler, outgoing: Outgoing, view: View, now_us: int
+    ) -> _Delay | int | None:
         """Whether the new alerts of a flush are stuck behind an earlier flush's attempt, or else when they may be."""
-        if (
-            view := primary.next_view
-        ) is None or now_us + TIMER_RESOLUTION_US < self._watched_us + self._grace_us:
-            return self._watched_us + self._grace_us
+        if now_us + TIMER_RESOLUTION_US < (failing_us := self._watched_us + self._grace_us):
+            return failing_us
         case = primary.delivery.case(view)
         newly_firing = frozenset(view.alerts.firing) - (frozenset(case.record.firing) - new_again(case))
         if outgoing.has_peer_delivered() or not (undelivered := newly_firing | case.refiring):
@@ -344,6 +352,9 @@ class FallbackReconciler(Reconciler):
 
     async def _renew(self, view: View) -> View:
         return self._fallback.redirected(await self._source.renew(view), self._failure)[0]
+
+    def _is_resolution_due(self, _due: Due, _view: View) -> bool:
+        return True
 
     async def _on_logged(self, due: Due, delivered: Outgoing | None) -> None:
         if delivered is not None and self._failure:

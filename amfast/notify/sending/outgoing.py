@@ -316,7 +316,8 @@ class Outgoing:
         error = self.error
         if not (is_down or (error is not None and error.is_partial)):
             return None
-        return error or self.queue.outage.shared_error
+        # An earlier flush's attempt may have arrived, which the errors of other messages do not show.
+        return error or (self._place and self._place.down_error) or self.queue.outage.shared_error
 
     def _is_stale(self) -> bool:
         """Whether the message needs a refresh: its alerts are old, a peer has delivered, or a notice replaces it."""
@@ -596,6 +597,8 @@ class Outgoing:
             has_failed = self.report.has_hung() or (self.error is not None and self.report.is_failing)
             if has_failed and is_in_outage and self.queue.worked_us < self.ticket.began_us:
                 place.down_error = NotifyError("no answer", retry=True, is_unanswered=True)
+        elif self.error is not None and self.queue.is_down_for(self.ticket):
+            place.down_error = self.error
 
     def expire(self) -> None:
         """End the attempts after :meth:`interrupt`. As in Alertmanager, a failing notification counts as failed now."""

@@ -354,11 +354,14 @@ class Reconciler:
         self._end_notification(view)
         if view is None or self.next_view is not None:
             return
-        if due.missed and not due.missed.isdisjoint(view.alerts.resolved) and not self.group.is_halted:
-            # The notification had alerts as firing that had ended unnotified. Their resolution is due now.
+        if due.missed and self._is_resolution_due(due, view) and not self.group.is_halted:
             await self._send(self.delivery.deduplicate(await self._renew(view)))
         else:
             await self._finish(is_logged=bool(due.resolved))
+
+    def _is_resolution_due(self, due: Due, view: View) -> bool:
+        """Whether the missed alerts, which were sent as firing, are resolved now rather than by the next flush."""
+        return not due.missed.isdisjoint(view.alerts.resolved)
 
     # The end
 

@@ -113,7 +113,9 @@ def test_a_resolved_alert_is_tried_for_a_day_at_a_fallback_that_is_down_too(hour
     with pager_down(interval="10s", extra=AFTER_30_S) as (nodes, _, sms):
         sms.outage = DOWN
         nodes.post(A, ends_in_s=5)
-        nodes.pass_s(40)
+        nodes.pass_s(
+            42
+        )  # An attempt that is in flight during the freeze would time out, and may have arrived.
         nodes.freeze_s(hours * HOUR_S)
         nodes.pass_s(25)
         sms.outage = None
