@@ -1,4 +1,4 @@
-"""Why did this page leave four minutes late? Here are all limits that delay an attempt, and the order of the line.
+"""Why did this page leave four minutes late? All limits that delay an attempt, and the order of the queue.
 
 A *destination* is what a service counts requests for, such as a Slack channel, and each has one queue on each node. A
 message is *due* when its group has flushed, by ``group_wait`` or ``group_interval``, and the node has done its *peer
@@ -6,7 +6,7 @@ wait*: none on the first node, 15 s on the second, 30 s on the third, each plus 
 gives the queue a *ticket*, which asks for a *permit* to make one attempt:
 
 1. If the message has failed before, it waits for its own *back-off*. Meanwhile it holds up no other message.
-2. It joins the *line*. Only the message that is first by the order below can get the next permit.
+2. The message is *queued*. Only the message that is first by the order below can get the next permit.
 3. That message leaves at **the latest of the times that the limits give**. Then the next one is first.
 
 A webhook that works has no limit short of 2,000 attempts at once, so its messages leave when they are due. After any
@@ -14,13 +14,13 @@ wait, a message refreshes its alerts: a new alert joins it, and it ends if all a
 
 Each limit below names the failure that it prevents, its constants, and a test in ``tests/unit/notify/`` that fails
 without it. The limits of each service are its ``Pace`` (``model/pace.py``), and the manual lists them.
-``DestinationQueue._ready_us`` is step 3, ``Line.first`` is step 2, and ``sending/back_off.py`` is step 1.
+``DestinationQueue._ready_us`` is step 3, ``TicketQueue.first`` is step 2, and ``sending/back_off.py`` is step 1.
 
-The order of the line
-=====================
+The order of the queue
+======================
 
 A message has a *rank*. For new alerts that is 0 if the worst is critical, 1 for an error, 2 for a warning, 3 for info
-and 4 for less. Add 5 for a resolution, 10 for a repeat, and 15 for alerts that ended before anybody was told.
+and 4 for less. Add 5 for a resolution, 10 for a repeat, and 15 for alerts that ended unnotified.
 
 1. **New critical alerts go first**, the oldest first. Their tickets are called *urgent*. But after
    ``URGENT_RUN_MAX`` = 10 in a row, one permit goes to the next message by rule 3 if its order time has passed, or it
@@ -29,8 +29,8 @@ and 4 for less. Add 5 for a resolution, 10 for a repeat, and 15 for alerts that 
    ``test_after_ten_critical_alerts_in_a_row_one_permit_goes_to_a_warning_that_has_waited``
 2. **Notices are next**, or nobody would learn what waits, or who has acknowledged a critical alert. A notice has rank 1
    and an order time a day ago, so rule 3 puts it first, but for a critical alert whose acknowledgement has ended. It
-   leaves one reserve. The notice of a storm joins the line half a period late if critical alerts wait for a rate, so it
-   takes no permit from their first period. A *reply*, which tells of an acknowledgement, never borrows the reserve, and
+   leaves one reserve. A storm notice is queued half a period late if critical alerts wait for a rate, so it
+   takes no permit from their first period. A *reply*, which reports an acknowledgement, never borrows the reserve, and
    does no peer wait, as no peer has it. On any node but the first it leaves ``REPLY_HEAD_START_US`` = 2 s before the
    rate frees a permit, or the first node would take them all.
    ``test_behind_critical_alerts_a_notice_takes_no_permit_of_this_period_and_one_of_the_next``
@@ -41,15 +41,15 @@ and 4 for less. Add 5 for a resolution, 10 for a repeat, and 15 for alerts that 
    are last in both. A critical alert whose acknowledgement has ended is first in both.
    ``test_the_best_rank_and_the_longest_wait_alternate``
 4. **In its first second, the best-ranked message goes before any that has to leave more reserves**
-   (``_JUST_COME_US`` = 1 s), up to ten times in a row. Otherwise an old resolution would take the capacity that was
+   (``_FRESH_US`` = 1 s), up to ten times in a row. Otherwise an old resolution would take the capacity that was
    left free for a new alert.
    ``test_resolutions_that_have_waited_long_still_leave_that_capacity``
 5. **At a failing destination, a first message that has failed alternates with the one that has failed least.** The
    service may fail only for large messages, whose retries would take every permit.
    ``test_the_first_in_line_gives_way_to_one_with_fewer_failures_only_while_the_destination_fails``
-6. **Readers behind one rate or pause take turns**, such as the threads of a webhook, or one team's storm would hold
-   back another team. The rules above choose the rank. Its permit goes to the reader that has waited longest, since its
-   first message came or since its last permit. Notices take no turns.
+6. **Readers behind one rate or pause are served round robin**, such as the threads of a webhook, or one team's storm
+   would hold back another team. The rules above choose the rank. Its permit goes to the reader that has waited longest,
+   since its first message came or since its last permit. Notices are exempt.
    ``test_readers_take_turns_only_within_a_rank_and_each_keeps_its_order``
 
 Rates
@@ -60,30 +60,30 @@ loss. A delivered message counts for one period from its answer, and one that go
 message may leave once fewer messages count than its *capacity* in the table.
 ``test_requests_that_take_seconds_to_arrive_do_not_make_later_ones_too_early``
 
-**The reserve** is a fifth of N (``RESERVED_PART`` = 5), rounded down but at least 1. It keeps a backlog of lesser news
+**The reserve** is a fifth of N (``RESERVED_PART`` = 5), rounded down but at least 1. It keeps a less urgent backlog
 from delaying a page. The capacity is N less the reserves that a message has to leave, and at least 1. A message that
 goes before a better one by its order time has the capacity of the better one.
 
 ==========================================================  ==============================  ========  =======
-message                                                     leaves so many reserves         N = 25    N = 5
+message                                                     reserves to leave free          N = 25    N = 5
 ==========================================================  ==============================  ========  =======
 a new critical alert                                        0                               25        5
 a critical alert whose acknowledgement has ended            0.5                             22        4
 other new alerts, and the end of a critical alert           1                               20        4
 other resolutions, and repeats                              ``RESERVES_OF_REPEATS`` = 1.5  18        4
-other alerts that ended before anybody was told             ``RESERVES_OF_LAST`` = 2        15        3
+other alerts that ended unnotified                          ``RESERVES_OF_LAST`` = 2        15        3
 ==========================================================  ==============================  ========  =======
 
 ``test_a_new_critical_alert_finds_capacity_however_long_warnings_have_waited``
 ``test_resolutions_and_repeats_leave_capacity_for_new_alerts``
 ``test_alerts_that_ended_in_line_never_delay_a_new_one``
 
-    *Example 1.* A webhook has a pace of 5 in 300 s, and has got warnings at 0, 30, 60 and 90 s. Four more are due:
+    *Example 1.* A webhook has a pace of 5 in 300 s, and was sent warnings at 0, 30, 60 and 90 s. Four more are due:
 
     ========  ======  ======  =================================================================================
     message   due     leaves  why
     ========  ======  ======  =================================================================================
-    warning   150 s   390 s   It is last in line. Only at 390 s do fewer than 4 count: those of 170, 300, 360 s.
+    warning   150 s   390 s   Its rank is the worst. Only at 390 s do fewer than 4 count: from 170, 300, 360 s.
     error     160 s   360 s   Its rank is better. At 330 s four still count: those of 60, 90, 170 and 300 s.
     critical  170 s   170 s   Four count, and its capacity is 5.
     critical  180 s   300 s   Five count, until the message of 0 s is a period old.
@@ -93,11 +93,11 @@ other alerts that ended before anybody was told             ``RESERVES_OF_LAST``
 with Alertmanager. Those are Telegram, Discord, Rocket.Chat, mail through Microsoft, and an ``msteams`` that
 posts to no workflow. A Teams workflow does not lend, nor does a receiver with its own pace. Any message but
 those that leave 1.5 reserves may use all of N: ``STORM_SHOWS_US`` = 0.5 s after it was due if N had capacity then, or
-else as soon as the whole line fits into N.
+else as soon as the whole queue fits into N.
 ``test_a_service_that_only_throttles_the_excess_gets_all_warnings_that_fit_into_its_rate``
 ``test_a_line_that_fits_into_the_rate_as_a_whole_may_borrow_the_reserve``
 
-**Messages leave a permit for the notice of a storm**, which may use the reserve only where the service lends it. For
+**Messages leave a permit for a storm notice**, which may use the reserve only where the service lends it. For
 each notice that is due, the capacity of 20 in the table is one less. Before any is due, and unless the service lends, a
 message leaves the last of those 20 permits free for 0.5 s, in which a storm shows. It does so for
 ``NOTICE_COMES_US`` = 5 s if more than a period's messages wait.
@@ -113,8 +113,8 @@ first answer.
 ``test_an_announced_rate_holds_for_a_minute_until_an_answer_shows_its_period``
 
 **An attempt without an answer counts**, from ``ARRIVAL_US`` = 0.5 s after its start, as the message may have arrived.
-Its permit is *spent*: the retry reuses it, even if the first in line has to wait for capacity. But a dead service must
-not fill the rate. So only ``DROPS_COUNTED`` = 2 failures in a row count if they take less than
+Its permit is *spent*: the retry reuses it, even if the head of the queue has to wait for capacity. But a dead service
+must not fill the rate. So only ``DROPS_COUNTED`` = 2 failures in a row count if they take less than
 ``OUTAGE_DETECTION_US`` = 2 s, and only one unanswered attempt in a row counts if the rate is less than a message in
 ``SLOW_RATE_S`` = 20 s.
 ``test_a_message_and_its_unanswered_attempts_spend_one_permit``
@@ -125,8 +125,8 @@ Throttling: the service answers 429
 
 **A pause stops all messages** if the service documents a limit for the whole destination (``Pace.has_pauses``, as most
 chats do). Further requests would prolong the limit or cause a ban. The pause lasts as long as ``Retry-After`` says,
-from ``PAUSE_MIN_S`` = 1 s to ``PAUSE_MAX_S`` = 600 s. A 429 without a time begins no pause while other attempts are
-under way. The throttled message keeps its place in line. But if the service throttles it again as the first attempt
+from ``PAUSE_MIN_S`` = 1 s to ``PAUSE_MAX_S`` = 600 s. A 429 without a time begins no pause while other attempts are in
+flight. The throttled message keeps its place in the queue. But if the service throttles it again as the first attempt
 after the pause, it backs off beyond the next pause, so that another message gets to try.
 ``test_all_groups_and_receivers_wait_as_long_as_one_was_asked_to``
 ``test_a_retry_after_of_years_is_logged_as_an_error_and_not_obeyed``
@@ -135,8 +135,8 @@ after the pause, it backs off beyond the next pause, so that another message get
 success ends the pause. Otherwise one wrong header would hold back pages for ten minutes.
 ``test_a_new_critical_alert_is_tried_in_a_long_pause_and_its_success_ends_the_pause``
 
-**After a 429, a destination that has pauses goes slowly**, or the line would be throttled again at once. It keeps
-``Pace.after_refusal``, which is one message a second at Slack. It has only as many attempts under way as were left at
+**After a 429, a destination that has pauses goes slowly**, or its backlog would be throttled again at once. It keeps
+``Pace.after_refusal``, which is one message a second at Slack. It has only as many attempts in flight as were left at
 the 429, at least one, and one more for every ``SUCCESSES_PER_STEP`` = 10 successes. Both limits end with a success
 after which nothing waits, or when the queue has been idle for ``IDLE_US`` = 2 s.
 ``test_only_a_rate_in_advance_counts_from_a_slow_answer``
@@ -150,7 +150,7 @@ after which nothing waits, or when the queue has been idle for ``IDLE_US`` = 2 s
 **Elsewhere a 429 delays only its own message**, as a gateway may have throttled one team of many. The message backs
 off, for at least ``Retry-After``, but only until its group's next flush. At the kinds that Alertmanager retries after
 a 429, such as PagerDuty, a new alert ignores ``Retry-After``. At the others, such as webhooks, the retry is a
-*throttled retry*. Those have their own line and leave one by one, as services ban senders that keep asking. After a
+*throttled retry*. Those have their own queue and leave one by one, as services ban senders that keep asking. After a
 success the next leaves at once. After a 429 it waits for ``Retry-After``, or else for a spacing that doubles with each
 429 (2, 4, 8 s), but in either case at most for ``THROTTLED_SPACING_MAX_S`` = 10 s. Each success multiplies the spacing
 by ``THROTTLED_SPACING_KEPT`` = 0.9.
@@ -169,7 +169,7 @@ attempt that has timed out may be followed at once. A new message does not wait 
 **A destination that is down is probed** ``PROBE_S`` = 10 s after its last failure, by ending the back-off of its most
 urgent message. A message that got no answer is not used for that, as it may have arrived. The first success of any
 node ends the back-offs of the outage, and each node then does its peer wait again. Otherwise pages would sleep for a
-minute after the service is back. With a rate, the messages get ``REFILL_US`` = 0.25 s to line up again in order, as
+minute after the service is back. With a rate, the messages get ``REFILL_US`` = 0.25 s to requeue in order, as
 after a reload.
 ``test_a_destination_that_is_down_is_tried_every_ten_seconds_with_the_most_urgent_notification``
 ``test_after_an_outage_a_repeat_does_not_take_the_permit_of_an_alert_that_is_about_to_line_up_again``
@@ -187,24 +187,24 @@ an answer. All nodes try during an outage, and their bursts would exceed the rat
 node.
 ``test_thousands_of_groups_try_a_dead_receiver_so_many_times_a_second_and_delay_no_other``
 
-Attempts under way: a service that is slow or hangs
-===================================================
+Attempts in flight: a service that is slow or hangs
+==================================================
 
 An attempt waits for its answer until the receiver's ``timeout``. Without one, it waits for the time of its kind
 (``receivers/default_timeout.py``), but at most until its group's next flush, and at least 10 s. Then it has failed.
 Until then it delays the messages of other groups only by the limits here and above.
 
-**Some services take only a few requests at once** (``Pace.at_once``), and reject the others. An attempt stops counting
-among those after ``HUNG_US`` = 10 s without an answer, or a few that hang would hold up all messages.
+**Some services accept only a few concurrent requests** (``Pace.at_once``), and reject the others. An attempt stops
+counting among those after ``HUNG_US`` = 10 s without an answer, or a few that hang would hold up all messages.
 ``test_receivers_share_the_connections_that_a_server_allows``
 ``test_requests_that_hang_do_not_hold_up_the_others_until_they_time_out``
 
-    *Example 4.* Pushover takes 2 at once, and the attempts that began at 0 and 4 s hang. Messages that are due at 5
+    *Example 4.* Pushover accepts 2 at once, and the attempts that began at 0 and 4 s hang. Messages that are due at 5
     and 6 s leave at 10 and 14 s, if the first of them hangs too. At a webhook both would leave when they are due.
 
 **Beyond** ``IN_FLIGHT_MAX`` = 2000 **attempts, a destination gets one a second**, or its connections would use up the
 memory and the open files. That begins at ``IN_FLIGHT_MIN`` = 100 if the node is short of either, or if the destination
-hangs or is dead while the whole node has 2,000 attempts under way. Attempts from before the last success are not
+hangs or is dead while the whole node has 2,000 attempts in flight. Attempts from before the last success are not
 counted.
 ``test_a_receiver_that_hangs_holds_so_many_connections_and_no_other_counts_them``
 ``test_many_receivers_that_begin_to_hang_together_leave_open_files``
@@ -213,9 +213,9 @@ counted.
 Peers
 =====
 
-**A node leaves a line to the peer that works on it**, or both would send the same messages. Whenever a peer delivers
-with more in its line, this node waits its own peer wait from that moment. New critical alerts wait like that only if
-the peer has some in its line too.
+**A node leaves a backlog to the peer that works on it**, or both would send the same messages. Whenever a peer delivers
+with more messages queued, this node waits its own peer wait from that moment. New critical alerts wait like that only
+if the peer has some queued too.
 ``test_the_backlog_of_a_peer_holds_back_a_critical_alert_only_if_it_has_one``
 
 **After a rate, a pause or the spacing of throttled retries, a node adds its peer wait again**, as those end at the

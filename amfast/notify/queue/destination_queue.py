@@ -26,7 +26,7 @@ from amfast.runtime.gate import MANY
 
 
 class Waiter(Protocol):
-    """The owner of a ticket, whom the queue tells when the ticket's wait is over."""
+    """The owner of a ticket, which the queue calls back when the ticket's wait is over."""
 
     def on_wait_over(self, *, has_permit: bool) -> None:
         """The ticket has left the queue. Without a permit, the message must refresh its alerts and enter again."""
@@ -86,16 +86,16 @@ class DestinationQueue:
         self._clock = traffic.clock
 
         self.tickets: dict[Ticket, Waiter] = {}
-        """Every ticket that waits, whether it stands in line or is still in its back-off."""
-        # The tickets that are in their back-off, each with the timer that will put it in line.
+        """Every waiting ticket, whether queued or still in its back-off."""
+        # The tickets in their back-off, each with the timer that enqueues it.
         self._back_offs: dict[Ticket, Timer] = {}
         self.queued = 0
         """How many tickets are past their back-off, and wait only for a permit."""
         self._tickets_in_order = TicketQueue(self.tickets)
-        # Throttled retries leave one by one. They have their own line, so that they hold up no other ticket.
+        # Throttled retries leave one by one. They have their own queue, so that they hold up no other ticket.
         self._throttled_retries = TicketQueue(self.tickets)
         self._timer: Timer | None = None
-        # After a reload or an outage, no permit is granted before this time, so that all messages can line up again.
+        # After a reload or an outage, no permit is granted before this time, so that all messages can requeue.
         self._refilled_us = 0
         self.is_emptied_by_reload = False
         """Whether a reload has taken the tickets out for a moment. Their messages still wait, and will be back."""
@@ -111,18 +111,18 @@ class DestinationQueue:
         self.announced: Rate | None = None
         """The rate that the service has named in its answers, as Rocket.Chat does."""
         self.notices_due_us: dict[bytes, int] = {}
-        """For each channel that needs the notice of a storm, from when a permit is kept free for that notice."""
+        """For each channel that needs a storm notice, from when a permit is kept free for the notice."""
 
         self.paused_until_us = 0
         # The last ticket that got a permit during a pause. If its attempt succeeds, the pause ends.
         self._pause_probe: Ticket | None = None
-        # After a 429, how many attempts may be under way at once; 0 if no such limit is in force.
+        # The concurrency limit after a 429; 0 if there is none.
         self._tolerated_concurrency = 0.0
         self._next_throttled_retry_us = 0
         self._throttled_spacing_s = limits.PAUSE_MIN_S
 
         self.in_flight_us: list[int] = []
-        """The start times of the attempts that are under way to this destination, oldest first."""
+        """The start times of the attempts in flight to this destination, oldest first."""
         # When a ticket last left the queue, or an attempt last ended.
         self._active_us = 0
         self.outage = Outage()
@@ -130,7 +130,7 @@ class DestinationQueue:
         # The earliest time for the next attempt, while the destination is dead.
         self._dead_attempt_us = 0
         self.worked_us = 0
-        """When the service last showed that it is up, by taking a message of any node or by throttling one."""
+        """When the service last showed that it is up, by accepting a message of any node or by throttling one."""
         # Since when this node has tried the service without getting any answer; 0 if no answer is outstanding.
         self._unanswered_since_us = 0
         # How many attempts since the last answer have ended without an answer, and count against the rates.
@@ -153,8 +153,8 @@ class DestinationQueue:
         return self.outage.failures >= DEAD_AFTER
 
     @property
-    def _takes_nothing(self) -> bool:
-        """Whether ``DEAD_AFTER`` attempts in a row have failed or were throttled, so that retries are spaced out."""
+    def _is_dead_or_throttled(self) -> bool:
+        """Whether ``DEAD_AFTER`` attempts in a row have failed or were throttled."""
         return self.outage.failures + self.outage.throttled_attempts >= DEAD_AFTER
 
     @property
@@ -169,7 +169,7 @@ class DestinationQueue:
     def counts_unanswered(self, ticket: Ticket) -> bool:
         """Whether an attempt that has ended without an answer counts against the rates.
 
-        Normally it does, because the service may have taken the message. But a service that drops connection after
+        Normally it does, because the service may have accepted the message. But a service that drops connection after
         connection is down, and counting all those attempts would fill the rate and delay pages after the outage.
         """
         rates = self.rates(ticket.pace)
@@ -211,7 +211,7 @@ class DestinationQueue:
     # Waiting for a permit
 
     def try_begin(self, ticket: Ticket) -> bool:
-        """Grant a ticket its permit if the line is empty and no limit holds it back. False if the ticket must wait."""
+        """Grant a permit if nothing is queued and no limit applies. Return False if the ticket must wait."""
         now_us = self._clock.monotonic_us()
         self._forget_throttling_if_idle(now_us)
         if self.queued or self._ready_us(ticket, now_us, ticket.reserves) > now_us:
@@ -220,7 +220,7 @@ class DestinationQueue:
         return True
 
     def enter(self, ticket: Ticket, not_before_us: int, waiter: Waiter) -> None:
-        """Have a ticket wait for a permit. The ticket joins the line at ``not_before_us``, the end of its back-off.
+        """Wait for a permit. The ticket is queued at ``not_before_us``, the end of its back-off.
 
         A waiter that gets a permit must call :meth:`end` or :meth:`on_delivered` when its attempt is over.
         """
@@ -245,7 +245,7 @@ class DestinationQueue:
             raise
 
     def withdraw(self, ticket: Ticket) -> None:
-        """Take a ticket out of the queue, or give back the permit that the ticket has just got."""
+        """Remove a ticket from the queue, or return its unused permit."""
         if ticket.began_us:
             self.end(ticket, is_counted=False)
         self.wake(ticket)
@@ -284,8 +284,8 @@ class DestinationQueue:
         if (back_off := self._back_offs.pop(ticket, None)) is not None:
             back_off.cancel()
         self.queued += 1
-        line = self._throttled_retries if ticket.claim.is_throttled_retry else self._tickets_in_order
-        if line.add(ticket, self.queued) or self._timer is None:
+        queue = self._throttled_retries if ticket.claim.is_throttled_retry else self._tickets_in_order
+        if queue.add(ticket, self.queued) or self._timer is None:
             self.reconsider()
 
     def _probe_later(self) -> None:
@@ -314,8 +314,10 @@ class DestinationQueue:
         """Grant the permits that the limits allow now, and set the timer for the next one."""
         now_us = self._clock.monotonic_us()
         retries = self._throttled_retries
-        lines = (retries, self._tickets_in_order) if retries.has_urgent else (self._tickets_in_order, retries)
-        waits_us = [self._serve(line, now_us) for line in lines]
+        queues = (
+            (retries, self._tickets_in_order) if retries.has_urgent else (self._tickets_in_order, retries)
+        )
+        waits_us = [self._serve(queue, now_us) for queue in queues]
         left_us = min((wait_us for wait_us in waits_us if wait_us is not None), default=0)
         is_long_pause = self.paused_until_us > now_us + limits.LONG_PAUSE_US
         if is_long_pause and self._tickets_in_order.has_urgent:
@@ -324,14 +326,14 @@ class DestinationQueue:
             left_us = min(left_us, limits.POLL_US)
         self.reconsider(max(left_us, TIMER_RESOLUTION_US) if left_us > 0 else 0)
 
-    def _serve(self, line: TicketQueue, now_us: int) -> int | None:
-        """Grant a line the permits that it can have now. Return the wait for the next, or None if it is empty."""
+    def _serve(self, queue: TicketQueue, now_us: int) -> int | None:
+        """Grant a queue the permits that it can have now. Return the wait for the next, or None if it is empty."""
         for _ in range(MANY):
-            ticket, reserves = line.first(now_us)
+            ticket, reserves = queue.first(now_us)
             if ticket is None:
                 return None
             left_us = self._ready_us(ticket, now_us, reserves) - now_us
-            if left_us > 0 and (retry := line.last_to_spend) and self._has_spent_permit(retry, now_us):
+            if left_us > 0 and (retry := queue.last_to_spend) and self._has_spent_permit(retry, now_us):
                 # A retry that reuses the permit of its unanswered attempt needs no further capacity of the rate. So it
                 # may pass the first ticket, which waits for capacity.
                 ticket = retry
@@ -342,10 +344,10 @@ class DestinationQueue:
                 self.outage.failures
                 or (self.outage.throttled_attempts and not ticket.claim.is_throttled_retry)
             ):
-                substitute = line.in_place_of(ticket)
+                substitute = queue.in_place_of(ticket)
                 if self._ready_us(substitute, now_us, substitute.reserves) <= now_us:
                     ticket = substitute
-            line.on_permit(ticket, now_us)
+            queue.on_permit(ticket, now_us)
             self._begin(ticket, now_us)
             self._take_out(ticket, has_permit=True)
         return 0
@@ -381,16 +383,14 @@ class DestinationQueue:
         if ticket.claim.is_throttled_retry:
             ready_us = max(ready_us, self._next_throttled_retry_us)
         if pace.after_refusal is not None:
-            # The rate ``after_refusal`` is kept only after a 429, but the messages from before the 429 count against it
-            # too. So their times are always remembered.
+            # ``after_refusal`` applies only after a 429, but counts earlier messages too, so their times are kept.
             self.period.keep_for(pace.after_refusal)
             if self._tolerated_concurrency:
                 ready_us = max(ready_us, self.period.free_us(pace.after_refusal))
         if ready_us and not (ticket.claim.is_reply or self._is_working_node(ready_us, peer_us, reserves)):
-            # The limits above end at the same moment on all nodes. So that the nodes do not then send the same
-            # message together, each does its peer wait again from that moment.
+            # These limits end at the same moment on all nodes, so each repeats its peer wait from then.
             ready_us += int(self._traffic.peer_wait_s() * 1e6)
-        if self._dead_attempt_us > ready_us and self._takes_nothing:
+        if self._dead_attempt_us > ready_us and self._is_dead_or_throttled:
             ready_us = self._dead_attempt_us
         connection_us = self._connection_capacity_us(pace) if self.in_flight_us else 0
         return max(ready_us, connection_us, self._refilled_us)
@@ -410,14 +410,14 @@ class DestinationQueue:
             elif self._has_spent_permit(ticket, now_us):
                 free_us = period.free_for_retry_us(rate)
             elif pace.lends_reserve and reserves != RESERVES_OF_REPEATS and self.queued:
-                # Exceeding this service's rate causes no ban, so lesser messages may borrow the permits that are
+                # Exceeding this service's rate causes no ban, so less urgent messages may borrow the permits that are
                 # reserved for critical alerts. A ticket borrows one shortly after its message became due, if one was
-                # free by then. Otherwise it waits until all tickets in line fit into the rate together.
+                # free by then. Otherwise it waits until all queued tickets fit into the rate together.
                 shown_us = max(ticket.claim.queued_us, ticket.claim.new_alert_us) + limits.STORM_SHOWS_US
                 if period.free_us(rate) <= shown_us:
                     free_us = min(free_us, shown_us)
                 elif self.queued <= rate.messages:
-                    # The line may fit into the rate only because a ticket has just left it, on all nodes at once. So
+                    # The queue may fit into the rate only because a ticket has just left it, on all nodes at once. So
                     # a ticket borrows no earlier than the queue's latest activity, and the peer wait counts from then.
                     # From an earlier time the peer wait could be over already, and all nodes would send together.
                     free_us = min(free_us, max(period.fits_us(rate, self.queued), self._active_us))
@@ -434,13 +434,12 @@ class DestinationQueue:
     def _beside_notices_us(self, ticket: Ticket, period: RatePeriod, rate: Rate, at_us: int) -> int:
         """When a rate has capacity for a ticket, with one permit kept for each storm notice that is due at ``at_us``.
 
-        Such a notice tells a channel what waits in a long line. Unless the service lends its reserve, the notice may
-        not use the permits that are reserved for critical alerts, so messages must leave it an unreserved one. A storm
+        Unless the service lends its reserve, messages must leave the notice an unreserved permit. A storm
         is seen only after its first messages have left, so one permit is briefly kept even if no notice is due yet.
         """
         due = sum(due_us <= at_us for due_us in self.notices_due_us.values())
         if not due and ticket.pace.lends_reserve:
-            # This service lends notices the permits reserved for critical alerts, so none is kept in advance.
+            # The notice can borrow from the reserve, so no permit is kept in advance.
             return 0
         capacity = max(capacity_beside(rate, 1) - (due or 1), 1)
         free_us = period.fits_us(rate, rate.messages - capacity + 1)
@@ -449,11 +448,10 @@ class DestinationQueue:
         return free_us if due else min(free_us, ticket.claim.queued_us + kept_us)
 
     def _is_working_node(self, ready_us: int, peer_us: int, reserves: float) -> bool:
-        """Whether this node is the one that works off the destination's line, and so needs no further peer wait.
+        """Whether this node is draining the destination's backlog, and so needs no further peer wait.
 
-        That is the node which has delivered last, if it can send again soon after. There is one exception. Say a peer
-        works off a backlog of repeats, and this node delivers one new warning. That does not make this node take over
-        the repeats: a success does not count for tickets that are less urgent than the delivered message.
+        That is the node which delivered last, if it can send again soon. But a success does not count for less urgent
+        tickets: a node that delivers one new warning does not take over the repeats that a peer is draining.
         """
         has_only_passed = 0 < self._success_reserves < reserves and ready_us < peer_us + self.period.length_us
         goes_on_soon = ready_us < self._success_ended_us + limits.WORKING_NODE_US
@@ -484,7 +482,7 @@ class DestinationQueue:
         """Whether the destination holds so many connections that it gets only one probe each second.
 
         ``IN_FLIGHT_MAX`` are always too many. ``IN_FLIGHT_MIN`` are too many if the node is short of open files or
-        memory, or if this destination hangs or is dead while the whole node has ``IN_FLIGHT_MAX`` attempts under way.
+        memory, or if this destination hangs or is dead while the whole node has ``IN_FLIGHT_MAX`` attempts in flight.
         """
         # Attempts from an outage may still hang although the service works again, and must not slow new ones. So
         # attempts that began before the last successful one are not counted.
@@ -515,7 +513,7 @@ class DestinationQueue:
         if self.period.length_us or self.shared or ticket.pace.is_announced:
             self._counts_arrivals = True
             self._count(ticket, now_us + limits.ARRIVAL_US)
-        if self._takes_nothing:
+        if self._is_dead_or_throttled:
             traffic.next_dead_attempt_us = max(traffic.next_dead_attempt_us, now_us) + DEAD_SPACING_US
             self._dead_attempt_us = traffic.next_dead_attempt_us
 
@@ -547,7 +545,7 @@ class DestinationQueue:
         elif is_counted and not self._is_overtaken(ticket):
             self._counted_drops += 1
         if not self._counts_arrivals:
-            # No rate has counted the attempt, but a ticket in line may have waited for its connection.
+            # No rate has counted the attempt, but a queued ticket may have waited for its connection.
             if self.queued:
                 self.reconsider()
             return
@@ -565,10 +563,9 @@ class DestinationQueue:
         if ticket.spent_us:
             self.take_back(ticket.spent_us)
             ticket.spent_us = 0
-        # Exceeding a rate can mean a ban, so the message counts from its answer, the latest time at which it can have
-        # arrived. The rate that is kept only after a 429 (``Pace.after_refusal``) is different: exceeding it just costs
-        # a retry. With no other rate, the message counts from shortly after its attempt began, so that slow answers do
-        # not slow the line.
+        # Exceeding a rate can mean a ban, so the message counts from its answer, its latest possible arrival. Exceeding
+        # ``Pace.after_refusal`` only costs a retry. With no other rate, the message counts from shortly after its
+        # attempt began, so that slow answers do not slow the queue.
         is_strict = self.rates(ticket.pace) or self.shared
         self._count(ticket, now_us if is_strict else min(now_us, ticket.began_us + limits.ARRIVAL_US))
 
@@ -582,9 +579,8 @@ class DestinationQueue:
         if self._counts_arrivals:
             self.confirm(ticket)
         now_us = self._active_us
-        # The node that has delivered last goes on with the destination's backlog (``_is_working_node``). A reply about
-        # an acknowledgement must not count as such a delivery, or this node would start on a backlog that a peer is
-        # sending.
+        # A reply must not make this node the working node (``_is_working_node``), or it would start on a backlog that a
+        # peer is draining.
         if not ticket.claim.is_reply:
             self._success_began_us, self._success_ended_us = ticket.began_us, now_us
             self._success_reserves = ticket.reserves
@@ -612,7 +608,7 @@ class DestinationQueue:
         self.announced = rate
 
     def on_working(self) -> None:
-        """Note that the service has taken a message from some node. That ends an outage.
+        """Note that the service has accepted a message from some node. That ends an outage.
 
         The tickets that the outage has held up are woken, so that their messages refresh their alerts and enter the
         queue again without the remainder of their back-off.
@@ -632,7 +628,7 @@ class DestinationQueue:
         self.outage = Outage(self.worked_us)
 
     def on_peer_backlog(self, busy_us: int, urgent_us: int) -> None:
-        """Note when a peer last delivered here with other messages in its line, and with a new critical alert in it.
+        """Note when a peer last delivered here with other messages queued, and with a new critical alert queued.
 
         If the peer has delivered since this node's attempts began to fail, the outage is over. Usually the groups'
         entries in the notification log show that too, but not if a template chooses the destination.
@@ -643,7 +639,7 @@ class DestinationQueue:
         self.peer_urgent_us = max(self.peer_urgent_us, urgent_us)
 
     def on_failed(self, error: NotifyError, ticket: Ticket) -> bool:
-        """Take in the error of an attempt, after :meth:`end`. Return True if the error begins a pause."""
+        """Record the error of an attempt, after :meth:`end`. Return True if the error begins a pause."""
         if not (error.is_too_many and ticket.pace.has_pauses):
             self._tickets_in_order.on_failed(ticket)
         if error.is_unanswered and self._is_overtaken(ticket):
@@ -664,7 +660,7 @@ class DestinationQueue:
         in_flight = len(self.in_flight_us)
         self._tolerated_concurrency = max(min(in_flight, self._tolerated_concurrency or in_flight), 1)
         if in_flight and not error.after_s:
-            # The 429 names no time, and other attempts are under way, so the service may only object to concurrent
+            # The 429 names no time, and other attempts are in flight, so the service may only object to concurrent
             # requests. ``_tolerated_concurrency`` now limits those, and no pause is needed.
             return False
         was_paused = self.paused_until_us > now_us

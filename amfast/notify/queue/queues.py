@@ -1,7 +1,7 @@
 """Holds the queues of a node's destinations, and shares their rates with the peers.
 
-All nodes of a cluster share each destination's rate. So this file tells the peers how much of a rate this node has
-used, and passes their reports on to the queues (``rate_log.py``). The queues outlive reloads.
+All nodes of a cluster share each destination's rate. Each node reports its use of the rate, and passes the reports of
+its peers on to the queues (``rate_log.py``). The queues outlive reloads.
 """
 
 import random
@@ -26,36 +26,20 @@ from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.timeouts import Timeout, Timeouts
 
 DAY_US: Final = 86_400 * 1_000_000
-"""One day. This is a unit of time, and no limit by itself."""
 _SWEEP_MIN: Final = 1000
-"""Idle queues are dropped only once there are this many queues.
-
-Templates can choose ever new destinations, which would otherwise fill the memory. A higher value keeps more of them.
-"""
+"""Idle queues are dropped once there are this many queues, as templates can choose ever new destinations."""
 _JOINED_US: Final = 10_000_000
-"""For this long after its start, a node expects to get old log entries, which its peers wrote while it was away.
+"""For this long after its start, a node expects old log entries, which its peers wrote while it was down.
 
-After that, a peer's report on its use of a rate arrives within moments. So a report with an old timestamp means that
-the peer's clock is behind, and the node corrects the report's times. With a higher value, such a clock goes uncorrected
-for longer, and the nodes may exceed a rate.
+Later reports arrive within moments, so an old timestamp means that the peer's clock is behind, and is corrected.
 """
 _REPORT_SPACING_US: Final = 100_000
-"""The end of an attempt is reported to the peers no sooner than this after the last report on its destination.
-
-A burst of attempts would otherwise flood the gossip. With a higher value, peers learn later of capacity that is free
-again.
-"""
+"""The minimum time between two reports of finished attempts at a destination, so that a burst does not flood gossip."""
 _BURST_S: Final = 0.02
-"""An attempt that closely follows a report to the peers waits this long, so that a whole burst shares the next report.
-
-Gossip cannot be sent more often than this anyway. A higher value delays the messages of a burst by as much.
+"""An attempt that closely follows a report waits this long, gossip's minimum spacing, so that a burst shares the next.
 """
 _DISK_WAIT_S: Final = 0.2
-"""An attempt waits at most this long until the report of its use of a rate is on disk.
-
-The limit keeps a disk that hangs from holding up pages. With such a disk, a higher value delays each paced message by
-as much.
-"""
+"""An attempt waits at most this long for its report to reach the disk, so that a hanging disk does not block pages."""
 
 
 class _DestinationState(Struct):
@@ -66,15 +50,14 @@ class _DestinationState(Struct):
     used_us: int = 0
     """When the queue was last asked for. A queue that has been unused for long is forgotten."""
     busy_us: int = 0
-    """When this node last delivered a message here while others stood in line."""
+    """When this node last delivered a message here while others were queued."""
     urgent_us: int = 0
-    """When this node last delivered a message here while a new critical alert stood in line."""
+    """When this node last delivered a message here while a new critical alert was queued."""
     quiet_until_us: int = 0
-    """Until this time a further report to the peers is put off; see ``_REPORT_SPACING_US``."""
     next_report: Timer | None = None
-    """The timer of a report that was put off; None if the peers have been told everything."""
+    """The timer of a report that ``_REPORT_SPACING_US`` has postponed; None if the peers are up to date."""
     hang_watch: Timer | None = None
-    """The timer that reports to the peers again if the attempts under way stay unanswered for too long."""
+    """The timer that reports to the peers again if the attempts in flight stay unanswered for too long."""
     reported_rate: Rate | None = None
     """The announced rate that the last report has named."""
     is_reported_hanging: bool = False
@@ -99,8 +82,8 @@ class Queues:
         self.integrations: Mapping[IntegrationName, tuple[Destination, bool]] = {}
         """The destination and ``send_resolved`` of each integration of the active configuration."""
         for report in rate_log.RATE_USE.all(nflog):
-            self._take_rate_use(report)
-        rate_log.RATE_USE.watch(nflog, self._take_rate_use)
+            self._on_rate_report(report)
+        rate_log.RATE_USE.watch(nflog, self._on_rate_report)
         nflog.peer_watchers.append(self._on_peer_entry)
 
     def __iter__(self) -> Iterator[tuple[str, DestinationQueue]]:
@@ -121,7 +104,7 @@ class Queues:
         return queue
 
     def taken_us(self, destination: Destination) -> int:
-        """When a destination has last taken a message of any node; 0 if that is not known."""
+        """When a destination last accepted a message from any node; 0 if unknown."""
         state = self._destinations.get(destination.digest)
         return 0 if state is None else state.queue.outage.taken_us
 
@@ -150,10 +133,9 @@ class Queues:
     # Sharing the rates with the peers
 
     def report_use(self, destination: Destination, *, is_delivered: bool = False) -> None:
-        """Tell the peers that an attempt has ended or a permit was given back, if that matters to them.
+        """Report a finished attempt or a returned permit to the peers, if the destination has a rate or a backlog.
 
-        It matters if the destination has a rate, which all nodes share. It also matters if this node has delivered
-        while more messages stand in line, because the peers then leave that backlog to this node.
+        All nodes share the rate. And peers leave a backlog to the node that delivers while more messages are queued.
         """
         for shared in destination.shared:
             self.report_use(shared)
@@ -168,15 +150,15 @@ class Queues:
         self._report_soon(destination, state)
 
     def report_delivery(self, destination: Destination, began_us: int) -> None:
-        """Do :meth:`report_use` after a success, unless :meth:`report_attempt` has told the peers all that matters.
+        """Do :meth:`report_use` after a success, unless :meth:`report_attempt` has covered all that matters.
 
         That report has assumed an arrival ``ARRIVAL_US`` after the attempt began, and most answers come sooner. Peers
         then count the message a moment too long, which is safe, and the log and the gossip are spared a second entry.
         """
         state = self._state_of(destination.kind, destination.digest)
         queue = state.queue
-        has_news = state.is_reported_hanging or queue.announced != state.reported_rate
-        if has_news or queue.queued or destination.shared or state.used_us > began_us + ARRIVAL_US:
+        has_changed = state.is_reported_hanging or queue.announced != state.reported_rate
+        if has_changed or queue.queued or destination.shared or state.used_us > began_us + ARRIVAL_US:
             self.report_use(destination, is_delivered=True)
         elif state.hang_watch is not None and not queue.in_flight_us:
             state.hang_watch.cancel()
@@ -193,7 +175,7 @@ class Queues:
             )
 
     async def report_attempt(self, destination: Destination) -> None:
-        """Tell the peers and the disk of an attempt before it is made, if the attempt counts against a rate.
+        """Replicate and persist an attempt that counts against a rate, before it is made.
 
         If this node crashed during the attempt, nobody would otherwise know that the service has counted it.
         """
@@ -248,7 +230,7 @@ class Queues:
             self._count_delivery(destination, entry)
 
     def _count_delivery(self, destination: Destination, entry: EntryFields) -> None:
-        """Tell a destination's queue that a peer has delivered there, which shows that the service works.
+        """Record a peer's delivery in the destination's queue, which shows that the service works.
 
         Alertmanager does not report its use of a rate, so its delivery is also counted against the rate here.
         """
@@ -269,14 +251,14 @@ class Queues:
             arrivals_us = sorted([*period.peers_us.get((name, 0), ()), arrival_us])[-messages_max:]
             period.set_peer((name, 0), arrivals_us, now_us - DAY_US)
 
-    def _take_rate_use(self, report: Fact[rate_log.RateReport]) -> None:
-        """Tell a destination's queue how much of the rate a peer, or an earlier process of this node, has used."""
+    def _on_rate_report(self, report: Fact[rate_log.RateReport]) -> None:
+        """Record in a destination's queue how much of the rate a peer, or an earlier process of this node, has used."""
         entry = report.entry
         # An entry whose key is not hexadecimal is ignored, because no version of amfast writes one.
         with suppress(ValueError):
             queue = self._state_of(subject_of(entry)[2], bytes.fromhex(entry.group_key.decode())).queue
-            is_news = self._clock.monotonic_us() - self._started_us > _JOINED_US
-            use = rate_log.read_use(report, self._clock, is_news=is_news)
+            is_fresh = self._clock.monotonic_us() - self._started_us > _JOINED_US
+            use = rate_log.read_use(report, self._clock, is_fresh=is_fresh)
             name = writer_of(entry).name
             queue.period.peers_us.pop((name, 0), None)
             withdrawn = len(queue.period.peers_us.get((name, entry.idx), ())) - len(use.arrivals_us)

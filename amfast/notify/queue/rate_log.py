@@ -1,4 +1,4 @@
-"""Tells peers, and this node after a restart, how much of a destination's rate this process has used.
+"""Replicates and persists how much of a destination's rate this process has used.
 
 The entries that groups have in the notification log are not enough for that. They are written after the answer, so a
 slow answer or a crash hides a message that the service has counted, and a group's next entry replaces its last. So each
@@ -17,10 +17,7 @@ from amfast.notify.log.nflog import NotificationLog
 from amfast.runtime.clock import Clock
 
 _KEPT_MIN_NS: Final = 120 * 10**9
-"""A report stays in the log for at least this long after it was written.
-
-A destination without a rate needs this minimum: its report tells the peers that this node is working off a backlog.
-"""
+"""A report's minimum lifetime. At a destination without a rate, the report shows that this node drains a backlog."""
 _EXACT_ARRIVALS: Final = 50
 """A report lists the times of the latest 50 messages one by one, and older ones in up to 50 batches, to stay small."""
 _BATCHES_MAX: Final = 3 * _EXACT_ARRIVALS
@@ -29,16 +26,11 @@ _BATCH_SIZE_MAX: Final = 511
 _GOSSIP_US: Final = 2_000_000
 """An entry normally reaches all peers within this time. If one seems older, its writer's clock may be behind."""
 _CLOCKS_APART_MAX_US: Final = 120_000_000
-"""If a peer's entry seems up to this old when gossip brings it, the peer's clock is taken to be behind.
-
-The times of its messages are then moved forward by that age, or they would stop counting against the rate too soon. An
-entry that seems older still is taken to be really old, and is not corrected. Raising the limit tolerates worse clocks,
-but an entry that was merely delayed then counts for too long.
-"""
+"""The largest clock skew that :func:`read_use` corrects. An entry that seems older is taken to be really old."""
 
 
 class RateUse(Struct, frozen=True):
-    """What one process tells its peers about its use of one destination. Times are monotonic, and 0 means never."""
+    """One process's use of one destination. Times are monotonic, and 0 means never."""
 
     arrivals_us: Sequence[int]
     busy_us: int
@@ -90,17 +82,17 @@ def _batches(arrivals_us: Sequence[int]) -> list[tuple[int, int]]:
     return older + [(at_us, 1) for at_us in arrivals_us[-_EXACT_ARRIVALS:]]
 
 
-def read_use(fact: Fact[RateReport], clock: Clock, *, is_news: bool) -> RateUse:
+def read_use(fact: Fact[RateReport], clock: Clock, *, is_fresh: bool) -> RateUse:
     """Read a peer's report, whatever it contains. Times in the future are moved back to about now.
 
-    ``is_news`` says that gossip has just brought the entry, so it is not one of the old entries that a starting node
-    gets. If such a fresh entry seems 30 s old, the peer's clock is probably 30 s behind. The times of its messages are
-    then moved forward by 30 s, or they would stop counting against the rate too soon. If the entry was only delayed,
-    the messages count for too long, which is safe.
+    ``is_fresh`` says that gossip has just brought the entry, unlike the old entries that a starting node receives. If a
+    fresh entry seems 30 s old, the peer's clock is probably 30 s behind. The times of its messages are then moved
+    forward by 30 s, or they would stop counting against the rate too soon. If the entry was only delayed, the messages
+    count for too long, which is safe.
     """
     report, entry = fact.value, fact.entry
     age_us = (clock.now_ns() - entry.timestamp_ns) // 1000
-    is_clock_behind = is_news and _GOSSIP_US < age_us <= _CLOCKS_APART_MAX_US
+    is_clock_behind = is_fresh and _GOSSIP_US < age_us <= _CLOCKS_APART_MAX_US
     behind_us = age_us if is_clock_behind else 0
     shift_us = _shift_us(clock) + max(entry.timestamp_ns - clock.now_ns(), 0) // 1000
     latest_ms = entry.timestamp_ns // 1_000_000 + 1000

@@ -12,10 +12,7 @@ from typing import Final
 from amfast.model.rate import Rate
 
 RESERVED_PART: Final = 5
-"""A fifth of a rate, and at least one message, is reserved for new critical alerts. That amount is one *reserve*.
-
-The reserve keeps a backlog of warnings from delaying a page. A larger reserve makes that backlog take longer.
-"""
+"""One *reserve* is a fifth of a rate, and at least one message. It keeps a backlog of warnings from delaying a page."""
 _KEPT_MIN: Final = 20
 """The times of this many messages are remembered even without a rate, as the service may yet announce one."""
 
@@ -37,7 +34,7 @@ class RatePeriod:
 
     def __init__(self) -> None:
         self.own_us: list[int] = []
-        """The arrivals of this node's messages that the service has taken, or whose attempts are under way."""
+        """The arrivals of this node's messages that the service has accepted, or whose attempts are in flight."""
         self.unanswered_us: list[int] = []
         """The assumed arrivals of this node's attempts that ended without an answer. They are not in ``own_us``."""
         self.peers_us: dict[Process, Sequence[int]] = {}
@@ -46,7 +43,7 @@ class RatePeriod:
         self._arrivals_max = _KEPT_MIN
 
     def keep_for(self, rate: Rate) -> None:
-        """From now on, remember enough arrivals to tell when ``rate`` has capacity."""
+        """From now on, remember enough arrivals to compute when ``rate`` has capacity."""
         self.length_us = max(self.length_us, int(rate.per_s * 1e6))
         # Twice as many arrivals are kept as the rate allows. If all attempts of one period fail, their arrivals are
         # removed, and the older ones are needed again.

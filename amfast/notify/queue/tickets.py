@@ -1,4 +1,4 @@
-"""A ticket is a request for one attempt. The line says which of the waiting tickets gets the next permit."""
+"""A ticket is a request for one attempt. A :class:`TicketQueue` picks the ticket that gets the next permit."""
 
 from collections.abc import Container
 from heapq import heapify, heappop, heappush
@@ -10,29 +10,22 @@ from msgspec import Struct, field
 from amfast.model.pace import Pace
 
 URGENT_RUN_MAX: Final = 10
-"""After this many attempts in a row for new critical alerts, one permit goes to another message that has waited long.
+"""After this many attempts in a row for new critical alerts, one permit goes to another message, which could starve.
 
-A steady stream of critical alerts would otherwise starve all other messages. Raising the number makes those wait
-longer, and lowering it gives away more permits that critical alerts need. The same number bounds how many new alerts in
-a row may pass the ticket that has the earliest ``order_us``.
+The same number bounds how many new alerts in a row may pass the ticket with the earliest ``order_us``.
 """
-_JUST_COME_US: Final = 1_000_000
-"""For this long after it came, the best-ranked message goes before older ones that must leave more of a rate free.
+_FRESH_US: Final = 1_000_000
+"""For this long after it is queued, the best-ranked message goes before older ones that must leave more reserves.
 
-Otherwise an old resolution would take the capacity that was left free for new alerts. Raising the time makes such a
-resolution wait longer.
+Otherwise an old resolution would take the capacity that was left free for new alerts.
 """
 
 
 class QueueClaim(Struct, frozen=True):
-    """The facts about a waiting message that decide its place in line. Times are monotonic."""
+    """The facts about a waiting message that decide its place in the queue. Times are monotonic."""
 
     order_us: int = 0
-    """The *order time*: when the message began to wait, plus a minute for each step of its rank.
-
-    New critical alerts go first, in the order of this time. The other permits alternate between the message with the
-    earliest order time and the one with the best rank.
-    """
+    """The *order time*: when the message began to wait, plus a minute for each step of its rank."""
     rank: int = 0
     """How much the message matters, however long it has waited. 0 is a new critical alert; see ``urgency.py``."""
     queued_us: int = 0
@@ -44,21 +37,15 @@ class QueueClaim(Struct, frozen=True):
     failures: int = 0
     """How many of the message's attempts have failed or got no answer. Throttled attempts are not counted."""
     is_throttled_retry: bool = False
-    """Whether the message is retried after a 429 that Alertmanager would not retry before the next flush.
-
-    A webhook's 429 is an example. amfast retries sooner, but sends such retries one at a time.
-    """
+    """Whether this retries a 429 that Alertmanager would not retry before the next flush, such as a webhook's."""
     may_probe: bool = False
     """Whether the queue may cut the message's back-off short, to learn whether the destination works again."""
     has_notices: bool = False
-    """Whether the message's channel gets a notice when its line is long. The queue then keeps a permit for that."""
+    """Whether the message's channel gets storm notices, for which the queue keeps a permit."""
     reader: bytes = b""
-    """Who reads the message, such as one thread of a webhook. It is empty if the ticket takes no turns."""
+    """Who reads the message, such as one thread of a webhook; empty to exempt the ticket from the round robin."""
     is_reply: bool = False
-    """Whether the ticket is for a reply, which tells a channel who has acknowledged an alert.
-
-    Only this node has that reply to send, so it need not wait for its peers.
-    """
+    """Whether the ticket is for a reply about an acknowledgement. No peer has that reply, so there is no peer wait."""
 
 
 NO_CLAIM: Final = QueueClaim()
@@ -79,7 +66,7 @@ class Ticket(Struct, eq=False):
 
     # The queue fills in the following fields.
     began_us: int = 0
-    """When the ticket got its permit; 0 if it has got none."""
+    """When the ticket got its permit; 0 if it has none."""
     has_outlasted_outage: bool = False
     """Whether the ticket was woken without a permit because the outage that had delayed its message has ended."""
     was_first_after_pause: bool = False
@@ -128,11 +115,11 @@ class _WaitingReader(Struct):
     """Its valid element in the heap of places."""
 
 
-class _TurnsOfReaders:
-    """Has the readers of one rank take turns, so that the storm of one does not hold back the others.
+class _RoundRobin:
+    """Serves the readers of one rank round robin, so that the storm of one does not hold back the others.
 
-    The reader goes first that has waited longest, since its first message came or since its last permit. That does not
-    depend on when tickets line up, which they do anew at every flush.
+    The reader that has waited longest goes first, counting from its first message or its last permit. The order does
+    not depend on when tickets requeue, which they do at every flush.
     """
 
     def __init__(self, waiting: Container[Ticket]) -> None:
@@ -150,7 +137,7 @@ class _TurnsOfReaders:
         self._update_place(name)
 
     def first(self) -> Ticket:
-        """The ticket whose turn it is. One has to wait."""
+        """The first ticket of the next reader. At least one ticket must be waiting."""
         while True:
             place = self._places[0]
             reader = self._readers.get(place[-1])
@@ -191,29 +178,20 @@ class TicketQueue:
         self._by_rank: _Heap = []
         """All tickets except those of new critical alerts, the best rank first."""
         self._by_failures: _Heap = []
-        """All tickets, those whose messages have failed least often first.
-
-        Among equals, new critical alerts go first.
-        """
+        """All tickets, those with the fewest failures first, and among equals those of new critical alerts."""
         self._by_spent: _Heap = []
         """The retries that can reuse the permit of an attempt that got no answer, the latest such attempt first."""
-        self._turns: dict[tuple[int, float], _TurnsOfReaders] = {}
+        self._round_robins: dict[tuple[int, float], _RoundRobin] = {}
         """The tickets that have a reader, by their rank and reserves."""
         self._substitute: Ticket | None = None
-        """The ticket that :meth:`in_place_of` last let pass the first in line; None if its last call let none pass."""
+        """The ticket that the last call of :meth:`in_place_of` let pass, if any."""
         self._is_rank_next = True
-        """Whether the next permit goes by rank, unless a new critical alert takes it.
-
-        If not, it goes by ``order_us``.
-        """
+        """Whether the next permit that no new critical alert takes goes by rank. Otherwise it goes by ``order_us``."""
         self._numbers = count()
         self._urgent_run = 0
         """How many attempts in a row were made for new critical alerts; see ``URGENT_RUN_MAX``."""
         self._passing_run = 0
-        """How many permits in a row have gone to other tickets than the one with the earliest ``order_us``.
-
-        Permits for new critical alerts are not counted.
-        """
+        """How many non-urgent permits in a row have passed over the ticket with the earliest ``order_us``."""
 
     @property
     def has_urgent(self) -> bool:
@@ -238,12 +216,12 @@ class TicketQueue:
         for heap, rank in (*heaps, (self._by_failures, 2 * ticket.setbacks + (not is_urgent))):
             _push(heap, rank, number, ticket, self._waiting, length)
         if length == 1:
-            self._turns.clear()
+            self._round_robins.clear()
         if claim.reader:
-            turns = self._turns.setdefault((claim.rank, ticket.reserves), _TurnsOfReaders(self._waiting))
-            turns.add(ticket, number, length)
+            readers = self._round_robins.setdefault((claim.rank, ticket.reserves), _RoundRobin(self._waiting))
+            readers.add(ticket, number, length)
         heads = [self._head(heap) for heap, _ in heaps]
-        return ticket in heads or ticket in map(self._in_turn, heads)
+        return ticket in heads or ticket in map(self._by_reader, heads)
 
     def first(self, now_us: int) -> tuple[Ticket | None, float]:
         """Return the ticket that gets the next permit, and how many reserves of a rate it has to leave free.
@@ -253,16 +231,16 @@ class TicketQueue:
         waiting for many periods.
 
         A ticket that goes before a better one may use as much of the rate as the better one could. Otherwise it would
-        block the line while the rate has capacity for the ticket behind it.
+        block the queue while the rate has capacity for the ticket behind it.
         """
         ticket, reserves = self._first_of_all_readers(now_us)
-        return self._in_turn(ticket), reserves
+        return self._by_reader(ticket), reserves
 
-    def _in_turn(self, ticket: Ticket | None) -> Ticket | None:
-        """The ticket of the same rank whose reader has its turn."""
+    def _by_reader(self, ticket: Ticket | None) -> Ticket | None:
+        """The ticket of the same rank whose reader is next in the round robin."""
         if ticket is None or not ticket.claim.reader:
             return ticket
-        return self._turns[ticket.claim.rank, ticket.reserves].first()
+        return self._round_robins[ticket.claim.rank, ticket.reserves].first()
 
     def _first_of_all_readers(self, now_us: int) -> tuple[Ticket | None, float]:
         urgent, best = self._head(self._urgent), self._head(self._by_rank)
@@ -273,8 +251,8 @@ class TicketQueue:
             return ordinary, 0
         if urgent is not None:
             return urgent, 0
-        has_just_come = now_us - max(best.claim.queued_us, best.claim.new_alert_us) < _JUST_COME_US
-        if has_just_come and best.reserves < ordinary.reserves and self._passing_run < URGENT_RUN_MAX:
+        is_fresh = now_us - max(best.claim.queued_us, best.claim.new_alert_us) < _FRESH_US
+        if is_fresh and best.reserves < ordinary.reserves and self._passing_run < URGENT_RUN_MAX:
             return best, best.reserves
         return ordinary, min(ordinary.reserves, best.reserves)
 
@@ -299,20 +277,20 @@ class TicketQueue:
         Call this before the ticket leaves the queue, because it has to be found at the head of its heap.
         """
         if not ticket.is_urgent:
-            self._is_rank_next = ticket is not self._in_turn(self._head(self._by_rank))
-            is_earliest = ticket is self._in_turn(self._head(self._by_order))
+            self._is_rank_next = ticket is not self._by_reader(self._head(self._by_rank))
+            is_earliest = ticket is self._by_reader(self._head(self._by_order))
             self._passing_run = 0 if is_earliest else self._passing_run + 1
         if ticket.claim.reader:
-            self._turns[ticket.claim.rank, ticket.reserves].on_permit(ticket, now_us)
+            self._round_robins[ticket.claim.rank, ticket.reserves].on_permit(ticket, now_us)
 
     def on_attempt(self, ticket: Ticket) -> None:
-        """Note that an attempt begins, whether or not its ticket stood in line."""
+        """Note that an attempt begins, whether or not its ticket was queued."""
         self._urgent_run = 0 if ticket.reserves else self._urgent_run + 1
 
     def on_failed(self, ticket: Ticket) -> None:
         """Do not count a failed attempt towards ``URGENT_RUN_MAX``.
 
-        Otherwise ten retries of one critical alert would hand a permit of the reserve to a lesser message.
+        Otherwise ten retries of one critical alert would hand a permit of the reserve to a less urgent message.
         """
         self._urgent_run = max(self._urgent_run - ticket.is_urgent, 0)
 

@@ -12,22 +12,14 @@ from amfast.runtime.slices import STEP_ITEMS
 NEW_AND_CRITICAL: Final = 0
 """The best rank: a critical alert has begun to fire. A part of each rate is reserved for such messages."""
 RESERVES_OF_REPEATS: Final = 1.5
-"""Repeats, and the resolutions of alerts that are not critical, leave this many fifths of a rate free.
+"""The fifths of a rate that repeats and non-critical resolutions leave free.
 
-One fifth is for critical alerts, and the further half is for other new alerts, which a backlog of repeats would
-otherwise delay. Raising the number makes that backlog slower.
+One fifth is for critical alerts, and the further half keeps a backlog of repeats from delaying other new alerts.
 """
 RESERVES_OF_LAST: Final = 2
-"""Messages about non-critical alerts that ended before anybody was told leave this many fifths of a rate free.
-
-Their backlog would otherwise fill every period, and delay each new alert. Raising the number makes that backlog slower.
-"""
+"""The fifths of a rate that non-critical alerts which ended unnotified leave free, so as to delay no new alert."""
 AGEING_US: Final = 60_000_000
-"""A message that has waited this much longer than another makes up for being one rank worse.
-
-So a stream of better messages cannot starve a lesser one. Raising the time makes the order by rank stricter, and lets
-repeats and resolutions wait longer in a storm.
-"""
+"""Waiting this much longer makes up for being one rank worse, so that better-ranked messages cannot starve others."""
 _LAST_US: Final = 2 * 86_400 * 1_000_000
 """This shift of ``order_us`` moves a message behind all others, or before them if it is subtracted.
 
@@ -35,8 +27,8 @@ Two days are enough, because an alert that has ended is reported as lost after o
 """
 
 
-class News(IntEnum):
-    """What a notification tells its receiver. Each of these has five ranks, one for each severity."""
+class Topic(IntEnum):
+    """What a notification reports. Each topic has five ranks, one for each severity."""
 
     FIRING = 0
     RESOLVED = 1
@@ -46,7 +38,7 @@ class News(IntEnum):
 
 
 def queue_order(rank: int, since_us: int, *, is_reminder: bool = False) -> tuple[int, float]:
-    """Return the time by which a message is sorted in line, and how many fifths of a rate it has to leave free.
+    """Return the time by which a message is sorted in the queue, and how many fifths of a rate it has to leave free.
 
     The message has waited since ``since_us``. ``is_reminder`` says that it is only sent because an acknowledgement has
     ended. A critical reminder is sorted before all messages except new critical alerts. One acknowledgement may end for
@@ -55,9 +47,9 @@ def queue_order(rank: int, since_us: int, *, is_reminder: bool = False) -> tuple
     order_us = since_us + rank * AGEING_US
     if is_reminder and rank == NEW_AND_CRITICAL:
         return order_us - _LAST_US, 0.5
-    if rank >= News.MISSED * URGENCIES:
-        return order_us + _LAST_US, 1 if rank == News.MISSED * URGENCIES else RESERVES_OF_LAST
-    if rank > News.RESOLVED * URGENCIES:
+    if rank >= Topic.MISSED * URGENCIES:
+        return order_us + _LAST_US, 1 if rank == Topic.MISSED * URGENCIES else RESERVES_OF_LAST
+    if rank > Topic.RESOLVED * URGENCIES:
         return order_us, RESERVES_OF_REPEATS
     if rank == NEW_AND_CRITICAL:
         return order_us, 0
@@ -66,15 +58,15 @@ def queue_order(rank: int, since_us: int, *, is_reminder: bool = False) -> tuple
 
 def has_new_firing(rank: int) -> bool:
     """Whether a notification of this rank has an alert that has begun to fire."""
-    return rank < News.RESOLVED * URGENCIES
+    return rank < Topic.RESOLVED * URGENCIES
 
 
 def ranking(due: Due) -> Generator[None, None, int]:
-    """Work out the rank of a notification, from its most urgent news and the worst severity in that news.
+    """Work out the rank of a notification, from its most urgent topic and the worst severity in that topic.
 
     The generator yields between steps, so that a large group does not block the event loop.
     """
-    news, hashes = news_of(due)
+    topic, hashes = topic_of(due)
     alerts = due.alerts
     urgency = URGENCIES - 1
     severities = compress(alerts.values_of("severity"), map(hashes.__contains__, alerts.hashes))
@@ -84,22 +76,22 @@ def ranking(due: Due) -> Generator[None, None, int]:
             yield
     if urgency and due.is_only_reminder:
         urgency += 1  # The end of an acknowledgement goes behind a new alert of the same severity.
-    return news * URGENCIES + urgency
+    return topic * URGENCIES + urgency
 
 
-def news_of(due: Due) -> tuple[News, Collection[int]]:
-    """The most urgent news of a notification, and the hashes of the alerts that it is about."""
+def topic_of(due: Due) -> tuple[Topic, Collection[int]]:
+    """The most urgent topic of a notification, and the hashes of the alerts that it is about."""
     firing = due.newly_firing()
     if due.missed or due.reminders:
         firing = (firing - due.missed) | due.reminders
     if firing:
-        return News.FIRING, firing
+        return Topic.FIRING, firing
     if due.reason == REPEAT:
-        return News.REPEATED, frozenset(due.firing)
+        return Topic.REPEATED, frozenset(due.firing)
     resolved = frozenset(due.sent_alerts.resolved)
     if due.missed and resolved.isdisjoint(due.case.record.firing):
         still_firing = frozenset(due.firing) - due.missed
         if due.is_repeat_due and still_firing:
-            return News.REPEATED, still_firing
-        return News.MISSED, due.missed
-    return News.RESOLVED, resolved.difference(due.case.record.resolved)
+            return Topic.REPEATED, still_firing
+        return Topic.MISSED, due.missed
+    return Topic.RESOLVED, resolved.difference(due.case.record.resolved)

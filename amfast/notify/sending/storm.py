@@ -33,7 +33,7 @@ from amfast.notify.queue.destination_queue import DestinationQueue
 from amfast.notify.queue.queues import DAY_US
 from amfast.notify.queue.rate_period import RESERVED_PART, capacity_beside
 from amfast.notify.queue.tickets import Ticket
-from amfast.notify.queue.urgency import News, news_of
+from amfast.notify.queue.urgency import Topic, topic_of
 from amfast.notify.sending.outbox import Outbox
 from amfast.notify.sending.place import claim_of_notice
 from amfast.notify.sending.storm_draft import ChannelGroups, NoticeDraft, waiting_news
@@ -395,7 +395,7 @@ class StormWatcher:
     # Which messages it replaces
 
     def _is_long_over(self, due: Due) -> bool:
-        return is_long_over(due, self._clock.now_ns()) and news_of(due)[0] is News.MISSED
+        return is_long_over(due, self._clock.now_ns()) and topic_of(due)[0] is Topic.MISSED
 
     async def _replaceable(self, rate: Rate) -> set[Key]:
         """The keys of the waiting messages that a notice may replace.

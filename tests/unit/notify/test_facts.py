@@ -150,7 +150,7 @@ def test_the_rates_rejections_and_heartbeats_of_0_8_0_are_converted(upgraded):
     clock = SteppedClock()
     now_us, (report,) = clock.monotonic_us(), RATE_USE.all(upgraded)
     arrivals_us = [now_us - 1_999_000, now_us - 999_000]
-    assert read_use(report, clock, is_news=False) == RateUse(
+    assert read_use(report, clock, is_fresh=False) == RateUse(
         arrivals_us, now_us - 3_000_000, now_us - 4_000_000, Rate(5, 60), is_hanging=True
     )
     assert last_notice(upgraded, Destination("slack", b"digest"), b"#ops").value.digests == {14, 15}

@@ -245,7 +245,7 @@ def test_a_long_report_is_small_and_has_the_latest_arrivals_exactly_and_none_too
         use = rate_log.RateUse(arrivals_us, 0, 0, Rate(1000, 3600))
         rate_log.record_use(member.log, clock, member.destination, 1, use, 3600 * 10**6)
         (report,) = rate_log.RATE_USE.all(member.log)
-        read = rate_log.read_use(report, clock, is_news=True)
+        read = rate_log.read_use(report, clock, is_fresh=True)
         assert len(marshalled(member.log)) < 1400
         assert read.announced == use.announced
         assert read.arrivals_us[-50:] == pytest.approx(arrivals_us[-50:], abs=1000)
@@ -259,7 +259,7 @@ def test_half_of_an_announced_rate_is_ignored(announced) -> None:
     async def main(clock: VirtualClock) -> None:
         log = Member(clock, "first").log
         rate_log.RATE_USE.put(log, KEY, rate_log.RateReport(0, [], announced=announced), HOUR_NS)
-        assert rate_log.read_use(rate_log.RATE_USE.get(log, KEY), clock, is_news=True).announced is None
+        assert rate_log.read_use(rate_log.RATE_USE.get(log, KEY), clock, is_fresh=True).announced is None
 
     run_virtual(main)
 
@@ -365,7 +365,7 @@ def test_a_report_of_any_number_of_arrivals_is_small_and_makes_none_older(count:
         arrivals_us = sorted(clock.us_at(rng.uniform(0, 3600)) for _ in range(count))
         use = rate_log.RateUse(arrivals_us, clock.us_at(3000), 0, None)
         rate_log.record_use(nflog, clock, Destination("wechat", b"digest"), 7, use, 3600 * 10**6)
-        read = rate_log.read_use(next(rate_log.RATE_USE.all(nflog)), clock, is_news=False)
+        read = rate_log.read_use(next(rate_log.RATE_USE.all(nflog)), clock, is_fresh=False)
         assert len(marshalled(nflog)) < 1100
         assert all(later >= true for later, true in zip(read.arrivals_us, arrivals_us, strict=True))
         assert (read.busy_us, read.urgent_us) == (pytest.approx(use.busy_us, abs=1000), 0)
@@ -378,7 +378,7 @@ def test_a_report_from_a_wrong_clock_or_with_odd_content_blocks_no_destination_f
         ahead_ns = clock.now_ns() + 10**17
         report = rate_log.RateReport(2**64 - 1, [(0, 2**64 - 1)] * 999, busy_ms=10**15, announced=(0, 2**63))
         entry = EntryFields(b"00", "(rate use)", "slack", 1, ahead_ns, (), (), b"", b"", 0)
-        use = rate_log.read_use(Fact(report, entry), clock, is_news=False)
+        use = rate_log.read_use(Fact(report, entry), clock, is_fresh=False)
         assert len(use.arrivals_us) < 100_000
         assert max(*use.arrivals_us, use.busy_us) <= clock.us_at(1.001)
         assert (use.urgent_us, use.announced) == (0, None)
