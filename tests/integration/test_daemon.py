@@ -194,15 +194,16 @@ def test_a_notification_says_what_templates_make_of_it(tmp_path: Path) -> None:
 WITH_UNKNOWN_STAGE = """
 import sys
 from amfast.__main__ import main
-from amfast.notify.view import stages
+from amfast.notify.pipeline import STAGES
+from amfast.notify.stages.stage import Stage
 
-class OnlyFirst(stages.Stage):
+class OnlyFirst(Stage):
     span_name, reason = "notify.OnlyFirst.Exec", "not_first"
 
-    async def __call__(self, flush, alerts):
-        return alerts.first(1)
+    async def run(self, view):
+        view.alerts = view.alerts.first(1)
 
-stages.STAGES.append(OnlyFirst)
+STAGES.append(OnlyFirst)
 sys.exit(main())
 """
 

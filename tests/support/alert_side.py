@@ -9,7 +9,7 @@ from amfast._ext.alerts.alert_parser import PostedAlerts
 from amfast._ext.alerts.table import StoredAlert
 from amfast.alerts.store import AlertStore
 from amfast.config.load import loads
-from amfast.dispatch.dispatcher import Dispatcher
+from amfast.dispatch.dispatcher import Dispatcher, MakeGroup, plain_group
 from amfast.dispatch.flush import Flush, FlushPipeline
 from amfast.dispatch.route import Route, build_routes
 from amfast.events import Recording
@@ -124,6 +124,7 @@ def route_to(
     *,
     not_before_us: int = 0,
     recording: Recording | None = None,
+    make_group: MakeGroup = plain_group,
 ) -> Dispatcher:
     """A dispatcher that takes over the store."""
     receivers = {route.options.receiver for route in root.walk()}
@@ -137,6 +138,7 @@ def route_to(
         not_before_us=not_before_us,
         render_labels=_unrendered,
         recording=recording,
+        make_group=make_group,
     )
     store.place = dispatcher.place
     dispatcher.begin()

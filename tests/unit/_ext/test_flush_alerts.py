@@ -212,9 +212,29 @@ def test_a_group_forgets_what_had_ended_unless_it_was_posted_anew_since() -> Non
     group.post(alert(i="2", starts=9, ends=50))
     group.post(alert(i="3", starts=6, ends=7))
     group.post(alert(i="00", ends=5))
-    assert [stored.labels["i"] for stored in snapshot.stored_resolved()] == ["1"]
     assert snapshot.forget_resolved() == 1
     assert [one.labels["i"] for one in group.snapshot(at(10).ns).alerts()] == ["0", "00", "2", "3"]
+
+
+@pytest.mark.parametrize("has_read_texts", [True, False])
+def test_a_snapshot_keeps_its_alerts_in_the_table_until_it_is_dropped(has_read_texts: bool) -> None:
+    group = OneGroup()
+    group.post(alert(i="ended", ends=5), alert(i="fires", ends=5000))
+    while not group.rows.sort(10):
+        pass
+    snapshot = Snapshot(group.rows, at(1).ns, make_alert)
+    if has_read_texts:
+        assert snapshot.read(10, with_texts=True)
+    else:
+        snapshot.read_states(with_texts=True)
+    assert group.snapshot(at(10).ns).forget_resolved() == 1
+    group.table.collect(at(3600).ns, 0, 1000)
+    group.table.sweep(0, 1000)
+    group.post(alert(i="new", ends=5000))
+    assert group.table.held == 3
+    assert [one.labels["i"] for one in snapshot.alerts()] == ["ended", "fires"]
+    del snapshot
+    assert group.table.held == 2
 
 
 def test_the_hash_of_an_alert_that_goes_on_firing_stays_one_object_while_others_come_and_go() -> None:

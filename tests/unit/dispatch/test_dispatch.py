@@ -8,14 +8,13 @@ import pytest
 from amfast.dispatch.flush import Flush
 from amfast.dispatch.group import Group
 from amfast.dispatch.route import build_routes
-from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import NotifyError
 from amfast.runtime.slices import STEP_ITEMS
-from tests.support.alert_side import make_store, post, route_to
+from tests.support.alert_side import Nobody, make_store, post, route_to
 from tests.support.alerts import alert
 from tests.support.group_rows import sorted_rows
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
-from tests.unit.dispatch.dispatchers import SECOND_NS, Recorder, build, in_cluster, route
+from tests.unit.dispatch.dispatchers import SECOND_NS, Recorder, Sender, build, in_cluster, route
 
 
 def _attrs(caplog: pytest.LogCaptureFixture) -> str:
@@ -90,7 +89,8 @@ def test_a_flush_that_begins_a_little_late_decides_for_the_time_at_which_it_was_
     async def main(clock: VirtualClock) -> None:
         _, recorder, put = await build(clock)
         put(alert(team="t", i="1"))
-        monkeypatch.setattr(clock, "pause", partial(clock.sleep, late_s))
+        on_due = Group.on_due
+        monkeypatch.setattr(Group, "on_due", lambda *due: clock.call_later(late_s, partial(on_due, *due)))
         await clock.sleep(6)
         assert (recorder.times, recorder.ended) == ([seen_s], [5 + late_s])
 
@@ -129,11 +129,11 @@ def test_a_group_that_is_flushed_a_little_early_is_flushed_once() -> None:
 
 def test_every_flush_waits_for_its_turn_from_its_own_beginning() -> None:
     async def main(clock: VirtualClock) -> None:
-        dispatcher, recorder, put = await build(clock)
+        dispatcher, recorder, put = await build(clock, Sender)
         recorder.takes_s = 22
         put(alert(team="t", i="1"))
         await clock.sleep(80)
-        assert recorder.times == [5, 25, 45, 65], "given up at the deadline, and then begun anew"
+        assert recorder.times == [5, 25, 45, 65]
         recorder.takes_s, recorder.error = 0, NotifyError("refused", retry=False)
         await clock.sleep(40)
         assert [flush.began_us for flush in recorder.whole] == list(map(clock.us_at, recorder.times))
@@ -229,15 +229,17 @@ def test_a_resolved_alert_is_notified_once_and_the_empty_group_goes() -> None:
     run_virtual(main)
 
 
-def test_a_failed_flush_keeps_the_resolved_alert_for_the_next_one() -> None:
+@pytest.mark.parametrize("pipeline", [Recorder, Sender], ids=["in a stage", "in an attempt"])
+def test_a_failure_keeps_the_resolved_alert_for_the_next_flush(pipeline: type[Recorder]) -> None:
     async def main(clock: VirtualClock) -> None:
-        dispatcher, recorder, put = await build(clock)
-        recorder.error = NotifyError("receiver is down", retry=False)
-        put(alert(team="t", i="1", ends=1))
+        dispatcher, recorder, put = await build(clock, pipeline)
+        put(alert(team="t", i="1", ends=10))
         await clock.sleep(6)
-        recorder.error = None
+        recorder.error = NotifyError("receiver is down", retry=False)
         await clock.sleep(20)
-        assert recorder.flushes == [(5, ["1"], [True]), (25, ["1"], [True])]
+        recorder.error = None
+        await clock.sleep(60)
+        assert recorder.flushes == [(5, ["1"], [False]), (25, ["1"], [True]), (45, ["1"], [True])]
         await dispatcher.stop()
 
     run_virtual(main)
@@ -276,31 +278,28 @@ def test_a_flush_that_looks_again_sees_what_has_come_and_gone_meanwhile() -> Non
 def test_a_slow_flush_delays_the_next_which_then_starts_at_once() -> None:
     async def main(clock: VirtualClock) -> None:
         dispatcher, recorder, put = await build(clock)
-        recorder.takes_s = 19.9
+        recorder.takes_s = 23
         put(alert(team="t", i="1"))
         await clock.sleep(6)
         assert recorder.times == [5]
         recorder.takes_s = 0
         await clock.sleep(60)
-        assert recorder.times == [5, 25, 45, 65]
-        recorder.takes_s = 19
+        assert recorder.times == [5, 28, 45, 65]
         await dispatcher.stop()
 
     run_virtual(main)
 
 
-def test_a_flush_that_outlasts_its_deadline_is_given_up(caplog: pytest.LogCaptureFixture) -> None:
+def test_an_attempt_that_hangs_delays_no_flush_and_is_made_anew_for_each() -> None:
     async def main(clock: VirtualClock) -> None:
-        dispatcher, recorder, put = await build(clock)
-        recorder.takes_s = 10_000
+        dispatcher, sender, put = await build(clock, Sender)
+        sender.takes_s = 10_000
         put(alert(team="t", i="1"))
         await clock.sleep(66)
-        # The deadline is the interval itself, so the flush that was due waits for it and starts at once.
-        assert recorder.times == [5, 25, 45, 65]
+        assert sender.times == sender.attempt_times == [5, 25, 45, 65]
         await dispatcher.stop()
 
     run_virtual(main)
-    assert "did not end within 20 s" in _attrs(caplog)
 
 
 @pytest.mark.parametrize(
@@ -308,19 +307,31 @@ def test_a_flush_that_outlasts_its_deadline_is_given_up(caplog: pytest.LogCaptur
     [(1, 0, 10), (20, 0, 20), (20, 30, 50)],
     ids=["short", "first", "last"],
 )
-def test_a_flush_has_its_interval_but_ten_seconds_at_least_from_its_turn_on(
+def test_the_deadline_of_a_flush_is_its_interval_but_ten_seconds_at_least_after_its_turn(
     interval_s: int, turn_s: int, lasts_s: int
 ) -> None:
     async def main(clock: VirtualClock) -> None:
         dispatcher, recorder, put = await build(clock, group_interval_ns=interval_s * SECOND_NS)
         in_cluster(dispatcher, cluster_wait_s=lambda: float(turn_s))
-        recorder.takes_s = lasts_s - 0.1
         put(alert(team="t", i="1"))
-        await clock.sleep(5 + lasts_s)
-        assert recorder.ended[:1] == [5 + lasts_s - 0.1]
-        recorder.takes_s, ended = lasts_s + 0.1, len(recorder.ended)
-        await clock.sleep(3 * lasts_s)
-        assert len(recorder.ended) <= ended + 1, "the one that was under way"
+        await clock.sleep(6)
+        assert recorder.whole[0].deadline_us == clock.us_at(5 + lasts_s)
+        await dispatcher.stop()
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(("interval_s", "lasts_s"), [(1, 10), (20, 20)])
+@pytest.mark.parametrize("is_in_time", [True, False])
+def test_later_flushes_cut_an_attempt_off_only_at_the_deadline_of_its_own(
+    interval_s: int, lasts_s: int, is_in_time: bool
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        dispatcher, sender, put = await build(clock, Sender, group_interval_ns=interval_s * SECOND_NS)
+        sender.takes_s = lasts_s + (-0.1 if is_in_time else 0.1)
+        put(alert(team="t", i="1"))
+        await clock.sleep(5 + lasts_s + 1)
+        assert sender.ended == ([5 + lasts_s - 0.1] if is_in_time else [])
         await dispatcher.stop()
 
     run_virtual(main)
@@ -346,7 +357,7 @@ def test_a_defect_after_a_flush_does_not_end_the_group(
     def forget(*_: object, **_more: object) -> None:
         raise ZeroDivisionError("oops")
 
-    monkeypatch.setattr(Group, "_conclude", forget)
+    monkeypatch.setattr(Group, "conclude", forget)
 
     async def main(clock: VirtualClock) -> None:
         recorder = Recorder(clock)
@@ -365,19 +376,22 @@ def test_a_defect_after_a_flush_does_not_end_the_group(
     assert _attrs(caplog).count("ZeroDivisionError: oops") == 2
 
 
+@pytest.mark.parametrize("pipeline", [Recorder, Sender], ids=["in a stage", "in an attempt"])
 def test_a_flush_in_which_something_is_cancelled_by_itself_has_failed(
+    pipeline: type[Recorder],
     caplog: pytest.LogCaptureFixture,
 ) -> None:
     async def main(clock: VirtualClock) -> None:
-        dispatcher, recorder, put = await build(clock)
-        recorder.error = asyncio.CancelledError()  # type: ignore[assignment]
+        dispatcher, recorder, put = await build(clock, pipeline)
+        recorder.error = asyncio.CancelledError()
         put(alert(team="t", i="1"))
         await clock.sleep(26)
         assert recorder.times == [5, 25]
         await dispatcher.stop()
 
     run_virtual(main)
-    assert "CancelledError: from within" in _attrs(caplog)
+    assert caplog.text.count("Flush failed") == 2
+    assert "cancelled" in _attrs(caplog).lower()
 
 
 def test_nothing_is_flushed_before_the_start_delay_is_over() -> None:
@@ -433,9 +447,12 @@ def test_a_timer_that_a_wrong_clock_saved_holds_a_group_up_no_longer_than_a_wait
     run_virtual(main)
 
 
-def test_a_flush_that_is_under_way_is_made_again_by_the_next_process_in_the_same_phase() -> None:
+@pytest.mark.parametrize("pipeline", [Recorder, Sender], ids=["in a stage", "in an attempt"])
+def test_an_unfinished_flush_is_made_again_by_the_next_process_in_the_same_phase(
+    pipeline: type[Recorder],
+) -> None:
     async def main(clock: VirtualClock) -> None:
-        dispatcher, recorder, put = await build(clock)
+        dispatcher, recorder, put = await build(clock, pipeline)
         recorder.takes_s = 8
         put(alert(team="t", i="1"))
         await clock.sleep(10)
@@ -498,15 +515,17 @@ def _taken_from(keys: set[str], key: str) -> bool:
     return True
 
 
-def test_stopping_cancels_what_is_being_sent() -> None:
+@pytest.mark.parametrize("pipeline", [Recorder, Sender], ids=["in a stage", "in an attempt"])
+def test_stopping_cancels_what_is_being_sent(pipeline: type[Recorder]) -> None:
     async def main(clock: VirtualClock) -> None:
-        dispatcher, recorder, put = await build(clock)
+        dispatcher, recorder, put = await build(clock, pipeline)
         recorder.takes_s = 15
         put(alert(team="t", i="1"))
         await clock.sleep(6)
+        await dispatcher.halt(drain=recorder.drain)
         await dispatcher.stop()
         await clock.sleep(100)
-        assert recorder.times == [5]
+        assert (recorder.times, recorder.ended) == ([5], [])
         assert len(asyncio.all_tasks()) == 1
 
     run_virtual(main)
@@ -517,15 +536,12 @@ def test_a_flush_carries_the_intervals_of_its_route_which_children_do_not_inheri
 ):
     flushes: dict[str, Flush] = {}
 
-    class Noting:
+    class Noting(Nobody):
         has_receivers = True
-        has_short_way = False
-        min_age_ns = 0
 
-        async def __call__(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
+        async def __call__(self, flush: Flush) -> None:
             flushes[flush.receiver] = flush
-            flush.group.mark_muted(flush.mute_time_intervals, alerts)
-            return frozenset()
+            flush.group.mark_muted(flush.mute_time_intervals, flush.alerts)
 
     async def scenario(clock: VirtualClock) -> None:
         deep = route("deep", 'deep="1"', labels=(("tier", "2"), ("a", "b")))

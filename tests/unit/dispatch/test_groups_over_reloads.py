@@ -8,13 +8,14 @@ from amfast.config.types import RouteConfig
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.route import build_routes
 from amfast.model.notification import NotifyError
+from amfast.notify.escalation.group import GroupMaker
 from amfast.runtime.slices import STEP_ITEMS
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alert_side import make_store, post, route_to
 from tests.support.alerts import alert
 from tests.support.group_rows import sorted_rows
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.dispatch.dispatchers import SECOND_NS, Recorder, build, in_cluster, route
+from tests.unit.dispatch.dispatchers import SECOND_NS, Recorder, Sender, build, route
 
 
 async def rounds(work: Coroutine[Any, Any, None]) -> int:
@@ -30,11 +31,12 @@ async def rounds(work: Coroutine[Any, Any, None]) -> int:
 class Reloaded:
     """A dispatcher whose configuration is replaced, as ``Coordinator`` does it."""
 
-    def __init__(self, clock: VirtualClock) -> None:
+    def __init__(self, clock: VirtualClock, pipeline: type[Recorder] = Recorder) -> None:
         self.clock = clock
         self.store = make_store(clock)
-        self.recorder = Recorder(clock)
+        self.recorder = pipeline(clock)
         self.dispatcher: Dispatcher | None = None
+        self.min_age_ns = 0
 
     async def load(self, *children: RouteConfig, slices_s: float = 0.0, **fields: object) -> None:
         """Put a configuration in force. ``slices_s`` is how long it takes to group the stored alerts."""
@@ -42,8 +44,9 @@ class Reloaded:
         root = build_routes(route("r", "", *children, **{**before, **fields}))
         old = self.dispatcher
         if old is not None:
-            await old.halt(is_reload=True)
-        self.dispatcher = route_to(self.store, root, {"r": self.recorder}, self.clock)
+            await old.halt(is_reload=True, drain=self.recorder.drain)
+        maker = GroupMaker(None, {"r": self.min_age_ns}, lambda _active, _mute: ())
+        self.dispatcher = route_to(self.store, root, {"r": self.recorder}, self.clock, make_group=maker)
         await self.clock.sleep(slices_s)
         await self.store.place_all()
         if old is not None:
@@ -110,7 +113,7 @@ def test_thousands_of_groups_start_change_hands_and_go_while_other_things_go_on(
 
 def test_what_is_answered_soon_is_sent_to_its_end_before_a_reload_and_not_made_again() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Reloaded(clock)
+        node = Reloaded(clock, Sender)
         await node.load()
         node.recorder.takes_s = 1.9
         post(node.store, alert(team="t", i="1"))
@@ -118,7 +121,7 @@ def test_what_is_answered_soon_is_sent_to_its_end_before_a_reload_and_not_made_a
         await node.load()
         await clock.sleep(30)
         assert node.recorder.times == [5, 25]
-        assert node.recorder.ended == [6.9, 26.9]
+        assert (node.recorder.attempt_times, node.recorder.ended) == ([5], [6.9])
         await node.dispatcher.stop()
 
     run_virtual(main)
@@ -128,17 +131,14 @@ def test_a_flush_in_its_peer_wait_is_left_to_the_new_configuration_at_once() -> 
     """The flush could begin an attempt at the last moment, and would be cut off before the answer arrives."""
 
     async def main(clock: VirtualClock) -> None:
-        node = Reloaded(clock)
+        node = Reloaded(clock, Sender)
         await node.load()
-        assert node.dispatcher is not None
-        in_cluster(node.dispatcher, cluster_wait_s=lambda: 10.0)
-        node.recorder.takes_s = 12
+        node.recorder.peer_wait_s = 1.5
         post(node.store, alert(team="t", i="1"))
         await clock.sleep(6)
         await node.load()
-        node.recorder.takes_s = 0
         await clock.sleep(1)
-        assert (node.recorder.times, node.recorder.ended) == ([5, 6], [6])
+        assert (node.recorder.times, node.recorder.attempt_times) == ([5, 6], [6.65])
         await node.dispatcher.stop()
 
     run_virtual(main)
@@ -146,7 +146,7 @@ def test_a_flush_in_its_peer_wait_is_left_to_the_new_configuration_at_once() -> 
 
 def test_what_is_not_answered_is_cut_off_by_a_reload_and_made_again_by_the_new_configuration() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Reloaded(clock)
+        node = Reloaded(clock, Sender)
         await node.load()
         node.recorder.takes_s = 19
         post(node.store, alert(team="t", i="1"))
@@ -155,7 +155,7 @@ def test_what_is_not_answered_is_cut_off_by_a_reload_and_made_again_by_the_new_c
         node.recorder.takes_s = 0
         await clock.sleep(30)
         assert node.recorder.times == [5, 7, 25], "a second was left to the first; the phase stays"
-        assert node.recorder.ended == [7, 25]
+        assert (node.recorder.attempt_times, node.recorder.ended) == ([5, 7], [7])
         await node.dispatcher.stop()
 
     run_virtual(main)
@@ -180,7 +180,7 @@ def test_a_group_that_a_time_interval_mutes_is_shown_so_after_a_reload_that_keep
 
 def test_an_alert_that_begins_while_a_configuration_is_replaced_is_notified_once_by_the_next() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Reloaded(clock)
+        node = Reloaded(clock, Sender)
         await node.load()
         node.recorder.takes_s = 19
         post(node.store, alert(team="t", i="1"))
@@ -199,7 +199,7 @@ def test_an_alert_that_begins_while_a_configuration_is_replaced_is_notified_once
 
 def test_what_failed_is_tried_at_once_after_a_reload_which_may_have_mended_it() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Reloaded(clock)
+        node = Reloaded(clock, Sender)
         await node.load()
         node.recorder.error = NotifyError("no such receiver", retry=False)
         post(node.store, alert(team="t", i="1"))
@@ -207,7 +207,7 @@ def test_what_failed_is_tried_at_once_after_a_reload_which_may_have_mended_it() 
         node.recorder.error = None
         await node.load()
         await clock.sleep(30)
-        assert node.recorder.times == [5, 6, 25]
+        assert (node.recorder.times, node.recorder.attempt_times) == ([5, 6, 25], [5, 6])
         await node.dispatcher.stop()
 
     run_virtual(main)
@@ -215,9 +215,9 @@ def test_what_failed_is_tried_at_once_after_a_reload_which_may_have_mended_it() 
 
 def test_reloads_one_after_the_other_do_not_begin_the_peer_wait_anew() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Reloaded(clock)
+        node = Reloaded(clock, Sender)
         await node.load()
-        node.recorder.takes_s = 15
+        node.recorder.peer_wait_s = 15
         post(node.store, alert(team="t", i="1"))
         await clock.sleep(6)
         for _ in range(3):
@@ -225,6 +225,8 @@ def test_reloads_one_after_the_other_do_not_begin_the_peer_wait_anew() -> None:
             await clock.sleep(0.5)
         assert {flush.began_us for flush in node.recorder.whole} == {clock.us_at(5)}
         assert len(node.recorder.whole) == 4
+        await clock.sleep(15)
+        assert node.recorder.attempt_times == [21.5]
         await node.dispatcher.stop()
 
     run_virtual(main)
@@ -268,7 +270,7 @@ def test_a_resolution_that_is_not_notified_yet_is_not_lost_in_a_reload() -> None
 
 def test_a_resolution_is_not_lost_if_its_notification_fails_in_the_middle_of_a_reload() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Reloaded(clock)
+        node = Reloaded(clock, Sender)
         await node.load()
         post(node.store, alert(team="t", i="1", ends=8), alert(team="t", i="2", ends=900))
         await clock.sleep(9)
@@ -287,7 +289,7 @@ def test_a_resolution_is_not_lost_if_its_notification_fails_in_the_middle_of_a_r
 
 def test_a_group_that_lived_between_two_reloads_of_one_flush_holds_nothing_for_ever() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Reloaded(clock)
+        node = Reloaded(clock, Sender)
         await node.load()
         node.recorder.takes_s = 19
         post(node.store, alert(team="t", i="1", ends=10))
@@ -297,6 +299,7 @@ def test_a_group_that_lived_between_two_reloads_of_one_flush_holds_nothing_for_e
         node.recorder.takes_s = 0
         for _ in range(2):
             await clock.sleep(100)
+            node.recorder.whole.clear()  # A flush holds its alerts.
             await node.store.collect_garbage()
         assert len(node.store.table.pool) == 0
         assert node.dispatcher is not None
@@ -307,12 +310,14 @@ def test_a_group_that_lived_between_two_reloads_of_one_flush_holds_nothing_for_e
 
 def test_a_stop_ends_what_a_configuration_before_still_sends() -> None:
     async def main(clock: VirtualClock) -> None:
-        node = Reloaded(clock)
+        node = Reloaded(clock, Sender)
         await node.load()
         node.recorder.takes_s = 19
         post(node.store, alert(team="t", i="1"))
         await clock.sleep(6)
         await node.load(group_by=())
+        await clock.sleep(1)
+        await node.dispatcher.halt(drain=node.recorder.drain)
         await node.dispatcher.stop()
         assert len(asyncio.all_tasks()) == 1
 
@@ -338,7 +343,7 @@ def test_an_alert_that_a_reload_sends_elsewhere_need_not_wait_for_the_interval_o
     run_virtual(main)
 
 
-def test_a_flush_out_of_turn_is_made_after_a_reload_and_does_not_move_the_later_ones() -> None:
+def test_an_extra_flush_is_made_after_a_reload_and_does_not_move_the_later_ones() -> None:
     async def main(clock: VirtualClock) -> None:
         node = Reloaded(clock)
         await node.load()
@@ -353,7 +358,7 @@ def test_a_flush_out_of_turn_is_made_after_a_reload_and_does_not_move_the_later_
     run_virtual(main)
 
 
-def test_a_flush_out_of_turn_is_made_at_once_after_a_restart_and_does_not_move_the_later_ones() -> None:
+def test_an_extra_flush_is_made_at_once_after_a_restart_and_does_not_move_the_later_ones() -> None:
     async def main(clock: VirtualClock) -> None:
         node = Reloaded(clock)
         await node.load()
@@ -391,7 +396,7 @@ def test_a_reload_and_a_restart_during_the_delay_of_the_start_keep_the_phase() -
 def test_only_alerts_that_are_new_to_a_group_ask_for_a_flush_at_their_min_age_after_a_reload() -> None:
     async def main(clock: VirtualClock) -> None:
         node = Reloaded(clock)
-        node.recorder.min_age_ns = 3 * SECOND_NS
+        node.min_age_ns = 3 * SECOND_NS
         await node.load()
         post(node.store, alert(team="t", i="1"))
         await clock.sleep(6)

@@ -6,12 +6,12 @@ import weakref
 import pytest
 
 from amfast._ext.messages.changes import ChangeFinder
-from amfast.dispatch.flush import Flush
-from amfast.model.flush_alerts import Alerts
+from amfast.model.notification import Notification
 from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert
 from tests.support.group_rows import sorted_rows
 from tests.support.virtual import VirtualClock, most_in_a_turn, run_virtual
+from tests.unit.dispatch.dispatchers import Sender
 
 CONFIG = """
 route: {receiver: d, group_by: [team], group_wait: 1s, group_interval: 1m}
@@ -21,27 +21,24 @@ GROUPS = 2000
 FEW = 10
 
 
-class Hanging:
+class Hanging(Sender):
     """A receiver that never answers."""
 
-    has_receivers = True
-    has_short_way = False
-    min_age_ns = 0
-
-    def __init__(self) -> None:
+    def __init__(self, clock: VirtualClock) -> None:
+        super().__init__(clock)
         self.begun: list[str] = []
         self.cut_off: list[str] = []
 
-    async def __call__(self, flush: Flush, _alerts: Alerts) -> frozenset[int]:
-        self.begun.append(flush.group_key)
+    async def notify(self, notification: Notification) -> None:
+        self.begun.append(notification.group_key)
         try:
-            return await asyncio.get_running_loop().create_future()
+            await asyncio.get_running_loop().create_future()
         finally:
-            self.cut_off.append(flush.group_key)
+            self.cut_off.append(notification.group_key)
 
 
 async def hanging(clock: VirtualClock) -> tuple[AlertSide, Hanging]:
-    receiver = Hanging()
+    receiver = Hanging(clock)
     side = AlertSide(clock, CONFIG, {"d": receiver})
     await side.dispatcher.run()
     post(side.store, *[alert(team=str(number)) for number in range(GROUPS)])
@@ -87,10 +84,11 @@ def test_an_iteration_over_the_groups_sees_each_that_stays_once_while_others_com
 
 
 @pytest.mark.parametrize("is_reload", [False, True])
-def test_flushes_that_hang_are_cut_off_a_few_at_a_time_the_latest_first(is_reload: bool) -> None:
+def test_attempts_that_hang_are_cut_off_a_few_at_a_time_the_latest_first(is_reload: bool) -> None:
     async def main(clock: VirtualClock) -> None:
         side, receiver = await hanging(clock)
-        assert await most_in_a_turn(receiver.cut_off, side.dispatcher.halt(is_reload=is_reload)) <= FEW
+        halting = side.dispatcher.halt(is_reload=is_reload, drain=receiver.drain)
+        assert await most_in_a_turn(receiver.cut_off, halting) <= FEW
         assert receiver.cut_off == receiver.begun[::-1]
         assert all(group.next_due_us() < clock.monotonic_us() for group in side.dispatcher.groups())
         await side.dispatcher.stop()
@@ -98,7 +96,7 @@ def test_flushes_that_hang_are_cut_off_a_few_at_a_time_the_latest_first(is_reloa
     run_virtual(main)
 
 
-def test_flushes_that_hang_are_given_up_a_few_at_a_time() -> None:
+def test_attempts_that_hang_are_given_up_a_few_at_a_time() -> None:
     async def main(clock: VirtualClock) -> None:
         side, receiver = await hanging(clock)
         assert await most_in_a_turn(receiver.cut_off, clock.sleep(70)) <= FEW

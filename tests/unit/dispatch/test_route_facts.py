@@ -8,7 +8,6 @@ from amfast.dispatch.group_details import recorded_route
 from amfast.dispatch.route import build_routes
 from amfast.dispatch.route_cache import RouteCache
 from amfast.dispatch.value_kinds import KINDS_MAX, ValueKinds
-from amfast.model.timestamp import NS
 from tests.support.alerts import alert
 from tests.support.nodes import Nodes
 from tests.support.virtual import run_virtual
@@ -35,15 +34,6 @@ time_intervals: [{name: day, time_intervals: [{times: [{start_time: "08:00", end
 def dispatcher():
     with Nodes(CONFIG, extra="receivers: {lead: {min_age: 10m}}") as nodes:
         yield nodes.nodes[0].app._coordinator.dispatcher
-
-
-def test_only_an_escalation_receiver_takes_the_timers_of_other_routes_and_it_is_relieved_by_no_pager_nor_itself(
-    dispatcher,
-):
-    routes = dispatcher.root.children
-    pager, _, lead, _ = (dispatcher.pager_of(child, routes) for child in routes)
-    assert (pager.group_interval_ns, lead.group_interval_ns) == (300 * NS, 60 * NS)
-    assert lead.rota.reliefs == ()
 
 
 def test_the_history_keeps_the_min_age_of_a_route_and_that_it_reaches_nobody(dispatcher):

@@ -14,7 +14,9 @@ from amfast.config.load import loads
 from amfast.model.flush_alerts import Alerts
 from amfast.model.interval import Range, TimeInterval, find_location
 from amfast.mute.intervals import IntervalsByName
-from amfast.notify.stages.stage import ActiveIntervals, MuteIntervals, Muters
+from amfast.notify.decision.case import View
+from amfast.notify.stages.mutes import TimeActiveStage, TimeMuteStage
+from amfast.notify.stages.stage import Muters, StageSetup
 from tests.models import minutes
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert
@@ -165,12 +167,14 @@ class Passing:
             group=SimpleNamespace(mark_muted=lambda intervals, _alerts: self.marks.append(intervals)),
             **names,
         )
-        self.alerts: Alerts = PlainAlerts((alert(i="a"), alert(i="b")), now_ns)
-        for stage in (ActiveIntervals, MuteIntervals):
-            if count := len(self.alerts):
-                self.alerts = asyncio.run(stage(Muters(None, None, NAMED))(flush, self.alerts))
-                if not self.alerts:
+        view = View(flush, PlainAlerts((alert(i="a"), alert(i="b")), now_ns))
+        setup = StageSetup(Muters(None, None, NAMED), None, (), (), 0)
+        for stage in (TimeActiveStage, TimeMuteStage):
+            if count := len(view.alerts):
+                asyncio.run(stage(setup).run(view))
+                if not view.alerts:
                     self.suppressed[stage.reason] = count
+        self.alerts: Alerts = view.alerts
 
 
 def test_without_intervals_everything_passes() -> None:

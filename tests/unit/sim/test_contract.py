@@ -116,7 +116,7 @@ def test_a_node_that_notifies_nobody_of_new_alerts_is_noticed(monkeypatch):
 
 def test_a_resolution_that_nobody_notifies_as_the_alert_was_muted_is_noticed(monkeypatch):
     leave_all_to_the_rules(monkeypatch)
-    monkeypatch.setattr(rules, "muted_alerts_stay_open", lambda case: case)
+    monkeypatch.setattr(rules, "keep_muted_pending", lambda case: case)
     texts = [text for seed in (3, 5, 7) for text in run("calm", seed, promises=QUICK).violation_texts]
     assert re.search("was not notified that .* is over", " ".join(texts))
 

@@ -5,9 +5,9 @@ import random
 from typing import Any
 
 import pytest
-from amfast.notify.view.min_age import MinAge
 
 from amfast.model.timestamp import NS, parse_rfc3339
+from amfast.notify.escalation.stage import MinAgeStage
 from amfast.notify.log.nflog import NotificationLog
 from amfast.programs.virtual.loop import START_NS
 from tests.support.nodes import Nodes
@@ -119,13 +119,13 @@ def test_the_summary_waits_with_a_large_group_for_the_alerts_that_follow_closely
 
 
 def test_the_summary_forecasts_only_its_page_with_few_alerts_and_only_after_a_change(monkeypatch) -> None:
-    sizes, run_stage = [], MinAge.__call__
+    sizes, run_stage = [], MinAgeStage.run
 
-    async def counting(stage, flush, alerts):
-        sizes.append(len(flush.unusual.background.alerts))
-        return await run_stage(stage, flush, alerts)
+    async def counting(stage, view):
+        sizes.append(len(view.flush.alerts))
+        await run_stage(stage, view)
 
-    monkeypatch.setattr(MinAge, "__call__", counting)
+    monkeypatch.setattr(MinAgeStage, "run", counting)
     with Nodes(CONFIG, 1, "page lead", ESCALATING) as nodes:
         for name in "ABC":
             nodes.post(*hosts(0, 300, alertname=name))

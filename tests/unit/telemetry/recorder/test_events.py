@@ -32,7 +32,6 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
-from amfast.notify.stages.stage import build_stages
 from amfast.telemetry.recorder.event_format import written
 from amfast.telemetry.recorder.event_forms import json_form
 from tests.support.alert_side import make_store, post, route_to
@@ -111,8 +110,7 @@ class RecordingNode:
             external_url="",
             recording=self.recording,
         )
-        stages = build_stages(muters(self.inhibitor, self.silences, self.clock, self.recording))
-        return Pipeline(stages, receivers, context)
+        return Pipeline(muters(self.inhibitor, self.silences, self.clock, self.recording), receivers, context)
 
     def post(self, *alerts: Alert) -> None:
         post(self.store, *alerts)

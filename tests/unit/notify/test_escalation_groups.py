@@ -1,11 +1,11 @@
-"""When a pager's and an escalation's groups are flushed. The ``repeat_interval`` is so short that each flush shows."""
+"""When the groups of an escalation and of its primary route flush. With this ``repeat_interval`` each flush shows."""
 
 from contextlib import contextmanager
 
 import pytest
 
-from amfast.dispatch.flush import Escalation
 from amfast.model.timestamp import NS
+from amfast.notify.escalation.group import Escalation, EscalationGroup
 from amfast.programs.virtual.loop import START_NS
 from tests.support.escalation import got
 from tests.support.nodes import Nodes
@@ -67,9 +67,11 @@ def next_flush_s(nodes, receiver):
 @pytest.mark.parametrize(
     ("third_ends_s", "expected"),
     [(180, [165, 265, 315]), (163, [265, 315]), (205, [165])],
-    ids=["another blip", "shorter than group_wait", "seen by a regular flush"],
+    ids=["another flap", "shorter than group_wait", "seen by a regular flush"],
 )
-def test_after_two_blips_an_alert_pages_out_of_turn_until_a_regular_flush_sees_it(third_ends_s, expected):
+def test_after_two_flaps_an_alert_pages_in_an_extra_flush_until_a_regular_flush_sees_it(
+    third_ends_s, expected
+):
     with outage() as nodes:
         for span_s in ((60, 80), (110, 130), (160, third_ends_s), (260, 280), (310, 330)):
             fire(nodes, "x", *span_s)
@@ -81,7 +83,7 @@ def test_after_two_blips_an_alert_pages_out_of_turn_until_a_regular_flush_sees_i
     [(["u", "v", "w", "x", "y"], [157, 163, 169, 175]), (["u v w x y", "z"], [157, 163])],
     ids=["one by one", "together"],
 )
-def test_blips_get_four_flushes_in_a_row_and_those_that_come_together_share_one(posts, expected):
+def test_flaps_get_four_flushes_in_a_row_and_those_that_come_together_share_one(posts, expected):
     with outage() as nodes:
         for flush_s in (50, 100, 150):
             for position, hosts in enumerate(posts):
@@ -90,7 +92,7 @@ def test_blips_get_four_flushes_in_a_row_and_those_that_come_together_share_one(
         assert [second for second in paged_s(nodes, "pager", 199) if second % 50] == expected
 
 
-def test_blips_add_up_although_their_group_ends_in_between():
+def test_flaps_add_up_although_their_group_ends_in_between():
     with outage(ends_s=80) as nodes:
         fire(nodes, "x", 60, 80)
         for begin_s in (145, 245):
@@ -99,7 +101,7 @@ def test_blips_add_up_although_their_group_ends_in_between():
         assert paged_s(nodes, "pager", 290) == [50, 150, 250, 265]
 
 
-def test_an_alert_that_comes_old_enough_calls_the_escalation_receiver_after_the_group_wait_of_its_own_pager():
+def test_an_alert_that_comes_old_enough_calls_the_escalation_receiver_after_the_group_wait_of_its_primary_route():
     with outage() as nodes:
         fire(nodes, "patient", 60, began_s=200)
         assert next_flush_s(nodes, "lead") == 80
@@ -158,7 +160,7 @@ def test_an_inhibition_that_new_rules_have_forgotten_does_not_age_an_alert_that_
         assert next(second for second, firing, _ in got(nodes, "lead") if second >= 300 and firing) == 380
 
 
-def test_a_blip_is_paged_out_of_turn_although_a_reload_comes_within_its_group_wait():
+def test_a_flap_is_paged_in_an_extra_flush_although_a_reload_comes_within_its_group_wait():
     with outage() as nodes:
         for span_s in ((60, 80), (110, 130), (160, 180)):
             fire(nodes, "x", *span_s)
@@ -167,7 +169,7 @@ def test_a_blip_is_paged_out_of_turn_although_a_reload_comes_within_its_group_wa
         assert [second for second in paged_s(nodes, "pager", 199) if second % 50] == [165]
 
 
-def test_an_escalated_alert_that_flaps_does_not_call_the_escalation_receiver_out_of_turn():
+def test_an_escalated_alert_that_flaps_does_not_call_the_escalation_receiver_in_an_extra_flush():
     with outage("50s", ends_s=147) as nodes:
         fire(nodes, "young", 146)
         fire(nodes, "a", 160)
@@ -191,12 +193,17 @@ def test_the_flushes_of_an_escalation_receiver_move_to_an_old_alert_that_they_ha
         assert next_flush_s(nodes, "lead") == expected_s
 
 
+def test_only_the_group_of_an_escalation_receiver_takes_the_timers_of_other_routes():
+    with outage() as nodes:
+        assert not isinstance(group_of(nodes, "pager"), EscalationGroup)
+        assert group_of(nodes, "lead").primaries.group_interval_ns == 50 * NS
+
+
 def test_episodes_that_turn_out_older_flush_only_a_receiver_that_awaits_an_escalation():
     with outage() as nodes:
         for time_s, expected_s in ((60, [100, 60]), (160, [200, 3650])):
             nodes.until(time_s)
-            for receiver in ("pager", "lead"):
-                group_of(nodes, receiver).on_older_episodes()
+            group_of(nodes, "lead").on_older_episodes()
             assert [next_flush_s(nodes, receiver) for receiver in ("pager", "lead")] == expected_s
 
 
@@ -214,7 +221,7 @@ def test_a_further_episode_that_turns_out_older_flushes_the_escalation_receiver_
         assert next_flush_s(nodes, "lead") == expected_s
 
 
-def test_an_escalation_receiver_looks_for_mutes_as_often_as_the_pager_until_it_is_called():
+def test_an_escalation_receiver_looks_for_mutes_as_often_as_the_primary_route_until_it_is_called():
     with outage() as nodes:
         nodes.until(61)
         assert next_flush_s(nodes, "lead") == 100
@@ -227,15 +234,15 @@ def test_an_escalation_receiver_looks_for_mutes_as_often_as_the_pager_until_it_i
             (lately_called, None),
             (lately_called._replace(watch_ns=20 * NS), 110),
         ):
-            watch_us = group_of(nodes, "lead").watch_after(now_us(nodes), escalation)
+            watch_us = group_of(nodes, "lead").next_check_us(now_us(nodes), {Escalation: escalation})
             assert (watch_us and second_of(nodes, watch_us)) == expected_s, escalation
 
 
-def test_an_escalation_receiver_with_the_interval_of_the_pager_needs_no_further_look_for_mutes():
+def test_an_escalation_receiver_with_the_interval_of_the_primary_route_needs_no_further_look_for_mutes():
     with outage("50s") as nodes:
         nodes.until(60)
         lead = group_of(nodes, "lead")
-        assert lead.watch_after(now_us(nodes), lead.escalation) is None
+        assert lead.next_check_us(now_us(nodes), lead.stage_state) is None
 
 
 def test_a_quiet_route_without_a_twin_keeps_no_group_for_a_resolution_that_nobody_wants():

@@ -4,8 +4,8 @@ from collections import Counter
 
 import pytest
 
-from amfast.dispatch import blips
-from amfast.dispatch.flaps import Blips, EndedGroups
+from amfast.dispatch import flaps
+from amfast.dispatch.flaps import EndedGroups, Flaps
 from amfast.model.timestamp import NS
 from tests.support.escalation import CONFIG, EXTRA, ONLY_PAGER, A, got
 from tests.support.nodes import Nodes
@@ -13,8 +13,8 @@ from tests.support.nodes import Nodes
 HOUR_NS = 3600 * NS
 
 
-def test_a_group_forgets_its_oldest_blips_beyond_the_limit(monkeypatch):
-    monkeypatch.setattr(blips, "REMEMBERED", 3)
+def test_a_group_forgets_its_oldest_flaps_beyond_the_limit(monkeypatch):
+    monkeypatch.setattr(flaps, "REMEMBERED", 3)
     config = CONFIG.replace("7m", "5m").replace('/"', '/", send_resolved: false')
     with Nodes(config, 1, "pager lead sms", EXTRA) as nodes:
         nodes.post(A)
@@ -30,12 +30,12 @@ def test_a_group_forgets_its_oldest_blips_beyond_the_limit(monkeypatch):
 
 
 def test_a_route_forgets_the_groups_that_have_ended_first_or_too_long_ago(monkeypatch):
-    monkeypatch.setattr(blips, "REMEMBERED", 2)
+    monkeypatch.setattr(flaps, "REMEMBERED", 2)
     ended = EndedGroups()
     for key in "abc":
-        ended.keep(key, Blips({1: 0}), 0)
+        ended.keep(key, Flaps({1: 0}), 0)
     assert list(ended) == ["b", "c"]
-    ended.keep("d", Blips({1: 3 * HOUR_NS}), 3 * HOUR_NS)
+    ended.keep("d", Flaps({1: 3 * HOUR_NS}), 3 * HOUR_NS)
     assert list(ended) == ["d"]
 
 
@@ -49,7 +49,7 @@ def test_many_alerts_that_flap_page_in_a_short_burst_and_then_once_more_in_each_
                 nodes.pass_s(45)
             nodes.pass_s(30)
         per_interval = Counter((second - 60) // 300 for second, _, _ in got(nodes, "pager"))
-        assert max(per_interval.values()) == blips.CATCHES_IN_A_ROW
+        assert max(per_interval.values()) == flaps.CATCHES_IN_A_ROW
         assert sorted(per_interval.values())[-2] == 2
         assert (
             len({alert for sent in nodes.notified if sent.receiver == "pager" for alert in sent.firing}) == 7

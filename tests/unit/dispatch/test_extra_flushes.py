@@ -4,15 +4,14 @@ import asyncio
 import logging
 
 import pytest
-from amfast.dispatch.group_state import GroupState
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.dispatch.dispatcher import Dispatcher
-from amfast.dispatch.flush import Escalation
 from amfast.dispatch.route import build_routes
 from amfast.events import Recording
 from amfast.model.timestamp import NS
-from tests.support.alert_side import LOG, make_store, post
+from amfast.notify.escalation.group import Escalation, GroupMaker
+from tests.support.alert_side import LOG, Nobody, make_store, post
 from tests.support.alerts import alert, at
 from tests.support.virtual import START_NS, VirtualClock, VirtualLoop
 from tests.unit.dispatch.dispatchers import route
@@ -24,11 +23,30 @@ def hashes(names):
     return frozenset(alert_hash({"i": name}) for name in names)
 
 
-class Scene:
+class Held:
+    """A consumer that works on a flush until the test releases it."""
+
+    has_failed = is_in_peer_wait = False
+
+    def __init__(self, flush, retained):
+        self._flush, self._retained = flush, retained
+        self.flush_number = flush.number
+        flush.group.consumers += (self,)
+
+    def suspend(self):
+        """Go on."""
+
+    def release(self):
+        group = self._flush.group
+        group.consumers = tuple(each for each in group.consumers if each is not self)
+        group.conclude(self._flush, self._retained)
+        group.on_consumer_change()
+
+
+class Scene(Nobody):
     """A dispatcher with one group, and its pipeline. Alerts are named by a letter."""
 
     has_receivers = True
-    has_short_way = False
     min_age_ns = 0
     pending = failed = frozenset()
 
@@ -39,6 +57,8 @@ class Scene:
         self.recording = Recording()
         self.flushes = []
         self._next_end = None
+        self.has_consumer = False
+        """Whether the next flush is left to a consumer, which is then ``held``."""
 
     def start(self, first_alert=None, *, saved_due_s=None, delay_s=0):
         self.dispatcher = Dispatcher(
@@ -51,6 +71,7 @@ class Scene:
             not_before_us=self.clock.us_at(delay_s),
             render_labels=None,
             recording=self.recording,
+            make_group=GroupMaker(None, {"r": self.min_age_ns}, lambda _active, _mute: ()),
         )
         self.store.place = self.dispatcher.place
         self.dispatcher.begin()
@@ -60,19 +81,19 @@ class Scene:
             self.dispatcher.resume({self.group.identity: at(saved_due_s).ns})
         self.run(self.dispatcher.run())
 
-    async def __call__(self, flush, alerts):
+    async def __call__(self, flush):
         self.flushes.append(flush)
-        self.alerts, self.task = alerts, asyncio.current_task()
+        self.alerts, self.task = flush.alerts, asyncio.current_task()
         end, self._next_end = self._next_end, None
         if end is not None:
             await end.wait()
-        return self.pending
+        if self.has_consumer:
+            self.has_consumer, self.held = False, Held(flush, self.pending)
+        else:
+            flush.group.conclude(flush, self.pending)
 
-    def notified_ns(self, _group_key, _receiver):
-        return 0
-
-    def never_arrived(self, _group_key):
-        return self.failed
+    def wants_flush_at_start(self, _group_key):
+        return bool(self.failed)
 
     def until(self, time_s):
         self.run(self.clock.sleep(time_s - self.clock.elapsed_s))
@@ -94,7 +115,7 @@ class Scene:
         release = self.hold_next_flush()
         self.resolve(names, 40)
         self.until(45)
-        self.run(self.group.renew(self.flushes[0], self.alerts))
+        self.run(self.group.renew(self.flushes[0]))
         release()
 
     def flushed_until(self, time_s):
@@ -126,17 +147,17 @@ def test_a_flush_is_only_for_certain_alerts_unless_one_for_all_is_asked_for_too(
             scene.group.flush_by(scene.clock.monotonic_us())
         else:
             scene.group.flush_for(hashes(request))
-    assert scene.group.only_for(is_in_flight=False) == hashes(only_for)
+    assert scene.group.next_only_for == hashes(only_for)
     release = scene.hold_next_flush()
     scene.until(101)
-    assert scene.group.only_for(is_in_flight=True) == hashes(only_for)
+    assert scene.group.only_for == hashes(only_for)
     release()
     assert scene.flushed_until(400) == [30, 100, 330]
-    assert [flush.unusual.only_for for flush in scene.flushes] == [set(), hashes(only_for), set()]
+    assert [flush.only_for for flush in scene.flushes] == [set(), hashes(only_for), set()]
     assert scene.flushes[1].regular_ns == at(30).ns
 
 
-def test_a_flush_that_the_start_delay_has_put_off_is_not_out_of_turn(scene):
+def test_a_flush_that_the_start_delay_has_put_off_is_not_an_extra_one(scene):
     scene.start(delay_s=100)
     assert not scene.group.timer.is_next_extra
     assert scene.flushed_until(400) == [100, 330]
@@ -145,7 +166,7 @@ def test_a_flush_that_the_start_delay_has_put_off_is_not_out_of_turn(scene):
 @pytest.mark.parametrize(
     ("ended", "fires", "expected"),
     [("a", "a", [30, 130, 330]), ("ab", "c", [30, 130, 330]), ("a", "c", [30, 330])],
-    ids=["relapse", "successor", "newcomer"],
+    ids=["re-firing", "successor", "newcomer"],
 )
 def test_what_replaces_an_alert_that_ended_before_its_page_waits_only_for_group_wait(
     scene, ended, fires, expected
@@ -157,7 +178,7 @@ def test_what_replaces_an_alert_that_ended_before_its_page_waits_only_for_group_
     assert scene.flushed_until(400) == expected
 
 
-def test_the_relapse_of_an_alert_that_no_flush_has_had_waits_for_the_regular_flush(scene):
+def test_a_refiring_alert_that_no_flush_has_had_waits_for_the_regular_flush(scene):
     scene.start()
     scene.fire("b", 0)
     scene.end_while_first_flush_waits("a")
@@ -167,20 +188,20 @@ def test_the_relapse_of_an_alert_that_no_flush_has_had_waits_for_the_regular_flu
     assert scene.flushed_until(400) == [30, 330]
 
 
-def test_a_relapse_is_left_to_the_regular_flush_if_its_peer_wait_would_delay_that(scene):
+def test_a_refiring_alert_is_left_to_the_regular_flush_if_its_peer_wait_would_delay_that(scene):
     scene.start()
     scene.end_while_first_flush_waits("a")
     scene.fire("a", 290)
-    assert not scene.group.only_for(is_in_flight=False)
+    assert not scene.group.next_only_for
     assert scene.flushed_until(400) == [30, 330]
-    assert not scene.flushes[1].unusual.only_for
+    assert not scene.flushes[1].only_for
 
 
-def test_a_relapse_in_a_group_that_has_escalated_waits_for_the_regular_flush(scene):
+def test_a_refiring_alert_in_a_group_that_has_escalated_waits_for_the_regular_flush(scene):
     scene.min_age_ns = 600 * NS
     scene.start()
     scene.until(1)
-    scene.group.escalation = Escalation(START_NS, has_begun=True, passed_ns=START_NS)
+    scene.group.stage_state = {Escalation: Escalation(START_NS, has_begun=True, passed_ns=START_NS)}
     scene.end_while_first_flush_waits("a")
     scene.fire("a", 100)
     assert scene.flushed_until(400)[-2:] == [30, 330]
@@ -193,8 +214,8 @@ def test_a_flush_remembers_when_it_began_however_often_it_takes_its_alerts_anew(
     flush = scene.flushes[0]
     for time_s in (40, 50):
         scene.until(time_s)
-        flush, _ = scene.run(scene.group.renew(flush, scene.alerts))
-        assert (flush.unusual.first_now_ns, flush.now_ns) == (at(30).ns, at(time_s).ns)
+        flush = scene.run(scene.group.renew(flush))
+        assert (flush.first_now_ns, flush.now_ns) == (at(30).ns, at(time_s).ns)
 
 
 @pytest.mark.parametrize(
@@ -249,16 +270,21 @@ def test_a_regular_flush_before_the_senders_have_reported_does_not_delay_a_new_a
     assert scene.flushed_until(400) == [0, 10, 50, 310]
 
 
-@pytest.mark.parametrize(("others", "next_s"), [("", 430), ("b", 630)])
-def test_a_group_that_still_delivers_its_resolution_begins_anew_unless_an_alert_fires(scene, others, next_s):
+@pytest.mark.parametrize(
+    ("others", "others_s", "next_s"),
+    [("", 329, [430]), ("b", 329, [630]), ("b", 340, [370, 670])],
+    ids=["alone", "beside a firing alert", "before another alert"],
+)
+def test_a_group_that_still_delivers_its_resolution_begins_anew_unless_an_alert_fired_at_its_flush(
+    scene, others, others_s, next_s
+):
     scene.start()
     scene.resolve("a", 100)
-    scene.hold_next_flush()
-    scene.fire(others, 340)
-    scene.group.begin_delivering(2)
+    scene.has_consumer = True
+    scene.fire(others, others_s)
     scene.fire("c", 400)
-    assert scene.flushed_until(700) == [30, 330, next_s]
-    assert scene.flushes[2].unusual.lingering == hashes("a")
+    assert scene.flushed_until(700) == [30, 330, *next_s]
+    assert scene.flushes[2].lingering == hashes("a")
 
 
 def test_a_pending_resolution_beside_a_firing_alert_lets_no_new_one_put_off_the_next_flush(scene):
@@ -270,20 +296,41 @@ def test_a_pending_resolution_beside_a_firing_alert_lets_no_new_one_put_off_the_
     assert scene.flushed_until(700) == [30, 330, 630]
 
 
-def test_the_state_of_a_group_is_that_of_its_latest_flush(scene):
+def test_a_group_is_delivering_unless_its_latest_flush_has_yet_to_hand_its_alerts_over(scene):
     scene.start()
-    for time_s, state in ((31, GroupState.DELIVERING), (331, GroupState.PREPARING)):
-        scene.hold_next_flush()
-        scene.until(time_s)
-        scene.group.begin_delivering(1)
-        assert scene.group.state is state
-
-
-def test_a_slow_flush_keeps_the_alerts_in_the_table_that_a_later_one_has_removed(scene):
-    scene.start()
+    scene.has_consumer = True
+    scene.until(31)
+    assert (scene.group.is_flushing, scene.group.is_delivering) == (True, True)
     scene.hold_next_flush()
+    scene.until(331)
+    assert (scene.group.is_flushing, scene.group.is_delivering) == (True, False)
+
+
+def test_the_next_flush_waits_for_the_end_of_a_peer_wait_and_not_for_that_of_a_delivery(scene):
+    scene.start()
+    scene.has_consumer = True
+    scene.until(31)
+    scene.held.is_in_peer_wait = True
+    assert scene.flushed_until(340) == [30]
+    scene.held.is_in_peer_wait = False
+    scene.group.on_consumer_change()
+    assert scene.flushed_until(700) == [30, 340, 630]
+
+
+def test_a_group_without_alerts_ends_when_its_last_consumer_has_left(scene):
+    scene.start()
+    scene.has_consumer = True
     scene.resolve("a", 100)
-    scene.group.begin_delivering(1)
+    scene.until(331)
+    assert (len(scene.group.rows), scene.group.is_halted) == (0, False)
+    scene.held.release()
+    assert list(scene.dispatcher.groups()) == []
+
+
+def test_a_slow_delivery_keeps_the_alerts_in_the_table_that_a_later_flush_has_removed(scene):
+    scene.start()
+    scene.has_consumer = True
+    scene.resolve("a", 100)
     slow_alerts = scene.alerts
     scene.fire("b", 200)
     scene.until(3600)
@@ -346,7 +393,7 @@ def test_the_history_learns_which_alerts_a_time_interval_mutes(scene):
     assert [(event.intervals, set(event.alerts)) for event in events] == [(("night",), hashes("a"))]
 
 
-def test_a_recorder_that_is_switched_on_gets_nothing_of_a_flush_that_is_under_way(scene):
+def test_a_recorder_that_is_switched_on_gets_nothing_of_a_flush_that_has_begun(scene):
     events = []
     scene.start()
     scene.resolve("a", 100)
