@@ -5,17 +5,18 @@ from contextlib import contextmanager
 from copy import replace
 
 import pytest
-from amfast.notify.sending.fallback_clock import FallbackClock
 
 from amfast.cluster.peer import Peer
-from amfast.dispatch.flush import Background
 from amfast.dispatch.group import Group
-from amfast.notify.decision import rules, terms
+from amfast.notify.acknowledgements import _Acknowledged
+from amfast.notify.decision import rules
 from amfast.notify.decision.case import MORE_FIRING
 from amfast.notify.escalation.ages import Reading
+from amfast.notify.escalation.stage import Background, MinAgeStage, _Escalating
+from amfast.notify.fallback.receiver import Fallback
+from amfast.notify.fallback.reconciler import FallbackReconciler
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.pipeline import Pipeline
-from amfast.notify.stages.stage import SilenceStage
+from amfast.notify.stages.mutes import SilenceStage
 from tests.blackbox.draws import PAGER, SPARE
 from tests.blackbox.plan import (
     Acknowledgement,
@@ -57,10 +58,6 @@ def noticed(plan: Plan, rule: str, words: str) -> Iterator[pytest.MonkeyPatch]:
     assert any(violation.rule == rule and words in violation.text for violation in broken), broken
 
 
-def without_choice(fault: pytest.MonkeyPatch, step: object) -> None:
-    fault.setattr(rules, "CHOICE", [other for other in rules.CHOICE if other is not step])
-
-
 # Duplicates
 
 
@@ -89,12 +86,12 @@ def test_a_node_that_notifies_nobody_of_further_alerts_is_noticed() -> None:
 
 
 def test_a_node_that_ignores_its_silences_is_noticed() -> None:
-    async def pass_everything(_stage, _flush, alerts):
-        return alerts
+    async def pass_everything(_stage, _view):
+        """The view keeps all its alerts."""
 
     plan = replace(firing(Span(100)), silences=[Silence("instance", "n0", Span(90, 400))])
     with noticed(plan, "true", "n0 was sent although it is silenced") as fault:
-        fault.setattr(SilenceStage, "__call__", pass_everything)
+        fault.setattr(SilenceStage, "run", pass_everything)
 
 
 def test_a_resolution_that_nobody_notifies_as_the_alert_was_muted_is_noticed() -> None:
@@ -102,13 +99,15 @@ def test_a_resolution_that_nobody_notifies_as_the_alert_was_muted_is_noticed() -
     plan = firing(Span(100, 350), Span(100, 200))
     plan.silences.append(Silence("instance", "n0", Span(150, 450)))
     with noticed(plan, "flows", "n0 (critical, resolved") as fault:
-        fault.setattr(rules, "muted_alerts_stay_open", lambda case: case)
+        fault.setattr(rules, "keep_muted_pending", lambda case: case)
 
 
 def test_a_page_that_is_dropped_as_its_alert_has_ended_within_an_outage_is_noticed() -> None:
     plan = replace(firing(Span(100, 200)), outages=[Outage(PAGER.server, Span(90, 210), "refuses")])
     with noticed(plan, "flows", "n0 (critical, over") as fault:
-        without_choice(fault, rules._announce_or_give_up)
+        fault.setattr(
+            rules, "SELECTION", [each for each in rules.SELECTION if each is not rules._announce_or_give_up]
+        )
 
 
 # Fallbacks
@@ -118,15 +117,15 @@ def test_a_fallback_that_is_never_notified_is_noticed() -> None:
     plan = firing(Span(100), routed=WITH_FALLBACK)
     plan.outages.append(Outage(PAGER.server, Span(90, 500), "refuses"))
     with noticed(plan, "fallback", "the fallback was not told in time") as fault:
-        fault.setattr(FallbackClock, "due_ns", lambda *_given, **_named: 10**30)
+        fault.setattr(Fallback, "due_ns", lambda *_given, **_named: 10**30)
 
 
 def test_a_fallback_that_is_notified_without_a_failure_is_noticed() -> None:
-    async def always(*_given):
-        return "no reason"
+    def always(_reconciler, _primary, _view, now_us):
+        return now_us, "no reason"
 
     with noticed(firing(Span(100), routed=WITH_FALLBACK), "spared", "went to the fallback") as fault:
-        fault.setattr(FallbackClock, "reason", always)
+        fault.setattr(FallbackReconciler, "_due_us", always)
 
 
 # Escalation and acknowledgements
@@ -146,17 +145,17 @@ def test_an_escalation_that_waits_for_the_regular_flush_is_noticed() -> None:
 
 
 def test_a_resolution_of_what_the_escalation_receiver_never_got_is_noticed() -> None:
-    def all_notified(_pipeline, _flush, alerts):
-        return Background(alerts, frozenset(alerts.hashes), frozenset(), 0, {})
+    def all_notified(_stage, view):
+        return Background(view.flush.alerts, frozenset(view.flush.alerts.hashes), frozenset(), {})
 
     plan = firing(Span(100), Span(330, 380), routed=WITH_ESCALATION)
     with noticed(plan, "early", "n1 was sent as resolved, but never escalated") as fault:
         # A stage and a rule each hold back the resolution of an alert that was too young.
-        fault.setattr(Pipeline, "_background", all_notified)
-        without_choice(fault, rules._drop_unknown_to_escalation)
+        fault.setattr(MinAgeStage, "_background", all_notified)
+        fault.setattr(_Escalating, "select", lambda _extension, case: case)
 
 
 def test_an_acknowledgement_that_runs_out_without_a_page_is_noticed() -> None:
     plan = replace(firing(Span(100)), answers=[Acknowledgement("group", "g0", 150, at_most_s=150)])
     with noticed(plan, "flows", "n0 (critical, firing") as fault:
-        fault.setattr(terms, "reminders", lambda _flush, _notified_ns: frozenset())
+        fault.setattr(_Acknowledged, "reminders", lambda _extension, _notified_ns: frozenset())

@@ -3,17 +3,21 @@
 Alerts are named by letters. ``"a -b"`` stands for ``a`` firing and ``b`` resolved.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from copy import replace
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.timestamp import NS
-from amfast.notify.decision.case import Case, IntegrationRole, NodeFacts
+from amfast.notify.acknowledgements import _Acknowledged
+from amfast.notify.decision.case import Case, Extension, IntegrationRole, NodeFacts
+from amfast.notify.escalation.stage import _Escalating
+from amfast.notify.fallback.rules import FallbackRules, PrimaryRules
 from amfast.notify.log.log_keys import Key, log_key
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.record import NO_RECORD, Record
 from amfast.notify.trust.restored_alerts import NOTHING_RESTORED
+from amfast.notify.trust.verdict import Reason, _Unconfirmed
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert, at
 from tests.support.flushes import HOUR_NS, flush_at, view_at
@@ -34,7 +38,7 @@ def alerts_of(text: str) -> PlainAlerts:
     return PlainAlerts(tuple(listed), NOW_NS)
 
 
-def told(text: str, age_ns: int = 60 * NS, **notes: str) -> Record:
+def notified(text: str, age_ns: int = 60 * NS, **notes: str) -> Record:
     """The record after a message. Each note is given by the letters of its alerts."""
     alerts = alerts_of(text)
     entry = EntryFields(*KEY, NOW_NS - age_ns, alerts.firing, alerts.resolved, b"", b"", NOW_NS)
@@ -46,14 +50,49 @@ def case_of(
     record: Record = NO_RECORD,
     *,
     send_resolved: bool = True,
-    is_fallback: bool = False,
     **fields,
 ) -> Case:
     """``fields`` are those of the view or of its flush."""
-    role = IntegrationRole("webhook", send_resolved, fallback_for="pager" if is_fallback else "")
+    role = IntegrationRole("webhook", send_resolved)
     age_ns = 0 if record.entry is None else NOW_NS - record.at_ns
     view = view_at(NOW_NS, alerts_of(text), **fields)
     return Case(KEY, view, view.alerts, role, record, NODE, NOW_NS, age_ns)
+
+
+# Each of these gives a case the extension of a feature, as its stage would.
+
+
+def _extended(case: Case, extension: Extension, **fields) -> Case:
+    view = replace(case.view, extensions=(*case.view.extensions, extension), **fields)
+    return replace(case, view=view)
+
+
+def acknowledged(case: Case, among: str, active: str = "", ended: str = "") -> Case:
+    """Of the alerts ``among``, some have an ``active`` acknowledgement, and that of others has just ``ended``."""
+    extension = _Acknowledged(alerts_of(among), hashes(active), dict.fromkeys(hashes(ended), NOW_NS - NS))
+    return _extended(case, extension, acknowledged=hashes(active))
+
+
+def unconfirmed(case: Case, by_reason: Mapping[Reason, str] | None = None) -> Case:
+    """The alerts from disk need no reason, because the extension finds them itself."""
+    hashes_by_reason = {reason: hashes(letters) for reason, letters in (by_reason or {}).items()}
+    return _extended(case, _Unconfirmed(hashes_by_reason, lacks_alerts=False))
+
+
+def as_escalation(case: Case) -> Case:
+    return _extended(case, _Escalating(young_max_ns=0), is_escalation=True, keeps_ended=False)
+
+
+def as_fallback(case: Case, *, is_due: bool = True) -> Case:
+    case = replace(case, role=replace(case.role, fallback_for="pager"))
+    return _extended(case, FallbackRules((), is_due=is_due, is_failing=is_due))
+
+
+def with_fallback(case: Case, record: Record = NO_RECORD) -> Case:
+    """``record`` is that of the fallback, which gets resolutions."""
+    role = IntegrationRole("webhook", send_resolved=True, fallback_for="team")
+    case = replace(case, node=replace(case.node, record_of=lambda _key: record))
+    return _extended(case, PrimaryRules([(("sms", "webhook", 0), role)]))
 
 
 class SteppedClock:

@@ -5,14 +5,14 @@ from copy import replace
 from amfast._ext.alerts.table import ALL_MARKS
 from amfast.dispatch.flush import DetachedGroup, Flush
 from amfast.events import Recording
+from amfast.model.flush_alerts import Alerts
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import IntervalsByName
 from amfast.mute.recorded import RecordingInhibitor, RecordingSilences
 from amfast.mute.silences import Silences
+from amfast.notify.decision.case import View
 from amfast.notify.stages.stage import Muters
 from amfast.runtime.clock import Clock
-from amfast.model.flush_alerts import Alerts
-from amfast.notify.decision.case import View
 from tests.models.flush_alerts import PlainAlerts
 
 HOUR_NS = 3600 * 10**9

@@ -4,77 +4,85 @@ from copy import replace
 
 import pytest
 
-from amfast.dispatch.flush import Acknowledged
 from amfast.model.notification import NotifyError
 from amfast.model.timestamp import NS
-from amfast.notify.decision.case import Case, Delay, Partner
-from amfast.notify.decision.rules import Fate, Why, decide, settle
+from amfast.notify.decision.case import Case, Why
+from amfast.notify.decision.rules import Outcome, decide, settle
 from amfast.notify.trust.restored_alerts import RestoredAlerts
+from amfast.notify.trust.verdict import Reason
 from tests.support.alerts import alert
-from tests.support.cases import NODE, NOW_NS, alerts_of, case_of, hashes, told
+from tests.support.cases import (
+    NODE,
+    NOW_NS,
+    acknowledged,
+    as_fallback,
+    case_of,
+    hashes,
+    notified,
+    unconfirmed,
+    with_fallback,
+)
 from tests.support.flush_alerts import OneGroup
 from tests.support.flushes import HOUR_NS
-
-RELEASED = Acknowledged(alerts_of("a"), hashes(""), hashes(""), dict.fromkeys(hashes("a"), NOW_NS - NS))
 
 
 def repeat_from_disk() -> Case:
     before = OneGroup()
     before.post(alert(i="a", starts=0, ends=100_220), now_ns=NOW_NS - 20 * NS)
     return replace(
-        case_of(record=told("a", 2 * HOUR_NS)),
+        unconfirmed(case_of(record=notified("a", 2 * HOUR_NS))),
         alerts=before.begin_anew(NOW_NS).snapshot(NOW_NS).alerts(),
         node=replace(NODE, restored=RestoredAlerts([(NOW_NS - 10 * NS, NOW_NS)])),
     )
 
 
-def beside_fallback(case: Case, fallback_has: str) -> Case:
-    role = replace(case.role, is_fallback=True, send_resolved=True)
-    return replace(case, stand_ins=[Partner(role, told(fallback_has, NS))])
-
-
 SENT = {
     Why.NEW: case_of("a"),
-    Why.OVER: case_of("-a", told("a")),
-    Why.PARTLY_OVER: case_of("a -b", told("a b")),
-    Why.REMINDER: case_of("a", told("a"), acknowledged=RELEASED),
-    Why.REPEAT: case_of("a", told("a", 2 * HOUR_NS)),
+    Why.OVER: case_of("-a", notified("a")),
+    Why.PARTLY_OVER: case_of("a -b", notified("a b")),
+    Why.REMINDER: acknowledged(case_of("a", notified("a")), "a", ended="a"),
+    Why.REPEAT: case_of("a", notified("a", 2 * HOUR_NS)),
 }
 BY_REASON = SENT | {
-    Why.MUTED: case_of("", told("a"), muted=tuple(hashes("a"))),
-    Why.FALLBACK_IDLE: case_of("a", is_fallback=True),
+    Why.MUTED: case_of("", notified("a"), muted=tuple(hashes("a"))),
     Why.NOTHING_OPEN: case_of("-a"),
-    Why.NOT_OVER: case_of("-a", told("a"), maybe_inhibited=hashes("b")),
-    Why.UNCHANGED: case_of("a", told("a")),
+    Why.NOT_OVER: unconfirmed(case_of("-a", notified("a")), {Reason.MAYBE_INHIBITED: "b"}),
+    Why.UNCHANGED: case_of("a", notified("a")),
     Why.AWAITS_SENDER: repeat_from_disk(),
 }
 WITH_NOTES = {
-    "missed": case_of("-b -c -d", told("a", undelivered="b", pending="c", left_out="d")),
+    "missed": case_of("-b -c -d", notified("a", undelivered="b", pending="c", left_out="d")),
     "lost": replace(
-        beside_fallback(case_of("a -b", told("", undelivered="ab", maybe_fired="b")), ""),
-        delay=Delay(NOW_NS - NS, NotifyError("400", retry=False, reason="clientError"), NOW_NS, 0),
+        with_fallback(case_of("a -b", notified("", undelivered="ab", maybe_fired="b")), notified("", NS)),
+        waiting_since_ns=NOW_NS - NS,
+        down_error=NotifyError("400", retry=False, reason="clientError"),
+        expired_ns=NOW_NS,
     ),
-    "corrected": beside_fallback(case_of("a", told("a"), send_resolved=False), "-a"),
-    "acknowledged": case_of(
-        "", told("a"), acknowledged=Acknowledged(alerts_of("-a"), hashes("a"), hashes(""), {})
-    ),
+    "corrected": with_fallback(case_of("a", notified("a"), send_resolved=False), notified("-a", NS)),
+    "acknowledged": acknowledged(case_of("", notified("a")), "-a", active="a"),
 }
-CASES = BY_REASON | WITH_NOTES
+CASES = BY_REASON | WITH_NOTES | {"a fallback that is not due": as_fallback(case_of("a"), is_due=False)}
 
 
 def with_changeable_times(case: Case) -> Case:
     """The log holds times in plain dictionaries, to which a rule could write."""
-    return case.noting(replace(case.record, resolved_ns={1: 1}, ended_ns={2: 2}, corrected_ns={3: 3}))
+    return case.with_record(replace(case.record, resolved_ns={1: 1}, ended_ns={2: 2}, corrected_ns={3: 3}))
 
 
 def state_of(case: Case) -> str:
     return repr((case, list(case.alerts), case.flush.group.flush_by_us))
 
 
-@pytest.mark.parametrize("why", Why)
+@pytest.mark.parametrize("why", [why for why in Why if why is not Why.FALLBACK_IDLE])
 def test_each_reason_is_given_in_some_case(why):
+    """Only the reconciler of a fallback gives ``FALLBACK_IDLE``, without asking the rules."""
     decision = decide(BY_REASON[why])
     assert (decision.why, decision.due is not None) == (why, why in SENT)
+
+
+@pytest.mark.parametrize("is_due", [True, False])
+def test_a_fallback_gets_a_new_alert_only_if_it_is_due(is_due):
+    assert (decide(as_fallback(case_of("a"), is_due=is_due)).due is not None) == is_due
 
 
 @pytest.mark.parametrize("name", CASES)
@@ -90,9 +98,9 @@ def test_deciding_changes_nothing_in_the_case(name):
 def test_settling_changes_nothing_in_the_record_or_the_message(name):
     due = replace(decide(with_changeable_times(CASES[name])).due, reached=frozenset({"ann"}))
     record = due.case.record
-    for answer in Fate:
+    for outcome in Outcome:
         before = repr((record, due)), state_of(due.case)
-        first, second = settle(record, due, answer), settle(record, due, answer)
+        first, second = settle(record, due, outcome), settle(record, due, outcome)
         assert (repr((record, due)), state_of(due.case)) == before
         assert first == second
         record = first.record

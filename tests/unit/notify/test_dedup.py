@@ -7,7 +7,7 @@ import pytest
 
 from amfast.notify.decision.rules import decide
 from amfast.notify.log.record import NO_RECORD, Record
-from tests.support.cases import case_of, told
+from tests.support.cases import case_of, notified
 from tests.support.flushes import HOUR_NS
 
 
@@ -16,22 +16,22 @@ from tests.support.flushes import HOUR_NS
     [
         (NO_RECORD, "a", True, "first notification"),
         (NO_RECORD, "-a", True, None),
-        (told("-a"), "b", True, "first notification"),
-        (told("a"), "a b", True, "new alerts added"),
-        (told("a"), "-a", True, "all alerts resolved"),
-        (told("a"), "-a", False, "all alerts resolved"),
-        (told("a b"), "-a", True, "all alerts resolved"),
-        (told("a -b"), "-b", True, None),
-        (told("a"), "-b", False, "all alerts resolved"),
-        (told("a"), "-b", True, None),
-        (told("-a"), "-a", True, None),
-        (told("-a"), "-a -b", True, None),
-        (told("a b"), "a -b", True, "some alerts resolved"),
-        (told("a b"), "a -b", False, None),
-        (told("a", age_ns=HOUR_NS + 1), "a", True, "repeat interval elapsed"),
-        (told("a", age_ns=HOUR_NS), "a", True, None),
-        (told("a b"), "a", True, None),
-        (told("-a", age_ns=10 * HOUR_NS), "-a", True, None),
+        (notified("-a"), "b", True, "first notification"),
+        (notified("a"), "a b", True, "new alerts added"),
+        (notified("a"), "-a", True, "all alerts resolved"),
+        (notified("a"), "-a", False, "all alerts resolved"),
+        (notified("a b"), "-a", True, "all alerts resolved"),
+        (notified("a -b"), "-b", True, None),
+        (notified("a"), "-b", False, "all alerts resolved"),
+        (notified("a"), "-b", True, None),
+        (notified("-a"), "-a", True, None),
+        (notified("-a"), "-a -b", True, None),
+        (notified("a b"), "a -b", True, "some alerts resolved"),
+        (notified("a b"), "a -b", False, None),
+        (notified("a", age_ns=HOUR_NS + 1), "a", True, "repeat interval elapsed"),
+        (notified("a", age_ns=HOUR_NS), "a", True, None),
+        (notified("a b"), "a", True, None),
+        (notified("-a", age_ns=10 * HOUR_NS), "-a", True, None),
     ],
 )
 def test_the_first_row_that_applies_decides(
@@ -53,5 +53,5 @@ def test_the_first_row_that_applies_decides(
 def test_the_resolution_of_a_notified_alert_that_the_entry_omits_is_notified(
     left_out: str, alerts: str, send_resolved: bool, reason: str | None
 ) -> None:
-    due = decide(case_of(alerts, told("-a", left_out=left_out), send_resolved=send_resolved)).due
+    due = decide(case_of(alerts, notified("-a", left_out=left_out), send_resolved=send_resolved)).due
     assert (due and due.reason) == reason

@@ -50,10 +50,10 @@ def test_failing_and_waiting_leave_no_cycles_of_references() -> None:
 def test_critical_alerts_keep_their_place_when_an_outage_ends(size: int, monkeypatch) -> None:
     renew = Group.renew
 
-    async def renew_in_turn(group, flush, before):
+    async def renew_in_turn(group, flush):
         """On a real clock, the groups that were woken together look at their alerts one after the other."""
         await asyncio.sleep(int(group.labels["i"].strip("g")) / 1000)
-        return await renew(group, flush, before)
+        return await renew(group, flush)
 
     monkeypatch.setattr(Group, "renew", renew_in_turn)
     with Nodes(config(TEAMS), size) as nodes:

@@ -60,7 +60,7 @@ def test_what_0_8_0_logged_for_a_route_label_is_not_taken_for_a_message_without_
     """It went by the text of the template. Its resolution would be sent to an address that lacks the label."""
     used = loads(config(BY_LABEL, labels={"host": "pager"}), "")
     as_written = audience_digest(used.receivers[1].integrations[0], "team")
-    assert as_written not in {each.stamp.audience for each in audiences_of(used).listed.values()}
+    assert as_written not in {each.digest.identity for each in audiences_of(used).listed.values()}
 
 
 def test_a_receiver_with_another_mention_in_its_fields_is_not_the_old_one_renamed():
@@ -70,6 +70,6 @@ def test_a_receiver_with_another_mention_in_its_fields_is_not_the_old_one_rename
             {"route": {"receiver": name}, "receivers": [{"name": name, "slack_configs": [slack]}]}
         )
         (listed,) = audiences_of(loads(text, "")).listed.values()
-        return listed.stamp.lineage
+        return listed.digest.lineage
 
     assert lineage("quiet", "nobody") == lineage("renamed", "nobody") != lineage("loud", "@oncall")

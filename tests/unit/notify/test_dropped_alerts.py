@@ -81,4 +81,6 @@ def test_a_traced_flush_mutes_notifies_and_fails_as_any_other(exporter):
     rejected, down, accepted = (span.status for span in spans if span.name == "notify.Integration.Notify")
     assert ("400" in rejected.description, "503" in down.description, accepted.is_ok) == (True, True, True)
     flushes = [span.status.is_ok for span in spans if span.name == "dispatch.AggregationGroup.flush"]
-    assert flushes == [True, False, True, True]
+    assert flushes == [True] * 4, "a flush has ended before its notification is attempted"
+    attempts = [span.status.is_ok for span in spans if span.name == "notify.RetryStage.Exec"]
+    assert attempts == [False, False, True]

@@ -4,10 +4,10 @@ from contextlib import contextmanager
 from copy import replace
 
 import pytest
-from amfast.notify.view import ages
-from amfast.notify.view.ages import AGES
 
 from amfast.daemon.restoring import Restoring
+from amfast.notify.escalation import ages
+from amfast.notify.escalation.ages import AGES
 from amfast.notify.log.log_keys import key_of_readings
 from tests.support.escalation import OUTAGE, A, B, forecast_s, got
 from tests.support.nodes import Nodes

@@ -7,13 +7,13 @@ from pathlib import Path
 
 import msgpack
 import pytest
-from amfast.notify.view.ages import Reading, read_readings
 from msgspec import Struct
 
 from amfast._ext.codec.pb import decode_entries, encode_entry
 from amfast.config.extra import Expectation
 from amfast.model.pace import Destination, Rate, TemplatedAddress
 from amfast.model.timestamp import NS
+from amfast.notify.escalation.ages import Reading, read_readings
 from amfast.notify.health import failure_log
 from amfast.notify.health.failed_addresses import FailedAddress, FailedAddresses
 from amfast.notify.health.failure_log import LoggedOutage, SetAside

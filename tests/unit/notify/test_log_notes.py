@@ -6,7 +6,7 @@ import pytest
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.config.extra import Expectation
-from amfast.notify.decision.rules import Fate, decide, settle
+from amfast.notify.decision.rules import Outcome, decide, settle
 from amfast.notify.log.facts import subject_of
 from amfast.notify.log.formats import revealed
 from amfast.notify.log.heartbeat_log import HEARTBEATS, HeartbeatEntry
@@ -91,10 +91,10 @@ def test_a_word_among_the_hidden_alerts_that_is_no_hash_costs_only_itself(word):
 
 
 @pytest.mark.parametrize(("send_resolved", "owed"), [(True, "a"), (False, "")])
-def test_recipients_who_alone_have_got_an_alert_are_owed_its_resolution(send_resolved, owed):
+def test_recipients_who_alone_have_got_an_alert_are_due_its_resolution(send_resolved, owed):
     due = replace(decide(case_of("a", send_resolved=send_resolved)).due, reached=frozenset({"ann"}))
-    record = settle(due.case.record, due, Fate.REACHED_SOME).record
-    assert settle(record, due, Fate.LEFT_WITH_SOME).record.pending == hashes(owed)
+    record = settle(due.case.record, due, Outcome.REACHED_SOME).record
+    assert settle(record, due, Outcome.LEFT_WITH_SOME).record.pending == hashes(owed)
 
 
 def test_only_further_alerts_count_as_a_new_debt(nflog):

@@ -1,10 +1,11 @@
 """The daemon, explain, replay and the simulator run one list of stages, for one moment."""
 
 import pytest
-from amfast.notify.view import stages
 
 from amfast.config.load import loads
 from amfast.model.timestamp import NS, Time, format_ms
+from amfast.notify import pipeline
+from amfast.notify.stages.stage import Stage
 from amfast.programs.replay.node import replay
 from amfast.programs.replay.past import AlertChange, Past
 from amfast.programs.virtual.loop import START_NS, VirtualLoop, WallClock
@@ -19,19 +20,20 @@ WARM_S = 200
 """By then the cold start of a node is over."""
 
 
-class OpeningHours(stages.Stage):
+class OpeningHours(Stage):
     """A stage that amfast does not know: it drops everything before a certain time."""
 
     span_name = "notify.OpeningHours.Exec"
     reason = "closed"
 
-    async def __call__(self, flush, alerts):
-        return alerts if flush.now_ns >= OPENS_NS else alerts.first(0)
+    async def run(self, view):
+        if view.flush.now_ns < OPENS_NS:
+            view.alerts = view.alerts.first(0)
 
 
 @pytest.fixture
 def opening_hours(monkeypatch):
-    monkeypatch.setattr(stages, "STAGES", [*stages.STAGES, OpeningHours])
+    monkeypatch.setattr(pipeline, "STAGES", [*pipeline.STAGES, OpeningHours])
 
 
 def notified_s(nodes: Nodes) -> list[int]:

@@ -1,46 +1,49 @@
-"""What the outboxes of a cluster tell each other through the notification log, and what they forget."""
+"""What the queues and outboxes of a cluster tell each other through the notification log, and what they forget."""
 
 import asyncio
 import random
 from copy import replace
 
 import pytest
-from amfast.notify.sending.progress import Hold
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.pace import UNPACED, Destination, Pace, Rate
-from amfast.notify.health.failure_log import LoggedOutage, end_outage, write_outage
 from amfast.notify.log.facts import Fact
-from amfast.notify.log.fallback_names import notified_and_owner
+from amfast.notify.log.fallback_names import logged_as_fallback, notified_and_owner
+from amfast.notify.log.log_keys import log_key
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.queue import rate_log
+from amfast.notify.queue.queues import Queues
 from amfast.notify.sending.outbox import Outbox
-from tests.support.flushes import HOUR_NS, flush_at
+from tests.support.cases import set_notes
+from tests.support.fallbacks import OTHER, A, fail_only_a, pager_down
+from tests.support.flushes import HOUR_NS
 from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.permits import CRITICAL, DOWN, KEY, WARNING, Sender, due_with, paced
 
 
 class Member(Sender):
-    """The outbox and the log of a node with one destination."""
+    """The queues, the outbox and the log of a node with one destination."""
 
     def __init__(self, clock: VirtualClock, name: str, pace: Pace = UNPACED, stored: bytes = b"") -> None:
         super().__init__(clock, pace)
         self.log = NotificationLog(clock=clock, retention_ns=120 * HOUR_NS)
         self.log.sign_as(name)
         self.log.load(stored)
-        self.outbox = Outbox(clock, self.log, random.Random(name), lambda: self.peer_wait_s)
+        self.queues = Queues(clock, self.log, random.Random(name), lambda: self.peer_wait_s)
+        self.outbox = Outbox(clock, self.log, self.queues)
         self.destination = Destination("webhook", b"chat", pace)
-        self.outbox.on_reload({KEY[1:]: (self.destination, False)}, lambda key: key)
-        self.queue = self.outbox.queue(self.destination)
+        self.queues.integrations = {KEY[1:]: (self.destination, False)}
+        self.queue = self.queues.of(self.destination)
 
     def send(self) -> None:
         self.deliver(self.begin())
-        self.outbox.report_use(self.destination, is_delivered=True)
+        self.queues.report_use(self.destination, is_delivered=True)
 
     def meet_many_destinations(self) -> None:
         for number in range(1100):
-            self.outbox.queue(Destination("webhook", b"%d" % number))
+            self.queues.of(Destination("webhook", b"%d" % number))
 
 
 def pair(clock: VirtualClock, pace: Pace = UNPACED) -> tuple[Member, Member]:
@@ -65,10 +68,10 @@ def test_a_peer_knows_of_each_attempt_before_it_is_made_and_the_first_does_not_w
     async def main(clock: VirtualClock) -> None:
         first, second = pair(clock, paced(10, 60))
         first.begin()
-        await first.outbox.report_attempt(first.destination)
+        await first.queues.report_attempt(first.destination)
         assert clock.elapsed_s == 0
         first.begin()
-        await first.outbox.report_attempt(first.destination)
+        await first.queues.report_attempt(first.destination)
         assert second.fill() == 6
 
     run_virtual(main)
@@ -81,10 +84,10 @@ def test_a_quick_answer_needs_no_second_report_and_no_peer_sends_too_soon(answer
         reports = []
         rate_log.RATE_USE.watch(second.log, reports.append)
         ticket = first.begin()
-        await first.outbox.report_attempt(first.destination)
+        await first.queues.report_attempt(first.destination)
         await clock.sleep(answer_s)
         first.deliver(ticket)
-        first.outbox.report_delivery(first.destination, ticket.began_us)
+        first.queues.report_delivery(first.destination, ticket.began_us)
         assert await second.permit_s(second.wait()) == turn_s
         assert len(reports) == entries
 
@@ -97,16 +100,16 @@ def test_a_quick_answer_is_reported_if_it_names_a_rate_or_ends_a_hang() -> None:
 
         async def deliver_quickly() -> None:
             ticket = first.begin()
-            await first.outbox.report_attempt(first.destination)
+            await first.queues.report_attempt(first.destination)
             first.queue.on_announced(Rate(100, 60))
             first.deliver(ticket)
-            first.outbox.report_delivery(first.destination, ticket.began_us)
+            first.queues.report_delivery(first.destination, ticket.began_us)
             await clock.sleep(1)
 
         await deliver_quickly()
         assert second.queue.announced == Rate(100, 60)
         first.fill()
-        await first.outbox.report_attempt(first.destination)
+        await first.queues.report_attempt(first.destination)
         await clock.sleep(11)
         assert second.queue.hanging_peers
         await deliver_quickly()
@@ -142,7 +145,7 @@ def test_the_reports_of_a_rate_leave_no_notes_in_the_log() -> None:
 def test_nothing_is_reported_without_a_rate_or_a_backlog() -> None:
     async def main(clock: VirtualClock) -> None:
         member = Member(clock, "first")
-        await member.outbox.report_attempt(member.destination)
+        await member.queues.report_attempt(member.destination)
         member.send()
         await clock.sleep(1)
         assert not marshalled(member.log)
@@ -151,7 +154,7 @@ def test_nothing_is_reported_without_a_rate_or_a_backlog() -> None:
 
 
 @pytest.mark.parametrize(
-    ("is_delivered", "in_line", "at_peer", "turn_s"),
+    ("is_delivered", "queued", "at_peer", "turn_s"),
     [
         (True, WARNING, WARNING, 16),
         (True, WARNING, CRITICAL, 1),
@@ -159,15 +162,15 @@ def test_nothing_is_reported_without_a_rate_or_a_backlog() -> None:
         (False, CRITICAL, CRITICAL, 1),
     ],
 )
-def test_a_peer_leaves_a_backlog_to_a_node_that_delivers_it(is_delivered, in_line, at_peer, turn_s) -> None:
+def test_a_peer_leaves_a_backlog_to_a_node_that_delivers_it(is_delivered, queued, at_peer, turn_s) -> None:
     async def main(clock: VirtualClock) -> None:
         first, second = pair(clock, Pace(at_once=1))
         second.peer_wait_s = 15
         attempt = first.begin()
-        first.wait(reserves=in_line)
+        first.wait(reserves=queued)
         await clock.sleep(1)
         first.queue.end(attempt, is_counted=is_delivered)
-        first.outbox.report_use(first.destination, is_delivered=is_delivered)
+        first.queues.report_use(first.destination, is_delivered=is_delivered)
         assert await second.permit_s(second.wait(reserves=at_peer)) == turn_s
 
     run_virtual(main)
@@ -180,7 +183,7 @@ def test_when_a_node_hangs_its_peer_sends_one_at_a_time_until_it_gets_a_quick_an
     async def main(clock: VirtualClock) -> None:
         first, second = pair(clock, paced(10, 300))
         first.fill()
-        await first.outbox.report_attempt(first.destination)
+        await first.queues.report_attempt(first.destination)
         attempt = second.wait()
         assert 10 <= await second.permit_s(attempt) < 11
         assert second.fill() == 0
@@ -213,7 +216,7 @@ def test_the_entry_of_a_peer_ends_an_outage_only_if_a_message_was_sent_for_it(
 ) -> None:
     async def main(clock: VirtualClock) -> None:
         first, second = pair(clock)
-        second.outbox.on_reload({KEY[1:]: (second.destination, send_resolved)}, lambda key: key)
+        second.queues.integrations = {KEY[1:]: (second.destination, send_resolved)}
         second.fail(second.begin(), DOWN)
         outage = second.queue.outage
         first.log.record(KEY, firing, (2,), HOUR_NS)
@@ -264,57 +267,71 @@ def test_half_of_an_announced_rate_is_ignored(announced) -> None:
     run_virtual(main)
 
 
-def test_what_a_peer_has_delivered_while_an_attempt_hung_is_not_owed() -> None:
+def test_what_a_peer_has_delivered_while_an_attempt_hung_is_not_undelivered() -> None:
     async def main(clock: VirtualClock) -> None:
         first, second = pair(clock)
         due = due_with("critical", "warning")
-        delivered, owed = due.firing
+        delivered, undelivered = due.firing
         first.log.record(KEY, {delivered}, (), HOUR_NS)
-        second.outbox.note(flush_at(clock.now_ns()), due)
-        assert second.log.record_of(KEY).undelivered == {owed}
+        second.outbox.keep_place(due)
+        assert second.log.record_of(KEY).undelivered == {undelivered}
 
     run_virtual(main)
 
 
-def test_an_alert_that_fires_again_is_owed_although_the_last_message_had_it_as_resolved() -> None:
+def test_an_alert_that_fires_again_is_undelivered_although_the_last_message_had_it_as_resolved() -> None:
     async def main(clock: VirtualClock) -> None:
         member, due = Member(clock, "first"), due_with("critical")
         member.log.record(KEY, (), due.firing, HOUR_NS)
-        member.outbox.note(
-            flush_at(clock.now_ns()), replace(due, case=due.case.noting(member.log.record_of(KEY)))
-        )
+        member.outbox.keep_place(replace(due, case=due.case.with_record(member.log.record_of(KEY))))
         assert member.log.record_of(KEY).undelivered == set(due.firing)
 
     run_virtual(main)
 
 
-def test_the_page_of_a_peer_ends_a_wait_and_is_told_to_the_fallback() -> None:
+def test_the_entry_of_a_peer_frees_only_the_place_of_its_own_key() -> None:
     async def main(clock: VirtualClock) -> None:
         first, second = pair(clock)
-        paged = []
-        second.outbox.on_peer_page = {"team": paged.append}
         due = due_with("critical")
         for receiver in ("team", "sms"):
-            case = replace(due.case, key=KEY._replace(receiver=receiver))
-            second.outbox.note(flush_at(clock.now_ns()), replace(due, case=case))
+            second.outbox.keep_place(
+                replace(due, case=replace(due.case, key=KEY._replace(receiver=receiver)))
+            )
         first.log.record(KEY, due.firing, (), HOUR_NS)
-        assert paged == ["{}:{}"]
-        assert [key.receiver for key in second.outbox.waiting] == ["sms"]
+        assert [key.receiver for key in second.outbox.places] == ["sms"]
 
     run_virtual(main)
 
 
-def test_an_older_outage_brings_the_turn_of_a_fallback_forward_only_while_it_lasts() -> None:
-    async def main(clock: VirtualClock) -> None:
-        member, pager = Member(clock, "first"), KEY._replace(receiver="pager")
-        write_outage(member.log, pager, LoggedOutage(clock.now_ns(), clock.now_ns(), send_resolved=True))
-        waiting = member.outbox.note(flush_at(clock.now_ns()), due_with("critical"))
-        waiting.hold = Hold(clock.us_at(10), pager, clock.us_at(300))
-        assert member.outbox.held_until_us(KEY) == clock.us_at(10)
-        end_outage(member.log, pager)
-        assert member.outbox.held_until_us(KEY) == clock.us_at(300)
+def test_the_notification_of_a_peer_takes_its_alerts_out_of_the_backlog_of_the_fallback() -> None:
+    pager, fallback = (
+        log_key("{}:{}", name, "webhook", 0) for name in ("pager", logged_as_fallback("sms", "pager"))
+    )
+    with pager_down(2) as (nodes, _, _):
+        first, second = (node.app.nflog for node in nodes.nodes)
 
-    run_virtual(main)
+        async def notify() -> None:
+            first.record(pager, {1}, (), HOUR_NS)
+
+        set_notes(second, fallback, undelivered={1, 2})
+        nodes._within(0, notify())
+        nodes.pass_s(1)
+        assert second.record_of(fallback).undelivered == {2}
+
+
+@pytest.mark.parametrize("has_ended", [False, True], ids=["firing", "in the backlog"])
+@pytest.mark.parametrize(("does_last", "due_s"), [(True, 120), (False, 180)])
+def test_an_older_outage_brings_a_fallback_forward_only_while_it_lasts(does_last, due_s, has_ended) -> None:
+    with pager_down(interval="10s") as (nodes, _, sms):
+        nodes.post(OTHER)
+        nodes.until_elapsed(60)
+        nodes.post(A, ends_in_s=5 if has_ended else 9999)
+        nodes.until_elapsed(90)
+        if not does_last:
+            fail_only_a(nodes)
+        nodes.until_elapsed(200)
+    of_a = [one.at_s for one in sms.arrived if one.message["commonLabels"] == A]
+    assert of_a[0] == pytest.approx(due_s, abs=1.5)
 
 
 @pytest.mark.parametrize(
@@ -326,7 +343,7 @@ def test_an_older_outage_brings_the_turn_of_a_fallback_forward_only_while_it_las
         (Member.begin, 60, 7200, True),
         (lambda member: member.wait(until_s=9000), 60, 7200, True),
     ],
-    ids=["idle", "used lately", "within its period", "under way", "waiting"],
+    ids=["idle", "used lately", "within its period", "in flight", "waiting"],
 )
 def test_among_many_destinations_only_idle_ones_are_forgotten(use, per_s, after_s, is_kept) -> None:
     async def main(clock: VirtualClock) -> None:
@@ -334,7 +351,7 @@ def test_among_many_destinations_only_idle_ones_are_forgotten(use, per_s, after_
         use(member)
         await clock.sleep(after_s)
         member.meet_many_destinations()
-        assert (member.outbox.queue(member.destination) is member.queue) == is_kept
+        assert (member.queues.of(member.destination) is member.queue) == is_kept
 
     run_virtual(main)
 
@@ -342,11 +359,13 @@ def test_among_many_destinations_only_idle_ones_are_forgotten(use, per_s, after_
 @pytest.mark.parametrize(("days", "is_kept"), [(1, True), (3, False)])
 def test_a_notification_that_nobody_sends_keeps_its_place_for_two_days(days, is_kept) -> None:
     async def main(clock: VirtualClock) -> None:
-        member = Member(clock, "first")
-        member.outbox.note(flush_at(clock.now_ns()), due_with("critical"))
+        member, due = Member(clock, "first"), due_with("critical")
+        member.outbox.keep_place(due)
         await clock.sleep(days * 86_400)
-        member.meet_many_destinations()
-        assert (KEY in member.outbox.waiting) == is_kept
+        for number in range(1100):
+            key = KEY._replace(group_key=b"%d" % number)
+            member.outbox.keep_place(replace(due, case=replace(due.case, key=key)))
+        assert (KEY in member.outbox.places) == is_kept
 
     run_virtual(main)
 

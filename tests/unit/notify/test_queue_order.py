@@ -3,7 +3,7 @@
 from amfast.config.load import loads
 from amfast.model.pace import UNPACED, Rate
 from amfast.notify.queue.destination_queue import DestinationQueue
-from amfast.notify.queue.tickets import URGENT_RUN_MAX, Line, QueueClaim, Ticket
+from amfast.notify.queue.tickets import URGENT_RUN_MAX, QueueClaim, Ticket, TicketQueue
 from amfast.notify.queue.traffic import Traffic
 from amfast.receivers.destinations import destination_of
 from tests.support.templates import renderer
@@ -13,26 +13,26 @@ from tests.unit.notify.permits import CRITICAL, WARNING, Sender, paced
 
 
 def test_the_retries_of_a_critical_alert_do_not_open_the_reserve_to_warnings() -> None:
-    line, critical, warning = Line(waiting := set()), Ticket(UNPACED, reserves=0), Ticket(UNPACED)
+    queue, critical, warning = TicketQueue(waiting := set()), Ticket(UNPACED, reserves=0), Ticket(UNPACED)
     for ticket in (critical, warning):
         waiting.add(ticket)
-        line.add(ticket, 2)
+        queue.add(ticket, 2)
     for _ in range(2 * URGENT_RUN_MAX):
-        line.on_attempt(critical)
-        line.on_failed(critical)
-    assert line.first(now_us=1) == (critical, 0)
+        queue.on_attempt(critical)
+        queue.on_failed(critical)
+    assert queue.first(now_us=1) == (critical, 0)
 
 
 def test_a_critical_alert_that_has_failed_keeps_every_second_permit_among_fresh_warnings() -> None:
-    line, critical, warning = (
-        Line(waiting := set()),
+    queue, critical, warning = (
+        TicketQueue(waiting := set()),
         Ticket(UNPACED, 0, QueueClaim(failures=9)),
         Ticket(UNPACED),
     )
     for ticket in (critical, warning):
         waiting.add(ticket)
-        line.add(ticket, 2)
-    assert [line.in_place_of(critical) for _ in range(4)] == [warning, critical, warning, critical]
+        queue.add(ticket, 2)
+    assert [queue.in_place_of(critical) for _ in range(4)] == [warning, critical, warning, critical]
 
 
 def test_a_pace_keeps_the_limit_that_a_server_announces() -> None:

@@ -5,7 +5,7 @@ from pathlib import Path
 
 from amfast.model.pace import Pace, Rate
 from amfast.notify import queue
-from amfast.notify.queue import limits, line, outage, rate_period, traffic, urgency
+from amfast.notify.queue import limits, outage, rate_period, tickets, traffic, urgency
 from amfast.notify.sending import back_off
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.permits import Sender
@@ -15,7 +15,7 @@ CONSTANT = r"_?[A-Z][A-Z_]+"
 
 
 def test_the_constants_on_the_page_have_the_values_that_it_gives():
-    modules = (limits, line, outage, rate_period, traffic, urgency, back_off)
+    modules = (limits, tickets, outage, rate_period, traffic, urgency, back_off)
     values = {name: value for module in modules for name, value in vars(module).items()}
     stated = {name: float(value) for name, value in re.findall(rf"``({CONSTANT})`` = (\d+(?:\.\d+)?)", PAGE)}
     named = re.findall(rf"``({CONSTANT})``", PAGE)
@@ -45,7 +45,7 @@ def test_the_table_of_capacities_is_right():
 def test_example_4_attempts_that_hang():
     async def main(clock: VirtualClock) -> None:
         sender = Sender(clock, Pace(at_once=2))
-        tickets = [sender.wait(until_s=due_s) for due_s in (0, 4, 5, 6)]
-        assert [await sender.permit_s(ticket) for ticket in tickets] == [0, 4, 10, 14]
+        waiting = [sender.wait(until_s=due_s) for due_s in (0, 4, 5, 6)]
+        assert [await sender.permit_s(ticket) for ticket in waiting] == [0, 4, 10, 14]
 
     run_virtual(main)

@@ -13,7 +13,7 @@ from amfast.notify.log.receiver_data import UNHEARD, listed_text, with_texts
 from amfast.notify.log.record import NO_RECORD, Lost, Partial, Record
 from amfast.notify.log.writer import signature
 from tests.support.alerts import at
-from tests.support.cases import KEY, hashes, new_log, told
+from tests.support.cases import KEY, hashes, new_log, notified
 from tests.support.flushes import HOUR_NS, flush_at
 from tests.support.states import marshalled
 
@@ -64,7 +64,7 @@ def test_an_entry_that_is_merged_again_changes_no_note(record, entry):
 
 @CHEAP
 @given(RECORDS, ENTRIES, HASHES, st.booleans())
-def test_an_alert_is_owed_until_an_entry_announces_it(record, entry, unheard, is_of_go_member):
+def test_an_alert_is_undelivered_until_an_entry_announces_it(record, entry, unheard, is_of_go_member):
     if unheard:
         entry = entry._replace(receiver_data=with_texts(b"", listed_text(unheard, UNHEARD)))
     announced_before = () if is_of_go_member else set(entry.resolved) - unheard
@@ -82,14 +82,14 @@ def test_an_alert_is_pending_until_an_entry_lists_it(record, entry):
 @given(RECORDS, ENTRIES)
 def test_the_last_word_on_an_alert_is_that_of_the_new_entry_or_else_of_the_one_before(record, entry):
     merged = record.merge(entry, NOW_NS)
-    assert merged.told >= {*record.firing, *entry.firing}.difference(entry.resolved)
-    assert merged.told.isdisjoint(entry.resolved)
+    assert merged.notified >= {*record.firing, *entry.firing}.difference(entry.resolved)
+    assert merged.notified.isdisjoint(entry.resolved)
     resolved = {*record.resolved, *entry.resolved}
-    assert merged.recovered_ns(resolved).keys() == resolved - merged.told
+    assert merged.recovered_ns(resolved).keys() == resolved - merged.notified
 
 
 def test_an_unconfirmed_resolution_says_nothing_of_an_entry_that_lacks_the_alert():
-    record = told("a")
+    record = notified("a")
     record = record.with_ends(hashes("a"), record.at_ns + READING_STEP_NS)
     assert record.unlogged_ends == hashes("a")
     assert replace(record, entry=record.entry._replace(firing=())).unlogged_ends == hashes("")
@@ -108,8 +108,10 @@ def test_the_notes_stay_bounded_however_many_new_alerts_the_entries_have(firing,
 
 @CHEAP
 @given(HASHES, HASHES, TIMES)
-def test_a_restart_gets_the_notes_back_from_the_rows_and_is_unsure_of_the_pending(pending, owed, resolved_ns):
-    record = Record(pending=pending, undelivered=owed, resolved_ns=resolved_ns)
+def test_a_restart_gets_the_notes_back_from_the_rows_and_is_unsure_of_the_pending(
+    pending, undelivered, resolved_ns
+):
+    record = Record(pending=pending, undelivered=undelivered, resolved_ns=resolved_ns)
     nflog = new_log("here")
     nflog.keep(KEY, record)
     restarted = new_log()
@@ -145,9 +147,13 @@ def test_a_peer_and_a_restart_get_the_notes_from_the_side_entries(
 
 @CHEAP
 @given(st.frozensets(HASH, min_size=1), HASHES, HASHES)
-def test_a_node_that_stops_hands_over_the_debts_of_all_groups_in_one_entry(owed, also_owed, pending):
+def test_a_node_that_stops_hands_over_the_undelivered_alerts_of_all_groups_in_one_entry(
+    undelivered, also_undelivered, pending
+):
     nflog = new_log("here")
-    nflog.keep(KEY, Record(undelivered=owed))
-    nflog.keep((b"other", *KEY[1:]), Record(undelivered=also_owed, pending=pending))
+    nflog.keep(KEY, Record(undelivered=undelivered))
+    nflog.keep((b"other", *KEY[1:]), Record(undelivered=also_undelivered, pending=pending))
     nflog.hand_over()
-    assert HAND_OVER.get(nflog, (ALL_GROUPS, *KEY[1:])).value == HandOver(owed | also_owed, pending)
+    assert HAND_OVER.get(nflog, (ALL_GROUPS, *KEY[1:])).value == HandOver(
+        undelivered | also_undelivered, pending
+    )

@@ -5,22 +5,25 @@ from random import Random
 from types import SimpleNamespace
 
 import pytest
-from amfast.notify.view.shifts import Stops
+from msgspec.structs import astuple
 
 from amfast.config.load import loads
-from amfast.dispatch.flush import AwaitedFallback
 from amfast.matching.matcher import MatchType
 from amfast.model.shift import ActiveHours, Shift
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.mute.intervals import IntervalsByName
 from amfast.mute.silences import Silences
+from amfast.notify.decision.case import Overdue
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.escalation.group import EscalationFlush
+from amfast.notify.escalation.shifts import Stops
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.stages.stage import ActiveIntervals, MuteIntervals, Muters, SilenceStage
+from amfast.notify.stages.mutes import SilenceStage, TimeActiveStage, TimeMuteStage
+from amfast.notify.stages.stage import Muters, StageSetup
 from tests.support.alerts import alert, at
 from tests.support.flush_alerts import OneGroup, flushed_alerts
-from tests.support.flushes import HOUR_NS, flush_at, silencer
+from tests.support.flushes import HOUR_NS, silencer, view_at
 from tests.support.virtual import run_virtual
 
 LOG = logging.getLogger("test")
@@ -33,16 +36,17 @@ time_intervals:
 - {name: long, time_intervals: [{times: [{start_time: "01:00", end_time: "09:05"}]}]}
 """
 BY_TIME = Muters(None, None, IntervalsByName(loads(CONFIG, "am.yml").intervals))
+SETUP = StageSetup(BY_TIME, None, (), (), min_age_ns=0)
 by_day = pytest.mark.parametrize(
     ("stage", "shift"),
-    [(ActiveIntervals(BY_TIME), Shift(active=("day",))), (MuteIntervals(BY_TIME), Shift(mute=("night",)))],
+    [(TimeActiveStage(SETUP), Shift(active=("day",))), (TimeMuteStage(SETUP), Shift(mute=("night",)))],
     ids=["active", "mute"],
 )
 
 
-def flush_of(shift, *twins, at_s=100, **fields):
+def view_of(shift, *siblings, alerts=None, at_s=100, **fields):
     hours = {"active_time_intervals": shift.active, "mute_time_intervals": shift.mute}
-    return flush_at(at(at_s).ns, shifts=(shift, *twins), **hours, **fields)
+    return view_at(at(at_s).ns, alerts, shifts=(shift, *siblings), **hours, **fields)
 
 
 @by_day
@@ -52,36 +56,42 @@ def flush_of(shift, *twins, at_s=100, **fields):
         pytest.param({}, [], id="a flush of the night"),
         pytest.param({"first_now_ns": at(90).ns}, [], id="its retry"),
         pytest.param({"first_now_ns": at(50).ns}, ["early"], id="a retry of the day"),
-        pytest.param({"awaited": AwaitedFallback(at(50).ns, frozenset())}, ["early"], id="for a fallback"),
+        pytest.param({"overdue": Overdue(at(50).ns, frozenset())}, ["early"], id="for a fallback"),
     ],
 )
 def test_a_quiet_time_lets_only_a_page_pass_that_was_due_before_it(stage, shift, fields, passing):
     group = OneGroup()
     group.post(alert(name="early"))
     group.post(alert(name="late", starts=70), now_ns=at(70).ns)
-    flush, alerts = flush_of(shift, **fields), group.snapshot(at(100).ns).alerts()
-    assert not stage.is_idle(flush, alerts)
-    assert [passed.labels["name"] for passed in run_virtual(lambda _: stage(flush, alerts))] == passing
+    view = view_of(shift, alerts=group.snapshot(at(100).ns).alerts(), **fields)
+    run_virtual(lambda _: stage.run(view))
+    assert [passed.labels["name"] for passed in view.alerts] == passing
+    assert view.is_quiet_time
 
 
 @by_day
 def test_a_forecast_looks_again_when_the_quiet_time_begins(stage, shift):
-    assert run_virtual(lambda _: stage.next_change_ns(flush_of(shift, at_s=0), flushed_alerts())) == at(60).ns
+    flush = view_of(shift, at_s=0).flush
+    assert run_virtual(lambda _: stage.next_change_ns(flush, flushed_alerts())) == at(60).ns
 
 
-def test_a_route_without_hours_or_twins_needs_no_look_at_the_time():
-    assert MuteIntervals(BY_TIME).is_idle(flush_of(Shift()), flushed_alerts(alert(name="a")))
+@pytest.mark.parametrize("stage", [TimeActiveStage, TimeMuteStage])
+def test_a_route_without_hours_or_siblings_needs_no_look_at_the_time(stage):
+    view = view_of(Shift(), alerts=flushed_alerts(alert(name="a")))
+    without_intervals = SETUP._replace(muters=BY_TIME._replace(intervals=None))
+    run_virtual(lambda _: stage(without_intervals).run(view))
+    assert view.alerts is view.flush.alerts
 
 
 @pytest.mark.parametrize(
     ("group_by", "has_group"),
     [(("name",), True), (("name", "absent"), True), (("name", "host"), False), ((), False)],
 )
-def test_a_twin_is_on_duty_only_for_a_group_that_it_has_too(group_by, has_group):
+def test_a_sibling_route_is_active_only_for_a_group_that_it_has_too(group_by, has_group):
     shifts = Shift(active=("day",), group_by=("name",)), Shift(active=("night",), group_by=group_by)
-    flush, alerts = flush_of(*shifts, group_labels={"name": "a"}), flushed_alerts(alert(name="a", host="b"))
-    noted = run_virtual(lambda _: ActiveIntervals(BY_TIME).annotate(flush, alerts))
-    assert noted.unusual.has_twin_on_duty is has_group
+    view = view_of(*shifts, alerts=flushed_alerts(alert(name="a", host="b")), group_labels={"name": "a"})
+    run_virtual(lambda _: TimeActiveStage(SETUP).run(view))
+    assert view.has_active_sibling is has_group
 
 
 @pytest.mark.parametrize("flush_s", [-7200, 0, 1800])
@@ -90,8 +100,9 @@ def test_every_flush_judges_a_slower_escalation_receiver_by_the_hour_after_the_c
     hours, is_later_step, flush_s
 ):
     slower = (Shift(active=(hours,)),)
-    pager = SimpleNamespace(rota=ActiveHours(reliefs=slower, slower=slower))
-    flush = flush_of(Shift(active=("night",)), at_s=flush_s, pager_of=lambda _: pager)
+    primaries = SimpleNamespace(hours=ActiveHours(alternates=slower, slower=slower))
+    plain = view_of(Shift(active=("night",)), at_s=flush_s).flush
+    flush = EscalationFlush(*astuple(plain), primaries_of=lambda _: primaries)
     stopped = Stops(BY_TIME.intervals, flush, at(-9000).ns).of(flushed_alerts(alert(name="a")), 0)
     assert bool(stopped) is is_later_step
 
@@ -114,9 +125,10 @@ def test_the_first_flush_of_a_group_notes_a_silence_that_began_after_an_alert_en
         await clock.sleep(100)
         nflog = NotificationLog(clock=clock, retention_ns=HOUR_NS)
         context = DeliveryContext(clock, Random(1), LOG, nflog, NotifyCounts(), lambda: 0.0, "http://am:9093")
-        stage = SilenceStage(BY_TIME._replace(silences=silencer(silences, clock)), context)
+        muters = BY_TIME._replace(silences=silencer(silences, clock))
         alerts = flushed_alerts(alert(name="a", ends=ends_s), now_ns=clock.now_ns())
-        noted = await stage.annotate(flush_at(clock.now_ns(), number=1), alerts)
-        assert bool(noted.unusual.muted_after_end) is is_put_off
+        view = view_at(clock.now_ns(), alerts, number=1)
+        await SilenceStage(SETUP._replace(muters=muters, context=context)).run(view)
+        assert bool(view.muted_after_end) is is_put_off
 
     run_virtual(main)

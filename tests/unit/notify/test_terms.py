@@ -4,16 +4,14 @@ from copy import replace
 
 import pytest
 
-from amfast.dispatch.flush import Acknowledged
-from amfast.model.timestamp import NS
 from amfast.notify.decision.case import ALL_RESOLVED, MORE_FIRING, REPEAT, SOME_RESOLVED, Due
-from amfast.notify.decision.terms import new_episodes, reminders
+from amfast.notify.decision.rules import new_again
+from amfast.notify.decision.terms import new_episodes
 from tests.support.alerts import alert, at
-from tests.support.cases import NODE, NOW_NS, alerts_of, case_of, hashes, told
+from tests.support.cases import NODE, NOW_NS, acknowledged, as_fallback, case_of, hashes, notified
 from tests.support.flush_alerts import OneGroup
-from tests.support.flushes import flush_at
 
-PAGED_AT_10_S = told("a", NOW_NS - at(10).ns)
+PAGED_AT_10_S = notified("a", NOW_NS - at(10).ns)
 
 
 @pytest.mark.parametrize(("is_fallback", "new"), [(False, ""), (True, "a")])
@@ -21,8 +19,8 @@ def test_a_late_alert_with_an_old_start_is_a_new_episode_only_to_a_fallback(is_f
     group = OneGroup()
     group.post(alert(i="a", ends=20))
     group.post(alert(i="a"), now_ns=at(1000).ns)
-    case = case_of(record=PAGED_AT_10_S, is_fallback=is_fallback)
-    assert new_episodes(case, group.snapshot(at(1010).ns).alerts()) == hashes(new)
+    case = replace(case_of(record=PAGED_AT_10_S), alerts=group.snapshot(at(1010).ns).alerts())
+    assert new_again(as_fallback(case) if is_fallback else case) == hashes(new)
 
 
 def test_alerts_that_start_in_the_future_are_no_new_episodes_and_need_no_objects(monkeypatch):
@@ -41,12 +39,12 @@ def test_in_its_first_minutes_a_process_takes_no_alert_for_a_new_episode(began_s
 
 
 def test_nobody_is_reminded_of_an_alert_that_is_muted_when_its_acknowledgement_ends():
-    ended = Acknowledged(alerts_of("a b"), hashes(""), hashes(""), dict.fromkeys(hashes("ab"), NOW_NS - NS))
-    assert reminders(flush_at(NOW_NS, acknowledged=ended, muted=tuple(hashes("b"))), at(0).ns) == hashes("a")
+    case = acknowledged(case_of("a", muted=tuple(hashes("b"))), "a b", ended="ab")
+    assert case.view.reminders(at(0).ns) == hashes("a")
 
 
 def due_after(logged: str, text: str, reason: str, **fields) -> Due:
-    case = case_of(text, told(logged))
+    case = case_of(text, notified(logged))
     return Due(case, case.alerts.firing, case.alerts.resolved, reason, case.alerts, **fields)
 
 
