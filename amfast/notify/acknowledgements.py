@@ -44,7 +44,9 @@ class AcknowledgementStage(Stage):
         # A new group takes over which of these alerts were notified as resolved under another key.
         for delivery in self._setup.all_deliveries if flush.number == 1 else ():
             if delivery.role.send_resolved:
-                self._context.outbox.inheritance.take_heard(delivery.key(flush), flush, view.acknowledged)
+                self._context.outbox.inheritance.take_resolutions(
+                    delivery.key(flush), flush, view.acknowledged
+                )
 
     async def next_change_ns(self, _flush: Flush, _alerts: Alerts) -> None:
         """``SilenceStage`` knows when acknowledgements end."""

@@ -165,7 +165,7 @@ def _announce_or_give_up(case: Case) -> Case:
     if given_up := _to_give_up(case, ended - lost):
         lost |= given_up
         is_refused = case.down_error is None or not case.down_error.retry
-        earlier = record.refused.intersection(case.alerts.resolved) if is_refused else NO_HASHES
+        earlier = record.rejected.intersection(case.alerts.resolved) if is_refused else NO_HASHES
         record = replace(record, lost=Lost(lost | earlier, case.now_ns, is_refused))
     record = replace(record, undelivered=undelivered - lost if lost else undelivered).with_pending(
         lost & record.maybe_fired
@@ -212,7 +212,7 @@ def _drop_refused(case: Case) -> Case:
     """The lost alerts for which the service has refused a message are left out, or it would refuse the next one too."""
     if case.record.lost is None:
         return case
-    return case.without(case.record.refused.intersection(case.alerts.resolved) - case.record.notified_or_due)
+    return case.without(case.record.rejected.intersection(case.alerts.resolved) - case.record.notified_or_due)
 
 
 # Which alerts of the last message are new again
@@ -443,7 +443,7 @@ def _lose_unknown_resolutions(record: Record, due: Due) -> Record:
     """Alerts that began and ended between two flushes are given up, or their storm would block the group for ever."""
     if not (unknown := frozenset(due.resolved).difference(due.case.record.firing)):
         return record
-    hashes = unknown | record.refused.intersection(due.alerts.resolved)
+    hashes = unknown | record.rejected.intersection(due.alerts.resolved)
     return replace(record, lost=Lost(hashes, due.case.now_ns, is_refused=True))
 
 

@@ -74,7 +74,9 @@ def offer_to_fallback(fallback: Fallback, source: Source, view: View, start_us: 
     if flush.number == 1:
         for delivery in fallback.deliveries:
             if delivery.integration.send_resolved:
-                delivery.context.outbox.inheritance.take_older(delivery.key(flush), flush, view.alerts)
+                delivery.context.outbox.inheritance.take_older_resolutions(
+                    delivery.key(flush), flush, view.alerts
+                )
     if not flush.group.consumers and fallback.is_unused(flush.group_key):
         _forget_failures(fallback, view)
         return

@@ -1,8 +1,8 @@
 """Converts the pseudo-entries in which releases up to 0.8.0 kept their facts, as they come from a file or a peer.
 
 Such an entry has its kind at the end of its receiver, as in ``pager (outage)``, and its value in texts and in the lists
-of alerts. The converted entry keeps the timestamp, so a second copy is not news and gossip stops passing it on. It gets
-another key, so a member with an old release keeps its own entry beside it.
+of alerts. The converted entry keeps the timestamp, so gossip does not pass on a second copy. The entry gets another
+key, so a member with an old release keeps its own entry beside it.
 
 The values are plain dictionaries with the field names of the facts' types, which validate them when they are read.
 """
@@ -28,7 +28,7 @@ _COUNT_RANGE: Final = 1 << 9
 
 
 def converted(entry: EntryFields) -> EntryFields:
-    """The entry in today's form. A malformed pseudo-entry stays as it is, under a name that no receiver has."""
+    """The entry as a typed fact. A malformed pseudo-entry stays as it is, under a name that no receiver has."""
     if FACT_MARK in entry.integration:
         return entry
     prefix, _, old_name = entry.receiver[:-1].rpartition("(")

@@ -1,4 +1,4 @@
-"""Tells the history for whom an entry of the log was written, as members may have it at different positions."""
+"""Names an entry's destination for the history, as members may have that destination at different positions."""
 
 from functools import lru_cache
 from zlib import crc32
@@ -9,7 +9,7 @@ from amfast.notify.log.writer import DIGEST_HEAD
 
 
 def destination_details(entry: EntryFields | None) -> bytes:
-    """The details of the notification that an entry stands for; empty if it has no stamp."""
+    """The details of the notification that an entry stands for; empty without an identity digest."""
     return b"" if entry is None else _details(entry.unknown.partition(DIGEST_HEAD)[2][:DIGEST_BYTES])
 
 

@@ -91,7 +91,7 @@ class Facts[T: Struct]:
         log.write_fact(self.entry_key(key), field, kept_ns, outlasts_retention=self._outlasts_retention)
 
     def decode(self, entry: EntryFields) -> Fact[T] | None:
-        """The fact in an entry; None if that is of another kind, was withdrawn, or has a malformed value."""
+        """The fact in an entry; None if the entry is of another kind, was withdrawn, or has a malformed value."""
         if not entry.integration.endswith(self._suffix):
             return None
         try:

@@ -1,6 +1,6 @@
 """Reads and writes the notes of a record. Stored entries have these formats, so none may change.
 
-A *fact* (``facts.py``) is on disk and with the peers. A *row* stands in the node's own file of alerts.
+A *fact* (``facts.py``) is on disk and with the peers. A *row* is in the node's own file of alerts.
 
 =================  ===================================================================================================
 ``ended_ns``       the fact ``ended``, because an acknowledgement may outlast all nodes
@@ -9,13 +9,13 @@ A *fact* (``facts.py``) is on disk and with the peers. A *row* stands in the nod
 ``lost``           the fact ``lost``
 ``last_partial``   the fact ``partial``
 ``pending``        the row ``pager``; and at a stop the fact ``hand-over``, which is one for all groups
-``undelivered``           the row ``pager (unannounced)``; and at a stop that same fact
+``undelivered``    the row ``pager (unannounced)``; and at a stop that same fact
 ``resolved_ns``    a row ``pager (recovered at 1700000000000000000)`` for each time
 the others         are only in memory
 =================  ===================================================================================================
 
-The file may be read under another configuration. So before the first row of an integration stands the row
-``pager (stamp)``, with the bytes of its stamp (``identities.py``) in place of alerts.
+The file may be read under another configuration. So the rows of an integration follow the row ``pager (stamp)``, which
+has the bytes of its identity digest (``identities.py``) in place of alerts.
 """
 
 from collections import defaultdict
@@ -87,7 +87,7 @@ def replicate_notes(log: FactLog, key: Key, before: Record, after: Record, now_n
 
 
 def _recent(before: Times, after: Times, now_ns: int) -> ByAlert[int]:
-    """The new times come first, and the others as far as they are less than a day old and there is room."""
+    """The new times first, then the others that are less than a day old, up to ``ALERTS_MAX``."""
     times_ns = {alert_hash: at_ns for alert_hash, at_ns in after.items() if before.get(alert_hash) != at_ns}
     # Unconfirmed ends all have the time of their entry, which may be old.
     oldest_ns = min([now_ns - _DAY_NS, *times_ns.values()])
@@ -119,7 +119,7 @@ def with_alerts(entry: EntryFields) -> EntryFields:
 
 
 def hand_over(log: FactLog, records: Iterable[tuple[Key, Record]]) -> None:
-    """Write a :class:`HandOver` for each integration with owed or pending alerts."""
+    """Write a :class:`HandOver` for each integration with undelivered or pending alerts."""
     backlogs: dict[IntegrationName, tuple[set[int], set[int]]] = defaultdict(lambda: (set(), set()))
     for key, record in records:
         if record.undelivered or record.pending:
@@ -161,7 +161,7 @@ def read_digest_row(row: object) -> tuple[IntegrationName, bytes] | None:
 def read_row(
     row: object, saved_ns: int, filed: Callable[[Key], Key], record_of: Callable[[Key], Record]
 ) -> tuple[Key, Record] | None:
-    """The key of a record, and that record with a row that was saved at a time. None if the row makes no sense.
+    """The key of a record, and that record with a row that was saved at a time. None if the row is malformed.
 
     ``filed`` gives the present key for the one in the row.
     """
@@ -206,8 +206,8 @@ def is_amendment(entry: EntryFields, old: EntryFields) -> bool:
     apart_ns = entry.timestamp_ns - old.timestamp_ns
     if entry.expires_at_ns != old.expires_at_ns and not lists_muted(entry):
         return False
-    has_news = not (set(entry.firing).issubset(old.firing) and set(entry.resolved).issubset(old.resolved))
-    return not has_news and 0 < 2 * apart_ns < entry.expires_at_ns - entry.timestamp_ns
+    has_changes = not (set(entry.firing).issubset(old.firing) and set(entry.resolved).issubset(old.resolved))
+    return not has_changes and 0 < 2 * apart_ns < entry.expires_at_ns - entry.timestamp_ns
 
 
 # Firing alerts that Go members must not see

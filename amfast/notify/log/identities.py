@@ -1,16 +1,16 @@
-"""Files each entry of the notification log under the integration whose audience it was written for.
+"""Files each entry of the notification log under the integration whose destination it was written for.
 
-An *audience* is the identity of a destination, such as a channel or a routing key. The keys of the log name an
-integration by its receiver and position, which an edit may change, so each entry also has a *stamp* with its audience.
-**An entry counts for the same audience in the same receiver, or in that receiver renamed.**
+An *identity* is who reads an integration's messages, such as a channel or a routing key. The keys of the log name an
+integration by its receiver and position, which an edit may change, so each entry also has a *digest* of its identity.
+**An entry counts for the same identity in the same receiver, or in that receiver renamed.**
 
 Say ``team`` has a channel at position 0, and a pager is written above it. The channel's entries move to position 1, so
-the channel is not told again. Position 0 has no entry, so the pager is notified. A member that still has the old file
-moves the channel's entries back to 0 as they arrive. It has no place for those of the pager, and *parks* them under a
-name such as ``(to 3fa9…) team``, where they count for nobody. At its own reload they move to position 0, and it sends
-nothing.
+the channel is not notified again. Position 0 has no entry, so the pager is notified. A member that still has the old
+file moves the channel's entries back to 0 as they arrive. That member has no position for the pager's entries, and
+*parks* them under a name such as ``(to 3fa9…) team``, where they count for nobody. At its own reload they move to
+position 0, and it sends nothing.
 
-Alertmanager passes a stamp on with the entry, and writes none itself. Its entries are stamped as they arrive.
+Alertmanager passes a digest on with the entry, and writes none itself. Its entries get one as they arrive.
 """
 
 import re
@@ -35,7 +35,7 @@ _PARKED: Final = re.compile(rf"\(to ([0-9a-f]{{{2 * DIGEST_BYTES}}})\) ")
 
 
 class ReceiverRole(IntEnum):
-    """Why an integration is notified. An entry never moves to a receiver with another duty."""
+    """Why an integration is notified. An entry never moves to a receiver with another role."""
 
     FIRST = 0
     ESCALATION = 1
@@ -48,22 +48,22 @@ class IdentityDigest(NamedTuple):
     identity: bytes
     """See :func:`amfast.config.integration_digests.audience_digest`."""
     variant: bytes
-    """Tells apart the integrations of a receiver that have one audience, by their credentials and then their order."""
+    """Distinguishes a receiver's integrations with one identity, by their credentials and then their order."""
     receiver: bytes
     """A digest of the receiver's name."""
     is_sole: bool
-    """Whether the receiver has no other integration with this audience. A new password is then no new variant."""
+    """Whether the receiver has no other integration with this identity. A new password is then no new variant."""
     send_resolved: bool
     receiver_role: int
     lineage: bytes
-    """A digest that only a rename keeps: of the message's templates, and the other receivers with this audience."""
+    """A digest that only a rename keeps: of the message's templates, and the other receivers with this identity."""
 
     def encoded(self) -> bytes:
         flags = self.is_sole | self.send_resolved << 1 | self.receiver_role << 2
         return self.identity + self.variant + self.receiver + bytes([flags]) + self.lineage
 
     def counts_for(self, other: IdentityDigest) -> bool:
-        """Whether an entry with this stamp counts for an integration with another stamp in the same receiver."""
+        """Whether an entry with this digest counts for an integration with another digest in the same receiver."""
         is_same_variant = self.variant == other.variant or (self.is_sole and other.is_sole)
         return self.identity == other.identity and self.receiver == other.receiver and is_same_variant
 
@@ -83,7 +83,7 @@ class Listed(NamedTuple):
     routes: frozenset[bytes]
     """The routes that lead to it, as :func:`route_in` gives them."""
     only_route: bytes = b""
-    """If route labels choose the audience, the integration is listed once more for each route with such labels."""
+    """If route labels choose the identity, the integration is listed once more for each route with such labels."""
 
 
 def route_in(group_key: bytes) -> bytes:
@@ -92,7 +92,7 @@ def route_in(group_key: bytes) -> bytes:
 
 
 def unparked(receiver: str) -> tuple[str, bytes]:
-    """The receiver in a key of the log, and the stamp if the key is parked."""
+    """The receiver in a key of the log, and the digest if the key is parked."""
     if parked := _PARKED.match(receiver):
         return receiver[parked.end() :], bytes.fromhex(parked[1])
     return receiver, b""
@@ -120,10 +120,10 @@ class Identities:
         for each in self.listed.values():
             self._by_identity[each.digest.identity].append(each)
         self.changed_ns: dict[Key, int] = {}
-        """By :meth:`slot`, until when a position had another audience."""
+        """By :meth:`slot`, until when a position had another identity."""
 
     def succeed(self, old: Identities, now_ns: int) -> None:
-        """Note the positions whose audience a reload changes."""
+        """Note the positions whose identity a reload changes."""
         self.changed_ns = dict(old.changed_ns)
         for slot in old.listed.keys() | self.listed.keys():
             if self.key_for(slot, old.identity_digest_of(slot)) != slot:
@@ -136,7 +136,7 @@ class Identities:
         return route_in(key[0]) if is_chosen else b"", *name
 
     def identity_digest_of(self, key: Key) -> bytes:
-        """The stamp of what is filed under a key; empty if that is no integration's, such as the use of a rate."""
+        """The digest of what is filed under a key; empty if that is no integration's, such as the use of a rate."""
         return self._digests.get(self.slot(key)) or unparked(key[1])[1]
 
     def field_of(self, key: Key) -> bytes:
@@ -153,11 +153,11 @@ class Identities:
         return _field(entry)[DIGEST_BYTES:] not in (b"", _UNKNOWN_ROUTING, self.routing)
 
     def is_outdated(self, entry: EntryFields) -> bool:
-        """Whether Alertmanager wrote an entry before its position got the present audience."""
+        """Whether Alertmanager wrote an entry before its position got the present identity."""
         return not _field(entry) and entry.timestamp_ns <= self.changed_ns.get(self.slot(entry[:4]), -1)
 
     def filed(self, entry: EntryFields) -> EntryFields:
-        """The entry with its key and stamp in this configuration. If it has both already, it is the same object."""
+        """The entry with its key and digest in this configuration. If it has both already, it is the same object."""
         field, old_key = _field(entry), entry[:4]
         if (
             self._digests.get((b"", *old_key[1:])) == field[:DIGEST_BYTES]
@@ -173,11 +173,11 @@ class Identities:
         return entry._replace(receiver=key[1], idx=key[3], unknown=unknown)
 
     def key_for(self, key: Key, digest: bytes) -> Key:
-        """Where something belongs that has this key and stamp. If it stays, the key is the same object."""
+        """Where something belongs that has this key and digest. If it stays, the key is the same object."""
         slot = self.slot(key)
         if len(digest) != DIGEST_BYTES or self._digests.get(slot) == digest:
             return key
-        # A group whose route labels are gone needs its stamp to find a route with the same ones.
+        # A group whose route labels are gone needs its digest to find a route with the same ones.
         if slot[1:] in self.by_position and (slot[0] or slot[1:] not in self.by_route):
             return key
         parked = f"(to {digest.hex()}) {unparked(slot[1])[0]}", key[2], key[3]
@@ -194,7 +194,7 @@ class Identities:
                 yield name
 
     def with_identity_of(self, key: Key) -> list[Listed]:
-        """All integrations that have the audience of what is filed under a key."""
+        """All integrations that have the identity of what is filed under a key."""
         return self._by_identity.get(self.identity_digest_of(key)[:6], [])
 
     def beside(self, key: Key) -> list[Key]:
@@ -206,14 +206,14 @@ class Identities:
         return [(key[0], *name) for name in sorted(names - {key[1:]})]
 
     def sender_for(self, key: Key) -> Listed | None:
-        """The integration that reaches the audience of what is filed under a key, with the same credentials."""
+        """The integration that reaches the identity of what is filed under a key, with the same credentials."""
         variant = self.identity_digest_of(key)[6:8]
         others = (each for each in self.with_identity_of(key) if each.digest.variant == variant)
         return self.listed.get(self.slot(key)) or next(others, None)
 
 
 def at_position(key: Key) -> Key:
-    """The key that a parked one had. What was waiting goes to the integration there, as after a corrected address."""
+    """The key that a parked one had. Undelivered alerts go to the integration there, as after a corrected address."""
     return key[0], unparked(key[1])[0], key[2], key[3]
 
 

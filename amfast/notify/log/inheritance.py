@@ -1,8 +1,8 @@
 """Lets a group's first flush take over the notes that were made for its alerts under another key.
 
 A reload that changes a route's matchers or ``group_by`` gives groups new keys. The integration is the same, though, and
-so are its debts and the resolutions that it has got. And a rollout may replace all nodes with their disks, so a node
-that stops leaves its debts to the peers, in one fact for all groups.
+so are its undelivered alerts and its notified resolutions. And a rollout may replace all nodes with their disks, so a
+node that stops leaves its undelivered alerts to the peers, in one fact for all groups.
 """
 
 from collections import defaultdict
@@ -22,12 +22,12 @@ from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.record import Hashes, Record, among, latest
 from amfast.runtime.clock import Clock
 
-_HEARD_KEPT_S: Final = 60.0
+_NOTIFIED_KEPT_S: Final = 60.0
 """The first flushes within this time share one pass over the notification log."""
 
 
-class _Heard(Struct):
-    """What one integration has got, in any group. Times are wall times, by the hashes of alerts."""
+class _Notified(Struct):
+    """When one integration was last notified of each alert, in any group: wall times by alert hash."""
 
     firing_ns: dict[int, int] = field(default_factory=dict)
     resolved_ns: dict[int, int] = field(default_factory=dict)
@@ -42,12 +42,12 @@ class Inheritance:
         self._reloaded_ns = 0
         self.undelivered: dict[IntegrationName, set[int]] = {}
         """The alerts from before the reload that no new group has taken over yet."""
-        self._heard: dict[IntegrationName, _Heard] | None = None
+        self._notified: dict[IntegrationName, _Notified] | None = None
 
     def on_reload(self) -> None:
-        """Note what waits to be announced."""
+        """Collect the undelivered alerts of all groups."""
         self.undelivered = {}
-        self._heard = None
+        self._notified = None
         self._reloaded_ns = self._clock.now_ns()
         for key in self._nflog.undelivered_keys:
             self.undelivered.setdefault(at_position(key)[1:], set()).update(
@@ -55,7 +55,7 @@ class Inheritance:
             )
 
     def take_undelivered(self, key: Key, view: View) -> None:
-        """Owe what a stopped node, or a group from before the reload, has owed for the alerts of a flush."""
+        """Inherit the undelivered alerts of a flush from a stopped node, or from a group from before the reload."""
         handed_over = HAND_OVER.get(self._nflog, (ALL_GROUPS, *key[1:]))
         undelivered_before = self.undelivered.get(key[1:])
         if handed_over is None and not undelivered_before:
@@ -67,10 +67,10 @@ class Inheritance:
             notes = handed_over.value
             older = _begun_before(flush.alerts, handed_over.entry.timestamp_ns)
             record = record.with_undelivered(older.intersection(notes.undelivered, inheritable))
-            # This group may have sent a resolution that another one of the integration still owes.
+            # This group may have sent a resolution that another group of the integration has yet to send.
             record = record.with_pending((older & notes.pending).difference(record.resolved))
         if undelivered_before:
-            # The debt of a group that is gone comes again with each reload, also after this group has sent the alert.
+            # Each reload collects a former group's undelivered alerts again, even those that this group has sent.
             sent = _begun_before(unmuted, record.at_ns).intersection(record.firing)
             record = record.with_undelivered(
                 undelivered_before.intersection(inheritable).difference(record.resolved, sent)
@@ -78,47 +78,47 @@ class Inheritance:
             undelivered_before.difference_update(unmuted.hashes, view.muted)
         self._nflog.keep(key, record, flush)
 
-    def take_older(self, key: Key, flush: Flush, alerts: Alerts) -> None:
-        """Do as :meth:`take_heard` does, for the alerts that were there before the reload."""
-        self.take_heard(key, flush, _begun_before(alerts, self._reloaded_ns))
+    def take_older_resolutions(self, key: Key, flush: Flush, alerts: Alerts) -> None:
+        """Call :meth:`take_resolutions` for the alerts that began before the reload."""
+        self.take_resolutions(key, flush, _begun_before(alerts, self._reloaded_ns))
 
-    def take_heard(self, key: Key, flush: Flush, hashes: Hashes) -> None:
-        """Note which alerts were last sent as resolved, so that their relapses are news.
+    def take_resolutions(self, key: Key, flush: Flush, hashes: Hashes) -> None:
+        """Note which alerts were last sent as resolved, so that they are notified when they fire again.
 
         That is needed where the new group is not notified anyway: for acknowledged alerts, and for a fallback. The
         resolutions of the others come from their old groups (``daemon/former_groups.py``).
         """
         record = self._nflog.record_of(key)
-        if not hashes or record.entry is not None or (heard := self._all_heard().get(key[1:])) is None:
+        if not hashes or record.entry is not None or (notified := self._all_notified().get(key[1:])) is None:
             return
         ended_ns = {
             alert_hash: at_ns
-            for alert_hash, at_ns in among(heard.resolved_ns, hashes).items()
-            if at_ns > heard.firing_ns.get(alert_hash, 0)
+            for alert_hash, at_ns in among(notified.resolved_ns, hashes).items()
+            if at_ns > notified.firing_ns.get(alert_hash, 0)
         }
         if ended_ns and not record.ended_ns:
             self._nflog.keep(key, replace(record, ended_ns=ended_ns), flush)
 
-    def _all_heard(self) -> dict[IntegrationName, _Heard]:
-        if self._heard is not None:
-            return self._heard
-        self._heard = defaultdict(_Heard)
-        self._clock.call_later(_HEARD_KEPT_S, self._forget_heard)
+    def _all_notified(self) -> dict[IntegrationName, _Notified]:
+        if self._notified is not None:
+            return self._notified
+        self._notified = defaultdict(_Notified)
+        self._clock.call_later(_NOTIFIED_KEPT_S, self._forget_notified)
         for entry in sorted(self._nflog.entries(), key=lambda entry: entry.timestamp_ns):
-            heard = self._heard[entry[1:4]]
-            heard.firing_ns.update(dict.fromkeys(entry.firing, entry.timestamp_ns))
-            heard.resolved_ns.update(dict.fromkeys(entry.resolved, entry.timestamp_ns))
+            notified = self._notified[entry[1:4]]
+            notified.firing_ns.update(dict.fromkeys(entry.firing, entry.timestamp_ns))
+            notified.resolved_ns.update(dict.fromkeys(entry.resolved, entry.timestamp_ns))
         for key, record in self._nflog.records_with_notes():
-            heard = self._heard[key[1:]]
-            heard.resolved_ns.update(latest(record.ended_ns, among(heard.resolved_ns, record.ended_ns)))
-        return self._heard
+            notified = self._notified[key[1:]]
+            notified.resolved_ns.update(latest(record.ended_ns, among(notified.resolved_ns, record.ended_ns)))
+        return self._notified
 
-    def _forget_heard(self) -> None:
-        self._heard = None
+    def _forget_notified(self) -> None:
+        self._notified = None
 
 
 def _inheritable(view: View, record: Record) -> Collection[int]:
-    """The alerts that a new group may be owed. A muted one is owed to nobody, unless the mute only puts it off."""
+    """The alerts that a new group may inherit as undelivered. A muted one counts only if the mute merely defers it."""
     if view.is_quiet_time:
         return view.muted
     return (

@@ -1,4 +1,4 @@
-"""Tells all members that a node has lost a post of alerts, whose repeats they may therefore all lack.
+"""Replicates the fact that a node has lost a post of alerts, whose repeats all members may therefore lack.
 
 ``alerts/unconfirmed.py`` says what follows from that.
 """

@@ -1,8 +1,8 @@
 """The notification log: what was last sent for each group to each integration, shared by the cluster.
 
-It is what keeps a second node, a restart or a reload from sending again. The entry with the latest timestamp wins
-wherever two meet (docs/development/alertmanager/storage.md, Merging). Beside the entries it holds the notes that make
-each a record (``record.py``). Both are filed under the keys that the configuration in force gives their audiences
+The log keeps a second node, a restart or a reload from sending again. The entry with the latest timestamp wins
+wherever two meet (docs/development/alertmanager/storage.md, Merging). The log also holds the notes that make each entry
+a record (``record.py``). Both are filed under the keys that the active configuration gives their destinations
 (``identities.py``). Replicated facts (``facts.py``) are entries too, but ``entries`` and ``peer_watchers`` skip them.
 """
 
@@ -38,7 +38,7 @@ LOGGED_INTERVALS: Final = 2
 COLLISION_NS: Final = 2_000_000_000
 """Two nodes whose entries are this close have collided: neither could know of the other's notification in time."""
 ABANDONED_US: Final = 86_400 * 1_000_000
-"""If a group's flush is overdue by this much, the group is gone, and nothing is owed or pending for it."""
+"""If a group's flush is overdue by this much, the group is gone, and its undelivered and pending alerts are dropped."""
 
 
 class NotificationLog:
@@ -50,26 +50,26 @@ class NotificationLog:
         self._clock = clock
         self._retention_ns = retention_ns
         self.on_change: Callable[[bytes], object] | None = None
-        """Is called with the delimited record of every entry that this node writes."""
+        """Called with the delimited record of every entry that this node writes."""
         self.on_hurry: Callable[[], object] = bool
-        """Is called if the peers have to get those records at once."""
+        """Called if the records must be gossiped at once."""
         self.peer_watchers: list[Callable[[EntryFields], object]] = []
-        """Each is called with every notification's entry that is taken over from a peer."""
+        """Called with each notification's entry that is merged from a peer."""
         self.fact_watchers: dict[str, list[Callable[[EntryFields, bool], object]]] = {}
-        """By kind of fact, who gets each stored entry of that kind, and whether a peer has sent it."""
+        """By kind of fact, the callbacks for each stored entry, and whether a peer has sent it."""
         self.decoded_facts: dict[Key, Fact[Any] | None] = {}
         """The facts that were read since their entries were stored."""
         self._writer = ""
         self.identities: Identities | None = None
         """Set this before any entry comes, and then change it with :meth:`follow`. With None, no entry moves."""
         self._own_fields: dict[IntegrationName, bytes] = {}
-        """The signature and the stamp of this node's entries, which all groups of an integration share."""
+        """The signature and the identity digest of this node's entries, which all groups of an integration share."""
         self._has_followed = False
         """The first configuration also adopts what the members have sent while the node joined."""
         self.newly_parked: dict[Key, None] = {}
-        """The keys that a start or a reload has parked, until somebody has dealt with them."""
+        """The keys that a start or a reload has parked, until ``daemon/former_groups.py`` handles them."""
         self._saved_digests: dict[IntegrationName, bytes] = {}
-        """The stamps in the rows that were read so far, which come in several calls."""
+        """The identity digests in the rows that were read so far, which come in several calls."""
         self.persistence: Persistence = NoPersistence()
         self.room = LogRoom()
         self._logged: LargeDict[Key, LogRecord] = LargeDict()
@@ -78,11 +78,11 @@ class NotificationLog:
         self.notes: Callable[[Key], Record | None] = self._noted.get
         """Gives the record of a key, if it has notes. No method wraps it, because every flush asks."""
         self._next_flush_us: LargeDict[Key, int] = LargeDict()
-        """For those with owed or pending alerts, when their group is flushed next."""
+        """For records with undelivered or pending alerts, when their group is flushed next."""
         self.undelivered_keys: dict[Key, None] = {}
-        """The keys of those with owed alerts."""
+        """The keys of the records with undelivered alerts."""
         self.backlogs_added = 0
-        """How often one of them has got further owed alerts."""
+        """How often a record has gained undelivered alerts."""
         self.backlog_added = Signal()
         self._ahead_since_us: dict[Key, int] = {}
         """When an entry arrived whose timestamp lay in the future."""
@@ -90,7 +90,7 @@ class NotificationLog:
         """The keys of the groups that a peer has notified at the same moment as this node."""
         self._collided_us = 0
         self._changes: dict[str, int] = {}
-        """See :meth:`changes_of`. Only receivers that somebody has asked for are counted."""
+        """See :meth:`changes_of`. Only receivers that a caller has asked for are counted."""
         self._expiry: Expiry[Key] = Expiry(clock)
         self._query_times = Histogram()
         self._find = TimedFunction(
@@ -152,7 +152,7 @@ class NotificationLog:
     def has_peer_delivered(self, key: Key, entry: EntryFields | None) -> bool:
         """Whether the entry that a notification was to replace is gone, which means that a peer has delivered.
 
-        The group of a twin route counts as a peer here. Times cannot tell, as the clocks of the nodes differ.
+        A sibling route with the same group key counts as a peer. Timestamps are no use here, as clocks differ.
         """
         logged = self._logged.get(key)
         return (None if logged is None else logged.entry) is not entry
@@ -182,7 +182,7 @@ class NotificationLog:
     ) -> int:
         """Write the entry of a notification, and return the time that all nodes will show for it.
 
-        ``is_on_time`` says that it was sent right after the peer wait, however long its answer took.
+        ``is_on_time`` says that the notification was sent right after the peer wait, however long its answer took.
         ``hides_firing`` is explained at :func:`amfast.notify.log.formats.hidden`.
         """
         now_ns = self._clock.now_ns()
@@ -297,9 +297,9 @@ class NotificationLog:
             self.follow(self.identities)
 
     def follow(self, identities: Identities) -> Callable[[Key], Key]:
-        """File all entries and notes for another configuration. Returns what gives the new key for an old one.
+        """File all entries and notes for another configuration. Return a function from old keys to new ones.
 
-        There is no pause, or the entry of a peer could replace one that has yet to move.
+        This never yields to the event loop, or the entry of a peer could replace one that has yet to move.
         """
         before, self.identities, self._own_fields = self.identities or identities, identities, {}
         identities.succeed(before, self._clock.now_ns())
@@ -372,14 +372,14 @@ class NotificationLog:
     # Records
 
     def record_of(self, key: Key) -> Record:
-        """What an integration has got of a group, and what it is owed."""
+        """The notified and the undelivered alerts of a group at an integration."""
         if (record := self._noted.get(key)) is not None:
             return record
         logged = self._logged.get(key)
         return NO_RECORD if logged is None else Record(logged.entry)
 
     def records_with_notes(self) -> Iterator[tuple[Key, Record]]:
-        """Yield them with their keys. The log may change meanwhile."""
+        """Yield each record that has notes, with its key. The log may change meanwhile."""
         return ((key, self.record_of(key)) for key in self._noted)
 
     def keep(self, key: Key, record: Record, flush: Flush | None = None) -> None:
@@ -442,7 +442,7 @@ class NotificationLog:
                 yield row
 
     def restore_rows(self, rows: Sequence[object], saved_ns: int) -> None:
-        """Take back what :meth:`rows` gave at a time. Raises ValueError, after all others, for what it never gave."""
+        """Restore what :meth:`rows` gave at ``saved_ns``. A malformed row raises ValueError, after all are read."""
         wrong = []
         digests = self._saved_digests
 
@@ -452,8 +452,8 @@ class NotificationLog:
             return new
 
         for row in rows:
-            if stamped := formats.read_digest_row(row):
-                digests[stamped[0]] = stamped[1]
+            if named := formats.read_digest_row(row):
+                digests[named[0]] = named[1]
             elif restored := formats.read_row(row, saved_ns, filed, self.record_of):
                 self.keep(*restored)
             else:
@@ -462,7 +462,7 @@ class NotificationLog:
             raise ValueError(f"{wrong[0]!r:.40} is no list of pending resolutions")
 
     def hand_over(self) -> None:
-        """At a stop: leave the owed and pending alerts to the peers."""
+        """At a stop: leave the undelivered and pending alerts to the peers."""
         formats.hand_over(self, self.records_with_notes())
 
     def _forget_old_notes(self, key: Key, now_ns: int) -> None:
@@ -497,7 +497,7 @@ class NotificationLog:
         return bool(self._collided) and group_key.encode() in self._collided
 
     def take_collision(self, group_key: str) -> bool:
-        """Give what :meth:`has_collision` does, and forget the collision."""
+        """Return :meth:`has_collision`, and forget the collision."""
         if not self.has_collision(group_key):
             return False
         self._collided.remove(group_key.encode())
@@ -541,7 +541,7 @@ class NotificationLog:
         return self.room.takes_records(size)
 
     def merge(self, data: bytes) -> int:
-        """Take over what is newer than what is stored; returns how many entries changed.
+        """Merge the entries that are newer than the stored ones, and return how many.
 
         Raises ValueError, with nothing merged, for data that does not decode.
         """
@@ -551,7 +551,6 @@ class NotificationLog:
         return self._take(self.room.admitted(self._filed(decode_entries(unknown)), self._logged.get))
 
     def _take(self, entries: Iterable[EntryFields]) -> int:
-        """Take over the entries that are newer than the stored ones; returns how many."""
         now_ns = self._clock.now_ns()
         changed = 0
         for shared in entries:
@@ -586,7 +585,7 @@ class NotificationLog:
         return is_close and (self.is_of_peer(entry) or not self._writer)
 
     def load(self, data: bytes) -> None:
-        """Take over a file's records as they stand, the last one of a key winning. Raises ValueError."""
+        """Load a file's records, the last one of a key winning. Raises ValueError."""
         for portion in record_batches(data, STEP_BYTES, of_entries=True):
             entries = decode_entries(portion if len(portion) < 2 * STEP_BYTES else self._decodable(portion))
             for shared in self.room.admitted(self._filed(entries), self._logged.get, are_saved=True):
@@ -610,7 +609,7 @@ class NotificationLog:
         return bool(names) and min(entry.timestamp_ns, entry.expires_at_ns) > 0
 
     def collect_garbage(self) -> int:
-        """Forget entries whose time has been over for a while; returns how many."""
+        """Forget entries that have been expired for a while, and return how many."""
         return completed(self.collecting())
 
     def collecting(self) -> Generator[None, None, int]:

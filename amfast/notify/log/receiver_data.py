@@ -18,7 +18,7 @@ LEFT_OUT: Final = "amfast.left_out"
 """The hashes of the resolved alerts that an entry has and its message lacks, unless they are many."""
 ENDED: Final = "amfast.ended"
 """The hashes of the firing alerts of an entry that had ended before its message. It is empty if they are many."""
-UNHEARD: Final = "amfast.unheard"
+UNANNOUNCED: Final = "amfast.unheard"
 """The hashes of the resolved alerts of an entry that were not announced before. It is empty if they are many."""
 NO_RESOLUTIONS: Final = "amfast.no_resolutions"
 """An entry with resolved alerts has this if it was written without ``send_resolved``, which may be on by now."""
@@ -30,13 +30,13 @@ KEY_SUFFIX: Final = "fallback.key_suffix"
 WAS_CUT: Final = "amfast.cut"
 """An entry has this text if its message has only counted some of the alerts."""
 WARNING: Final = "amfast.warning"
-"""What did not work of a message that was delivered, such as a recipient whom the mail server refused."""
+"""What did not work of a message that was delivered, such as a recipient whom the mail server rejected."""
 NOTES: Final = (
     ALL_LISTED_AT,
     LISTED,
     LEFT_OUT,
     ENDED,
-    UNHEARD,
+    UNANNOUNCED,
     NO_RESOLUTIONS,
     ACKNOWLEDGED_AT,
     KEY_SUFFIX,
@@ -87,7 +87,7 @@ def surely_firing_in(entry: EntryFields) -> frozenset[int]:
 
 def announced_in(entry: EntryFields) -> frozenset[int]:
     """The alerts of an entry that its own message, or one before it, has had as firing."""
-    return _without_noted(entry.resolved, entry, UNHEARD).union(entry.firing)
+    return _without_noted(entry.resolved, entry, UNANNOUNCED).union(entry.firing)
 
 
 def _without_noted(hashes: Collection[int], entry: EntryFields, name: str) -> frozenset[int]:
@@ -98,7 +98,7 @@ def _without_noted(hashes: Collection[int], entry: EntryFields, name: str) -> fr
 
 
 def acknowledged_ns(entry: EntryFields) -> int:
-    """The time from which the end of an acknowledgement is news to the receiver of an entry."""
+    """The time from which the end of an acknowledgement has to be notified to an entry's receiver."""
     return _time_ns(entry, ACKNOWLEDGED_AT)
 
 

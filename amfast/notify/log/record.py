@@ -1,7 +1,7 @@
-"""The record: what one integration has got of one group, and what it is owed.
+"""The record: which alerts of one group an integration was notified of, and which are undelivered.
 
-Alertmanager's entry has only the last *message*, and amfast's promises need the last word on each *alert*. So a record
-has *notes* beside the entry, for the alerts of which that says too little. A steady group has none.
+Alertmanager's entry has only the last *message*, and amfast's promises need the last notified state of each *alert*. So
+a record has *notes* for the alerts that the entry does not cover. A steady group has none.
 
 For example, db1 is paged at 10:00 and silenced, which makes it ``pending``. At 10:05 a message has only db2, and so has
 the entry. Then db1 ends under the silence. Because of the note its group keeps it, and sends its resolution afterwards.
@@ -32,7 +32,7 @@ NO_TIMES: Final[Times] = MappingProxyType({})
 RESOLVED_KEPT_NS: Final = 1500 * NS
 """This covers the 15 minutes in which Prometheus sends a resolution again, and the wait for the flush after them."""
 _MESSAGES_MAX: Final = 30
-"""The resolutions of so many messages are remembered."""
+"""The resolutions of this many messages are remembered."""
 
 
 class Lost(Struct, frozen=True):
@@ -41,14 +41,15 @@ class Lost(Struct, frozen=True):
     hashes: frozenset[Unsigned]
     at_ns: int
     is_refused: bool
-    """Whether the service has refused their message for good, as for its size."""
+    """Whether the service has rejected their message permanently, as for its size."""
 
 
 class Partial(Struct, frozen=True):
-    """A mail that some recipients have got, while others are refused. The entry is written only when all have it.
+    """A mail that reached some recipients, and was rejected for others. The entry is written only when all have it.
 
     Say Bob's mailbox is full. At 0 s Ann gets the mail, and Bob is tried again and again. At 40 s another alert joins
-    the group. The retries have it, but go to Bob alone: Ann gets it with the flush at 300 s, as if nobody were refused.
+    the group. The retries have it, but go to Bob alone: Ann gets it with the flush at 300 s, as if nobody were
+    rejected.
     """
 
     recipients: frozenset[str]
@@ -64,29 +65,30 @@ class Record(Struct, frozen=True):
 
     entry: EntryFields | None = None
     left_out: Hashes = NO_HASHES
-    """They were sent as firing, and the entry lacks them. The next flush finds out whether that matters."""
+    """Alerts that were sent as firing, and that the entry lacks. The next flush finds out whether that matters."""
     pending: Hashes = NO_HASHES
-    """They may have been sent as firing, and are muted or doubted. Their group keeps them for their resolution."""
+    """Muted or unconfirmed alerts that may have been sent as firing. Their group keeps them for their resolution."""
     undelivered: Hashes = NO_HASHES
-    """Their first message was due, and has had to wait. It stays due when they end."""
+    """Alerts whose first notification is queued or being retried. It stays due when they resolve."""
     maybe_fired: Hashes = NO_HASHES
-    """An attempt without an answer has had them as firing. This holds while its message waits or they are pending."""
+    """Alerts that an unanswered attempt had as firing, for as long as its message waits or they are pending."""
     resolved_ns: Times = NO_TIMES
-    """When a message before the entry's had them as resolved."""
+    """When a message before the entry's own had each alert as resolved."""
     ended_ns: Times = NO_TIMES
     """The ends that peers have to know too: those of acknowledged alerts, and those that the entry does not show."""
     corrected_ns: Times = NO_TIMES
-    """When the fallback had got them as resolved, if this integration has got them as firing since."""
+    """When the fallback was notified of each alert as resolved, if this integration was notified of it as firing since.
+    """
     lost: Lost | None = None
     last_partial: Partial | None = None
     named_ns: Times = NO_TIMES
-    """When a notice has named them as over, in place of their own messages (``decision/storms.py``)."""
+    """When a storm notice named each alert as resolved, in place of its own message (``decision/storms.py``)."""
 
     @property
     def has_notes(self) -> bool:
         return any(astuple(self)[1:])
 
-    # What the integration has got
+    # What the integration was notified of
 
     @property
     def firing(self) -> tuple[int, ...]:
@@ -110,7 +112,7 @@ class Record(Struct, frozen=True):
 
     @property
     def notified(self) -> Hashes:
-        """The alerts whose last word is "firing"."""
+        """The alerts that were last notified as firing."""
         return self.left_out.union(self.pending, self.firing)
 
     @property
@@ -124,18 +126,18 @@ class Record(Struct, frozen=True):
         return later and later.intersection(self.firing)
 
     @property
-    def refused(self) -> Hashes:
-        """The lost alerts for which the service would refuse any further message too."""
+    def rejected(self) -> Hashes:
+        """The lost alerts for which the service would reject any further message too."""
         return self.lost.hashes if self.lost is not None and self.lost.is_refused else NO_HASHES
 
     @property
     def partial(self) -> Partial | None:
-        """What some recipients have got since all were last notified."""
+        """The mail that has reached some recipients since all were last notified."""
         partial = self.last_partial
         return partial if partial is not None and partial.follows_ns == self.at_ns else None
 
     def recovered_ns(self, hashes: Iterable[int]) -> dict[int, int]:
-        """When the integration has last got each of these alerts as resolved, unless it has got it as firing since."""
+        """When each of these alerts was last notified as resolved, unless it was notified as firing since."""
         closed = frozenset(hashes).difference(self.left_out, self.pending, self.firing)
         last = dict.fromkeys(closed.intersection(self.resolved), self.at_ns)
         notes = self.resolved_ns, self.ended_ns, self.named_ns
@@ -144,13 +146,10 @@ class Record(Struct, frozen=True):
     # Changes
 
     def with_undelivered(self, hashes: Collection[int]) -> Record:
-        return (
-            replace(
-                self, undelivered=self.undelivered.union(hashes) if self.undelivered else frozenset(hashes)
-            )
-            if hashes
-            else self
-        )
+        if not hashes:
+            return self
+        undelivered = self.undelivered.union(hashes) if self.undelivered else frozenset(hashes)
+        return replace(self, undelivered=undelivered)
 
     def without_undelivered(self, hashes: Iterable[int]) -> Record:
         return replace(self, undelivered=self.undelivered.difference(hashes)) if self.undelivered else self
@@ -168,16 +167,16 @@ class Record(Struct, frozen=True):
         return replace(self, named_ns={**self.named_ns, **dict.fromkeys(hashes, at_ns)}) if hashes else self
 
     def merge(self, entry: EntryFields, now_ns: int, *, is_of_go_member: bool = False) -> Record:
-        """Take a later entry. It ends the notes on its alerts, and what only the old entry said becomes notes.
+        """Merge a later entry, which ends the notes on its alerts, and what only the old entry said becomes notes.
 
-        Those take no more memory than the old entries did, whatever peers send.
+        The notes take no more memory than the old entries did, whatever peers send.
         """
         listed = frozenset(chain(entry.firing, entry.resolved))
         # A difference would need a second set of all alerts.
         left_out = frozenset(filterfalse(listed.__contains__, self.firing))
         undelivered, resolved_ns = self.undelivered, self.resolved_ns
         if undelivered:
-            # A peer whose flush has found an alert over lists it as resolved, even if nobody has announced it.
+            # A peer whose flush has found an alert ended lists it as resolved, even if nobody has announced it.
             undelivered = undelivered.difference(entry.firing if is_of_go_member else announced_in(entry))
         if self.resolved not in ((), entry.resolved) and self.at_ns > now_ns - RESOLVED_KEPT_NS:
             resolved_ns = _of_last_messages(
@@ -196,7 +195,7 @@ class Record(Struct, frozen=True):
         )
 
     def crossed(self, first: EntryFields | Partial, second: EntryFields) -> Record:
-        """Make news of the alerts on which two messages disagree, as nobody knows which the receiver has got last."""
+        """Have the alerts on which two messages disagree notified again, as nobody knows which message arrived last."""
         doubtful = frozenset(first.firing).intersection(second.resolved)
         doubtful |= frozenset(first.resolved).intersection(second.firing)
         if self.entry is None or not doubtful:

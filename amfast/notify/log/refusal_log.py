@@ -1,6 +1,6 @@
-"""Tells all members that a group has firing alerts which a node has rejected for lack of memory.
+"""Replicates the fact that a group has firing alerts which a node has rejected for lack of memory.
 
-Such a group is not resolved when the alerts that it holds are. The members have to know that too, because a sender
+Such a group is not resolved when its stored alerts are. All members have to know that, because a sender
 may post to one node only, and any of them may be the first to notify.
 """
 
@@ -10,10 +10,11 @@ from msgspec import Struct
 
 from amfast.model.timestamp import NS
 from amfast.notify.log.facts import Facts, Unsigned, standalone_key
+from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import NotificationLog
 
 BELIEVED_NS: Final = 10 * 60 * NS
-"""A rejected alert counts as firing for at most this long, as the node cannot tell whose resolutions it rejects."""
+"""A rejected alert counts as firing for at most this long, as the node does not know whose resolutions it rejects."""
 RENEWED_NS: Final = 60 * NS
 """The fact is written again only if that prolongs it by more than this."""
 
@@ -29,7 +30,7 @@ REFUSALS: Final = Facts("refusal", RefusedAlerts, outlasts_retention=True)
 
 def refused_until_ns(nflog: NotificationLog, group_key: str) -> int:
     """The wall time until which rejected alerts of a group fire; 0 if none was rejected."""
-    fact = REFUSALS.get(nflog, standalone_key(REFUSALS.name, group_key, "memory"))
+    fact = REFUSALS.get(nflog, _key(group_key))
     return 0 if fact is None else min(fact.value.until_ns, fact.entry.timestamp_ns + BELIEVED_NS)
 
 
@@ -42,6 +43,8 @@ def is_news(nflog: NotificationLog, group_key: str, ends_ns: int, now_ns: int) -
 def record_refusal(nflog: NotificationLog, group_key: str, ends_ns: int, now_ns: int) -> None:
     """Note that a rejected alert of a group fires until a time."""
     lasts_ns = min(ends_ns - now_ns, BELIEVED_NS)
-    REFUSALS.put(
-        nflog, standalone_key(REFUSALS.name, group_key, "memory"), RefusedAlerts(now_ns + lasts_ns), lasts_ns
-    )
+    REFUSALS.put(nflog, _key(group_key), RefusedAlerts(now_ns + lasts_ns), lasts_ns)
+
+
+def _key(group_key: str) -> Key:
+    return standalone_key(REFUSALS.name, group_key, "memory")

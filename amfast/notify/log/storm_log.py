@@ -1,4 +1,4 @@
-"""Tells peers, and the next process, when a channel last got the notice of a storm, and what that notice has said."""
+"""Replicates and persists when a channel's last storm notice was sent, and which alerts it named."""
 
 from collections.abc import Iterable
 from itertools import islice
@@ -18,14 +18,14 @@ _KEPT_NS: Final = 86_400 * NS
 _DIGEST_RANGE: Final = (1 << 35) - 31
 """A digest lies below this number. Stored facts rely on it."""
 _RESOLVED: Final = 3
-"""This is added to the digest of a resolved alert, to tell it from the firing one. Stored facts rely on it."""
+"""This is added to the digest of a resolved alert, to distinguish it from the firing one. Stored facts rely on it."""
 
 
 class LoggedNotice(Struct, frozen=True):
     """The last notice of one channel of a destination."""
 
     digests: frozenset[Unsigned]
-    """A :func:`news_digest` for each queued alert that this notice or an earlier one has named.
+    """A :func:`change_digest` for each queued alert that this notice or an earlier one has named.
 
     Alerts beyond ``ALERTS_MAX`` are not remembered as named, so each later notice names them again.
     """
@@ -34,10 +34,10 @@ class LoggedNotice(Struct, frozen=True):
 NOTICES: Final = Facts("notice", LoggedNotice)
 
 
-def news_digest(alert_hash: int, entry: EntryFields | None, is_resolved: bool) -> int:
-    """A number that stands, on all nodes, for the news that an alert fires or is resolved.
+def change_digest(alert_hash: int, entry: EntryFields | None, is_resolved: bool) -> int:
+    """A number that stands, on all nodes, for a queued alert's change to firing or resolved.
 
-    ``entry`` is the last message of the alert's group, so the same news counts anew after each of its messages.
+    ``entry`` is the last message of the alert's group, so the same change counts anew after each of its messages.
     """
     return (
         alert_hash + _RESOLVED * is_resolved + (0 if entry is None else entry.timestamp_ns)

@@ -12,7 +12,7 @@ from amfast._ext.codec.pb import EntryFields, decode_part, encode_part
 _TAG: Final = b"\xca\x3e"
 """This is the tag of field 1001 with a length."""
 DIGEST_HEAD: Final = b"\xd2\x3e\x11"
-"""The tag and the length of field 1002, which follows it and names the audience (``identities.py``)."""
+"""The tag and the length of field 1002, which follows it and has the identity digest (``identities.py``)."""
 _DATA_TAG: Final = b"\x12"
 """A Part has this tag before its data. Its codec writes and reads the length here, too."""
 _NAME_BYTES_MAX: Final = 255
@@ -27,7 +27,7 @@ class Writer(NamedTuple):
 
 
 def signature(name: str, at_ns: int | None = None) -> bytes:
-    """Return the field for an entry. ``at_ns`` is the true time, if the entry had to be stamped with a later one."""
+    """Return the field for an entry. ``at_ns`` is the true time, if the entry had to get a later timestamp."""
     text = name if at_ns is None else f"{name}\0{at_ns}"
     return _TAG + encode_part("", text.encode()).removeprefix(_DATA_TAG)
 
@@ -41,7 +41,7 @@ def writer_of(entry: EntryFields) -> Writer:
 def is_later(entry: EntryFields, other: EntryFields) -> bool:
     """Whether an entry replaces another.
 
-    Two nodes that replace the same entry of a fast clock choose the same stamp. Their true times decide then.
+    Two nodes that replace the same entry of a fast clock choose the same timestamp. Their true times decide then.
     If those are equal too, their names do, so that all nodes keep the same entry.
     """
     if entry.timestamp_ns == other.timestamp_ns and entry.unknown and other.unknown:

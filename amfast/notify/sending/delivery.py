@@ -222,7 +222,7 @@ class Delivery:
             context.nflog.keep(key, record, flush)
         if case.view.muted:
             removed = muted_to_remove(before) if context.removes_muted and due is None else NO_HASHES
-            keep_last_notified(context.nflog, case.key, case.view, at_once=bool(removed))
+            keep_last_notified(context.nflog, case.key, case.view, force=bool(removed))
             if removed:
                 context.nflog.amend(case.key, removed)
         if decision.why is Why.NOT_OVER and context.on_kept_open is not None:

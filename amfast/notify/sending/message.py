@@ -14,7 +14,7 @@ from amfast.notify.log.receiver_data import (
     LEFT_OUT,
     NO_RESOLUTIONS,
     NOTES,
-    UNHEARD,
+    UNANNOUNCED,
     WARNING,
     WARNING_CHARS_MAX,
     WAS_CUT,
@@ -37,10 +37,7 @@ _changeable_fields: Final = attrgetter(
     "must_be_noticed",
     "needs",
 )
-"""Returns the fields of a notification that a refresh may change, apart from the alerts and the time.
-
-A retry may reuse the rendered body only if all of these are unchanged.
-"""
+"""The fields that a refresh may change, beside alerts and time. A retry reuses the rendered body only if none has."""
 
 
 def build_notification(due: Due, external_url: str) -> Notification:
@@ -142,8 +139,8 @@ def texts_to_log(due: Due, record: Record, notification: Notification) -> Mappin
         texts = {**texts, NO_RESOLUTIONS: "1"}
     if case.missed:
         texts = {**texts, ENDED: "", **listed_text(case.missed, ENDED)}
-    if due.resolved and (unheard := frozenset(due.resolved) - record.notified_or_due):
-        texts = {**texts, UNHEARD: "", **listed_text(unheard, UNHEARD)}
+    if due.resolved and (unannounced := frozenset(due.resolved) - record.notified_or_due):
+        texts = {**texts, UNANNOUNCED: "", **listed_text(unannounced, UNANNOUNCED)}
     if notification.is_cut:
         texts = {**texts, WAS_CUT: "true"}
     if notification.trouble:

@@ -15,10 +15,7 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.queue.tickets import Ticket
 
 _ANSWER_S: Final = 10.0
-"""A service gets this long to answer a notice.
-
-The messages that the notice is to replace are held back meanwhile, so a longer time would delay them if it fails.
-"""
+"""The timeout of a notice. The messages that the notice is to replace are held back meanwhile."""
 
 
 async def attempt_notice(
@@ -28,7 +25,7 @@ async def attempt_notice(
     ticket: Ticket,
     notification: Notification,
 ) -> NotifyError | None:
-    """Make one attempt to send a notice, with a ticket that has its permit. Gives the error, or None on success.
+    """Make one attempt to send a notice, with a ticket that has its permit. Return the error, or None on success.
 
     The notification has the notice, and the alerts by which templates choose the channel.
     """

@@ -1,4 +1,4 @@
-"""Keeps track of a mail that some recipients have got, while the server refuses others.
+"""Keeps track of a mail that has reached some recipients, while the server rejects others.
 
 The notification log gets its entry only when all recipients have the mail. Until then the record notes who has it
 (:class:`amfast.notify.log.record.Partial`), so that no retry, later flush, peer or restart sends them a copy.
@@ -6,10 +6,10 @@ The notification log gets its entry only when all recipients have the mail. Unti
 Say a group is mailed to Ann and Bob, and Bob's mailbox is full:
 
 =====  ==============================================================================================================
-  0 s  Ann gets the mail. Bob is refused, and the retries go to Bob alone.
- 40 s  A second alert joins the group, and the retries contain it. Ann is still *left out*: had Bob not been refused,
-       she would hear of that alert only with the next flush, and his full mailbox must not flood her.
- 90 s  Bob's mailbox takes the mail with both alerts. The entry is about to say that all recipients have both, so one
+  0 s  Ann gets the mail. Bob is rejected, and the retries go to Bob alone.
+ 40 s  A second alert joins the group, and the retries contain it. Ann is still *left out*: had Bob not been rejected,
+       she would be notified of that alert only with the next flush, and his full mailbox must not flood her.
+ 90 s  Bob's mailbox accepts the mail with both alerts. The entry is about to say that all recipients have both, so one
        more attempt sends that mail to Ann.
 =====  ==============================================================================================================
 
@@ -32,7 +32,7 @@ _SAME_FLUSH_US: Final = 1_000_000
 """A mail that was sent up to this long before a flush began still counts as a mail of that flush.
 
 A peer may have flushed a moment earlier, or have another clock, and its recipients must not get two mails for one
-flush. With a higher value, a mail of the previous flush could make them wait one more ``group_interval`` for news.
+flush. A longer time could include the previous flush, and delay them by a ``group_interval``.
 """
 _NOBODY: Final[frozenset[str]] = frozenset()
 
@@ -52,13 +52,13 @@ class PartialMail:
         """The recipients whom the present attempt skips, as they got an earlier version of the mail in this flush."""
 
     def recall(self, earlier: Partial, view: View, notification: Notification) -> None:
-        """Before an attempt, skip the recipients of an ``earlier`` mail if the notification has no news for them."""
+        """Before an attempt, skip the recipients of an ``earlier`` mail if nothing is new for them."""
         clock = self._context.clock
         if covers(earlier, view, notification.alerts):
             notification.done.update(earlier.recipients)
         elif self._may_leave_out:
-            # The same alerts can become news between two retries, as when their acknowledgement ends. The recipients
-            # whom an earlier attempt has reached then no longer count as done.
+            # The same alerts can become due again between two retries, as when their acknowledgement ends. The
+            # recipients whom an earlier attempt has reached then no longer count as done.
             notification.done.difference_update(earlier.recipients)
         flushed_ago_us = clock.monotonic_us() - view.flush.began_us
         sent_ago_us = (clock.now_ns() - earlier.at_ns) // 1000
@@ -81,7 +81,7 @@ class PartialMail:
     def stop_leaving_out(self, notification: Notification) -> bool:
         """After a successful attempt, return whether one more is needed for the recipients who were left out.
 
-        The server refuses nobody any more, so from then on the attempts leave nobody out.
+        The server rejects nobody any more, so from then on the attempts leave nobody out.
         """
         if self._mailed <= notification.done:
             return False

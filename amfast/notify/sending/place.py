@@ -15,13 +15,13 @@ from amfast.notify.queue.urgency import NEW_AND_CRITICAL, queue_order
 from amfast.notify.sending.back_off import BackOff
 
 _HEAD_START_US: Final = 5_000_000
-"""A message that was already waiting before a restart or a reload lines up as if it had come this much earlier.
+"""A message that was already waiting before a restart or a reload is queued as if it had come this much earlier.
 
-A reload that changes the groups' keys has all groups notified again, and alerts that nobody has heard of must not wait
-behind those copies. A value of a minute or more would let such a message pass one of a better rank.
+A reload that changes the groups' keys has all groups notified again, and undelivered alerts must not wait
+behind those copies. A minute or more would let such a message pass one of a better rank.
 """
 _STARVED_US: Final = 600_000_000
-"""A message that is still throttled this long after its first 429 has failed, whatever else the service takes."""
+"""A message that is still throttled this long after its first 429 has failed, whatever else the service accepts."""
 
 
 class Place(Struct, eq=False):
@@ -32,7 +32,7 @@ class Place(Struct, eq=False):
     since_us: int
     """When the first flush began that had this message to send."""
     claim: QueueClaim = NO_CLAIM
-    """The message's position in line and its counts of failures, which each of its new tickets inherits."""
+    """The message's position in the queue and its counts of failures, which each of its new tickets inherits."""
     queue: DestinationQueue | None = None
     """The queue in which the message has last waited or made an attempt."""
     spent_us: int = 0
@@ -49,7 +49,7 @@ class Place(Struct, eq=False):
     throttled_us: int = 0
     """When the service first throttled the message; 0 if never."""
     is_starved: bool = False
-    """Whether the service has kept throttling it for so long that this is a failure."""
+    """Whether the service has throttled the message for ``_STARVED_US``."""
 
     def next_ticket(
         self, due: Due, rank: int, pace: Pace, back_off: BackOff, began_us: int, reader: bytes
@@ -84,17 +84,13 @@ class Place(Struct, eq=False):
         self.claim = replace(self.claim, throttled_attempts=self.claim.throttled_attempts + 1)
 
     def on_new_alert(self, now_us: int) -> None:
-        """Note that a new firing alert has joined the message.
-
-        The new alert must not be delayed for what has happened to the older ones. So the count of 429s is reset.
-        """
+        """Note that a new firing alert has joined, and reset the count of 429s, which must not delay that alert."""
         self.claim = replace(self.claim, new_alert_us=now_us, throttled_attempts=0)
 
 
 def claim_of_notice(queued_us: int, *, is_reply: bool = False) -> QueueClaim:
-    """The place of a notice in line, which is that of a message of rank 1 that has waited for a day.
+    """The place of a notice: that of a message of rank 1 that has waited for a day.
 
-    That puts it behind new critical alerts and critical alerts whose acknowledgement has ended, and before other
-    messages.
+    Only new critical alerts, and critical alerts whose acknowledgement has ended, go before it.
     """
     return QueueClaim(queued_us - 86_400_000_000, NEW_AND_CRITICAL + 1, queued_us, is_reply=is_reply)

@@ -2,8 +2,8 @@
 
 A reply about a critical alert waits in the queue of its destination, because even in a storm the channel needs to know
 who is handling the alert. Only new critical alerts, and critical ones whose acknowledgement has ended, go before the
-reply. Any other reply must not delay a notification, so it does not join the queue's line. It checks every second
-whether the line is empty and the rate has permits to spare.
+reply. Any other reply must not delay a notification, so it is not queued, but polls every second until the queue is
+empty and the rate has permits to spare.
 """
 
 import asyncio
@@ -27,10 +27,7 @@ from amfast.notify.sending.place import claim_of_notice
 GIVEN_UP_US: Final = 60_000_000
 """A reply is given up this long after the event that it reports, because by then the channel has moved on."""
 CRITICAL_GIVEN_UP_US: Final = 900_000_000
-"""A reply about a critical alert is given up this long after the event that it reports.
-
-The reply may have to wait for a rate, so this time covers three periods of the slowest built-in rate.
-"""
+"""The same limit for a reply about a critical alert, which covers three periods of the slowest built-in rate."""
 _POLL_S: Final = 1.0
 _RETRY_S: Final = 10.0
 """A reply whose attempt has failed is tried again after this time, unless the service names another."""
@@ -89,7 +86,7 @@ def _joined(replies: Sequence[Reply]) -> Notification:
 async def _keep_trying(unsent: list[Reply], since_us: int) -> str:
     """Try to send the first of some replies until its time limit, and remove from the list those that have arrived.
 
-    Gives why the first was not delivered, or an empty string if it was.
+    Return why the first was not delivered, or an empty string if it was.
     """
     reply = unsent[0]
     delivery, notification = reply.delivery, reply.notification
@@ -98,7 +95,7 @@ async def _keep_trying(unsent: list[Reply], since_us: int) -> str:
     if not isinstance(destination, Destination):
         destination = destination(notification)
     until_us = since_us + (CRITICAL_GIVEN_UP_US if reply.is_critical else GIVEN_UP_US)
-    trouble = "the channel has had no room for it"
+    trouble = "the channel has had no capacity for it"
     while (left_s := (until_us - context.clock.monotonic_us()) / 1e6) > 0:
         wait_s = _POLL_S
         if reply.is_critical:
@@ -116,7 +113,7 @@ async def _keep_trying(unsent: list[Reply], since_us: int) -> str:
             if error.may_have_arrived or not error.retry:
                 break
             if error.is_too_many and reply.is_critical and destination.pace.has_pauses:
-                # The queue pauses after this 429, so the reply rejoins the line at once. If it slept instead, other
+                # The queue pauses after this 429, so the reply is requeued at once. If it slept instead, other
                 # messages would take the permits at the end of the pause.
                 continue
             wait_s = error.after_s or _RETRY_S
@@ -125,7 +122,7 @@ async def _keep_trying(unsent: list[Reply], since_us: int) -> str:
 
 
 async def _wait_in_queue(outbox: Outbox, destination: Destination, since_us: int, seconds: float) -> Ticket:
-    """Wait for a permit for at most some seconds. The ticket has a ``began_us`` if it has got one."""
+    """Wait for a permit for at most some seconds. The ticket has a ``began_us`` if it was granted one."""
     claim = claim_of_notice(since_us, is_reply=True)
     ticket = Ticket(destination.pace._replace(lends_reserve=False), claim=claim)
     queue = outbox.queues.of(destination)

@@ -1,13 +1,13 @@
-"""Decides when a channel gets the notice of a storm, and which messages that notice replaces.
+"""Decides when a channel gets a storm notice, and which messages that notice replaces.
 
-Each channel for which messages wait has a watcher. If more messages wait than one period of the rate takes, and they
-have news that no notice of any node has told (``log/storm_log.py``), the watcher asks the queue for a permit. With the
-permit it finds out how the channel's alerts stand (``storm_draft.py``), and sends the notice.
+Each channel for which messages wait has a watcher. If more messages wait than fit into one period of the rate, and they
+have alerts that no notice of any node has named (``log/storm_log.py``), the watcher asks the queue for a permit. With
+the permit the watcher counts the channel's alerts (``storm_draft.py``), and sends the notice.
 
 A notice replaces the messages whose alerts are long over (``decision/storms.py``), but only those that would not fit
-into the next period. Say a Teams workflow takes 25 messages in five minutes. 5 messages about firing alerts wait, and
+into the next period. Say a Teams workflow accepts 25 messages in five minutes. 5 messages about firing alerts wait, and
 100 about alerts that are long over. The oldest 20 of the 100 fit, and the notice replaces the other 80. These 80 are
-*set aside*: they take no permit while the notice is on its way. If the notice fails, they are sent after all. This
+*set aside*: they take no permit while the notice is in flight. If the notice fails, they are sent after all. This
 count ignores the permits reserved for more urgent messages, so some of the 20 may have to wait for a later period.
 """
 
@@ -28,7 +28,7 @@ from amfast.notify.log import storm_log
 from amfast.notify.log.facts import Fact
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.log.storm_log import news_digest
+from amfast.notify.log.storm_log import change_digest
 from amfast.notify.queue.destination_queue import DestinationQueue
 from amfast.notify.queue.queues import DAY_US
 from amfast.notify.queue.rate_period import RESERVED_PART, capacity_beside
@@ -36,32 +36,29 @@ from amfast.notify.queue.tickets import Ticket
 from amfast.notify.queue.urgency import Topic, topic_of
 from amfast.notify.sending.outbox import Outbox
 from amfast.notify.sending.place import claim_of_notice
-from amfast.notify.sending.storm_draft import ChannelGroups, NoticeDraft, waiting_news
+from amfast.notify.sending.storm_draft import ChannelGroups, NoticeDraft, queued_changes
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.rounds import UNTIL_WOKEN, Rounds
 from amfast.runtime.slices import STEP_ITEMS, in_steps
 from amfast.runtime.tasks import Tasks
 
 _ROUND_S: Final = 0.4
-"""A watcher checks whether a notice is needed this long after a message has joined the line.
+"""A watcher checks whether a notice is needed this long after a message is queued.
 
-By then a storm's critical alerts have got their permits. The time is less than ``STORM_SHOWS_US``, after which lesser
+By then a storm's critical alerts have their permits. The time is less than ``STORM_SHOWS_US``, after which less urgent
 messages may take the permit that the notice needs.
 """
 _ROUND_PER_MESSAGE_S: Final = 0.002
-"""A watcher pauses this long per waiting message between two checks, so that checking a long line cannot occupy the
-node.
-"""
+"""The pause between two checks, per waiting message, so that checking a long queue cannot occupy the node."""
 _POLL_S: Final = 5.0
-"""A watcher polls this often for changes that nothing wakes it for: waiting alerts may have been resolved for long
-enough to be replaced by a notice, or the peer that was to send the notice may have died.
+"""How often a watcher polls for alerts that have become old enough to replace, and for the death of the sending peer.
 """
 _OVERDUE_US: Final = 10_000_000
-"""A message that has waited for one period of the rate plus this time causes a notice, even if the line is short."""
+"""A message that has waited for one period of the rate plus this time causes a notice, even if the queue is short."""
 _CALM_US: Final = 300_000
-"""A storm is taken to have arrived in full once no further message has joined the line for this long."""
+"""A storm is taken to have arrived in full once no further message was queued for this long."""
 _GATHERING_US: Final = 2_000_000
-"""A notice that has its permit waits for further messages of the storm, so as to cover them, but at most this long."""
+"""A notice that has its permit waits for further messages of the storm, to cover them, at most this long."""
 _PERIOD_MIN_S: Final = 30.0
 """A channel gets at most one notice in this time, however short the period of its rate is."""
 _THROTTLED_PERIOD_S: Final = 60.0
@@ -75,9 +72,9 @@ _AFTER_PAUSE_US: Final = 1_000_000
 _RETRY_S: Final = 10.0
 """A failed notice that has surely not arrived is retried after 10 s, then 20 s, 30 s, up to one period of the rate."""
 _SAME_WAIT_US: Final = 300_000_000
-"""If a message begins to wait more than this long after the last notice, its alerts count as not yet named.
+"""If a message begins to wait more than this long after the last notice, its alerts count as unnamed.
 
-An alert may wait a second time, as when a silence ends, and the old notice says nothing about that new wait.
+An alert may wait a second time, as when a silence ends, and the old notice says nothing about the new wait.
 """
 
 
@@ -106,7 +103,7 @@ class Storms(Struct):
     outbox: Outbox
     external_url: str
     groups: ChannelGroups | None = None
-    """Finds the alerts of a channel. This is None in a dry run, which therefore sends no notices."""
+    """Finds the alerts of a channel; None in a dry run, which therefore sends no notices."""
     _watchers: dict[bytes, StormWatcher] = field(default_factory=dict)
     _swept_from: int = STEP_ITEMS
 
@@ -142,29 +139,22 @@ class StormWatcher:
         self._to_replace: set[Key] = set()
         """While a notice is drafted and sent, the keys of the messages that it is going to replace."""
         self._set_aside: dict[WatchedMessage, None] = {}
-        """The messages that stay out of the queue's line because the notice is going to replace them.
+        """The messages that stay out of the queue because the notice is going to replace them.
 
-        A message in ``_to_replace`` is not taken out of the line at once. It is added here when its turn comes.
+        A queued message in ``_to_replace`` moves here only when it reaches the head of the queue.
         """
         self._calm_us = 0
-        """Until this time the watcher expects more messages to join the line.
-
-        The time is put off when a message joins, and when one leaves only to come back with its group's next flush.
+        """Until when the watcher expects more messages: new ones, or those that return with their group's next flush.
         """
         self._end: Timer | None = None
         self._is_sending = False
         self._entry: Fact[storm_log.LoggedNotice] | None = None
-        """The notification log's entry for the last notice that any node has sent to this channel.
-
-        Two fields are read from it: ``_notified``, the hashes of the alerts that notices have named
-        (:func:`news_digest`), and ``_noticed_us``, when the notice was sent.
+        """The last notice that any node has sent to this channel. ``_notified`` and ``_noticed_us`` are read from it.
         """
         self._notified: frozenset[int] = frozenset()
         self._noticed_us = 0
-        self._untellable: set[int] = set()
-        """The hashes (:func:`news_digest`) of the waiting alerts that the last draft of a notice could not name, as
-        when the channel's template withholds names. Those alerts do not cause another notice.
-        """
+        self._unnameable: set[int] = set()
+        """The digests of the waiting alerts that the last draft could not name. They cause no further notice."""
         self._needed_us = 0
         """Since when the channel needs a notice; 0 if it needs none."""
         self._retry_us = 0
@@ -181,10 +171,7 @@ class StormWatcher:
     # What the messages call
 
     def enter(self, message: WatchedMessage, destination: Destination) -> int:
-        """Watch a message that is about to join the queue's line, and return the earliest time at which it may join.
-
-        That is 0, for at once. But if a notice is going to replace the message, it is a day from now.
-        """
+        """Watch a message, and return when it may be queued: 0 for now, or in a day if a notice will replace it."""
         self._destination = destination  # A reload may have changed the pace.
         now_us = self._clock.monotonic_us()
         if message not in self._messages:
@@ -208,22 +195,21 @@ class StormWatcher:
         self._end_if_empty()
 
     def replaces(self, message: WatchedMessage) -> bool:
-        """Whether a notice on its way is going to replace a message, which therefore must not use a permit."""
+        """Whether a notice in flight is going to replace a message, which therefore must not use a permit."""
         return message.due.key in self._to_replace and self._is_long_over(message.due)
 
     def _stagger_us(self) -> int:
-        """How long a message may be missing from the line while the next flush of its group takes it over.
+        """How long a message may be missing from the queue until its group's next flush returns it.
 
-        The old flush ends at once, but on any node except the first the new one begins late, by ``STAGGER`` times the
-        node's peer wait. A watcher allows for that gap, or it would take the storm to be over.
+        On any node but the first, that flush begins late, by ``STAGGER`` times the peer wait. Without this allowance,
+        the watcher would take the storm to be over.
         """
         return int(STAGGER * self._outbox.queues.traffic.peer_wait_s() * 1e6)
 
     def _end_if_empty(self) -> None:
         """End the watcher's task if no message waits.
 
-        Messages leave for a moment when their group flushes again. The end is put off until they can be back
-        (``_calm_us``), or a notice that waits for a permit would lose its place in the queue's line.
+        The task stays until ``_calm_us``, as messages may return, and a queued notice would lose its place.
         """
         if self._messages or self._is_sending or self._task is None:
             return
@@ -236,7 +222,7 @@ class StormWatcher:
         self._task.cancel()
         self._task = None
         self._rounds = Rounds(self._clock, _ROUND_S)
-        self._untellable = set()
+        self._unnameable = set()
         self._note_need(0)
 
     # Whether a notice is needed
@@ -251,7 +237,7 @@ class StormWatcher:
                 wait_s -= least_s
 
     async def _round(self) -> float:
-        """Send a notice if one is due. Gives the seconds until the next check, which a new message brings forward."""
+        """Send a notice if one is due. Return the seconds until the next check, which a new message cuts short."""
         self._read_log()
         rate = self._notice_rate()
         is_needed = rate is not None and (
@@ -277,21 +263,19 @@ class StormWatcher:
         try:
             await self._notify(rate)
         except Exception:
-            # A bug in sending counts as a failed notice. Otherwise the watcher would retry at once, and use up the
-            # permits.
+            # A bug counts as a failed notice, or immediate retries would use up the permits.
             self._on_failure(NotifyError("a defect", retry=False), rate)
             raise
         return 0
 
     def _note_need(self, since_us: int, next_us: int = 0) -> None:
-        """Tell the queue to keep a permit free for a notice that may leave at ``next_us``.
+        """Have the queue keep a permit free for a notice that may leave at ``next_us``.
 
         ``since_us`` is since when the channel needs that notice. If it is 0, none is needed and the permit is released.
         """
         if since_us:
             # The last notice got its permit up to ``_GATHERING_US`` before it was sent, so the rate may free that
-            # permit this much before ``next_us``. The queue keeps it from that earlier time, or a message would take
-            # it.
+            # permit this much earlier. The queue keeps the permit from then, or a message would take it.
             self._queue.notices_due_us[self._channel] = next_us - _GATHERING_US
         elif self._needed_us:
             self._queue.notices_due_us.pop(self._channel, None)
@@ -336,12 +320,9 @@ class StormWatcher:
         return [each for each in self._messages if each.awaits_permit or each.due.key in self._to_replace]
 
     def _needing_notice(self, rate: Rate) -> Generator[None, None, bool]:
-        """Whether waiting messages have alerts that no notice has named, and the line is long or one is overdue.
-
-        This yields after each message, so that other tasks can run.
-        """
+        """Whether waiting messages have alerts that no notice has named, and the queue is long or one is overdue."""
         waiting = 0
-        has_news = is_overdue = False
+        has_unnamed = is_overdue = False
         now_us = self._clock.monotonic_us()
         overdue_us = now_us - int(rate.per_s * 1e6) - _OVERDUE_US
         reserves = 0.0
@@ -351,10 +332,10 @@ class StormWatcher:
             waiting += not message.ticket.spent_us
             if (place := self._outbox.places.get(due.key)) is not None:
                 place.paced_us = place.paced_us or now_us
-            if any(self._is_unnamed(due, *news) for news in self._tellable(due)):
-                has_news = True
-                # More urgent messages may keep passing this one, so a long wait needs a notice even in a short line. If
-                # a 429 has paused the queue, the wait counts from the end of that pause.
+            if any(self._is_unnamed(due, *change) for change in self._nameable(due)):
+                has_unnamed = True
+                # More urgent messages may keep passing this one, so a long wait needs a notice even in a short queue.
+                # If a 429 has paused the queue, the wait counts from the end of that pause.
                 is_overdue |= (
                     place is not None and max(place.paced_us, self._queue.paused_until_us) < overdue_us
                 )
@@ -364,21 +345,20 @@ class StormWatcher:
         if waiting > 1:
             # The messages for other channels of the destination take permits too.
             waiting += max(len(self._queue.tickets) - len(self._messages), 0)
-        # Once a notice is needed, ``is_long`` stays true until the notice is sent, even if the line shrinks meanwhile.
+        # Once a notice is needed, ``is_long`` stays true until the notice is sent, even if the queue shrinks meanwhile.
         # Otherwise the last messages could wait for another period of the rate with no notice naming their alerts.
         is_long = waiting > permits or is_overdue or self._needed_us > 0
         # If only one message waits for this channel while other channels compete for permits, no notice is sent: the
         # message itself could go with the notice's permit.
         is_alone = len(self._messages) <= 1 < len(self._queue.tickets)
-        return has_news and is_long and not is_alone
+        return has_unnamed and is_long and not is_alone
 
-    def _tellable(self, due: Due) -> list[tuple[int, bool]]:
-        """The hashes of the alerts for which a message is sent, each with whether it is resolved.
-
-        Alerts that the last draft of a notice could not name are left out.
-        """
-        news = waiting_news(due).items()
-        return [each for each in news if news_digest(each[0], due.entry, each[1]) not in self._untellable]
+    def _nameable(self, due: Due) -> list[tuple[int, bool]]:
+        """The result of :func:`queued_changes`, without the alerts that the last draft could not name."""
+        changes = queued_changes(due).items()
+        return [
+            each for each in changes if change_digest(each[0], due.entry, each[1]) not in self._unnameable
+        ]
 
     def _is_unnamed(self, due: Due, alert_hash: int, is_resolved: bool) -> bool:
         """Whether a notice has yet to name an alert of a waiting message.
@@ -389,7 +369,7 @@ class StormWatcher:
         if place is not None and place.since_us > self._noticed_us + _SAME_WAIT_US:
             return True
         return self._notified.isdisjoint(
-            news_digest(alert_hash, due.entry, state) for state in {False, is_resolved}
+            change_digest(alert_hash, due.entry, state) for state in {False, is_resolved}
         )
 
     # Which messages it replaces
@@ -398,15 +378,11 @@ class StormWatcher:
         return is_long_over(due, self._clock.now_ns()) and topic_of(due)[0] is Topic.MISSED
 
     async def _replaceable(self, rate: Rate) -> set[Key]:
-        """The keys of the waiting messages that a notice may replace.
-
-        Those messages have only alerts that ended long ago without being notified, and would not fit into the next
-        period of the rate.
-        """
+        """The keys of the messages whose alerts ended unnotified long ago, and that do not fit into the next period."""
         over = []
         for message in self._waiting_for_rate():
             if message.due.missed and message in self._messages:
-                if self._is_long_over(message.due) and self._tellable(message.due):
+                if self._is_long_over(message.due) and self._nameable(message.due):
                     over.append(message)
                 await self._clock.pause()
         # The notice takes a permit itself, so it would gain nothing by replacing a single message.
@@ -417,7 +393,7 @@ class StormWatcher:
         return {message.due.key for message in over[fitting:]}
 
     def _replace_only(self, keys: set[Key]) -> None:
-        """Note which messages the notice is going to replace. Any others that were set aside for it rejoin the line."""
+        """Note which messages the notice is going to replace. Any others that were set aside for it are requeued."""
         self._to_replace = keys
         for message in [message for message in self._set_aside if message.due.key not in keys]:
             message.refresh_in_place()
@@ -425,11 +401,11 @@ class StormWatcher:
     # Sending it
 
     async def _notify(self, rate: Rate) -> None:
-        """Wait for a permit, and send the notice, unless a peer has sent one meanwhile or it would tell nothing new."""
+        """Wait for a permit, and send the notice, unless a peer has sent one meanwhile or it would say nothing new."""
         clock, destination, entry = self._clock, self._destination, self._entry
         # The ticket is dated back by ``_ROUND_S``, to about when the messages came. Where a service lends its reserve,
         # a ticket may borrow only once it is ``STORM_SHOWS_US`` old. A ticket dated now would wait for that at the head
-        # of the line, and delay the older messages behind it.
+        # of the queue, and delay the older messages behind it.
         ticket = Ticket(destination.pace, claim=claim_of_notice(clock.monotonic_us() - int(_ROUND_S * 1e6)))
         not_before_us = 0
         if self._queue.has_urgent and (self._queue.rates(destination.pace) or destination.shared):
@@ -464,7 +440,7 @@ class StormWatcher:
     async def _draft(self, began_us: int, rate: Rate) -> NoticeDraft | None:
         """Wait briefly for further messages of the storm, and then work out what the notice says.
 
-        Gives None if the notice would neither tell anything new nor replace a message, or if the configuration was
+        Return None if the notice would neither name a further alert nor replace a message, or if the configuration was
         reloaded meanwhile.
         """
         await self._clock.queue_up()
@@ -478,15 +454,15 @@ class StormWatcher:
         if self._groups is None or not await self._groups.visit(self._channel, waiting, draft.add):
             return None
         await draft.finish()
-        self._untellable = draft.untellable
+        self._unnameable = draft.unnameable
         self._replace_only({due.key for due in draft.replaced()})
-        if not draft.has_news and draft.has_withheld_names:
+        if not draft.has_unnamed and draft.has_withheld_names:
             # Each further alert of a spreading storm would otherwise have all groups read again, for nothing.
             self._retry_us = self._clock.monotonic_us() + int(rate.per_s * 1e6)
-        return draft if draft.has_news else None
+        return draft if draft.has_unnamed else None
 
     async def _send(self, ticket: Ticket, draft: NoticeDraft, rate: Rate) -> None:
-        # Templates choose the notice's channel and sender from the alerts of one message. A message that is out of line
+        # Templates choose the notice's channel and sender from the alerts of one message. A message that is not queued
         # may be about to change its channel, and a resolution may have a sender such as "RESOLVED".
         sender = min(
             self._messages,

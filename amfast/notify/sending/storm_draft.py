@@ -1,4 +1,4 @@
-"""Decides what the notice of a storm says, from all groups that notify its channel.
+"""Decides what a storm notice says, from all groups that notify its channel.
 
 The counts of a name cover all its alerts in the channel. Counting only those that wait would call ``DatabaseDown``
 resolved when db1 recovers, although db2 is still down and was announced an hour ago.
@@ -16,24 +16,21 @@ from msgspec import Struct, field
 from amfast.model.notice import Notice
 from amfast.notify.decision.case import Due
 from amfast.notify.log.log_keys import Key
-from amfast.notify.log.storm_log import news_digest
+from amfast.notify.log.storm_log import change_digest
 from amfast.notify.sending import storm_text
 from amfast.notify.sending.storm_text import NameState
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import batches
 
-_RENDERED_WITH_NEWS_MAX: Final = 5000
-"""The most groups with alerts that no notice has named whose messages a draft renders.
+_RENDERED_UNNAMED_MAX: Final = 5000
+"""The most groups with unnamed alerts that a draft renders, to learn which alert names the template shows.
 
-A draft renders messages to learn which alert names the channel's template shows. The limit bounds that work, and the
-names of so many groups would already fill the largest notice.
+The names of this many groups would already fill the largest notice.
 """
 _RENDERED_OTHERS_MAX: Final = 500
 """The most groups whose messages a draft renders although they have nothing new for the notice to name."""
 _RENDERED_PER_NAME_MAX: Final = 100
-"""If this many rendered messages do not show an alert's name or severity, the template is taken to withhold it.
-Otherwise a storm of alerts with one name would have all its messages rendered.
-"""
+"""If this many rendered messages do not show an alert's name or severity, the template is taken to withhold it."""
 
 
 class ChannelAlert(NamedTuple):
@@ -44,10 +41,9 @@ class ChannelAlert(NamedTuple):
     severity: str
     is_resolved: bool
     is_listed: bool
-    """Whether this alert is a reason to list its name in the notice.
+    """Whether the alert lists its name in the notice: it is unmuted, and was sent to the channel or is queued.
 
-    It is if the alert is not muted, and a message about it was sent to the channel or is waiting. Any other alert is
-    only counted, and only if another alert puts its name on the list.
+    Any other alert is only counted, under a name that another alert has listed.
     """
 
 
@@ -58,7 +54,7 @@ class ChannelGroup(NamedTuple):
     receiver: str
     alerts: Iterator[ChannelAlert]
     unsent: Iterator[ChannelAlert]
-    """The alerts that fire, but that the channel has not got and does not get now, such as inhibited ones."""
+    """The firing alerts that are neither sent to the channel nor queued for it, such as inhibited ones."""
     shown_texts: Callable[[], Awaitable[tuple[str, str]]]
     """Renders what the channel would read in the group's own message, and the template's fixed text without alerts.
 
@@ -75,31 +71,27 @@ class ChannelGroups(Protocol):
 
 
 class _NameTally(Struct):
-    """The alerts of one name and severity.
-
-    They are kept as sets of hashes, so that an alert counts only once if two receivers send it to the same channel.
-    """
+    """The alerts of one name and severity, as sets of hashes, since two receivers may send an alert to one channel."""
 
     firing: set[int] = field(default_factory=set)
     resolved: set[int] = field(default_factory=set)
     unsent: set[int] = field(default_factory=set)
     """See :attr:`ChannelGroup.unsent`. They count only beside resolved alerts, which would else read as all clear."""
     digests: list[int] = field(default_factory=list)
-    """A hash (:func:`news_digest`) for each of these alerts that a waiting message is to report as firing or resolved.
-    """
+    """A :func:`change_digest` for each of these alerts that a waiting message reports."""
     rendered: int = 0
     shows_severity: bool = False
 
 
-def waiting_news(due: Due) -> dict[int, bool]:
+def queued_changes(due: Due) -> dict[int, bool]:
     """The hashes of the alerts for which a message is sent, each with whether it is resolved.
 
     The result is empty for a message that only repeats an earlier one after ``repeat_interval``.
     """
-    news = dict.fromkeys(due.newly_firing() | due.reminders, False) | dict.fromkeys(due.missed, True)
+    changes = dict.fromkeys(due.newly_firing() | due.reminders, False) | dict.fromkeys(due.missed, True)
     if resolved := due.sent_alerts.resolved:
-        news |= dict.fromkeys(due.case.record.notified.intersection(resolved), True)
-    return news
+        changes |= dict.fromkeys(due.case.record.notified.intersection(resolved), True)
+    return changes
 
 
 class NoticeDraft:
@@ -127,11 +119,11 @@ class NoticeDraft:
         self._clock = clock
         self._tallies: dict[tuple[str, str], _NameTally] = defaultdict(_NameTally)
         self._listed_names: set[str] = set()
-        self._with_news: set[str] = set()
+        self._unnamed: set[str] = set()
         self._shown: set[str] = set()
         """The names that a message of the channel would show."""
         self._messages = 0
-        self._renderings_left = {True: _RENDERED_WITH_NEWS_MAX, False: _RENDERED_OTHERS_MAX}
+        self._renderings_left = {True: _RENDERED_UNNAMED_MAX, False: _RENDERED_OTHERS_MAX}
         self._receivers: set[str] = set()
         self._linked_receivers: set[str] = set()
         """The receivers whose own messages have the link to their alerts in the web UI."""
@@ -140,26 +132,24 @@ class NoticeDraft:
         """The alerts that the notice counts, by name and severity. The severity is empty if the template hides it."""
         self._lines: list[storm_text.LineOfNames] = []
         self._notified_before: list[int] = []
-        self.untellable: set[int] = set()
-        """The hashes (:func:`news_digest`) of the waiting alerts that the notice does not report, because the channel's
-        template withholds their name or they have changed since their message was due.
-        """
+        self.unnameable: set[int] = set()
+        """The digests of the waiting alerts that the notice omits, as their name is withheld or they have changed."""
 
     @property
-    def has_news(self) -> bool:
-        """Whether a notice would tell the channel anything beyond the number of messages that wait."""
-        return not self._with_news.isdisjoint(self._shown & self._listed_names)
+    def has_unnamed(self) -> bool:
+        """Whether the notice would name an alert that no notice has named, or replace a message."""
+        return not self._unnamed.isdisjoint(self._shown & self._listed_names)
 
     @property
     def has_withheld_names(self) -> bool:
-        return not self._with_news <= self._shown
+        return not self._unnamed <= self._shown
 
     async def add(self, group: ChannelGroup) -> None:
         """Count the alerts of a group, and render its message if that may show a further name or severity."""
         due = self._waiting.get(group.key)
-        news = {} if due is None else waiting_news(due)
+        changes = {} if due is None else queued_changes(due)
         present: set[tuple[str, str]] = set()
-        has_news = is_listed = False
+        has_unnamed = is_listed = False
         for alerts in batches(group.alerts):
             for alert in alerts:
                 present.add((alert.name, alert.severity))
@@ -169,15 +159,15 @@ class NoticeDraft:
                     continue
                 is_listed = True
                 self._listed_names.add(alert.name)
-                if due is not None and alert.alert_hash in news:
+                if due is not None and alert.alert_hash in changes:
                     place = self._places[group.key]
                     self._first_places[alert.name] = min(place, self._first_places.get(alert.name, place))
-                    tally.digests.append(news_digest(alert.alert_hash, due.entry, alert.is_resolved))
+                    tally.digests.append(change_digest(alert.alert_hash, due.entry, alert.is_resolved))
                     if group.key in self._to_replace or self._is_unnamed(
                         due, alert.alert_hash, alert.is_resolved
                     ):
-                        has_news = True
-                        self._with_news.add(alert.name)
+                        has_unnamed = True
+                        self._unnamed.add(alert.name)
             await self._clock.pause()
         unsent = await self._add_unsent(group)
         present = present or unsent
@@ -186,12 +176,12 @@ class NoticeDraft:
             self._receivers.add(group.receiver)
             self._messages += due is not None
         needs_rendering = is_first_of_receiver or any(map(self._needs_rendering, present))
-        if needs_rendering and self._renderings_left[has_news]:
-            self._renderings_left[has_news] -= 1
+        if needs_rendering and self._renderings_left[has_unnamed]:
+            self._renderings_left[has_unnamed] -= 1
             await self._read_message(*await group.shown_texts(), present, group.receiver)
 
     async def _add_unsent(self, group: ChannelGroup) -> set[tuple[str, str]]:
-        """Note the ``unsent`` alerts of a group, and give their names and severities."""
+        """Note the ``unsent`` alerts of a group, and return their names and severities."""
         present = set()
         for alerts in batches(group.unsent):
             for alert in alerts:
@@ -253,7 +243,7 @@ class NoticeDraft:
                     name,
                     firing=sum(len(tally.firing) for tally in tallies),
                     resolved=sum(len(tally.resolved - tally.firing) for tally in tallies),
-                    is_news=name in self._with_news,
+                    is_unnamed=name in self._unnamed,
                     place=self._first_places.get(name, 0),
                 )
                 for (name, severity), tallies in self._listed.items()
@@ -261,28 +251,22 @@ class NoticeDraft:
         )
         listed = self._digests()
         for due in self._waiting.values():
-            for alert_hash, is_resolved in waiting_news(due).items():
-                digest = news_digest(alert_hash, due.entry, is_resolved)
+            for alert_hash, is_resolved in queued_changes(due).items():
+                digest = change_digest(alert_hash, due.entry, is_resolved)
                 if digest not in listed:
-                    self.untellable.add(digest)
+                    self.unnameable.add(digest)
                 if not self._is_unnamed(due, alert_hash, is_resolved):
                     self._notified_before.append(digest)
             await self._clock.pause()
 
     def _digests(self, lines: int | None = None) -> set[int]:
-        """The hashes (:func:`news_digest`) of the waiting alerts that the notice reports.
-
-        With ``lines``, only so many text lines from the top of the notice are considered.
-        """
+        """The digests of the waiting alerts that the notice reports; with ``lines``, only in its first text lines."""
         states = (state for line in self._lines[:lines] for state in line.names)
         tallies = (tally for state in states for tally in self._listed[state.name, state.severity])
         return {digest for tally in tallies for digest in tally.digests}
 
     def notified(self, lines: int) -> list[int]:
-        """The hashes (:func:`news_digest`) of the waiting alerts that the channel has been told of.
-
-        An earlier notice has named those alerts, or the first ``lines`` text lines of this one do.
-        """
+        """The digests of the waiting alerts that an earlier notice or the first ``lines`` of this one have named."""
         return [*self._digests(lines), *self._notified_before]
 
     def replaced(self, lines: int | None = None) -> list[Due]:
@@ -295,7 +279,7 @@ class NoticeDraft:
             due
             for key, due in self._waiting.items()
             if key in self._to_replace
-            and digests.issuperset(news_digest(ended, due.entry, is_resolved=True) for ended in due.missed)
+            and digests.issuperset(change_digest(ended, due.entry, is_resolved=True) for ended in due.missed)
         ]
 
     def notice(self) -> Notice:

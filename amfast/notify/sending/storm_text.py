@@ -1,4 +1,4 @@
-"""Words the notice of a storm: how many messages wait, and how many alerts of each name fire or are resolved.
+"""Formats a storm notice: how many messages wait, and how many alerts of each name fire or are resolved.
 
 ::
 
@@ -6,8 +6,8 @@
     critical: DatabaseDown 1 firing, 1 resolved
     warning: KubePodCrashLooping 28 firing; CPUThrottlingHigh 26 resolved
 
-A long notice is packed, because each name that does not fit has to wait for the next period: the names that the channel
-has not heard come first, and equal counts are written once, as in ``warning: DiskFull, NodeDown 1 firing each``.
+A long notice is packed, because each name that does not fit has to wait for the next period: new names come first, and
+equal counts are written once, as in ``warning: DiskFull, NodeDown 1 firing each``.
 """
 
 from collections.abc import Collection, Iterator, Sequence
@@ -21,10 +21,7 @@ from amfast.model.notification import receiver_seen
 from amfast.model.severity import rank_of
 
 _PACKED_FROM_BYTES: Final = 1500
-"""From this size on, a notice is packed to fit more names into one chat message.
-
-New names then come first, and equal counts are written once. A smaller notice fits into a message of any chat.
-"""
+"""From this size on, a notice is packed. A smaller one fits into a message of any chat."""
 _LINE_CHARS: Final = LINE_CHARS - 40
 """The names and counts of a text line have at most this many characters, so that no chat cuts it with its severity.
 
@@ -37,16 +34,16 @@ _RECEIVERS_MAX: Final = 5
 
 
 class NameState(NamedTuple):
-    """How the alerts of one name and severity stand in a channel."""
+    """The counts of one alert name and severity in a channel."""
 
     severity: str
     name: str
     firing: int
     resolved: int
-    is_news: bool = False
+    is_unnamed: bool = False
     """Whether a message waits for one of these alerts, and no earlier notice has said what that message will say."""
     place: int = 0
-    """How many messages stand in line before the first one for this name."""
+    """How many messages are queued before the first one for this name."""
 
     @property
     def counts(self) -> str:
@@ -80,7 +77,7 @@ def lines_of(states: Collection[NameState]) -> list[LineOfNames]:
     is_packed = size >= _PACKED_FROM_BYTES
 
     def heading(state: NameState) -> tuple[bool, int, str]:
-        return is_packed and not state.is_news, -rank_of(state.severity), state.severity
+        return is_packed and not state.is_unnamed, -rank_of(state.severity), state.severity
 
     def order(state: NameState) -> tuple[object, ...]:
         # A packed notice may be cut. It then loses the names whose own messages are the next to be sent anyway.

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from amfast._ext.codec.pb import EntryFields, encode_entry
 from amfast.notify.log.formats import HAND_OVER, READING_STEP_NS, HandOver
 from amfast.notify.log.log_keys import ALL_GROUPS
-from amfast.notify.log.receiver_data import UNHEARD, listed_text, with_texts
+from amfast.notify.log.receiver_data import UNANNOUNCED, listed_text, with_texts
 from amfast.notify.log.record import NO_RECORD, Lost, Partial, Record
 from amfast.notify.log.writer import signature
 from tests.support.alerts import at
@@ -66,7 +66,7 @@ def test_an_entry_that_is_merged_again_changes_no_note(record, entry):
 @given(RECORDS, ENTRIES, HASHES, st.booleans())
 def test_an_alert_is_undelivered_until_an_entry_announces_it(record, entry, unheard, is_of_go_member):
     if unheard:
-        entry = entry._replace(receiver_data=with_texts(b"", listed_text(unheard, UNHEARD)))
+        entry = entry._replace(receiver_data=with_texts(b"", listed_text(unheard, UNANNOUNCED)))
     announced_before = () if is_of_go_member else set(entry.resolved) - unheard
     merged = record.merge(entry, NOW_NS, is_of_go_member=is_of_go_member)
     assert merged.undelivered == record.undelivered.difference(entry.firing, announced_before)
