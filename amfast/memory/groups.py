@@ -13,7 +13,7 @@ from amfast.memory.estimates import ALERT_BYTES, ENTRY_BYTES, GROUP_BYTES, HASH_
 from amfast.memory.flush_gate import FlushGate
 from amfast.model.labels import Labels, label_key
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.log.refusal_log import is_news, record_refusal
+from amfast.notify.log.rejection_log import is_unlogged, record_rejection
 from amfast.read_side.queries.alert_queries import AlertQueries
 from amfast.runtime.clock import Clock
 
@@ -99,12 +99,14 @@ class GroupCosts:
             return True
         now_ns = self._clock.now_ns()
         existing = (dispatcher.group_of(route, labels) for route in dispatcher.routes_of(labels))
-        groups = [group for group in existing if group and is_news(self._nflog, group.key, ends_ns, now_ns)]
+        groups = [
+            group for group in existing if group and is_unlogged(self._nflog, group.key, ends_ns, now_ns)
+        ]
         # A muted alert keeps no group open, or silencing a flood would hold back the resolutions of other alerts.
         if groups and self._is_muted(labels):
             return True
         for group in groups:
-            record_refusal(self._nflog, group.key, ends_ns, now_ns)
+            record_rejection(self._nflog, group.key, ends_ns, now_ns)
         # A group whose alerts have all ended holds their resolution back, and with it their memory. One firing alert
         # lets that message go.
         return all(group.has_firing() for group in groups)

@@ -29,7 +29,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.unconfirmed import ReportGap
 from amfast.notify.decision.case import Case, Draft, Extension, View, Why
 from amfast.notify.log.record import NO_HASHES, Hashes
-from amfast.notify.log.refusal_log import refused_until_ns
+from amfast.notify.log.rejection_log import rejected_until_ns
 from amfast.notify.stages.stage import Stage
 
 FLUSH_AGAIN_US: Final = 10_000_000
@@ -59,7 +59,7 @@ class TrustStage(Stage):
             if gaps := await context.run_out.among(alerts, clock):
                 view.unconfirmed = frozenset(gaps)
                 by_reason = _by_reason(gaps, flush)
-            rejected_for_ns = refused_until_ns(context.nflog, flush.group_key) - flush.now_ns
+            rejected_for_ns = rejected_until_ns(context.nflog, flush.group_key) - flush.now_ns
             if (lacks_alerts := rejected_for_ns > 0) and not alerts.firing:
                 flush.group.flush_by(clock.monotonic_us() + rejected_for_ns // 1000 + MARGIN_US)
         cold_start = context.cold_start

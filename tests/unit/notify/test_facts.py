@@ -26,7 +26,7 @@ from amfast.notify.log.loss_log import Loss, recent_loss
 from amfast.notify.log.lost_post_log import lost_posts
 from amfast.notify.log.receiver_data import texts_in, with_texts
 from amfast.notify.log.record import Lost, Partial, Record
-from amfast.notify.log.refusal_log import refused_until_ns
+from amfast.notify.log.rejection_log import rejected_until_ns
 from amfast.notify.log.storm_log import last_notice
 from amfast.notify.log.writer import Writer
 from amfast.notify.queue.rate_log import RATE_USE, RateUse, read_use
@@ -154,7 +154,7 @@ def test_the_rates_rejections_and_heartbeats_of_0_8_0_are_converted(upgraded):
         arrivals_us, now_us - 3_000_000, now_us - 4_000_000, Rate(5, 60), is_hanging=True
     )
     assert last_notice(upgraded, Destination("slack", b"digest"), b"#ops").value.digests == {14, 15}
-    assert refused_until_ns(upgraded, "{}:{}") == NOW_NS + 300 * NS
+    assert rejected_until_ns(upgraded, "{}:{}") == NOW_NS + 300 * NS
     assert lost_posts(upgraded) == (NOW_NS - 5 * NS, NOW_NS, "old")
     assert HeartbeatEntry(upgraded, clock, Expectation(name="watchdog"), "reported").read_ns() == 42
 

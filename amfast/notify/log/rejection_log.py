@@ -19,32 +19,32 @@ RENEWED_NS: Final = 60 * NS
 """The fact is written again only if that prolongs it by more than this."""
 
 
-class RefusedAlerts(Struct, frozen=True):
+class RejectedAlerts(Struct, frozen=True):
     """Until when the rejected alerts of a group fire."""
 
     until_ns: Unsigned
 
 
-REFUSALS: Final = Facts("refusal", RefusedAlerts, outlasts_retention=True)
+REJECTIONS: Final = Facts("refusal", RejectedAlerts, outlasts_retention=True)
 
 
-def refused_until_ns(nflog: NotificationLog, group_key: str) -> int:
+def rejected_until_ns(nflog: NotificationLog, group_key: str) -> int:
     """The wall time until which rejected alerts of a group fire; 0 if none was rejected."""
-    fact = REFUSALS.get(nflog, _key(group_key))
+    fact = REJECTIONS.get(nflog, _key(group_key))
     return 0 if fact is None else min(fact.value.until_ns, fact.entry.timestamp_ns + BELIEVED_NS)
 
 
-def is_news(nflog: NotificationLog, group_key: str, ends_ns: int, now_ns: int) -> bool:
+def is_unlogged(nflog: NotificationLog, group_key: str, ends_ns: int, now_ns: int) -> bool:
     """Whether the log does not yet say that a rejected alert of a group fires until about a time."""
-    known_ns = refused_until_ns(nflog, group_key)
+    known_ns = rejected_until_ns(nflog, group_key)
     return known_ns <= now_ns or min(ends_ns, now_ns + BELIEVED_NS) > known_ns + RENEWED_NS
 
 
-def record_refusal(nflog: NotificationLog, group_key: str, ends_ns: int, now_ns: int) -> None:
+def record_rejection(nflog: NotificationLog, group_key: str, ends_ns: int, now_ns: int) -> None:
     """Note that a rejected alert of a group fires until a time."""
     lasts_ns = min(ends_ns - now_ns, BELIEVED_NS)
-    REFUSALS.put(nflog, _key(group_key), RefusedAlerts(now_ns + lasts_ns), lasts_ns)
+    REJECTIONS.put(nflog, _key(group_key), RejectedAlerts(now_ns + lasts_ns), lasts_ns)
 
 
 def _key(group_key: str) -> Key:
-    return standalone_key(REFUSALS.name, group_key, "memory")
+    return standalone_key(REJECTIONS.name, group_key, "memory")
