@@ -26,7 +26,7 @@ _NOTIFIED_KEPT_S: Final = 60.0
 """The first flushes within this time share one pass over the notification log."""
 
 
-class _Notified(Struct):
+class _NotifiedTimes(Struct):
     """When one integration was last notified of each alert, in any group: wall times by alert hash."""
 
     firing_ns: dict[int, int] = field(default_factory=dict)
@@ -42,7 +42,7 @@ class Inheritance:
         self._reloaded_ns = 0
         self.undelivered: dict[IntegrationName, set[int]] = {}
         """The alerts from before the reload that no new group has taken over yet."""
-        self._notified: dict[IntegrationName, _Notified] | None = None
+        self._notified: dict[IntegrationName, _NotifiedTimes] | None = None
 
     def on_reload(self) -> None:
         """Collect the undelivered alerts of all groups."""
@@ -99,10 +99,10 @@ class Inheritance:
         if ended_ns and not record.ended_ns:
             self._nflog.keep(key, replace(record, ended_ns=ended_ns), flush)
 
-    def _all_notified(self) -> dict[IntegrationName, _Notified]:
+    def _all_notified(self) -> dict[IntegrationName, _NotifiedTimes]:
         if self._notified is not None:
             return self._notified
-        self._notified = defaultdict(_Notified)
+        self._notified = defaultdict(_NotifiedTimes)
         self._clock.call_later(_NOTIFIED_KEPT_S, self._forget_notified)
         for entry in sorted(self._nflog.entries(), key=lambda entry: entry.timestamp_ns):
             notified = self._notified[entry[1:4]]

@@ -313,10 +313,8 @@ class DestinationQueue:
     def _grant_permits(self) -> None:
         """Grant the permits that the limits allow now, and set the timer for the next one."""
         now_us = self._clock.monotonic_us()
-        retries = self._throttled_retries
-        queues = (
-            (retries, self._tickets_in_order) if retries.has_urgent else (self._tickets_in_order, retries)
-        )
+        retries, others = self._throttled_retries, self._tickets_in_order
+        queues = (retries, others) if retries.has_urgent else (others, retries)
         waits_us = [self._serve(queue, now_us) for queue in queues]
         left_us = min((wait_us for wait_us in waits_us if wait_us is not None), default=0)
         is_long_pause = self.paused_until_us > now_us + limits.LONG_PAUSE_US

@@ -27,8 +27,8 @@ Two days are enough, because an alert that has ended is reported as lost after o
 """
 
 
-class Topic(IntEnum):
-    """What a notification reports. Each topic has five ranks, one for each severity."""
+class RankClass(IntEnum):
+    """What a notification reports. Each class has five ranks, one for each severity."""
 
     FIRING = 0
     RESOLVED = 1
@@ -47,9 +47,9 @@ def queue_order(rank: int, since_us: int, *, is_reminder: bool = False) -> tuple
     order_us = since_us + rank * AGEING_US
     if is_reminder and rank == NEW_AND_CRITICAL:
         return order_us - _LAST_US, 0.5
-    if rank >= Topic.MISSED * URGENCIES:
-        return order_us + _LAST_US, 1 if rank == Topic.MISSED * URGENCIES else RESERVES_OF_LAST
-    if rank > Topic.RESOLVED * URGENCIES:
+    if rank >= RankClass.MISSED * URGENCIES:
+        return order_us + _LAST_US, 1 if rank == RankClass.MISSED * URGENCIES else RESERVES_OF_LAST
+    if rank > RankClass.RESOLVED * URGENCIES:
         return order_us, RESERVES_OF_REPEATS
     if rank == NEW_AND_CRITICAL:
         return order_us, 0
@@ -58,15 +58,15 @@ def queue_order(rank: int, since_us: int, *, is_reminder: bool = False) -> tuple
 
 def has_new_firing(rank: int) -> bool:
     """Whether a notification of this rank has an alert that has begun to fire."""
-    return rank < Topic.RESOLVED * URGENCIES
+    return rank < RankClass.RESOLVED * URGENCIES
 
 
 def ranking(due: Due) -> Generator[None, None, int]:
-    """Work out the rank of a notification, from its most urgent topic and the worst severity in that topic.
+    """Work out the rank of a notification, from its most urgent class and the worst severity in that class.
 
     The generator yields between steps, so that a large group does not block the event loop.
     """
-    topic, hashes = topic_of(due)
+    rank_class, hashes = rank_class_of(due)
     alerts = due.alerts
     urgency = URGENCIES - 1
     severities = compress(alerts.values_of("severity"), map(hashes.__contains__, alerts.hashes))
@@ -76,22 +76,22 @@ def ranking(due: Due) -> Generator[None, None, int]:
             yield
     if urgency and due.is_only_reminder:
         urgency += 1  # The end of an acknowledgement goes behind a new alert of the same severity.
-    return topic * URGENCIES + urgency
+    return rank_class * URGENCIES + urgency
 
 
-def topic_of(due: Due) -> tuple[Topic, Collection[int]]:
-    """The most urgent topic of a notification, and the hashes of the alerts that it is about."""
+def rank_class_of(due: Due) -> tuple[RankClass, Collection[int]]:
+    """The most urgent class of a notification, and the hashes of the alerts that it is about."""
     firing = due.newly_firing()
     if due.missed or due.reminders:
         firing = (firing - due.missed) | due.reminders
     if firing:
-        return Topic.FIRING, firing
+        return RankClass.FIRING, firing
     if due.reason == REPEAT:
-        return Topic.REPEATED, frozenset(due.firing)
+        return RankClass.REPEATED, frozenset(due.firing)
     resolved = frozenset(due.sent_alerts.resolved)
     if due.missed and resolved.isdisjoint(due.case.record.firing):
         still_firing = frozenset(due.firing) - due.missed
         if due.is_repeat_due and still_firing:
-            return Topic.REPEATED, still_firing
-        return Topic.MISSED, due.missed
-    return Topic.RESOLVED, resolved.difference(due.case.record.resolved)
+            return RankClass.REPEATED, still_firing
+        return RankClass.MISSED, due.missed
+    return RankClass.RESOLVED, resolved.difference(due.case.record.resolved)

@@ -33,7 +33,7 @@ from amfast.notify.queue.destination_queue import DestinationQueue
 from amfast.notify.queue.queues import DAY_US
 from amfast.notify.queue.rate_period import RESERVED_PART, capacity_beside
 from amfast.notify.queue.tickets import Ticket
-from amfast.notify.queue.urgency import Topic, topic_of
+from amfast.notify.queue.urgency import RankClass, rank_class_of
 from amfast.notify.sending.outbox import Outbox
 from amfast.notify.sending.place import claim_of_notice
 from amfast.notify.sending.storm_draft import ChannelGroups, NoticeDraft, queued_changes
@@ -375,7 +375,7 @@ class StormWatcher:
     # Which messages it replaces
 
     def _is_long_over(self, due: Due) -> bool:
-        return is_long_over(due, self._clock.now_ns()) and topic_of(due)[0] is Topic.MISSED
+        return is_long_over(due, self._clock.now_ns()) and rank_class_of(due)[0] is RankClass.MISSED
 
     async def _replaceable(self, rate: Rate) -> set[Key]:
         """The keys of the messages whose alerts ended unnotified long ago, and that do not fit into the next period."""

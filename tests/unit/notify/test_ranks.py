@@ -8,7 +8,7 @@ from amfast._ext.codec.pb import EntryFields
 from amfast.model.pace import Pace
 from amfast.notify.decision.case import REPEAT, SOME_RESOLVED, Due
 from amfast.notify.log.record import Record
-from amfast.notify.queue.urgency import Topic, queue_order, ranking, topic_of
+from amfast.notify.queue.urgency import RankClass, queue_order, rank_class_of, ranking
 from amfast.runtime.slices import completed
 from tests.support.alerts import alert
 from tests.support.cases import case_of
@@ -41,7 +41,7 @@ def test_the_end_of_an_acknowledgement_gets_half_of_the_reserve_if_it_is_critica
 
 @pytest.mark.parametrize(
     ("was_other_notified", "is_repeat_due", "news"),
-    [(False, False, Topic.MISSED), (False, True, Topic.REPEATED), (True, False, Topic.RESOLVED)],
+    [(False, False, RankClass.MISSED), (False, True, RankClass.REPEATED), (True, False, RankClass.RESOLVED)],
 )
 def test_an_alert_that_ended_in_line_goes_last_unless_its_message_has_more_to_say(
     was_other_notified, is_repeat_due, news
@@ -52,7 +52,7 @@ def test_an_alert_that_ended_in_line_goes_last_unless_its_message_has_more_to_sa
     entry = EntryFields(*KEY, 1, notified, (), b"", b"", 2)
     case = replace(case_of(record=Record(entry)), alerts=alerts, missed=frozenset({missed}))
     due = Due(case, (firing,), (missed, other), SOME_RESOLVED, alerts)
-    assert topic_of(replace(due, is_repeat_due=is_repeat_due))[0] is news
+    assert rank_class_of(replace(due, is_repeat_due=is_repeat_due))[0] is news
 
 
 def test_the_best_rank_and_the_longest_wait_alternate() -> None:
