@@ -12,6 +12,7 @@ from amfast.events import AlertGrouped, Recording
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.search_thread import FLUSH_WAIT_US
 from amfast.model.alert import Alert
+from amfast.model.mutes_found import NO_MUTES
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS
 from amfast.runtime.slices import exhaust
@@ -71,7 +72,7 @@ class Flushes:
     async def mute(self, one: Alert) -> bool:
         now_ns = self._clock.now_ns()
         for muter in (self._muters.inhibitions, self._muters.silences):
-            if await muter.muted(PlainAlerts((one,), now_ns), now_ns, is_recorded=True):
+            if (await muter.muted(PlainAlerts((one,), now_ns), now_ns, NO_MUTES, is_recorded=True)).positions:
                 return True
         return False
 

@@ -179,7 +179,7 @@ class Passing:
 
 def test_without_intervals_everything_passes() -> None:
     passing = Passing()
-    assert (len(passing.alerts), passing.marks[-1], passing.suppressed) == (2, (), {})
+    assert (len(passing.alerts), any(passing.marks), passing.suppressed) == (2, False, {})
 
 
 def test_within_a_mute_interval_nothing_passes_and_the_group_is_muted_by_those_that_hold() -> None:

@@ -21,6 +21,7 @@ from amfast._ext.codec.pb import (
 )
 from amfast.events import Recording, Silenced
 from amfast.model.labels import Labels
+from amfast.model.mutes_found import NO_MUTES
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.mute import silences as module
 from amfast.mute.silences import Silences
@@ -136,11 +137,10 @@ def test_the_history_hears_of_an_alert_once_however_many_silences_mute_it() -> N
             silences.set(alike(number, clock.now_ns()))
         labels: list[Labels] = [{"pod": "a", "number": str(number)} for number in range(3)]
         alerts = PlainAlerts(tuple(alert(**some) for some in labels), clock.now_ns())
-        assert await silencer(silences, clock, recording).muted(alerts, clock.now_ns(), is_recorded=True) == [
-            0,
-            1,
-            2,
-        ]
+        mutes = await silencer(silences, clock, recording).muted(
+            alerts, clock.now_ns(), NO_MUTES, is_recorded=True
+        )
+        assert mutes.positions == [0, 1, 2]
         assert [hashed for event in heard for hashed in event.hashes] == [
             alert_hash(alert(**some).labels) for some in labels
         ]

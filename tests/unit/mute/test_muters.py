@@ -8,6 +8,7 @@ import pytest
 
 from amfast.dispatch.snapshots import take_snapshot
 from amfast.events import Recording
+from amfast.model.mutes_found import NO_MUTES
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.mute.recorded import RecordingSilences
 from amfast.runtime.slices import STEP_ITEMS, completed
@@ -42,9 +43,11 @@ def test_many_alerts_are_checked_once_each_with_pauses_in_between(monkeypatch: p
         side, keys = AlertSide(clock), []
         monkeypatch.setattr(side.silences, "known", lambda key: keys.append(key) or ())
         alerts = numbered(5 * STEP_ITEMS, clock)
-        task = asyncio.ensure_future(silencer(side.silences, clock).muted(alerts, 0, is_recorded=False))
+        task = asyncio.ensure_future(
+            silencer(side.silences, clock).muted(alerts, 0, NO_MUTES, is_recorded=False)
+        )
         assert await iterations(task) >= 5
-        assert task.result() == []
+        assert task.result().positions == []
         assert len(keys) == len(set(keys)) == len(alerts)
 
     run_virtual(main)
@@ -56,9 +59,9 @@ def test_there_is_a_pause_after_each_alert_that_many_silences_mute() -> None:
         for _ in range(STEP_ITEMS + 1):
             silence(side, MatcherSpec(1, "i", ".+"))
         for _ in ("first asked", "cached"):
-            muting = silencer(side.silences, clock).muted(alerts, clock.now_ns(), is_recorded=False)
+            muting = silencer(side.silences, clock).muted(alerts, clock.now_ns(), NO_MUTES, is_recorded=False)
             task = asyncio.ensure_future(muting)
-            assert await iterations(task) >= len(alerts) == len(task.result())
+            assert await iterations(task) >= len(alerts) == len(task.result().positions)
 
     run_virtual(main)
 
@@ -71,12 +74,12 @@ def test_a_silence_that_is_made_while_a_flush_looks_for_others_holds_for_it(sile
         (members,) = sorted_rows(side.dispatcher)
         alerts = completed(take_snapshot(members, now_ns)).alerts()
         silences = RecordingSilences(side.silences, side.mutes.silence_marks, clock, Recording())
-        task = asyncio.ensure_future(silences.muted(alerts, now_ns, is_recorded=False))
+        task = asyncio.ensure_future(silences.muted(alerts, now_ns, NO_MUTES, is_recorded=False))
         await asyncio.sleep(0)
         assert not task.done()
         clock.skew_ns = 1000
         silence(side, MatcherSpec(0, "i", alerts.labels_at(silenced)["i"]))
-        assert await task == [silenced]
+        assert (await task).positions == [silenced]
 
     run_virtual(main)
 
@@ -88,12 +91,14 @@ def test_a_silence_that_is_expired_while_a_flush_looks_for_others_holds_for_none
         side, now_ns = AlertSide(clock), clock.now_ns()
         silence_id = silence(side, MatcherSpec(1, "i", ".+"))
         alerts = numbered(2 * STEP_ITEMS, clock)
-        task = asyncio.ensure_future(silencer(side.silences, clock).muted(alerts, now_ns, is_recorded=False))
+        task = asyncio.ensure_future(
+            silencer(side.silences, clock).muted(alerts, now_ns, NO_MUTES, is_recorded=False)
+        )
         await asyncio.sleep(0)
         assert not task.done()
         clock.skew_ns = 1000
         side.silences.expire(silence_id)
-        assert await task == []
+        assert (await task).positions == []
 
     run_virtual(main)
 
@@ -127,7 +132,7 @@ def test_alerts_that_are_decided_together_get_the_verdict_that_each_would_get_al
         alone = [at for at in range(len(alerts)) if side.inhibitor.inhibiting(alerts.labels_at(at))]
         inhibitions = muters(side.inhibitor, side.silences, clock, recording).inhibitions
         for _ in ("first flush", "second flush"):
-            assert await inhibitions.muted(alerts, now_ns, is_recorded=True) == alone
+            assert (await inhibitions.muted(alerts, now_ns, NO_MUTES, is_recorded=True)).positions == alone
         recorded = sorted(hashed for event in kept for hashed in event.hashes)
         assert recorded == sorted(alerts.hashes[position] for position in alone)
 
@@ -143,7 +148,7 @@ def test_a_rule_is_tried_once_for_all_alerts_that_it_cannot_tell_apart() -> None
         (members,) = sorted_rows(side.dispatcher)
         alerts = completed(take_snapshot(members, now_ns)).alerts()
         inhibitions = muters(side.inhibitor, side.silences, clock).inhibitions
-        assert len(await inhibitions.muted(alerts, now_ns, is_recorded=False)) == 50
+        assert len((await inhibitions.muted(alerts, now_ns, NO_MUTES, is_recorded=False)).positions) == 50
         assert side.inhibitor.targets.tried == 1
 
     run_virtual(main)

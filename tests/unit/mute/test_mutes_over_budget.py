@@ -11,6 +11,7 @@ import pytest
 from amfast.events import Recording, SilenceMuted
 from amfast.matching import budget
 from amfast.matching.matcher import Matcher, MatchType
+from amfast.model.mutes_found import NO_MUTES
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.web.ports import AlertFilter, LabelsAsked, SummaryPage
 from tests.models.flush_alerts import PlainAlerts
@@ -128,9 +129,8 @@ def test_a_flush_records_for_each_alert_once_what_mutes_it(seed: int, begin: Cal
         alerts = [any_labels(rng) for _ in range(10)]
         flushed = PlainAlerts(tuple(alert(**labels) for labels in alerts), clock.now_ns())
         begin()
-        muted = await silencer(side.silences, clock, recording).muted(
-            flushed, clock.now_ns(), is_recorded=True
-        )
+        silences = silencer(side.silences, clock, recording)
+        muted = (await silences.muted(flushed, clock.now_ns(), NO_MUTES, is_recorded=True)).positions
         muting_each = [
             (place, silence)
             for place, labels in enumerate(alerts)
