@@ -1,7 +1,7 @@
 """Says which inhibition rules, time intervals and silences mute an alert. Begin with ``recorded.py``.
 
 A muted alert is stored and grouped like any other. Each flush asks anew, and drops the alerts that are muted then
-(``notify/view/stages.py``). ``recorded.py`` answers for rules and silences, and tells the history what has muted an
+(``notify/stages/mutes.py``). ``recorded.py`` answers for rules and silences, and tells the history what has muted an
 alert. Time intervals mute a whole route, and do not look at alerts (``intervals.py``).
 
 There may be ten thousand silences and rules, and the same alerts are asked about again and again. So each question has

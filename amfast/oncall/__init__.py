@@ -10,7 +10,7 @@ and no node leads. There are four subjects:
 
 **An episode is an alert's firing, through gaps of less than five minutes** (``model/episode.py``). People work on an
 outage, and an alert may resolve and fire many times in one. The table follows the episode of each alert with every
-report (``alerts/episodes.py``). Escalation counts from its beginning (``notify/view/min_age.py``).
+report (``alerts/episodes.py``). Escalation counts from its beginning (``notify/escalation/``).
 
 **An acknowledgement holds for one episode of each alert that it names.** It lists their fingerprints, and mutes no
 other alert. Its matchers are for Go members and karma, which cannot read that list (``coverage.py``). It stops repeats

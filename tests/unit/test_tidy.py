@@ -42,6 +42,14 @@ ALLOWED = {
     "mute": STATION,
     "oncall": (*STATION, "mute"),
     "notify": (*STATION, "dispatch.flush"),
+    "notify.sending": (*STATION, "dispatch.flush", "dispatch.flush_timers"),
+    "notify.escalation": (
+        *STATION,
+        "dispatch.flush",
+        "dispatch.group",
+        "dispatch.route",
+        "dispatch.route_cache",
+    ),
     "notify.reading": (*STATION, "alerts.store", "dispatch", "mute"),
     "template": STATION,
     "client": STATION,
@@ -82,6 +90,28 @@ ALLOWED = {
     "program": NODE,
 }
 """By part of the package, what it may import besides itself and ``amfast``'s own version."""
+
+NOTIFY_LAYERS = (
+    ("log",),
+    ("decision",),
+    ("queue", "unannounced"),
+    ("health",),
+    ("delivery_context",),
+    ("sending",),
+    ("stages",),
+    ("acknowledgements", "escalation", "fallback", "trust"),
+    ("pipeline",),
+    ("reading", "traced"),
+)
+"""The parts of ``notify/``, from the bottom up. Each may import only lower layers, so no feature imports another."""
+UPWARD_IN_NOTIFY = {
+    ("log", "decision"),
+    ("decision", "trust"),
+    ("health", "delivery_context"),
+    ("delivery_context", "sending"),
+    ("delivery_context", "trust"),
+}
+"""The known exceptions, as importer and imported. Each closes a cycle between parts, so add none."""
 
 CLOCKLESS = (
     "model",
@@ -246,6 +276,18 @@ def test_imports_point_one_way():
     assert wrong == []
 
 
+def test_the_parts_of_notify_import_only_lower_layers():
+    layers = {part: layer for layer, parts in enumerate(NOTIFY_LAYERS) for part in parts}
+    pairs = {
+        (name_of(path).split(".")[2], name.split(".")[2])
+        for path in (PACKAGE / "notify").rglob("*.py")
+        for _, name in imports(path)
+        if name.startswith("amfast.notify.")
+    }
+    upward = {(part, other) for part, other in pairs if part != other and layers[other] >= layers[part]}
+    assert upward == UPWARD_IN_NOTIFY
+
+
 def test_no_reader_reaches_into_delivery_through_an_attribute():
     readers = tuple(f"amfast.{part}" for part, allowed in ALLOWED.items() if "notify.reading" in allowed)
     wrong = [
@@ -318,6 +360,10 @@ def test_tls_contexts_are_made_in_one_place():
         ("amfast.daemon.heard_alerts", "amfast.notify.pipeline", True),
         ("amfast.read_side.queries.mutes", "amfast.notify.log.nflog", True),
         ("amfast.notify.pipeline", "amfast.notify.reading.readers", True),
+        ("amfast.dispatch.group", "amfast.notify.pipeline.Pipeline", True),
+        ("amfast.dispatch.flush", "amfast.notify.decision.case.View", True),
+        ("amfast.notify.sending.reconciler", "amfast.dispatch.group.Group", True),
+        ("amfast.notify.escalation.group", "amfast.dispatch.group.Group", False),
         ("amfast.brand_new", "amfast.model.alert", True),
         ("amfast.web.server.http_server", "asyncio.Task", False),
     ],

@@ -131,7 +131,7 @@ class NotifyCounts:
         yield Family(
             "amfast_decisions_total",
             "counter",
-            "Decisions whether an integration is notified. Those of plain flushes are predicted, which costs less.",
+            "Decisions whether an integration is notified. A `prediction` takes the fast path, which costs less.",
             [(("prediction",), predicted), (("rules",), self.decisions_of_rules)],
             ("by",),
         )

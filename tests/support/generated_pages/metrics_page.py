@@ -38,10 +38,10 @@ A scrape waits at most 0.3 s for the alerts to be counted. A busy node then show
 `alertmanager_alerts`, or no series before the first. `amfast_alerts_count_age_seconds` says how old the count is.
 
 The `reason` of `alertmanager_notifications_failed_total` follows the service's answer: `authError`, `rateLimited`,
-`clientError` or `serverError`. It is `contextCanceled` or `contextDeadlineExceeded` if the flush ended first. As in
-Alertmanager, only PagerDuty counts `requestError` (no answer), `fileReadError` and `configError` (its key is
-unreadable or empty), and only PagerDuty and WeChat count `templateError`. Other kinds count these failures as `other`.
-`encodingError` and `missingContext` stay 0.
+`clientError` or `serverError`. It is `contextCanceled` or `contextDeadlineExceeded` if the next flush or a
+reload came before any answer. As in Alertmanager, only PagerDuty counts `requestError` (no answer), `fileReadError` and
+`configError` (its key is unreadable or empty), and only PagerDuty and WeChat count `templateError`. Other kinds count
+these failures as `other`. `encodingError` and `missingContext` stay 0.
 
 Some labels exist only with a feature:
 
