@@ -21,10 +21,7 @@ row, key     an alert's slot in the table, and a number that no other label set 
              dropped with the row (``App._forget_alerts``)
 hash         the digest of an alert's labels in the notification log. The *fingerprint* is that of the API
 lease        the five minutes for which an alert that was read from disk fires without a repeat
-doubted      an alert from disk that may have resolved, and is held back until its sender repeats it
-unconfirmed  an alert from disk or from a member whose repeats the node may have missed, so that running out does not
-             end it (``unconfirmed.py``)
-cut off      a node that has lost all its members and its senders together, so that the resolutions of the alerts from
-             before wait (``cut_off.py``)
+unconfirmed  an alert whose state the node cannot trust, for one of the reasons in ``model/unconfirmed.py``. The
+             evidence of missed reports is in ``unconfirmed.py`` and ``cut_off.py``
 ===========  =========================================================================================================
 """

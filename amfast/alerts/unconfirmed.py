@@ -6,7 +6,7 @@ An alert that runs out is over only if the node would have learned of a repeat. 
 * its sender repeats its alerts, and has not resolved this one; and
 * since its last report a node has started or has been lost, and that gap is still open.
 
-Alertmanager would not have such an alert at all. So its end is not notified (``notify/decision/rules.py``).
+Alertmanager would not have such an alert at all. So its end is not notified (``notify/trust/verdict.py``).
 Nobody notes which member a copy came from: a member that gets the alert from its sender notifies the expiry itself.
 
 For example, a machine reboots at 10:00 with its Prometheus, whose rule has ``for: 10m``. The saved alert runs out at
@@ -25,7 +25,7 @@ from amfast._ext.alerts.table import StoredAlert
 from amfast.alerts.cut_off import CutOff
 from amfast.model.alert import LEASE_NS
 from amfast.model.timestamp import NS
-from amfast.model.unconfirmed import RESOLVED_WITHIN_NS, SENDER_AWAITED_US, LostPosts, ReportGap
+from amfast.model.unconfirmed import RESOLVED_WITHIN_NS, SENDER_AWAITED_US, LostPosts, ReportGap, Unconfirmed
 from amfast.runtime.clock import Clock
 
 _RULE_LIFE_NS: Final = 21 * 60 * NS
@@ -87,7 +87,7 @@ class UnconfirmedAlerts:
             return stored.is_restored
         return self.members.is_mere_copy(stored) and self.members.is_from_disk(stored)
 
-    def gap_of_cut_off(self, stored: StoredAlert) -> ReportGap | None:
+    def unreached_gap_of(self, stored: StoredAlert) -> ReportGap | None:
         """Why the repeats of an alert may not have got through (``cut_off.py``, or lost posts), or None."""
         reported_ns, ends_ns = stored.updated_at_ns, stored.ends_at_ns
         if ends_ns - reported_ns <= RESOLVED_WITHIN_NS:
@@ -99,7 +99,7 @@ class UnconfirmedAlerts:
         if not until_ns or not self._is_repeated(stored, reported_ns, is_from_disk=False):
             return None
         until_us = self._clock.monotonic_us() + (until_ns - self._clock.now_ns()) // 1000
-        return ReportGap(member, until_us, is_cut_off=True)
+        return ReportGap(member, until_us, Unconfirmed.UNREACHED)
 
     def gap_of(self, stored: StoredAlert) -> ReportGap | None:
         """Why an alert is unconfirmed, whether or not it has run out yet; None if its end can be believed."""

@@ -71,7 +71,7 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.queue.traffic import files_for_attempts
-from amfast.notify.trust.report_gaps import RunOut
+from amfast.notify.trust.report_gaps import ReportGaps
 from amfast.read_side.answers.fate import Fates
 from amfast.read_side.answers.health_check import HealthCheck
 from amfast.read_side.answers.status import StatusQueries
@@ -184,7 +184,7 @@ class App:
     def _build_folder(self, environment: Environment) -> DataFolder:
         clock, nflog = self._clock, self._nflog
         saved = parts.saved_alerts(
-            self._store, nflog, self.timers, self._timers_hash, self.sharing, self._restoring.news, clock
+            self._store, nflog, self.timers, self._timers_hash, self.sharing, self._restoring.evidence, clock
         )
         saved = replace(saved, affordable_bytes=self._budget.affordable_bytes)
         return parts.data_folder(
@@ -243,7 +243,7 @@ class App:
         self._counts.duplicates = self._answers.watch_duplicates(
             options.cluster_peer_timeout_s, self._last_peer_wait_s
         )
-        self._restoring.news.begin()
+        self._restoring.evidence.begin()
         if self._peer is not None:
             self._replicate(self._peer)
             if self._installation is not None:
@@ -376,7 +376,7 @@ class App:
         if has_files:
             self._nflog.identities = audiences_of(config)
             self._folder.open()
-            self._restoring.news.begin()
+            self._restoring.evidence.begin()
             from_files = await self._restoring.restore(self._folder, config, self._tasks)
             if from_files.saved_at_ns:
                 restored = from_files
@@ -502,13 +502,13 @@ class App:
             last_peer_wait_s=self._last_peer_wait_s,
             can_escalate=self.on_call.can_escalate,
             is_on_call=self.on_call.is_on_call,
-            heard=self.on_call.heard,
+            notified_elsewhere=self.on_call.heard,
             release_ended=self.on_call.release_ended,
             on_stopped=BriefMutes(self._queries, self._tasks, self._flush_clock).watch,
             external_url=external_url,
-            restored=self._restoring.news.restored_alerts(restored.pauses),
+            restored=self._restoring.evidence.restored_alerts(restored.pauses),
             cold_start=self._muting.cold_start(self.sharing, has_saved_alerts=bool(restored.saved_at_ns)),
-            run_out=RunOut(self._store.unconfirmed, lambda: self._queries.mutes.inhibitor),
+            report_gaps=ReportGaps(self._store.unconfirmed, lambda: self._queries.mutes.inhibitor),
             tracing=self._tracing,
             recording=self._recording,
             removes_muted="muted-alerts-in-nflog" in self._options.features,

@@ -42,7 +42,7 @@ class Muting:
         mutes = self._mutes
 
         def marks() -> int:
-            knows_all_sources = has_saved_alerts and not mutes.inhibitor.has_doubts
+            knows_all_sources = has_saved_alerts and not mutes.inhibitor.has_unconfirmed_sources
             return 0 if knows_all_sources else mutes.inhibition_marks(mutes.inhibitor)
 
         def can_be_inhibited(labels: Labels) -> bool:

@@ -37,7 +37,7 @@ from amfast.model.group_name import GroupName
 from amfast.mute.silences import SilenceLimits, Silences
 from amfast.notify.log.lost_post_log import lost_posts, record_lost_post
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.trust.restored_alerts import DowntimeNews
+from amfast.notify.trust.restored_alerts import DowntimeEvidence
 from amfast.receivers.payload import JSON_HEADERS
 from amfast.runtime.clock import Clock
 from amfast.runtime.work_queue import WorkQueue
@@ -157,7 +157,7 @@ def saved_alerts(
     timers: Callable[[], Iterator[tuple[GroupName, int]]],
     config_hash: Callable[[], int],
     sharing: Sharing | None,
-    news: DowntimeNews,
+    evidence: DowntimeEvidence,
     clock: Clock,
 ) -> Contents:
     """What the file of alerts holds. ``timers`` gives the next flushes of all groups, under ``config_hash``."""
@@ -169,9 +169,9 @@ def saved_alerts(
         recent=store.recent,
         limit=store.limit,
         take_limit=store.restore_limit,
-        notified=lambda: news.notified(store.table, clock.now_ns()),
+        notified=lambda: evidence.notified(store.table, clock.now_ns()),
         config_hash=config_hash,
-        doubted=news.doubted_ns.items,
+        stale=evidence.stale_ns.items,
         latest_debt=lambda: nflog.backlogs_added if nflog.undelivered_keys else 0,
         backlog_added=nflog.backlog_added,
     )

@@ -10,7 +10,7 @@ from amfast.daemon.past_mutes import PastMutes
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.silences import Silences
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.trust.restored_alerts import DowntimeNews
+from amfast.notify.trust.restored_alerts import DowntimeEvidence
 from amfast.runtime.clock import Clock
 from amfast.runtime.tasks import Tasks
 from amfast.storage.alerts import Restored
@@ -18,14 +18,14 @@ from amfast.storage.folder import DataFolder
 
 
 class Restoring:
-    """Call ``news.begin`` before the node joins, and :meth:`restore` after it."""
+    """Call ``evidence.begin`` before the node joins, and :meth:`restore` after it."""
 
     def __init__(self, store: AlertStore, silences: Silences, nflog: NotificationLog, clock: Clock) -> None:
         self._store = store
         self._silences = silences
         self._nflog = nflog
         self._clock = clock
-        self.news = DowntimeNews(nflog)
+        self.evidence = DowntimeEvidence(nflog)
         self.is_routed = asyncio.Event()
         """Set this when the first configuration is in force."""
         self._compared: tuple[Restored, Callable[[], PastMutes]] | None = None
@@ -37,7 +37,7 @@ class Restoring:
         if restored.saved_at_ns and not restored.has_episodes:
             self._store.episodes.assume_starts()
         if not restored.alerts:
-            self.news.close()
+            self.evidence.close()
             return restored
         clock = self._clock
         tasks.begin(self._watch())
@@ -46,7 +46,7 @@ class Restoring:
         self._compared = restored, lambda: mutes(clock.now_ns())
         await self._compare(*self._compared)
         # This one reads the silences at the first flush, when the node has those of its peers.
-        self.news.was_silenced = mutes(clock.now_ns()).was_silenced
+        self.evidence.was_silenced = mutes(clock.now_ns()).was_silenced
         return restored
 
     async def catch_up(self) -> None:
@@ -59,11 +59,11 @@ class Restoring:
             await self._store.catch_up()
 
     async def _watch(self) -> None:
-        await self.news.watch(self._store.table, self._clock)
+        await self.evidence.watch(self._store.table, self._clock)
         self._compared = None
 
     async def _compare(self, restored: Restored, mutes: Callable[[], PastMutes]) -> None:
-        news, table, clock = self.news, self._store.table, self._clock
-        await news.recall(restored.notified, restored.doubted_ns, clock)
-        await news.end_resolved(table, restored.saved_at_ns, clock)
-        await news.doubt_left_out(table, mutes().may_have_muted, clock)
+        evidence, table, clock = self.evidence, self._store.table, self._clock
+        await evidence.recall(restored.notified, restored.stale_ns, clock)
+        await evidence.end_resolved(table, restored.saved_at_ns, clock)
+        await evidence.mark_left_out_stale(table, mutes().may_have_muted, clock)

@@ -17,7 +17,7 @@ class Backlog[T]:
 
     def __init__(self) -> None:
         self._lanes: dict[int, deque[T]] = {}
-        self.turns: deque[int] = deque()
+        self.rotation: deque[int] = deque()
         """The lanes that have items, in the order in which they are served. It is empty if there is no backlog."""
         self._seen_names: set[int] = set()
 
@@ -30,17 +30,17 @@ class Backlog[T]:
             lane = hash((route, critical, tuple(labels)))
         if lane not in self._lanes:
             self._lanes[lane] = deque()
-            self.turns.append(lane)
+            self.rotation.append(lane)
         self._lanes[lane].append(item)
 
     def pop(self) -> T:
-        lane = self.turns.popleft()
+        lane = self.rotation.popleft()
         item = self._lanes[lane].popleft()
         if self._lanes[lane]:
-            self.turns.append(lane)
+            self.rotation.append(lane)
         else:
             del self._lanes[lane]
-            if not self.turns:
+            if not self.rotation:
                 self._seen_names.clear()
         return item
 

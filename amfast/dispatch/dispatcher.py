@@ -297,7 +297,7 @@ class Dispatcher:
             await self._clock.pause()
         for group in self._groups:
             if (predecessor := predecessors.get(group.identity)) is not None:
-                group.succeed(predecessor, at_once=is_changed)
+                group.succeed(predecessor, flush_now=is_changed)
                 if is_changed and group.due_us is not None and not predecessor.is_in_group_wait():
                     group.timer.set_phase(self._clock.monotonic_us())
                 if (was_firing := old._firing_at_halt.pop(predecessor, None)) is not None:

@@ -12,7 +12,7 @@ from amfast.events import GroupInfo
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.mutes_found import NO_MUTES, MutesFound
-from amfast.model.shift import Shift
+from amfast.model.route_hours import RouteHours
 from amfast.model.unannounced import GroupWaits
 
 STAGGER: Final = 0.1
@@ -171,8 +171,8 @@ class Flush(Struct, frozen=True):
     interval_us: int = 0
     """The ``group_interval`` of the route."""
     group_wait_ns: int = 0
-    shifts: tuple[Shift, ...] = ()
-    """See :attr:`amfast.dispatch.route.Route.shifts`."""
+    all_hours: tuple[RouteHours, ...] = ()
+    """See :attr:`amfast.dispatch.route.Route.all_hours`."""
     aggregation: str = ""
     """See :attr:`amfast.dispatch.route.Route.aggregation`."""
     number: int = 0
@@ -207,7 +207,7 @@ class Flush(Struct, frozen=True):
     @property
     def has_hours(self) -> bool:
         """Whether time intervals apply to the route, or to a sibling route with the same key."""
-        return bool(self.active_time_intervals or self.mute_time_intervals) or len(self.shifts) > 1
+        return bool(self.active_time_intervals or self.mute_time_intervals) or len(self.all_hours) > 1
 
     @property
     def regular_ns(self) -> int:

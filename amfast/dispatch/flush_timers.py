@@ -52,17 +52,19 @@ Entry = tuple[int, int, Ticking]
 class FlushTimers:
     """Calls what is due, in the order of the times.
 
-    At most ``at_once`` are called together, because much of their work may be done by the tasks that they start or
+    At most ``batch_size`` are called together, because much of their work may be done by the tasks that they start or
     cancel. Those that need no task get no more time together than other long work. Calls that become due within
     ``spacing_us`` of the last ones wait for the end of that time. With ``origin``, overdue calls are made in the order
     of ``backlog.py``.
     """
 
-    def __init__(self, clock: Clock, at_once: int, spacing_us: int = 0, origin: Origin | None = None) -> None:
+    def __init__(
+        self, clock: Clock, batch_size: int, spacing_us: int = 0, origin: Origin | None = None
+    ) -> None:
         self._origin = origin
         self._backlog: Backlog[Entry] = Backlog()
         self._clock = clock
-        self._at_once = at_once
+        self._batch_size = batch_size
         self._spacing_us = spacing_us
         self._not_before_us = 0
         self._heap: list[Entry] = []
@@ -100,11 +102,11 @@ class FlushTimers:
         now_us = monotonic_us()
         self._timer_us = _BUSY  # What is put meanwhile sets no timer.
         backlog = self._backlog
-        if self._origin is not None and (backlog.turns or (heap and heap[0][0] < now_us - OVERDUE_US)):
+        if self._origin is not None and (backlog.rotation or (heap and heap[0][0] < now_us - OVERDUE_US)):
             self._move_to_backlog(self._origin, now_us)
             now_us = monotonic_us()
-        for _ in range(self._at_once):
-            if backlog.turns:
+        for _ in range(self._batch_size):
+            if backlog.rotation:
                 due_us, _, due = backlog.pop()
             elif heap and heap[0][0] <= now_us + TIMER_RESOLUTION_US:
                 due_us, _, due = heappop(heap)

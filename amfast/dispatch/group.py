@@ -194,10 +194,10 @@ class Group(GroupSchedule):
 
     # Starting and stopping
 
-    def succeed(self, old: Group, *, at_once: bool = False) -> None:
+    def succeed(self, old: Group, *, flush_now: bool = False) -> None:
         """Before the start: take over the timer of a halted group of the same name, if its route has not changed.
 
-        With ``at_once`` the group flushes now, unless it still waits for its first flush.
+        With ``flush_now`` the group flushes now, unless it still waits for its first flush.
         """
         self.stage_state = old.stage_state
         if old._carried.flaps is not NO_FLAPS:
@@ -209,11 +209,11 @@ class Group(GroupSchedule):
         self._carried, self.flushed_us, self._started_us = old._carried, old.flushed_us, old._started_us
         self.rows.has_flushed, self.rows.awaits_post = old.rows.has_flushed, old.rows.awaits_post
         self._await(Awaited.NONE if old._awaited is Awaited.EXTRA_FLUSH else old._awaited)
-        if at_once and not old.is_in_group_wait():
+        if flush_now and not old.is_in_group_wait():
             due_us = min(due_us, self._shared.clock.monotonic_us())
         # The alerts have asked for flushes when they joined anew. Those would bring notifications forward.
         is_same_receiver = old._shared.pipeline.recorded_settings == self._shared.pipeline.recorded_settings
-        self.timer.succeed(old.timer, due_us, keeps_asked=is_same_receiver and not at_once)
+        self.timer.succeed(old.timer, due_us, keeps_asked=is_same_receiver and not flush_now)
 
     def resume(self, due_us: int) -> None:
         """Before the start: flush at a time that the last process saved, but wait no longer than the route allows.
@@ -411,7 +411,7 @@ class Group(GroupSchedule):
             route.mute_time_intervals,
             self._shared.timing.interval_us,
             route.options.group_wait_ns,
-            route.shifts,
+            route.all_hours,
             route.aggregation,
             *further,
         )

@@ -256,9 +256,9 @@ class GroupTimer:
             return False
         if timing.clock.monotonic_us() - collided_us > self._route.interval_us:
             return False
-        after_turn_us = (
+        after_wait_us = (
             collided_us - self.due_us - int(timing.cluster_wait_s() * 1e6)
         ) % self._route.interval_us
         return (
-            after_turn_us < _IN_STEP_AFTER_US or self._route.interval_us - after_turn_us < _IN_STEP_BEFORE_US
+            after_wait_us < _IN_STEP_AFTER_US or self._route.interval_us - after_wait_us < _IN_STEP_BEFORE_US
         )

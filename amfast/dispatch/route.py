@@ -21,7 +21,7 @@ from amfast.matching.matcher import Matcher, format_matchers
 from amfast.matching.matcher_index import MatcherIndex, fulfils_any
 from amfast.model.group_name import id_of
 from amfast.model.labels import Labels, format_labels, label_values, make_labels
-from amfast.model.shift import ALL_LABELS, Shift
+from amfast.model.route_hours import ALL_LABELS, RouteHours
 from amfast.model.timestamp import NS
 
 
@@ -72,7 +72,7 @@ class Route:
     names_receiver: bool = True
     """Whether the configuration gives this route a receiver. Otherwise it inherits that of its parent."""
     name: str = ""
-    shifts: tuple[Shift, ...] = ()
+    all_hours: tuple[RouteHours, ...] = ()
     """The hours of this route, and then those of its twins, which have the same key and receiver."""
     asked_labels: frozenset[str] = frozenset()
     """The names in the matchers of this route and of those above it."""
@@ -97,9 +97,9 @@ class Route:
         return id_of((self.name, ()))
 
     @property
-    def shift(self) -> Shift:
+    def hours(self) -> RouteHours:
         group_by = ALL_LABELS if self.options.group_by_all else self.options.group_by
-        return Shift(self.active_time_intervals, self.mute_time_intervals, group_by)
+        return RouteHours(self.active_time_intervals, self.mute_time_intervals, group_by)
 
     def match(self, labels: Labels, budget: Budget | None = None) -> list[Route]:
         """The routes that take an alert with these labels: depth first, left to right."""
@@ -162,12 +162,12 @@ def build_routes(config: RouteConfig) -> Route:
     matchers = format_matchers(config.matchers)
     root = _build(config, _ROOT_DEFAULTS, matchers, matchers)
     seen: Counter[str] = Counter()
-    shifts: dict[tuple[str, str], set[Shift]] = defaultdict(set)
+    hours_by_key: dict[tuple[str, str], set[RouteHours]] = defaultdict(set)
     for route in _reachable(root):
-        shifts[route.key, route.options.receiver].add(route.shift)
+        hours_by_key[route.key, route.options.receiver].add(route.hours)
     for route in root.walk():
-        siblings = shifts[route.key, route.options.receiver] - {route.shift}
-        object.__setattr__(route, "shifts", (route.shift, *sorted(siblings)))
+        siblings = hours_by_key[route.key, route.options.receiver] - {route.hours}
+        object.__setattr__(route, "all_hours", (route.hours, *sorted(siblings)))
         seen[route.key] += 1
         is_first_with_key = seen[route.key] == 1
         name = route.key if is_first_with_key else f"{route.key}#{seen[route.key]}"

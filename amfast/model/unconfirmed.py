@@ -1,5 +1,6 @@
-"""Why a node may lack the latest reports of an alert. ``alerts/unconfirmed.py`` explains the notion."""
+"""Why a node cannot trust its state of an alert. ``notify/trust/verdict.py`` says what follows from each reason."""
 
+from enum import Enum, auto
 from typing import Final, NamedTuple
 
 from amfast.model.timestamp import NS
@@ -10,6 +11,21 @@ RESOLVED_WITHIN_NS: Final = 10 * NS
 """An end this near to its report is a resolution, from a clock that is a little ahead."""
 ALONE_NOTICED_NS: Final = 30 * NS
 """A node that is cut off has given up all members within this time."""
+
+
+class Unconfirmed(Enum):
+    """The reason for which an alert is unconfirmed."""
+
+    NOT_REPEATED = auto()
+    """The alert has expired after a restart or the loss of a member (``alerts/unconfirmed.py``)."""
+    UNREACHED = auto()
+    """The alert has expired while posts were lost, or while this node was isolated (``alerts/cut_off.py``)."""
+    STALE = auto()
+    """The alert is from disk, and may have changed since."""
+    INHIBITOR_AWAITED = auto()
+    """An alert that inhibits it may not have arrived since the start."""
+    REJECTED = auto()
+    """Some node has rejected the alert for lack of memory, so only its group is known."""
 
 
 class LostPosts(NamedTuple):
@@ -28,10 +44,8 @@ class ReportGap(NamedTuple):
     """The name or address of that node. It is empty for this one."""
     until_us: int | None = None
     """The monotonic time until which the reports are awaited; None for as long as the member is lost."""
-    is_cut_off: bool = False
-    """Whether the cause is rather that reports have not got through: ``member`` has lost posts, or, without one, this
-    node has heard neither members nor senders (``alerts/cut_off.py``).
-    """
+    reason: Unconfirmed = Unconfirmed.NOT_REPEATED
+    """With ``UNREACHED``, ``member`` has lost posts or, if it is empty, this node was isolated."""
 
     def is_over(self, now_us: int) -> bool:
         return self.until_us is not None and self.until_us <= now_us

@@ -59,7 +59,7 @@ Verdict = tuple[InhibitRule, SourceAlert]
 """The rule by which an alert is inhibited, and the alert that inhibits it."""
 
 
-class SourceDoubts(Protocol):
+class UnconfirmedSources(Protocol):
     """See :class:`amfast.alerts.unconfirmed.UnconfirmedAlerts`."""
 
     @property
@@ -84,7 +84,7 @@ class Inhibitor:
         clock: Clock,
         on_forgotten: Callable[[Any], object] = id,
         later: Callable[[Callable[[], Awaitable[object]]], object] | None = None,
-        unconfirmed: SourceDoubts | None = None,
+        unconfirmed: UnconfirmedSources | None = None,
     ) -> None:
         """``on_forgotten`` gets each alert that is no source because it has ended.
 
@@ -284,7 +284,7 @@ class Inhibitor:
         return is_unconfirmed and self._end_of(alert) <= self._clock.now_ns()
 
     @property
-    def has_doubts(self) -> bool:
+    def has_unconfirmed_sources(self) -> bool:
         """False if :meth:`may_still_inhibit` is false for all labels."""
         return any(map(_ran_out, self._equals))
 

@@ -7,7 +7,7 @@ from typing import Final
 from amfast.config.types import Intervals
 from amfast.model.alert import NEVER_NS
 from amfast.model.interval import UTC, TimeInterval
-from amfast.model.shift import Shift
+from amfast.model.route_hours import RouteHours
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
 
@@ -37,13 +37,13 @@ class IntervalsByName:
             return active
         return self.holding(mute, now_ns)
 
-    def muted_spans(self, shifts: Sequence[Shift], since_ns: int, now_ns: int) -> list[Span]:
+    def muted_spans(self, routes: Sequence[RouteHours], since_ns: int, now_ns: int) -> list[Span]:
         """When intervals have muted all of some routes between two times."""
         spans = []
-        names = tuple(name for shift in shifts for name in shift.active + shift.mute)
+        names = tuple(name for hours in routes for name in hours.active + hours.mute)
         while names and since_ns <= now_ns:
             until_ns = self.next_change_ns(names, since_ns) or NEVER_NS
-            if all(self.muting(shift.active, shift.mute, since_ns) for shift in shifts):
+            if all(self.muting(hours.active, hours.mute, since_ns) for hours in routes):
                 spans.append(Span(since_ns, until_ns))
             since_ns = until_ns
         return spans

@@ -18,7 +18,7 @@ from amfast.notify.queue.queues import Queues
 from amfast.notify.sending.outbox import Outbox
 from amfast.notify.sending.storm import Storms
 from amfast.notify.trust.cold_start import ColdStart
-from amfast.notify.trust.report_gaps import RunOut
+from amfast.notify.trust.report_gaps import ReportGaps
 from amfast.notify.trust.restored_alerts import NOTHING_RESTORED, RestoredAlerts
 from amfast.runtime.clock import Clock
 from amfast.runtime.settling import SettlingCluster
@@ -30,7 +30,7 @@ Episodes = Mapping[int, tuple[Labels, int]]
 """By their hashes, the labels of some alerts and when their episodes began."""
 
 
-class Heard(Protocol):
+class NotifiedElsewhere(Protocol):
     """See :class:`amfast.daemon.heard_alerts.HeardAlerts`."""
 
     async def unpaged(self, alerts: Episodes, /) -> set[int]: ...
@@ -58,7 +58,7 @@ class DeliveryContext:
     """Whether a route takes an alert to a receiver with a ``min_age``."""
     is_on_call: Callable[[Labels], bool] = lambda _labels: False
     """Whether an alert can escalate, or somebody has acknowledged it in an earlier episode."""
-    heard: Heard | None = None
+    notified_elsewhere: NotifiedElsewhere | None = None
     """Knows what the receivers of other routes have got."""
     release_ended: ReleaseEnded | None = None
     """This is None in a dry run, which must change no acknowledgement."""
@@ -70,7 +70,7 @@ class DeliveryContext:
     recording: Recording = field(default_factory=Recording)
     restored: RestoredAlerts = NOTHING_RESTORED
     cold_start: ColdStart | None = None
-    run_out: RunOut | None = None
+    report_gaps: ReportGaps | None = None
     started_ns: int = 0
     """The wall time since which this process has received alerts; by default that of now."""
     removes_muted: bool = False
@@ -88,7 +88,7 @@ class DeliveryContext:
         facts = NodeFacts(
             self.restored,
             self.started_ns,
-            (lambda _alerts: False) if self.run_out is None else self.run_out.are_copies,
+            (lambda _alerts: False) if self.report_gaps is None else self.report_gaps.are_copies,
             self.nflog.is_of_go_member,
             self.nflog.is_of_peer,
             self.nflog.is_of_other_routes,

@@ -49,16 +49,16 @@ class Departures:
         """Find the causes, in steps. ``alerts`` are all of the flush, also the muted."""
         resolved = frozenset(alerts.resolved)
         stale = [_of_earlier_firings(alerts, resolved, announced) for announced in self._before]
-        no_news = frozenset[int]().union(*stale)
+        deduplicated = frozenset[int]().union(*stale)
         unknown = resolved.difference(
             *[announced.hashes - hashes for announced, hashes in zip(self._before, stale, strict=True)]
         )
-        if not (suspects := united(unknown, no_news)):
+        if not (suspects := united(unknown, deduplicated)):
             return
         logged_ns = max(announced.logged_ns for announced in self._before)
         # A node remembers a page beyond the next entry only for the sake of its resolution.
         forgotten_ns = 0 if any(announced.send_resolved for announced in self._before) else logged_ns
-        is_news_to_some = unknown - no_news.intersection(*stale)
+        unknown_to_some = unknown - deduplicated.intersection(*stale)
         for first in range(0, len(alerts), STEP_ITEMS):
             hashes = alerts.hashes[first : first + STEP_ITEMS]
             for position, alert_hash in compress(
@@ -71,13 +71,13 @@ class Departures:
                 (episode_ns,), (starts_ns,) = alerts.episodes_ns(position, 1), alerts.starts_ns(position, 1)
                 cause = self._waits.cause_of(episode_ns, starts_ns, ends_ns, now_ns)
                 is_new_episode = episode_ns > logged_ns
-                if cause and alert_hash in no_news and not is_new_episode:
+                if cause and alert_hash in deduplicated and not is_new_episode:
                     self._by_cause[Hindrance.NO_NEWS].append(alert_hash)
                 may_have_passed = (
                     cause in (Hindrance.HELD_BACK, Hindrance.NOT_ESCALATED) and starts_ns < forgotten_ns
                 )
-                is_news = alert_hash in (unknown if is_new_episode else is_news_to_some)
-                if cause and is_news and not may_have_passed:
+                is_unknown = alert_hash in (unknown if is_new_episode else unknown_to_some)
+                if cause and is_unknown and not may_have_passed:
                     self._by_cause[cause].append(alert_hash)
             if len(alerts) > STEP_ITEMS:
                 yield

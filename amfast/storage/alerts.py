@@ -83,7 +83,7 @@ class Contents(Struct, frozen=True):
     """This restores that limit, before any alert."""
     notified: Callable[[], Iterable[tuple[_StoredKey, list[int]]]] = tuple
     """This yields keys of the notification log with hashes of firing alerts. Only the last write asks for them."""
-    doubted: Callable[[], Iterable[tuple[int, int]]] = tuple
+    stale: Callable[[], Iterable[tuple[int, int]]] = tuple
     """This yields hashes of alerts, each with the time of an entry that speaks against it."""
     latest_debt: Callable[[], int] = int
     """This changes when a further alert has to wait for its first notification, and is 0 while none waits."""
@@ -106,7 +106,7 @@ class Restored(Struct):
     config_hash: int = 0
     """The timers were set under the configuration with this hash. It is 0 if the file does not say."""
     notified: dict[_StoredKey, list[int]] = field(default_factory=dict)
-    doubted_ns: dict[int, int] = field(default_factory=dict)
+    stale_ns: dict[int, int] = field(default_factory=dict)
     has_episodes: bool = False
     """Whether the file says when episodes began, which the file of recent alerts does not."""
     is_complete: bool = False
@@ -242,7 +242,7 @@ class AlertsFile:
         elif kind == b"O":
             self._contents.take_pending_resolved(_read_list(body), restored.saved_at_ns)
         elif kind == b"D":
-            restored.doubted_ns.update(map(_doubt_of, _read_list(body)))
+            restored.stale_ns.update(map(_stale_of, _read_list(body)))
         elif kind == b"N":
             restored.notified.update(map(_notified_of, _read_list(body)))
 
@@ -385,7 +385,7 @@ class AlertsFile:
         )
         yield from _list_frames(b"G", timers)
         yield from _list_frames(b"O", self._contents.pending_resolved())
-        yield from _list_frames(b"D", iter(list(self._contents.doubted())))
+        yield from _list_frames(b"D", iter(list(self._contents.stale())))
         if self._is_finishing:
             notified = (
                 [key[0].decode(errors="replace"), *key[1:], hashes]
@@ -469,7 +469,7 @@ def _notified_of(row: object) -> tuple[_StoredKey, list[int]]:
     raise ValueError(f"{row!r:.40} is no list of notified alerts")
 
 
-def _doubt_of(row: object) -> tuple[int, int]:
+def _stale_of(row: object) -> tuple[int, int]:
     match row:
         case [int(hashed), int(at_ns)]:
             return hashed, at_ns

@@ -11,7 +11,7 @@ from amfast.dispatch.group import Group
 from amfast.notify.acknowledgements import _Acknowledged
 from amfast.notify.decision import rules
 from amfast.notify.decision.case import MORE_FIRING
-from amfast.notify.escalation.ages import Reading
+from amfast.notify.escalation.ages import AgeSample
 from amfast.notify.escalation.stage import Background, MinAgeStage, _Escalating
 from amfast.notify.fallback.receiver import Fallback
 from amfast.notify.fallback.reconciler import FallbackReconciler
@@ -136,7 +136,7 @@ def test_an_escalation_at_half_the_age_is_noticed() -> None:
         return 2 * (reading.age_ns + now_ns - reading.at_ns)
 
     with noticed(firing(Span(100), routed=WITH_ESCALATION), "early", "n0 was escalated before") as fault:
-        fault.setattr(Reading, "advanced", twice_the_age)
+        fault.setattr(AgeSample, "advanced", twice_the_age)
 
 
 def test_an_escalation_that_waits_for_the_regular_flush_is_noticed() -> None:

@@ -16,7 +16,7 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.trust.cold_start import REPEATED_S, ColdStart
-from amfast.notify.trust.restored_alerts import DowntimeNews, RestoredAlerts
+from amfast.notify.trust.restored_alerts import DowntimeEvidence, RestoredAlerts
 from amfast.read_side.queries.alert_queries import AlertQueries
 from amfast.read_side.queries.mutes import Mutes
 from amfast.receivers.mail.client import MailClient
@@ -113,7 +113,7 @@ class Life:
         """Start. The log of the last process is always on disk."""
         if before is not None:
             self.nflog.load(marshalled(before.nflog))
-        news = DowntimeNews(self.nflog)
+        news = DowntimeEvidence(self.nflog)
         news.begin()
         restored = await self.file.restore()
         self.store.unconfirmed.note_start(restored.pauses)
@@ -126,7 +126,7 @@ class Life:
             counts=self.counts,
             cluster_wait_s=lambda: 0.0,
             external_url=self.external_url,
-            restored=RestoredAlerts(restored.pauses, news.doubted_ns),
+            restored=RestoredAlerts(restored.pauses, news.stale_ns),
             cold_start=None if restored.saved_at_ns else self._cold_start(),
         )
         self._running = Coordinator(

@@ -29,7 +29,7 @@ ALL_RESOLVED: Final = "all alerts resolved"
 SOME_RESOLVED: Final = "some alerts resolved"
 REPEAT: Final = "repeat interval elapsed"
 _REMINDER: Final = "an acknowledgement has ended"
-_news: Final = attrgetter(
+_changes: Final = attrgetter(
     "reason", "firing", "resolved", "sent_alerts.resolved", "is_repeat_due", "returned", "reminders", "missed"
 )
 
@@ -276,7 +276,7 @@ class Due(Struct, frozen=True):
 
     def has_same_changes_as(self, earlier: Due) -> bool:
         """Whether it is due for the same alerts and the same reason as before a wait."""
-        return self.entry is earlier.entry and _news(self) == _news(earlier)
+        return self.entry is earlier.entry and _changes(self) == _changes(earlier)
 
     def unnotified_resolved(self) -> tuple[int, ...]:
         """The hashes of the resolved alerts that the last notification did not have at all."""

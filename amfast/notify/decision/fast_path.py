@@ -48,7 +48,7 @@ def predict(case: Case) -> Decision | None:
         why, reason = Why.OVER, ALL_RESOLVED
     elif resolved and case.role.send_resolved and not known.isdisjoint(resolved):
         why, reason = Why.PARTLY_OVER, SOME_RESOLVED
-    elif resolved and not _are_no_news(case):
+    elif resolved and not _need_no_notification(case):
         return None
     elif firing and is_repeat_due:
         why, reason = Why.REPEAT, REPEAT
@@ -74,7 +74,7 @@ def _is_plain(case: Case) -> bool:
     return not (may_be_new_again and new_again(case))
 
 
-def _are_no_news(case: Case) -> bool:
+def _need_no_notification(case: Case) -> bool:
     """Whether it is plain that resolved alerts, which the entry does not have as firing, cause no message."""
     record, alerts = case.record, case.alerts
     if not case.role.send_resolved:

@@ -208,7 +208,7 @@ def _to_give_up(case: Case, ended: Hashes) -> Hashes:
     return terms.ended_before(case.alerts, dict.fromkeys(surely_over, case.expired_ns))
 
 
-def _drop_refused(case: Case) -> Case:
+def _drop_rejected(case: Case) -> Case:
     """The lost alerts for which the service has refused a message are left out, or it would refuse the next one too."""
     if case.record.lost is None:
         return case
@@ -498,7 +498,7 @@ SELECTION: Final[Sequence[Callable[[Case], Case]]] = (
     _drop_old_resolutions,
     drop_named,
     _announce_or_give_up,
-    _drop_refused,
+    _drop_rejected,
 )
 
 NEW_AGAIN: Final[Sequence[Callable[[Case], Hashes]]] = (

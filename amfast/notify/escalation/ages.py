@@ -1,11 +1,11 @@
 """Counts the age of alerts for a receiver with ``min_age`` (docs/on-call.md, Escalate).
 
 The age is that of the alert's episode, without the time in which it was muted. Most alerts are never muted, and need
-nothing but their episode. For the others a *reading* says how old they were at the flush that found a mute begun or
-ended. An alert that fires from 10:00 and is silenced from 10:05 to 11:00 may have the reading "5 minutes at 10:07,
+nothing but their episode. For the others a *sample* says how old they were at the flush that found a mute begun or
+ended. An alert that fires from 10:00 and is silenced from 10:05 to 11:00 may have the sample "5 minutes at 10:07,
 muted" and then "7 minutes at 11:02". With a ``min_age`` of 15 minutes it is due at 11:10.
 
-The readings of a group are a replicated fact, so they are on disk and with the peers.
+The samples of a group are a replicated fact, so they are on disk and with the peers.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
@@ -18,12 +18,12 @@ from amfast.notify.log.facts import ByAlert, Facts, by_alert
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import NotificationLog
 
-READINGS_KEPT_NS: Final = 86_400 * NS
+SAMPLES_KEPT_NS: Final = 86_400 * NS
 _SKEW_NS: Final = 5 * NS
 """Nodes may see a mute begin or end this far apart."""
 
 
-class Reading(NamedTuple):
+class AgeSample(NamedTuple):
     """How old an alert was at a time."""
 
     at_ns: int
@@ -43,10 +43,10 @@ class Reading(NamedTuple):
         return self.age_ns + max(now_ns - self.at_ns, 0) - down_ns
 
     def is_contradicted(self, mutes: Iterable[Span], known_since_ns: int) -> bool:
-        """Whether this reading says "muted" of a time at which nothing muted the alert.
+        """Whether this sample says "muted" of a time at which nothing muted the alert.
 
         That happens when a node is cut off, and somebody ends the silence on the other side. ``mutes`` are complete
-        only from ``known_since_ns`` on, so an older reading is believed.
+        only from ``known_since_ns`` on, so an older sample is believed.
         """
         return self.at_ns > known_since_ns and not any(
             mute.since_ns - _SKEW_NS <= self.at_ns < mute.until_ns + _SKEW_NS for mute in mutes
@@ -54,8 +54,8 @@ class Reading(NamedTuple):
 
     def after_mutes(
         self, mutes: Iterable[Span], now_ns: int, downtimes: Sequence[tuple[int, int]], *, is_muted: bool
-    ) -> Reading:
-        """The reading at a flush, which finds the alert muted or not. It is this one if that still holds.
+    ) -> AgeSample:
+        """The sample at a flush, which finds the alert muted or not. It is this one if that still holds.
 
         The age grows in the gaps between the mutes. If the alert was muted, and the node no longer knows that mute,
         it lasts until the next known one begins, or else until now.
@@ -68,39 +68,41 @@ class Reading(NamedTuple):
             # What the flush has found counts, even if a clock or a late change says otherwise.
             and (is_muted or mute.until_ns <= now_ns)
         )
-        reading = self
+        sample = self
         for since_ns, until_ns in relevant_mutes:
-            reading = Reading(max(reading.at_ns, until_ns), reading.advanced(since_ns, downtimes))
-        age_ns = reading.advanced(now_ns, downtimes)
+            sample = AgeSample(max(sample.at_ns, until_ns), sample.advanced(since_ns, downtimes))
+        age_ns = sample.advanced(now_ns, downtimes)
         still_holds = is_muted == self.is_muted and age_ns == self.advanced(now_ns, downtimes)
-        return self if still_holds else Reading(now_ns, age_ns, is_muted)
+        return self if still_holds else AgeSample(now_ns, age_ns, is_muted)
 
 
-AGES: Final = Facts("ages", ByAlert[Reading])
+AGES: Final = Facts("ages", ByAlert[AgeSample])
 
 
-def read_readings(nflog: NotificationLog, key: Key) -> dict[int, Reading]:
-    """The readings by the hashes of their alerts."""
+def read_samples(nflog: NotificationLog, key: Key) -> dict[int, AgeSample]:
+    """The samples by the hashes of their alerts."""
     fact = AGES.get(nflog, key)
     return {} if fact is None else fact.value.as_dict()
 
 
 def are_expiring(nflog: NotificationLog, key: Key, now_ns: int) -> bool:
-    """Whether readings have to be written again although they have not changed."""
+    """Whether samples have to be written again although they have not changed."""
     fact = AGES.get(nflog, key)
     return fact is not None and fact.needs_renewal(now_ns)
 
 
-def still_needed(readings: Mapping[int, Reading], in_group: Iterable[int], now_ns: int) -> dict[int, Reading]:
-    """The readings of the alerts that are in the group, or that may yet return to it."""
+def still_needed(
+    samples: Mapping[int, AgeSample], in_group: Iterable[int], now_ns: int
+) -> dict[int, AgeSample]:
+    """The samples of the alerts that are in the group, or that may yet return to it."""
     present = frozenset(in_group)
     return {
-        alert_hash: reading
-        for alert_hash, reading in readings.items()
-        if alert_hash in present or reading.at_ns > now_ns - READINGS_KEPT_NS
+        alert_hash: sample
+        for alert_hash, sample in samples.items()
+        if alert_hash in present or sample.at_ns > now_ns - SAMPLES_KEPT_NS
     }
 
 
-def write_readings(nflog: NotificationLog, key: Key, readings: Mapping[int, Reading]) -> None:
-    """Replace the readings of a group."""
-    AGES.put(nflog, key, by_alert(readings.items()), 2 * READINGS_KEPT_NS)
+def write_samples(nflog: NotificationLog, key: Key, samples: Mapping[int, AgeSample]) -> None:
+    """Replace the samples of a group."""
+    AGES.put(nflog, key, by_alert(samples.items()), 2 * SAMPLES_KEPT_NS)

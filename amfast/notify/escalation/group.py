@@ -212,10 +212,10 @@ class EscalationGroup(Group):
             return  # A re-firing alert is left to the regular flushes, as on the primary routes.
         self.flush_by(max(due_us, rested_us) + MARGIN_US)
 
-    def _flush_when_old_enough(self, alert: StoredAlert, now_ns: int, paged_ns: int) -> None:
+    def _flush_when_old_enough(self, alert: StoredAlert, now_ns: int, primary_ns: int) -> None:
         """Flush when an alert reaches ``min_age``, as no regular flush may see it firing.
 
-        Before a first escalation, also flush after ``paged_ns`` as the primary receiver's group would, because only a
+        Before a first escalation, also flush after ``primary_ns`` as the primary receiver's group would, because only a
         flush notices a mute. An alert that is old enough waits as long, so that brief flaps do not escalate.
         """
         min_age_ns = self._min_age_ns
@@ -225,9 +225,9 @@ class EscalationGroup(Group):
         if wait_ns < 0:
             if not is_quiet or alert_hash(alert.labels) in escalation.acknowledged:
                 return  # A flapping alert must not escalate more often than it pages.
-            wait_ns = paged_ns
+            wait_ns = primary_ns
         elif is_quiet:
-            wait_ns = min(wait_ns, max(paged_ns, spacing_ns(min_age_ns)))
+            wait_ns = min(wait_ns, max(primary_ns, spacing_ns(min_age_ns)))
         self.flush_by(self._shared.clock.monotonic_us() + wait_ns // 1000 + MARGIN_US)
 
     def next_check_us(self, time_us: int, state: StageState) -> int | None:
@@ -243,8 +243,8 @@ class EscalationGroup(Group):
 
     def _watch_for_first(self, time_us: int, escalation: Escalation) -> int | None:
         min_age_ns = self._min_age_ns
-        paged_ns = self.primaries.group_interval_ns
-        interval_us = min(paged_ns, escalation.watch_ns or paged_ns) // 1000
+        primary_ns = self.primaries.group_interval_ns
+        interval_us = min(primary_ns, escalation.watch_ns or primary_ns) // 1000
         is_slower = interval_us < self._shared.timing.interval_us
         if not is_slower or escalation.has_begun:
             return None

@@ -1,15 +1,30 @@
-"""What a group with a ``min_age`` takes from the other routes of its alerts: their timers and their active hours."""
+"""What an escalation group takes from the other routes of its alerts: their timers and their active hours."""
 
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
+from typing import Final, NamedTuple
 
 from msgspec import Struct
 
 from amfast.dispatch.route import Route
-from amfast.model.shift import NO_HOURS, ActiveHours, Shift
+from amfast.model.route_hours import RouteHours
 
 Muting = Callable[[tuple[str, ...], tuple[str, ...]], tuple[str, ...]]
-"""Gives those of a route's active and mute intervals that mute it now."""
+"""Returns those of a route's active and mute intervals that mute the route now."""
+
+
+class ActiveHours(NamedTuple):
+    """The hours of the other routes that take an alert of an escalation receiver."""
+
+    primaries: tuple[tuple[RouteHours, ...], ...] = ()
+    """For each receiver without a ``min_age``, the hours of its routes."""
+    alternates: tuple[RouteHours, ...] = ()
+    """The other routes to escalation receivers that have time intervals."""
+    slower: tuple[RouteHours, ...] = ()
+    """The alternates with a longer ``min_age``. One that stays active beside this receiver is a later step."""
+
+
+NO_HOURS: Final = ActiveHours()
 
 
 class PrimaryRoutes(Struct, frozen=True):
@@ -55,9 +70,9 @@ def primary_routes(
 
 def _hours_of(escalation: Route, min_ages_ns: Mapping[Route, int], primaries: Sequence[Route]) -> ActiveHours:
     """The hours around the route to an escalation receiver. ``min_ages_ns`` has all routes that take an alert."""
-    by_receiver: dict[str, tuple[Shift, ...]] = defaultdict(tuple)
+    by_receiver: dict[str, tuple[RouteHours, ...]] = defaultdict(tuple)
     for route in primaries:
-        by_receiver[route.options.receiver] += (route.shift,)
+        by_receiver[route.options.receiver] += (route.hours,)
     alternates = [
         route
         for route, min_age_ns in min_ages_ns.items()
@@ -65,8 +80,8 @@ def _hours_of(escalation: Route, min_ages_ns: Mapping[Route, int], primaries: Se
         and (route.active_time_intervals or route.mute_time_intervals)
         and (route.key, route.options.receiver) != (escalation.key, escalation.options.receiver)
     ]
-    quicker = {route.shift for route in alternates if min_ages_ns[route] <= min_ages_ns[escalation]}
-    shifts = tuple(route.shift for route in alternates)
+    quicker = {route.hours for route in alternates if min_ages_ns[route] <= min_ages_ns[escalation]}
+    all_hours = tuple(route.hours for route in alternates)
     return ActiveHours(
-        tuple(by_receiver.values()), shifts, tuple(shift for shift in shifts if shift not in quicker)
+        tuple(by_receiver.values()), all_hours, tuple(each for each in all_hours if each not in quicker)
     )

@@ -17,7 +17,8 @@ from amfast.notify.decision import terms
 from amfast.notify.decision.case import Case, Draft, Due, Extension, Settled, View
 from amfast.notify.decision.rules import new_again
 from amfast.notify.escalation import ages
-from amfast.notify.escalation.ages import Reading
+from amfast.notify.escalation.active_hours import AgePauses
+from amfast.notify.escalation.ages import AgeSample
 from amfast.notify.escalation.group import (
     NO_ESCALATION,
     Escalation,
@@ -26,16 +27,15 @@ from amfast.notify.escalation.group import (
     primaries_of,
     spacing_ns,
 )
-from amfast.notify.escalation.shifts import Stops
 from amfast.notify.log.facts import ALERTS_MAX
-from amfast.notify.log.log_keys import key_of_readings
+from amfast.notify.log.log_keys import key_of_ages
 from amfast.notify.log.record import NO_HASHES, Hashes, Times, latest
 from amfast.notify.sending.delivery import last_firing_ns
 from amfast.notify.stages.stage import Stage, StageSetup
 from amfast.runtime.slices import STEP_ITEMS, batches
 
 _SILENCES_KNOWN_NS: Final = 1800 * NS
-"""A node surely remembers the silences of this time, so it can tell that a reading of a mute is wrong."""
+"""A node surely remembers the silences of this time, so it can tell that a sample of a mute is wrong."""
 _HAND_OVER_NS: Final = NS
 """At a change of shifts, the last message of a twin gets this long to be answered. It would else be sent twice."""
 
@@ -115,7 +115,7 @@ class MinAgeStage(Stage):
             False,
         )  # Nobody has to be paged for an alert that is over.
         background, firing = self._background(view), len(view.alerts.firing)
-        if view.alerts or not view.is_quiet_time or not await self._await_own_shift(view, background):
+        if view.alerts or not view.is_quiet_time or not await self._await_active_hours(view, background):
             view.alerts = await self._old_enough(view, background)
         has_young = len(view.alerts.firing) < firing
         view.extend(_Escalating(self._min_age_ns + spacing_ns(self._min_age_ns) if has_young else 0))
@@ -134,13 +134,13 @@ class MinAgeStage(Stage):
 
     async def _old_enough(self, view: View, background: Background) -> Alerts:
         flush, alerts = view.flush, view.alerts
-        readings = await self._readings(flush, background, alerts)
+        samples = await self._samples(flush, background, alerts)
         now_ns = flush.now_ns
         downtimes = self._context.restored.downtimes
         due_ns = {
-            alert_hash: now_ns + self._min_age_ns - readings[alert_hash].advanced(now_ns, downtimes)
+            alert_hash: now_ns + self._min_age_ns - samples[alert_hash].advanced(now_ns, downtimes)
             for alert_hash in alerts.firing
-            if alert_hash in readings
+            if alert_hash in samples
         }
         is_escalated = not background.notified.isdisjoint(alerts.firing)
         if due_ns and (flush.active_time_intervals or flush.mute_time_intervals):
@@ -165,7 +165,7 @@ class MinAgeStage(Stage):
         acknowledged = view.acknowledged and view.acknowledged | before.acknowledged.difference(alerts.hashes)
         passed_ns = flush.now_ns if has_passed else before.passed_ns
         is_first = not has_passed and background.notified.isdisjoint(background.alerts.firing)
-        watch_ns = self._watch_ns(readings)
+        watch_ns = self._watch_ns(samples)
         escalation = Escalation(
             flushed_ns=now_ns,
             has_begun=has_passed,
@@ -173,7 +173,7 @@ class MinAgeStage(Stage):
             passed_ns=passed_ns,
             acknowledged=acknowledged,
             watch_ns=watch_ns if is_first else 0,
-            in_gap=self._in_gap(flush, alerts, readings) if has_passed else NO_ESCALATION.in_gap,
+            in_gap=self._in_gap(flush, alerts, samples) if has_passed else NO_ESCALATION.in_gap,
             further_watch_ns=0 if is_first else watch_ns,
         )
         _remember(flush, escalation)
@@ -195,20 +195,20 @@ class MinAgeStage(Stage):
 
     async def _after_swap_ns(self, flush: Flush, alerts: Alerts, due_ns: Mapping[int, int]) -> dict[int, int]:
         """The new times of the alerts that a relief was called for, if this receiver has come with another pager."""
-        stops = Stops(self._muters.intervals, flush, flush.now_ns - self._min_age_ns)
+        pauses = AgePauses(self._muters.intervals, flush, flush.now_ns - self._min_age_ns)
         episodes = {}
         change_ns = 0
         for positions in batches(range(len(alerts))):
             for position in positions:
                 alert_hash = alerts.hashes[position]
-                swapped_ns = stops.swapped_ns(alerts, position)
+                swapped_ns = pauses.swapped_ns(alerts, position)
                 if alert_hash in due_ns and due_ns[alert_hash] < swapped_ns:
                     episodes[alert_hash] = alerts.labels_at(position), alerts.episodes_ns(position, 1)[0]
                     change_ns = swapped_ns
             await self._context.clock.pause()
-        if not episodes or (heard := self._context.heard) is None:
+        if not episodes or (elsewhere := self._context.notified_elsewhere) is None:
             return {}
-        return dict.fromkeys(await heard.handed_over(episodes, change_ns), change_ns + self._min_age_ns)
+        return dict.fromkeys(await elsewhere.handed_over(episodes, change_ns), change_ns + self._min_age_ns)
 
     async def _spared_until_ns(self, flush: Flush, alerts: Alerts, old: set[int]) -> dict[int, int]:
         """For the ``old`` alerts that no pager has heard of: when their present firing has lasted for ``group_wait``.
@@ -227,25 +227,25 @@ class MinAgeStage(Stage):
                 if flush.now_ns < ends_ns[alert_hash]:
                     flaps[alert_hash] = labels, began_ns
                 await self._context.clock.pause()
-        heard = self._context.heard
-        if not flaps or not heard:
+        elsewhere = self._context.notified_elsewhere
+        if not flaps or not elsewhere:
             return {}
-        return {alert_hash: ends_ns[alert_hash] for alert_hash in await heard.unpaged(flaps)}
+        return {alert_hash: ends_ns[alert_hash] for alert_hash in await elsewhere.unpaged(flaps)}
 
-    async def _await_own_shift(self, view: View, background: Background) -> bool:
+    async def _await_active_hours(self, view: View, background: Background) -> bool:
         """In a quiet time, follow the alerts that age under another route. False if there are none.
 
         The group is flushed at the change of shifts, as an alert may be due by then.
         """
         flush = view.flush
         if view.has_active_sibling:
-            _remember(flush, NO_ESCALATION)  # The sibling route keeps the readings, under the same key.
+            _remember(flush, NO_ESCALATION)  # The sibling route keeps the samples, under the same key.
         elif ageing := await self._ageing(flush, background.alerts):
             for muter in (self._muters.inhibitions, self._muters.silences):
                 ageing = ageing.without(
                     (await muter.muted(ageing, flush.now_ns, NO_MUTES, is_recorded=False)).positions
                 )
-            await self._readings(flush, background, ageing)
+            await self._samples(flush, background, ageing)
             _remember(flush, Escalation(flush.now_ns))
         else:
             return False
@@ -257,14 +257,14 @@ class MinAgeStage(Stage):
 
     async def _ageing(self, flush: Flush, alerts: Alerts) -> Alerts:
         """The alerts whose age no time interval stops now."""
-        stops = Stops(self._muters.intervals, flush, flush.now_ns)
+        pauses = AgePauses(self._muters.intervals, flush, flush.now_ns)
         stopped = []
         for positions in batches(range(len(alerts))):
-            stopped += [position for position in positions if stops.of(alerts, position)]
+            stopped += [position for position in positions if pauses.of(alerts, position)]
             await self._context.clock.pause()
         return alerts.without(stopped)
 
-    def _in_gap(self, flush: Flush, alerts: Alerts, readings: Mapping[int, Reading]) -> Mapping[int, int]:
+    def _in_gap(self, flush: Flush, alerts: Alerts, samples: Mapping[int, AgeSample]) -> Mapping[int, int]:
         """See :attr:`amfast.notify.escalation.group.Escalation.in_gap`.
 
         The group forgets such an alert before its gap ends.
@@ -276,11 +276,11 @@ class MinAgeStage(Stage):
             for alert_hash in before.keys() - alerts.firing
             if now_ns - before[alert_hash] < QUIET_S * NS
         }
-        return in_gap | dict.fromkeys(readings.keys() & alerts.resolved, now_ns)
+        return in_gap | dict.fromkeys(samples.keys() & alerts.resolved, now_ns)
 
-    def _watch_ns(self, readings: Mapping[int, Reading]) -> int:
+    def _watch_ns(self, samples: Mapping[int, AgeSample]) -> int:
         """See :attr:`amfast.notify.escalation.group.Escalation.watch_ns`."""
-        oldest_ns = max((reading.age_ns for reading in readings.values() if reading.is_muted), default=None)
+        oldest_ns = max((sample.age_ns for sample in samples.values() if sample.is_muted), default=None)
         if oldest_ns is None:
             return 0
         return max(self._min_age_ns - oldest_ns, spacing_ns(self._min_age_ns), NS)
@@ -289,8 +289,8 @@ class MinAgeStage(Stage):
         clock = self._context.clock
         flush.group.flush_by(clock.monotonic_us() + (wall_ns - clock.now_ns()) // 1000 + MARGIN_US)
 
-    async def _readings(self, flush: Flush, background: Background, unmuted: Alerts) -> dict[int, Reading]:
-        """The age of each alert. This also saves the readings that mutes have changed.
+    async def _samples(self, flush: Flush, background: Background, unmuted: Alerts) -> dict[int, AgeSample]:
+        """The age of each alert. This also saves the samples that mutes have changed.
 
         It does so for resolved alerts too, because an episode may be made of blips that no flush sees firing.
         What has escalated is left out, or the receiver could be notified that the whole group is resolved.
@@ -298,33 +298,33 @@ class MinAgeStage(Stage):
         nflog = self._context.nflog
         downtimes = self._context.restored.downtimes
         now_ns = flush.now_ns
-        key = key_of_readings(flush.group_key, flush.receiver)
-        saved = ages.read_readings(nflog, key)
+        key = key_of_ages(flush.group_key, flush.receiver)
+        saved = ages.read_samples(nflog, key)
         alerts = background.alerts
         known_since_ns = max(self._built_ns, now_ns - _SILENCES_KNOWN_NS)
-        earlier = await self._earlier_readings(flush, background, saved, known_since_ns)
-        since_ns = min((reading.at_ns for reading in earlier.values()), default=now_ns)
+        earlier = await self._earlier_samples(flush, background, saved, known_since_ns)
+        since_ns = min((sample.at_ns for sample in earlier.values()), default=now_ns)
         since_ns = min(since_ns, known_since_ns) if saved else since_ns
         muters = self._muters
-        stops = Stops(muters.intervals, flush, since_ns)
+        pauses = AgePauses(muters.intervals, flush, since_ns)
         if earlier:
             inhibited = await muters.inhibitions.muted_spans(alerts, since_ns, now_ns)
             silenced = await muters.silences.muted_spans(alerts, since_ns, now_ns)
         else:
             inhibited, silenced = {}, {}
-        audible = frozenset(unmuted.hashes)
-        # Alerts for whose readings there is no room count their muted time too.
-        room = ALERTS_MAX - len(saved)
+        unmuted_hashes = frozenset(unmuted.hashes)
+        # Alerts for whose samples there is no room count their muted time too.
+        capacity = ALERTS_MAX - len(saved)
         has_peers = bool(self._context.last_peer_wait_s())
-        readings: dict[int, Reading] = {}
-        changed: dict[int, Reading] = {}
+        samples: dict[int, AgeSample] = {}
+        changed: dict[int, AgeSample] = {}
         for positions in batches(list(earlier)):
             for position in positions:
                 alert_hash = alerts.hashes[position]
                 before = earlier[position]
-                is_muted = alert_hash not in audible
+                is_muted = alert_hash not in unmuted_hashes
                 mutes = [
-                    *_not_before(stops.of(alerts, position), muters.intervals_since_ns),
+                    *_not_before(pauses.of(alerts, position), muters.intervals_since_ns),
                     *_not_before(inhibited.get(position, ()), muters.inhibitions_since_ns),
                     *silenced.get(position, ()),
                 ]
@@ -333,20 +333,20 @@ class MinAgeStage(Stage):
                 # The peers take over a stopped age, and for them the time has counted in which this node was down.
                 stops_for_peers = has_peers and is_muted and not before.is_muted
                 not_counted = () if stops_for_peers else downtimes
-                reading = readings[alert_hash] = before.after_mutes(
+                sample = samples[alert_hash] = before.after_mutes(
                     mutes, now_ns, not_counted, is_muted=is_muted
                 )
-                if reading is not earlier[position] and (alert_hash in saved or room > 0):
-                    changed[alert_hash] = reading
-                    room -= alert_hash not in saved
+                if sample is not earlier[position] and (alert_hash in saved or capacity > 0):
+                    changed[alert_hash] = sample
+                    capacity -= alert_hash not in saved
             await self._context.clock.pause()
         if resolved := changed.keys() & alerts.resolved:
-            # A peer may have the next episode already, and would take a reading from now for one of that.
+            # A peer may have the next episode already, and would take a sample from now for one of that.
             for alert_hash in await self._ended_by(only(alerts, resolved), now_ns - QUIET_S * NS):
                 del changed[alert_hash]
         if changed or (saved and ages.are_expiring(nflog, key, now_ns)):
-            ages.write_readings(nflog, key, ages.still_needed(saved, alerts.hashes, now_ns) | changed)
-        return readings
+            ages.write_samples(nflog, key, ages.still_needed(saved, alerts.hashes, now_ns) | changed)
+        return samples
 
     async def _ended_by(self, resolved: Alerts, time_ns: int) -> list[int]:
         """The hashes of the resolved alerts that had ended by a time."""
@@ -358,9 +358,9 @@ class MinAgeStage(Stage):
                 await self._context.clock.pause()
         return over
 
-    async def _earlier_readings(
-        self, flush: Flush, background: Background, saved: Mapping[int, Reading], known_since_ns: int
-    ) -> dict[int, Reading]:
+    async def _earlier_samples(
+        self, flush: Flush, background: Background, saved: Mapping[int, AgeSample], known_since_ns: int
+    ) -> dict[int, AgeSample]:
         """By the position of each alert that has yet to escalate, what was known of its age before this flush."""
         alerts = background.alerts
         downtimes = self._context.restored.downtimes
@@ -372,16 +372,16 @@ class MinAgeStage(Stage):
             for position, began_ns in enumerate(alerts.episodes_ns(start, STEP_ITEMS), start):
                 if not began_ns or _is_escalated(background, alerts.hashes[position], began_ns):
                     continue
-                reading = saved.get(alerts.hashes[position])
-                if reading is None or reading.at_ns < began_ns:
-                    reading = Reading(began_ns)
-                elif reading.is_muted:
+                sample = saved.get(alerts.hashes[position])
+                if sample is None or sample.at_ns < began_ns:
+                    sample = AgeSample(began_ns)
+                elif sample.is_muted:
                     # A flush that had the alert would have noted an earlier end of the mute. That is also the best
-                    # guess if the node may have forgotten a mute since the reading.
+                    # guess if the node may have forgotten a mute since the sample.
                     was_flushed = alerts.starts_ns(position, 1)[0] <= flushed_ns
-                    if was_flushed or reading.at_ns <= known_since_ns:
-                        reading = Reading(max(reading.at_ns, flushed_ns), reading.age_ns, is_muted=True)
-                earlier[position] = reading
+                    if was_flushed or sample.at_ns <= known_since_ns:
+                        sample = AgeSample(max(sample.at_ns, flushed_ns), sample.age_ns, is_muted=True)
+                earlier[position] = sample
             await self._context.clock.pause()
         return earlier
 
@@ -391,7 +391,7 @@ def _remember(flush: Flush, escalation: Escalation) -> None:
 
 
 def _not_before(mutes: Iterable[Span], since_ns: int) -> Iterator[Span]:
-    """Cut off the time before these mutes came into force. What muted an alert then is in its reading."""
+    """Cut off the time before these mutes came into force. What muted an alert then is in its sample."""
     return (Span(max(mute.since_ns, since_ns), mute.until_ns) for mute in mutes if mute.until_ns > since_ns)
 
 

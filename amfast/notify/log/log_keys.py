@@ -21,6 +21,6 @@ def key_of_integration(name: IntegrationName) -> Key:
     return b"", *name
 
 
-def key_of_readings(group_key: str, receiver: str) -> Key:
+def key_of_ages(group_key: str, receiver: str) -> Key:
     """The key of the fact that has the ages of a group's alerts."""
     return group_key.encode(), receiver, "min_age", 0

@@ -150,9 +150,9 @@ async def _counted(
         if stage.is_mute:
             await stage.run(view)
     unmuted = view.alerts
-    if context.run_out is not None and context.run_out.may_concern(alerts):
+    if context.report_gaps is not None and context.report_gaps.may_concern(alerts):
         # An alert that has run out while the node could not hear its sender may well fire on.
-        alerts = alerts.as_firing(await context.run_out.among(alerts, context.clock))
+        alerts = alerts.as_firing(await context.report_gaps.find(alerts, context.clock))
     record = delivery.record(flush)
     notified, firing = record.notified, frozenset(alerts.firing)
     known = record.undelivered | (notified if delivery.role.send_resolved else notified & firing)

@@ -21,7 +21,7 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.escalation.ages import AGES
 from amfast.notify.escalation.group import Escalation, escalation_of
 from amfast.notify.health.metrics import NotifyCounts
-from amfast.notify.log.log_keys import key_of_readings
+from amfast.notify.log.log_keys import key_of_ages
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.sending.delivery import DeliveryTarget
@@ -164,9 +164,9 @@ class DryRun:
         self.restored: frozenset[int] = frozenset()
         """The alerts that were read from disk at the start and have not been received since."""
         self.unconfirmed: dict[int, ReportGap] = {}
-        """See :meth:`amfast.notify.trust.report_gaps.RunOut.among`."""
-        self.maybe_inhibited: frozenset[int] = frozenset()
-        """The alerts whose inhibiting alert may not have been received since the start."""
+        """See :meth:`amfast.notify.trust.report_gaps.ReportGaps.find`."""
+        self.awaiting_inhibitor: frozenset[int] = frozenset()
+        """The alerts that are unconfirmed because their inhibiting alert may not have arrived since the start."""
         self.kept_open: set[int] = set()
         """The alerts whose resolution has waited in some flush, because their group was not over."""
         self.held_until_us = 0
@@ -176,7 +176,7 @@ class DryRun:
         self._integrations = [_DryIntegration(delivery.integration) for delivery in pipeline.deliveries]
         deliveries = pipeline.all_deliveries
         keys = [delivery.key_of(group.key, group.rows.receiver) for delivery in deliveries]
-        keys.append(AGES.entry_key(key_of_readings(group.key, group.rows.receiver)))
+        keys.append(AGES.entry_key(key_of_ages(group.key, group.rows.receiver)))
         dry_context = replace(
             context,
             clock=self._clock,
@@ -265,19 +265,15 @@ class DryRun:
 
     async def inspect(self) -> None:
         """Find the alerts that were not received since the start. Call this after the first flush."""
-        downtimes = self._context.restored.downtimes
         cold_start = self._context.cold_start
         if self._alerts is None or self._hashes is not None:
             return
         self._hashes = frozenset(self._alerts.hashes)
-        if downtimes:
-            self.restored = frozenset(
-                hashed for _, hashed, _, _ in self._alerts.restored(downtimes[-1][1], ())
-            )
-        if self._context.run_out is not None:
-            self.unconfirmed = await self._context.run_out.among(self._alerts, self._context.clock)
+        self.restored = frozenset(hashed for _, hashed, _, _ in self._context.restored.among(self._alerts))
+        if self._context.report_gaps is not None:
+            self.unconfirmed = await self._context.report_gaps.find(self._alerts, self._context.clock)
         if cold_start is not None and not cold_start.is_over:
-            self.maybe_inhibited = await cold_start.maybe_inhibited(self._alerts)
+            self.awaiting_inhibitor = await cold_start.awaiting_inhibitor(self._alerts)
             self.held_until_us = cold_start.until_us
 
     def has(self, alert_hash: int) -> bool:

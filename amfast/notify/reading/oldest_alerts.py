@@ -14,9 +14,9 @@ from amfast.dispatch.group import Group
 from amfast.model.flush_alerts import Alerts
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.silences import Silences
-from amfast.notify.escalation.ages import Reading, read_readings, write_readings
+from amfast.notify.escalation.ages import AgeSample, read_samples, write_samples
 from amfast.notify.escalation.group import spacing_ns
-from amfast.notify.log.log_keys import key_of_readings
+from amfast.notify.log.log_keys import key_of_ages
 from amfast.notify.log.nflog import NotificationLog
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS
@@ -46,11 +46,11 @@ class OldestAlerts(Struct, frozen=True):
         if len(alerts) <= FEW:
             return alerts
         firing = alerts.still_firing()
-        readings_key = key_of_readings(self.group.key, self.group.rows.receiver)
-        readings = read_readings(dry_log, readings_key)
+        samples_key = key_of_ages(self.group.key, self.group.rows.receiver)
+        samples = read_samples(dry_log, samples_key)
         omitted = list(range(len(firing)))
         positions: list[int] = []
-        for alike in await self._by_mutes(firing, readings):
+        for alike in await self._by_mutes(firing, samples):
             oldest_ns = min(alike)
             latest_ns = max(filter((oldest_ns + spacing_ns(self.min_age_ns)).__ge__, alike))
             positions += {alike[oldest_ns], alike[latest_ns]}
@@ -60,26 +60,26 @@ class OldestAlerts(Struct, frozen=True):
         for position in sorted(set(positions), reverse=True):
             del omitted[position]
         chosen = firing.without(omitted)
-        if readings:  # Each flush would otherwise read and write those of all alerts.
-            chosen_readings = {
-                alert_hash: readings[alert_hash] for alert_hash in chosen.hashes if alert_hash in readings
+        if samples:  # Each flush would otherwise read and write those of all alerts.
+            chosen_samples = {
+                alert_hash: samples[alert_hash] for alert_hash in chosen.hashes if alert_hash in samples
             }
-            write_readings(dry_log, readings_key, chosen_readings)
+            write_samples(dry_log, samples_key, chosen_samples)
         return chosen
 
-    async def _by_mutes(self, firing: Alerts, readings: Mapping[int, Reading]) -> list[_Positions]:
+    async def _by_mutes(self, firing: Alerts, samples: Mapping[int, AgeSample]) -> list[_Positions]:
         """Sort the alerts by what mutes them, and by when their last mute began or ended."""
         by_mutes: dict[Hashable, _Positions] = defaultdict(dict)
         for start in range(0, len(firing), _STEP):
             await self.clock.pause()
             mutes = self._mutes(firing, start)
             for position, began_ns in enumerate(firing.episodes_ns(start, _STEP), start):
-                reading = readings.get(firing.hashes[position]) if readings else None
-                if reading is None or reading.at_ns < began_ns:
+                sample = samples.get(firing.hashes[position]) if samples else None
+                if sample is None or sample.at_ns < began_ns:
                     by_mutes[mutes.get(position)][began_ns] = position
                 else:
-                    alike = by_mutes[mutes.get(position), reading.at_ns, reading.is_muted]
-                    alike[reading.at_ns - reading.age_ns] = position
+                    alike = by_mutes[mutes.get(position), sample.at_ns, sample.is_muted]
+                    alike[sample.at_ns - sample.age_ns] = position
         return list(by_mutes.values())
 
     def _mutes(self, firing: Alerts, start: int) -> dict[int, Hashable]:

@@ -136,7 +136,7 @@ async def first_notification_ns(
         nflog=pipeline.context.nflog.part((), later_clock),
         restored=NOTHING_RESTORED,
         cold_start=None,
-        run_out=None,
+        report_gaps=None,
         release_ended=None,
     )
     stop_watching_peers(context)

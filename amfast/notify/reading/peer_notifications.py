@@ -51,7 +51,7 @@ class PeerNotifications:
         self._nflog = nflog
         self._recording = recording
         self._unsigned_writer = unsigned_writer
-        self._in_force: Callable[[], tuple[Config, Route]] | None = None
+        self._active_config: Callable[[], tuple[Config, Route]] | None = None
         self._early: deque[EntryFields] = deque(maxlen=EARLY_MAX)
         self._config: Config | None = None
         self._sends_resolved: dict[IntegrationName, bool] = {}
@@ -62,9 +62,9 @@ class PeerNotifications:
         self._notified: dict[str, None] = {}
         nflog.peer_watchers.append(self._take)
 
-    def begin(self, in_force: Callable[[], tuple[Config, Route]]) -> Iterator[None]:
+    def begin(self, active_config: Callable[[], tuple[Config, Route]]) -> Iterator[None]:
         """Take in, in steps, what the log has had before the first configuration came into force."""
-        self._in_force = in_force
+        self._active_config = active_config
         while self._early:
             self._take(self._early.popleft())
             yield
@@ -75,8 +75,8 @@ class PeerNotifications:
 
     def follow_configuration(self) -> None:
         """Go by the configuration in force, and keep nothing of an earlier one."""
-        if self._in_force is not None and self._in_force()[0] is not self._config:
-            self._read(*self._in_force())
+        if self._active_config is not None and self._active_config()[0] is not self._config:
+            self._read(*self._active_config())
 
     def latest(self, integration: IntegrationName) -> Writer | None:
         """Return who last notified an integration according to peers and files, and when."""
@@ -88,7 +88,7 @@ class PeerNotifications:
         return notified
 
     def _take(self, entry: EntryFields) -> None:
-        if self._in_force is None:
+        if self._active_config is None:
             self._early.append(entry)
         elif (noted := self._note(entry)) and (to_history := self._recording.to_history) is not None:
             writer, resolved, notes = noted

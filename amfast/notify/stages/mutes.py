@@ -7,7 +7,7 @@ from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.mutes_found import NO_MUTES, MutesFound
 from amfast.model.news import only
-from amfast.model.shift import Shift
+from amfast.model.route_hours import RouteHours
 from amfast.model.span import Span
 from amfast.notify.decision.case import View
 from amfast.notify.stages.stage import Muter, Stage
@@ -101,7 +101,7 @@ class _IntervalStage(Stage):
         if may_stop_page and flush.first_now_ns and not self._muting(flush, flush.first_now_ns):
             view.alerts = alerts.without(_begun_after(alerts, flush.first_now_ns))
         elif may_stop_page and (overdue := view.overdue) is not None and not view.has_active_sibling:
-            quiet = self._muters.intervals.muted_spans(flush.shifts, overdue.since_ns, flush.now_ns)
+            quiet = self._muters.intervals.muted_spans(flush.all_hours, overdue.since_ns, flush.now_ns)
             later = _begun_after(alerts, quiet[0].since_ns if quiet else flush.now_ns)
             view.alerts = alerts.without(
                 [each for each in later if alerts.hashes[each] not in overdue.hashes]
@@ -123,9 +123,9 @@ def _begun_after(alerts: Alerts, at_ns: int) -> list[int]:
     return [position for position, began_ns in enumerate(episodes_ns) if began_ns > at_ns]
 
 
-def _has_group(sibling: Shift, flush: Flush, alerts: Alerts) -> bool:
+def _has_group(sibling: RouteHours, flush: Flush, alerts: Alerts) -> bool:
     """Whether a sibling route has a group with the same labels. It may also group by some that the alerts lack."""
-    if sibling.group_by == flush.shifts[0].group_by:
+    if sibling.group_by == flush.all_hours[0].group_by:
         return True
     return sibling.group_labels(flush.group_labels) == flush.group_labels and any(
         sibling.group_labels(alerts.labels_at(position)) == flush.group_labels
@@ -141,9 +141,11 @@ class TimeActiveStage(_IntervalStage):
 
     async def run(self, view: View) -> None:
         flush = view.flush
-        if len(flush.shifts) > 1:
+        if len(flush.all_hours) > 1:
             intervals, now_ns = self._muters.intervals, flush.now_ns
-            active = (each for each in flush.shifts[1:] if not intervals.muted_spans([each], now_ns, now_ns))
+            active = (
+                each for each in flush.all_hours[1:] if not intervals.muted_spans([each], now_ns, now_ns)
+            )
             view.has_active_sibling = any(_has_group(sibling, flush, view.alerts) for sibling in active)
         await super().run(view)
 

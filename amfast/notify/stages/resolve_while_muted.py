@@ -28,7 +28,7 @@ class ResolveWhileMutedStage(Stage):
         holding, now_ns = self._muters.intervals.holding, flush.now_ns
         is_outside = flush.active_time_intervals and not holding(flush.active_time_intervals, now_ns)
         is_quiet = bool(is_outside or holding(flush.mute_time_intervals, now_ns))
-        if is_quiet and not view.is_quiet_time and len(flush.shifts) > 1:
+        if is_quiet and not view.is_quiet_time and len(flush.all_hours) > 1:
             return  # Nobody has looked whether a sibling route is active, which may have other alerts.
         view.extend(_ResolvedUnderMute(is_quiet_time=is_quiet))
 

@@ -7,7 +7,7 @@ from typing import ClassVar, NamedTuple, Protocol
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.mutes_found import MutesFound
-from amfast.model.shift import Shift
+from amfast.model.route_hours import RouteHours
 from amfast.model.span import Span
 from amfast.notify.decision.case import View
 from amfast.notify.delivery_context import DeliveryContext
@@ -67,7 +67,7 @@ class TimeIntervals(Protocol):
         """The names of those intervals that contain a time."""
         ...
 
-    def muted_spans(self, shifts: Sequence[Shift], since_ns: int, now_ns: int, /) -> Sequence[Span]:
+    def muted_spans(self, routes: Sequence[RouteHours], since_ns: int, now_ns: int, /) -> Sequence[Span]:
         """When time intervals have muted all of some routes between two times."""
         ...
 

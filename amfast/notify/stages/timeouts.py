@@ -26,7 +26,7 @@ class TimeoutStage(Stage):
         since_ns = min(ended.ends_ns(now_ns))
         inhibited = await muters.inhibitions.muted_spans(ended, since_ns, now_ns)
         silenced = await muters.silences.muted_spans(ended, since_ns, now_ns)
-        quiet = muters.intervals.muted_spans(flush.shifts, since_ns, now_ns)
+        quiet = muters.intervals.muted_spans(flush.all_hours, since_ns, now_ns)
         view.timed_out = frozenset(
             ended.hashes[position]
             for position, ended_ns in enumerate(ended.ends_ns(now_ns))

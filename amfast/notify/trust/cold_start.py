@@ -1,8 +1,7 @@
-"""Holds back alerts that may be inhibited, after a start.
+"""Finds the alerts whose inhibiting alert may not have arrived yet after a start (``Unconfirmed.INHIBITOR_AWAITED``).
 
-Prometheus repeats every firing alert within two minutes, but in any order. Until then an old alert that a rule could
-inhibit may only seem to be free, because the inhibiting alert has not been received yet. After a start with
-saved alerts, that holds only for the alerts that a saved one would inhibit had it not run out.
+Prometheus resends every firing alert within two minutes, but in any order. After a start with saved alerts, only the
+alerts wait that a saved alert would inhibit had it not expired.
 """
 
 from collections.abc import Callable
@@ -20,15 +19,15 @@ REPEATED_S: Final = 120.0
 
 
 class ColdStart(Struct, frozen=True):
-    """Knows which alerts must not be notified yet."""
+    """The first two minutes of a process."""
 
     clock: Clock
     began_ns: int
     """The wall time from which this process has received every alert that begins."""
     until_us: int
-    """The monotonic time by which it has received every alert that fires."""
+    """The monotonic time by which this process has received every firing alert."""
     marks: Callable[[], int]
-    """Gives the marks of which an alert has one if a rule may inhibit it."""
+    """Returns the marks of which an alert has one if an inhibition rule may match it."""
     can_be_inhibited: Callable[[Labels], bool]
     """Says whether an alert that may yet be received would inhibit one with these labels."""
     has_all_from_peer: Callable[[], bool] = lambda: False
@@ -39,20 +38,16 @@ class ColdStart(Struct, frozen=True):
         return self.clock.monotonic_us() >= self.until_us or self.has_all_from_peer()
 
     def may_concern(self, alerts: Alerts) -> bool:
-        """Whether its time is not over, and one of the alerts is older than this process."""
+        """Whether the cold start may still last, and one of the alerts is older than this process."""
         return self.clock.monotonic_us() < self.until_us and bool(alerts.begun_before(self.began_ns))
 
-    async def maybe_inhibited(self, alerts: Alerts) -> frozenset[int]:
+    async def awaiting_inhibitor(self, alerts: Alerts) -> frozenset[int]:
         """The hashes of the firing alerts whose inhibiting alert may not have been received yet."""
         old = frozenset(alerts.begun_before(self.began_ns))
         held: set[int] = set()
-        if not old:
-            return frozenset()
-        for start in range(0, len(alerts), STEP_ITEMS):
+        for start in range(0, len(alerts) if old else 0, STEP_ITEMS):
             await self.clock.pause()
             for position, _ in alerts.marked(start, STEP_ITEMS, self.marks()):
                 if position in old and self.can_be_inhibited(alerts.labels_at(position)):
                     held.add(alerts.hashes[position])
-        if not held:
-            return frozenset()
-        return frozenset(held.intersection(alerts.firing))
+        return frozenset(held.intersection(alerts.firing)) if held else frozenset()

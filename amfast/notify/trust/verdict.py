@@ -1,48 +1,40 @@
-"""One verdict on whether an alert's state can be trusted, and the one rule that follows from it.
+"""The verdict on whether an alert's state can be trusted, and the one rule that follows from it.
 
-An alert is *unconfirmed* for a :class:`Reason`. **An unconfirmed alert is left out of the notification.** If the
-integration was notified of it as firing, its resolution stays pending. The reasons differ only in this:
+**An unconfirmed alert is left out of the notification.** If the integration was notified of the alert as firing, the
+alert's resolution stays pending. The reasons (:class:`~amfast.model.unconfirmed.Unconfirmed`) differ only in this:
 
-=================  ==============================================  =====================  ========================
-reason             the alert                                       if it is undelivered   the group's resolution
-=================  ==============================================  =====================  ========================
-NOT_REPEATED       has expired after a restart or a member's loss  it is sent             is sent
-UNREACHED          has expired while reports could not arrive      it is sent             waits
-STALE              is from disk, and may have resolved since       it waits               waits for two minutes
-MAYBE_INHIBITED    may have an inhibiting alert yet to arrive      it waits               waits
-=================  ==============================================  =====================  ========================
+=================  ===========================  =====================
+reason             if the alert is undelivered  the group's resolution
+=================  ===========================  =====================
+NOT_REPEATED       it is sent                   is sent
+UNREACHED          it is sent                   waits
+STALE              it waits                     waits for two minutes
+INHIBITOR_AWAITED  it waits                     waits
+REJECTED           (the node lacks the alert)   waits
+=================  ===========================  =====================
 
 As with Alertmanager, the real resolution of another alert closes the incident of one that is NOT_REPEATED. If that
-stayed open for an hour, the group's next outage would page nobody.
+incident stayed open for an hour, the group's next outage would page nobody.
 
-The group's resolution also waits while the node knows that it lacks alerts of the group: because some node has rejected
-them for lack of memory, or because Prometheus has not resent them since the start.
+After a start, the group's resolution also waits for the notified alerts that Prometheus has not resent yet.
 """
 
 from collections.abc import Mapping
 from copy import replace
-from enum import Enum, auto
 from typing import Final
 
 from amfast.dispatch.flush import ALL_REPORTED_US, MARGIN_US, Flush
 from amfast.model.flush_alerts import Alerts
-from amfast.model.unconfirmed import ReportGap
+from amfast.model.unconfirmed import ReportGap, Unconfirmed
 from amfast.notify.decision.case import Case, Draft, Extension, View, Why
 from amfast.notify.log.record import NO_HASHES, Hashes
 from amfast.notify.log.rejection_log import rejected_until_ns
 from amfast.notify.stages.stage import Stage
 
 FLUSH_AGAIN_US: Final = 10_000_000
-"""After a start, a group in which only stale alerts fire is flushed this often, to see whether they are repeated."""
-
-
-class Reason(Enum):
-    """Why an alert is unconfirmed. The module's docstring has the table."""
-
-    NOT_REPEATED = auto()
-    UNREACHED = auto()
-    STALE = auto()
-    MAYBE_INHIBITED = auto()
+"""After a start, a group in which only stale alerts fire is flushed this often, to see whether they were resent."""
+Verdict = dict[Unconfirmed, Hashes]
+"""The hashes of the unconfirmed alerts, by reason."""
 
 
 class TrustStage(Stage):
@@ -53,85 +45,82 @@ class TrustStage(Stage):
     async def run(self, view: View) -> None:
         context, flush = self._context, view.flush
         alerts, clock = flush.alerts, context.clock
-        by_reason: dict[Reason, Hashes] = {}
-        lacks_alerts = False
-        if context.run_out is not None and context.run_out.may_concern(alerts):
-            if gaps := await context.run_out.among(alerts, clock):
+        verdict: Verdict = {}
+        if context.report_gaps is not None and context.report_gaps.may_concern(alerts):
+            if gaps := await context.report_gaps.find(alerts, clock):
                 view.unconfirmed = frozenset(gaps)
-                by_reason = _by_reason(gaps, flush)
-            rejected_for_ns = rejected_until_ns(context.nflog, flush.group_key) - flush.now_ns
-            if (lacks_alerts := rejected_for_ns > 0) and not alerts.firing:
-                flush.group.flush_by(clock.monotonic_us() + rejected_for_ns // 1000 + MARGIN_US)
+                verdict = _by_reason(gaps, flush)
+            if (rejected_for_ns := rejected_until_ns(context.nflog, flush.group_key) - flush.now_ns) > 0:
+                verdict[Unconfirmed.REJECTED] = NO_HASHES
+                if not alerts.firing:
+                    flush.group.flush_by(clock.monotonic_us() + rejected_for_ns // 1000 + MARGIN_US)
         cold_start = context.cold_start
         if cold_start is not None and cold_start.may_concern(view.alerts) and not cold_start.is_over:
             may_be_inhibited = self._muters.inhibitions.may_mute(view.alerts)
-            if may_be_inhibited and (held := await cold_start.maybe_inhibited(view.alerts)):
+            if may_be_inhibited and (held := await cold_start.awaiting_inhibitor(view.alerts)):
                 flush.group.flush_by(cold_start.until_us)
-                by_reason[Reason.MAYBE_INHIBITED] = held - by_reason.get(Reason.NOT_REPEATED, NO_HASHES)
+                expired = verdict.get(Unconfirmed.NOT_REPEATED, NO_HASHES)
+                verdict[Unconfirmed.INHIBITOR_AWAITED] = held - expired
         may_await_repeats = alerts.resolved and flush.now_ns < context.started_ns + ALL_REPORTED_US * 1000
-        if by_reason or lacks_alerts or may_await_repeats or context.restored.may_doubt(alerts):
-            view.extend(_Unconfirmed(by_reason, lacks_alerts=lacks_alerts))
+        if verdict or may_await_repeats or context.restored.may_concern(alerts):
+            view.extend(_LeaveOutUnconfirmed(verdict))
 
     async def next_change_ns(self, flush: Flush, alerts: Alerts) -> int | None:
         """The end of a cold start needs no time here: the stage asks for that flush, which is never skipped."""
         context = self._context
-        if context.run_out is None or not context.run_out.may_concern(alerts):
+        if context.report_gaps is None or not context.report_gaps.may_concern(alerts):
             return None
-        gaps = (await context.run_out.among(alerts, context.clock)).values()
+        gaps = (await context.report_gaps.find(alerts, context.clock)).values()
         ends_us = [gap.until_us for gap in gaps if gap.until_us is not None]
         return flush.now_ns + (min(ends_us) - context.clock.monotonic_us()) * 1000 if ends_us else None
 
 
-def _by_reason(gaps: Mapping[int, ReportGap], flush: Flush) -> dict[Reason, Hashes]:
-    until_us = {hashed: gap.until_us for hashed, gap in gaps.items() if gap.is_cut_off and gap.until_us}
-    if until_us:
-        flush.group.flush_by(min(until_us.values()) + MARGIN_US)
-    return {Reason.UNREACHED: frozenset(until_us), Reason.NOT_REPEATED: frozenset(gaps.keys() - until_us)}
+def _by_reason(gaps: Mapping[int, ReportGap], flush: Flush) -> Verdict:
+    """Also asks for a flush at the end of the first gap that holds the group's resolution back."""
+    unreached = frozenset(hashed for hashed, gap in gaps.items() if gap.reason is Unconfirmed.UNREACHED)
+    if ends_us := [until_us for hashed in unreached if (until_us := gaps[hashed].until_us)]:
+        flush.group.flush_by(min(ends_us) + MARGIN_US)
+    return {Unconfirmed.UNREACHED: unreached, Unconfirmed.NOT_REPEATED: frozenset(gaps) - unreached}
 
 
-class _Unconfirmed(Extension):
-    __slots__ = ("_by_reason", "_lacks_alerts")
+class _LeaveOutUnconfirmed(Extension):
+    """Applies the verdict on a flush. It adds the STALE alerts, which depend on each integration's entry."""
 
-    def __init__(self, by_reason: Mapping[Reason, Hashes], *, lacks_alerts: bool) -> None:
-        self._by_reason = by_reason
-        self._lacks_alerts = lacks_alerts
+    __slots__ = ("_verdict",)
+
+    def __init__(self, verdict: Verdict) -> None:
+        self._verdict = verdict
 
     def is_idle(self, case: Case) -> bool:
-        is_unconfirmed = self._by_reason or self._lacks_alerts or case.node.restored.may_doubt(case.alerts)
+        is_unconfirmed = self._verdict or case.node.restored.may_concern(case.alerts)
         return not is_unconfirmed and bool(case.alerts.firing or not _awaits_repeats_ns(case))
 
-    def _verdict(self, case: Case) -> tuple[Mapping[Reason, Hashes], bool]:
-        """The alerts that one integration's notification leaves out, and whether all that fire have lapsed.
+    def _verdict_for(self, case: Case, stale: Hashes) -> Verdict:
+        """The alerts that one integration's notification leaves out.
 
         An alert that the last notification had in the same state stays in, unless it is stale.
         """
-        record, alerts, restored = case.record, case.alerts, case.node.restored
-        stale, have_lapsed = NO_HASHES, False
-        if restored.downtimes:
-            trusted, have_lapsed = restored.trusted(
-                alerts, record.entry, record.pending, lists_all=case.is_primary
-            )
-            stale = (
-                frozenset(alerts.hashes).difference(trusted.hashes) if trusted is not alerts else NO_HASHES
-            )
-        verdict = {Reason.STALE: stale}
-        if self._by_reason:
+        record, alerts = case.record, case.alerts
+        verdict = {Unconfirmed.STALE: stale}
+        if self._verdict:
             changed = stale.union(
                 frozenset(alerts.firing).difference(record.firing),
                 frozenset(alerts.resolved).difference(record.resolved),
             )
-            for reason, hashes in self._by_reason.items():
-                verdict[reason] = hashes & (
-                    changed if reason is Reason.MAYBE_INHIBITED else changed - record.undelivered
-                )
+            for reason, hashes in self._verdict.items():
+                still_sent = NO_HASHES if reason is Unconfirmed.INHIBITOR_AWAITED else record.undelivered
+                verdict[reason] = (hashes & changed) - still_sent
         if not case.role.send_resolved:
             # Alertmanager clears the entry of an alert that expires, and so notifies the alert's return.
-            verdict.pop(Reason.UNREACHED, None)
-        return verdict, have_lapsed
+            verdict.pop(Unconfirmed.UNREACHED, None)
+        return verdict
 
     def select(self, case: Case) -> Case:
-        verdict, have_lapsed = self._verdict(case)
-        record, restored, stale = case.record, case.node.restored, verdict[Reason.STALE]
+        record, restored = case.record, case.node.restored
+        stale, all_lapsed = restored.stale(
+            case.alerts, record.entry, record.pending, lists_all=case.is_primary
+        )
+        verdict = self._verdict_for(case, stale)
         left_out = NO_HASHES.union(*verdict.values())
         if case.role.send_resolved:
             record = record.with_pending(
@@ -139,35 +128,33 @@ class _Unconfirmed(Extension):
             )
         if case.is_primary:
             # These alerts are due, and are sent even if they end before they are confirmed.
-            due = verdict.get(Reason.MAYBE_INHIBITED, NO_HASHES) - case.record.omitted
+            due = verdict.get(Unconfirmed.INHIBITOR_AWAITED, NO_HASHES) - case.record.omitted
             if stale:
-                due |= restored.overtaken(case.alerts).difference(record.notified, record.resolved)
+                due |= restored.missed_in_downtime(case.alerts).difference(record.notified, record.resolved)
             record = record.with_undelivered(due)
-        held = self._by_reason.get(Reason.UNREACHED, NO_HASHES)
+        held = self._verdict.get(Unconfirmed.UNREACHED, NO_HASHES)
         case = case.with_record(record).without(left_out)
-        if (have_lapsed or stale) and (left_us := (restored.doubted_until_ns - case.now_ns) // 1000) > 0:
+        if (all_lapsed or stale) and (left_us := (restored.resent_by_ns - case.now_ns) // 1000) > 0:
             # Once something is notified, further extra flushes would page for every change of the group.
-            wait_us = left_us if case.alerts.firing and not have_lapsed else min(left_us, FLUSH_AGAIN_US)
+            wait_us = left_us if case.alerts.firing and not all_lapsed else min(left_us, FLUSH_AGAIN_US)
             return replace(case, held=held | stale, flush_again_us=wait_us + MARGIN_US)
         return replace(case, held=held)
 
     def holds_resolution(self, draft: Draft) -> bool:
-        """Say pod a was paged, and pod b may be inhibited. If a ends now, a notification would read "resolved".
+        """Say pod a was paged, and pod b awaits its inhibitor. If a ends now, a notification would read "resolved".
 
-        Alertmanager's would have b. So the resolution waits, and goes along with b, or when b has ended too.
+        Alertmanager's notification would have b. So the resolution is sent along with b, or when b has ended too.
         """
-        case = draft.case
-        lacks_alerts = (
-            self._lacks_alerts or self._by_reason.get(Reason.MAYBE_INHIBITED) or _awaits_repeats_ns(case)
-        )
-        return bool(lacks_alerts) or not case.held.isdisjoint(case.record.pending)
+        case, verdict = draft.case, self._verdict
+        lacks_alerts = Unconfirmed.REJECTED in verdict or verdict.get(Unconfirmed.INHIBITOR_AWAITED)
+        return bool(lacks_alerts or _awaits_repeats_ns(case)) or not case.held.isdisjoint(case.record.pending)
 
     def holds_repeat(self, draft: Draft) -> bool:
-        """All alerts of the repeat come from disk, and may be over."""
+        """A repeat waits if all its alerts come from disk, because they may have resolved."""
         return draft.case.node.restored.await_senders(draft.case.alerts)
 
     def on_skipped(self, case: Case, _draft: Draft, why: Why) -> Case:
-        if why is Why.AWAITS_SENDER and case.now_ns < case.node.restored.doubted_until_ns:
+        if why is Why.AWAITS_SENDER and case.now_ns < case.node.restored.resent_by_ns:
             return replace(case, flush_again_us=min(case.flush_again_us or FLUSH_AGAIN_US, FLUSH_AGAIN_US))
         if why is Why.NOT_OVER and case.flush_again_us is None and (left_ns := _awaits_repeats_ns(case)):
             return replace(case, flush_again_us=left_ns // 1000 + MARGIN_US)
@@ -177,7 +164,7 @@ class _Unconfirmed(Extension):
 def _awaits_repeats_ns(case: Case) -> int:
     """For how long the node still expects an alert that the entry has as firing and the group lacks; 0 if none.
 
-    A new process gets the log at once, and the alerts only as Prometheus repeats them.
+    A new process gets the log at once, and the alerts only as Prometheus resends them.
     """
     entry, node = case.record.entry, case.node
     left_ns = node.started_ns + ALL_REPORTED_US * 1000 - case.now_ns

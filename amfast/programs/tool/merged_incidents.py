@@ -120,7 +120,7 @@ def _under_one_key(
     for route in routes:
         receiver = receivers[route.options.receiver]
         for name, _, integration in named(receiver):
-            key = route.key, route.shift.group_by, integration.kind
+            key = route.key, route.hours.group_by, integration.kind
             by_key[key].append(_Reached(route, receiver, name, integration))
     for reached in by_key.values():
         yield from combinations(reached, 2)

@@ -9,7 +9,7 @@ from amfast.config.types import Config
 from amfast.dispatch.route import Route
 from amfast.model.duration import format_duration
 from amfast.model.interval import UTC, Range, TimeInterval
-from amfast.model.shift import Shift
+from amfast.model.route_hours import RouteHours
 from amfast.model.timestamp import NS
 from amfast.mute.intervals import IntervalsByName
 
@@ -49,8 +49,8 @@ class TimeTraps:
             if self._receivers[options.receiver].extra.min_age_ns:
                 continue  # An escalation has extra flushes.
             unmuted = 0
-            for shift in route.shifts:
-                unmuted |= self._unmuted_minutes(shift)
+            for hours in route.all_hours:
+                unmuted |= self._unmuted_minutes(hours)
             if unmuted and _can_miss(options.group_interval_ns, unmuted):
                 yield (
                     f"the route {route.name} may never notify {options.receiver!r} of an alert, as its "
@@ -58,12 +58,12 @@ class TimeTraps:
                     "every time: make group_interval shorter than those, and space messages with repeat_interval"
                 )
 
-    def _unmuted_minutes(self, shift: Shift) -> int:
+    def _unmuted_minutes(self, hours: RouteHours) -> int:
         """The minutes in which a route notifies in some week. A mute for certain dates leaves the other weeks."""
-        minutes = 0 if shift.active else _WHOLE_WEEK
-        for interval in self._named(shift.active):
+        minutes = 0 if hours.active else _WHOLE_WEEK
+        for interval in self._named(hours.active):
             minutes |= _week_minutes(interval)
-        for interval in self._named(shift.mute):
+        for interval in self._named(hours.mute):
             if (interval.days_of_month, interval.months, interval.years) == (None, None, None):
                 minutes &= ~_week_minutes(interval)
         return minutes
@@ -98,22 +98,22 @@ class TimeTraps:
 
     def _midnight_gaps(self) -> Iterator[str]:
         """An ``end_time`` is not part of its interval."""
-        for shift in dict.fromkeys(route.shift for route in self._routes if self._notifies(route)):
-            for name in shift.active + shift.mute:
-                effect = "notify" if name in shift.mute else "are muted"
+        for hours in dict.fromkeys(route.hours for route in self._routes if self._notifies(route)):
+            for name in hours.active + hours.mute:
+                effect = "notify" if name in hours.mute else "are muted"
                 intervals = self._alternatives[name]
-                if any(self._leaves_gap(interval, shift, is_end=True) for interval in intervals):
+                if any(self._leaves_gap(interval, hours, is_end=True) for interval in intervals):
                     yield (
                         f"the time interval {name!r} ends at 23:59, so its routes {effect} "
                         "for the minute before midnight: write end_time: '24:00'"
                     )
-                if any(self._leaves_gap(interval, shift, is_end=False) for interval in intervals):
+                if any(self._leaves_gap(interval, hours, is_end=False) for interval in intervals):
                     yield (
                         f"the time interval {name!r} starts at 00:01, so its routes {effect} "
                         "for the minute after midnight: write start_time: '00:00'"
                     )
 
-    def _leaves_gap(self, interval: TimeInterval, shift: Shift, *, is_end: bool) -> bool:
+    def _leaves_gap(self, interval: TimeInterval, hours: RouteHours, *, is_end: bool) -> bool:
         """Whether an end at 23:59, or a start at 00:01, interrupts some night for a minute or two."""
         edge, step_ns = (_DAY_MINUTES - 2, _MINUTE_NS) if is_end else (1, -_MINUTE_NS)
         if all((times.last if is_end else times.first) != edge for times in interval.times or ()):
@@ -125,7 +125,7 @@ class TimeTraps:
             edge_ns = int((first + dt.timedelta(days=day)).timestamp()) * NS
             if interval.contains(edge_ns):
                 inside, outside, *beyond = (
-                    bool(self._intervals.muting(shift.active, shift.mute, edge_ns + minute * step_ns))
+                    bool(self._intervals.muting(hours.active, hours.mute, edge_ns + minute * step_ns))
                     for minute in range(4)
                 )
                 if inside != outside and inside in beyond:

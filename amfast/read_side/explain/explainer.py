@@ -29,6 +29,7 @@ from amfast.model.labels import Labels, label_key, make_labels
 from amfast.model.silence import Silence
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
+from amfast.model.unconfirmed import Unconfirmed
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import IntervalsByName
 from amfast.mute.silences import Silences
@@ -518,7 +519,7 @@ class _Explainer:
             is_restored = about.hash in dry_run.restored
             is_kept_open = about.hash in dry_run.kept_open
             gap = dry_run.unconfirmed.get(about.hash)
-            if about.hash in dry_run.maybe_inhibited:
+            if about.hash in dry_run.awaiting_inhibitor:
                 held_until_us = dry_run.held_until_us
         labels = route.group_labels(values)
         regular_us = None
@@ -540,7 +541,9 @@ class _Explainer:
             has_alert=has_alert,
             is_restored=is_restored,
             is_kept_open=is_kept_open,
-            unconfirmed=None if gap is None else (gap.member, self._wall_ns(gap.until_us), gap.is_cut_off),
+            unconfirmed=None
+            if gap is None
+            else (gap.member, self._wall_ns(gap.until_us), gap.reason is Unconfirmed.UNREACHED),
             foreseen_until_ns=foreseen_until_ns,
             lacks_memory=lacks_memory,
             held_until_ns=self._wall_ns(held_until_us),

@@ -154,15 +154,15 @@ def _end(about: Explanation) -> str:
     return f"{_ENDED[ended_by]} at {moment(ended_ns or about.now_ns)}"
 
 
-def _unconfirmed(member: str, until_ns: int | None, is_cut_off: bool) -> str:
+def _unconfirmed(member: str, until_ns: int | None, is_unreached: bool) -> str:
     """Why an alert that has run out is not notified as resolved."""
     if until_ns is None:
         why = f"its sender may still report it to {member}. Its resolution waits until that member answers"
     else:
         event = f"{member} started or left" if member else "this node started"
-        if is_cut_off and member:
+        if is_unreached and member:
             event = f"{member} lost a request with alerts"
-        elif is_cut_off:
+        elif is_unreached:
             event = "this node was cut off from all members and senders"
         why = f"its sender has not reported it since {event}. Its resolution waits until {moment(until_ns)}"
     return f"It is not known to have ended: {why}."

@@ -100,7 +100,7 @@ class GroupDeliveries:
 
 def _with_twins(dispatcher: Dispatcher, group: Group) -> list[Group]:
     """The group and those of its twin routes, one of which escalates if the shift changes first."""
-    if len(group.route.shifts) == 1:
+    if len(group.route.all_hours) == 1:
         return [group]
     name = group.route.key, group.rows.receiver
     routes = [route for route in dispatcher.root.walk() if (route.key, route.options.receiver) == name]

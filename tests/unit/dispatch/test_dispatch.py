@@ -592,4 +592,4 @@ def test_the_hours_of_a_twin_route_count_only_if_alerts_can_reach_it(goes_on: bo
     day = route("page", "team=db", goes_on=goes_on, active_time_intervals=("day",))
     night = route("page", "team=db", active_time_intervals=("night",))
     root = build_routes(route("page", "", day, night, group_by=("host",)))
-    assert list(root.children[0].shifts) == [((name,), (), ("host",)) for name in hours]
+    assert list(root.children[0].all_hours) == [((name,), (), ("host",)) for name in hours]

@@ -4,14 +4,14 @@ import pytest
 
 from amfast.model.span import UNKNOWN_STOP_NS, Span
 from amfast.model.timestamp import NS
-from amfast.notify.escalation.ages import Reading, are_expiring, read_readings, still_needed, write_readings
-from amfast.notify.log.log_keys import key_of_readings
+from amfast.notify.escalation.ages import AgeSample, are_expiring, read_samples, still_needed, write_samples
+from amfast.notify.log.log_keys import key_of_ages
 from tests.support.alerts import at
 from tests.support.notification_log import build
 from tests.support.virtual import run_virtual
 
 DAY_S = 86_400
-BEGUN = Reading(at(0).ns)
+BEGUN = AgeSample(at(0).ns)
 
 
 def spans(times_s):
@@ -50,9 +50,9 @@ def test_the_age_grows_in_the_gaps_between_mutes(mutes_s, is_muted, age_s):
 
 @pytest.mark.parametrize(("mutes_s", "age_s"), [([], 5), ([(-50, -40)], 5), ([(60, 70)], 35)])
 def test_a_forgotten_mute_lasts_until_the_next_known_one_or_else_until_the_flush(mutes_s, age_s):
-    muted = Reading(at(0).ns, 5 * NS, is_muted=True)
+    muted = AgeSample(at(0).ns, 5 * NS, is_muted=True)
     reading = muted.after_mutes(spans(mutes_s), at(100).ns, (), is_muted=False)
-    assert reading == Reading(at(100).ns, age_s * NS)
+    assert reading == AgeSample(at(100).ns, age_s * NS)
 
 
 @pytest.mark.parametrize(
@@ -67,25 +67,25 @@ def test_a_forgotten_mute_lasts_until_the_next_known_one_or_else_until_the_flush
     ],
 )
 def test_a_muted_reading_is_wrong_if_the_node_knows_that_nothing_muted_then(mutes_s, known_since_s, is_wrong):
-    muted = Reading(at(0).ns, is_muted=True)
+    muted = AgeSample(at(0).ns, is_muted=True)
     assert muted.is_contradicted(spans(mutes_s), at(known_since_s).ns) is is_wrong
 
 
 def test_a_reading_is_dropped_when_it_is_a_day_old_and_its_alert_has_left_the_group():
-    recent = Reading(at(100).ns)
+    recent = AgeSample(at(100).ns)
     assert still_needed({1: BEGUN, 2: BEGUN, 3: recent}, [1], at(DAY_S + 1).ns) == {1: BEGUN, 3: recent}
 
 
 def test_readings_ask_to_be_written_again_before_the_log_drops_them():
     async def main(clock):
-        log, key = build(clock), key_of_readings("{}:{}", "lead")
+        log, key = build(clock), key_of_ages("{}:{}", "lead")
         assert not are_expiring(log, key, clock.now_ns())
-        write_readings(log, key, {1: BEGUN})
+        write_samples(log, key, {1: BEGUN})
         await clock.sleep(3600)
         assert not are_expiring(log, key, clock.now_ns())
         await clock.sleep(DAY_S)
         log.collect_garbage()
         assert are_expiring(log, key, clock.now_ns())
-        assert read_readings(log, key) == {1: BEGUN}
+        assert read_samples(log, key) == {1: BEGUN}
 
     run_virtual(main)

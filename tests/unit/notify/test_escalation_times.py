@@ -8,7 +8,7 @@ import pytest
 from amfast.daemon.restoring import Restoring
 from amfast.notify.escalation import ages
 from amfast.notify.escalation.ages import AGES
-from amfast.notify.log.log_keys import key_of_readings
+from amfast.notify.log.log_keys import key_of_ages
 from tests.support.escalation import OUTAGE, A, B, forecast_s, got
 from tests.support.nodes import Nodes
 
@@ -195,7 +195,7 @@ def test_the_time_that_an_alert_was_muted_under_an_earlier_version_does_not_coun
     monkeypatch.setattr(Restoring, "restore", as_of_earlier_version)
     with firing("pager lead" if is_inhibited else "pager@night lead@night", interval="10s") as nodes:
         with monkeypatch.context() as earlier_version:
-            earlier_version.setattr(ages, "write_readings", lambda *_: None)
+            earlier_version.setattr(ages, "write_samples", lambda *_: None)
             if is_inhibited:
                 nodes.post(OUTAGE)
             nodes.until(90)
@@ -210,7 +210,7 @@ def test_the_time_that_an_alert_was_muted_under_an_earlier_version_does_not_coun
 def test_ages_are_logged_only_when_a_mute_begins_or_ends():
     with firing(interval="10s") as nodes:
         log = nodes.nodes[0].app.nflog
-        key = AGES.entry_key(key_of_readings('{}/{}:{alertname="Down"}', "lead"))
+        key = AGES.entry_key(key_of_ages('{}/{}:{alertname="Down"}', "lead"))
         nodes.until(60)
         assert log.peek(key) is None
         nodes.silence("host=a", for_s=40)

@@ -4,7 +4,7 @@ import pytest
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.alert import Alert
-from amfast.notify.trust.restored_alerts import DowntimeNews, RestoredAlerts
+from amfast.notify.trust.restored_alerts import DowntimeEvidence, RestoredAlerts
 from tests.support.alerts import alert, at
 from tests.support.cases import KEY, SteppedClock, entry_of_peer, hashes, new_log
 from tests.support.flush_alerts import OneGroup
@@ -67,33 +67,31 @@ def test_a_saved_resolution_yields_to_a_later_page_unless_it_is_younger_than_the
     group = from_disk(
         alert(i="a", ends=80), alert(i="b", ends=DAY_S), alert(i="c", ends=80), received_s=received_s
     )
-    alerts, _ = down((100, 200)).trusted(
-        group.snapshot(at(210).ns).alerts(), entry_with("ab", 150), hashes("c")
-    )
-    assert set(alerts.hashes) == hashes(trusted)
+    stale, _ = down((100, 200)).stale(group.snapshot(at(210).ns).alerts(), entry_with("ab", 150), hashes("c"))
+    assert hashes("abc") - stale == hashes(trusted)
 
 
 def test_an_end_is_left_to_the_peer_that_has_dropped_the_alert_after_it():
     group = OneGroup()
     group.post(alert(i="a", ends=120), alert(i="b", ends=180), alert(i="c", ends=120), now_ns=at(205).ns)
     restored = down((100, 200), left_out_ns=dict.fromkeys(hashes("ab"), at(150).ns))
-    alerts, _ = restored.trusted(group.snapshot(at(210).ns).alerts(), entry_with("d", 150))
-    assert set(alerts.hashes) == hashes("bc")
+    stale, _ = restored.stale(group.snapshot(at(210).ns).alerts(), entry_with("d", 150))
+    assert stale == hashes("a")
 
 
 def test_after_a_long_stop_an_alert_counts_by_its_own_end_and_not_by_the_time_that_it_was_lent():
     group = from_disk(alert(i="a", starts=-60, ends=3800), alert(i="b", starts=-60, ends=5000))
-    alerts, _ = down((10, 3600)).trusted(group.snapshot(at(3610).ns).alerts(), None)
-    assert set(alerts.hashes) == hashes("b")
+    stale, _ = down((10, 3600)).stale(group.snapshot(at(3610).ns).alerts(), None)
+    assert stale == hashes("a")
 
 
 def test_a_start_ends_an_alert_whose_resolution_the_next_entry_has_replaced_meanwhile():
     group, clock = from_disk(alert(i="a", ends=DAY_S)), SteppedClock()
     nflog = new_log("here", clock)
-    news = DowntimeNews(nflog)
-    news.begin()
+    evidence = DowntimeEvidence(nflog)
+    evidence.begin()
     for firing, resolved in (("", "a"), ("b", "")):
         clock.pass_s(10)
         nflog.merge(entry_of_peer(clock, firing, resolved))
-    run_virtual(lambda virtual: news.end_resolved(group.table, at(0).ns, virtual))
+    run_virtual(lambda virtual: evidence.end_resolved(group.table, at(0).ns, virtual))
     assert set(group.snapshot(clock.now_ns()).alerts().resolved) == hashes("a")
