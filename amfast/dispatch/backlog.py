@@ -1,9 +1,9 @@
 """Orders the flushes that are overdue, so that those of a flood cannot delay the others.
 
 A flood may have 50,000 groups due within seconds, and the node needs longer than that to flush them. In the order of
-their times, the page of another alert would come last. So overdue flushes stand in lanes, which take turns. Each
-``alertname`` of a route has a lane. Its first flush stands in a lane for its label names instead, as a flood may have a
-new name for each alert.
+their times, the page of another alert would come last. So overdue flushes queue in lanes, which are served round robin.
+Each ``alertname`` of a route has a lane. The first flush of an ``alertname`` uses a lane for its label names instead,
+as a flood may have a new name for each alert.
 """
 
 from collections import deque
@@ -13,7 +13,7 @@ from amfast.model.severity import is_critical
 
 
 class Backlog[T]:
-    """Gives its items back lane by lane, and within a lane in their order."""
+    """Returns its items round robin by lane, and first in, first out within a lane."""
 
     def __init__(self) -> None:
         self._lanes: dict[int, deque[T]] = {}

@@ -109,11 +109,11 @@ class Dispatcher:
             gate,
         )
         self._late = WorkQueue(clock, on_done=partial(self._arrivals.end, _LATE_ROUTING))
-        """Finds the groups of alerts for which that takes long."""
+        """Routes the alerts whose matching exceeds its budget."""
         self._thread = SearchThread(clock)
         self._is_running = False
         self._firing_at_halt: dict[Group, dict[int, bool]] = {}
-        """What the groups that await alerts have last seen; see :meth:`Group.catch_up`."""
+        """See :meth:`Group.catch_up`."""
 
     @property
     def root(self) -> Route:
@@ -193,7 +193,9 @@ class Dispatcher:
             return
         labels = self._places.routed_labels(stored)
         routed_to = await self._thread.within_budget_or_apart(partial(self._route_cache.of, labels))
-        if not self._places.join(stored):  # An alert like it may have got its groups meanwhile.
+        if not self._places.join(
+            stored
+        ):  # An alert with the same routed labels may have been placed meanwhile.
             self._put(stored, labels, routed_to)
         to_recorder = self._context.recording.to_recorder
         if to_recorder is not None:
@@ -272,21 +274,21 @@ class Dispatcher:
 
     def timers(self) -> Iterator[tuple[GroupName, int]]:
         """The name of each group, and the wall time in ns from which the next process flushes it."""
-        shift_ns = self._clock.now_ns() - self._clock.monotonic_us() * 1000
+        offset_ns = self._clock.now_ns() - self._clock.monotonic_us() * 1000
         for group in self._groups:
             if (due_us := group.saved_due_us()) is not None:
-                yield group.identity, shift_ns + due_us * 1000
+                yield group.identity, offset_ns + due_us * 1000
 
     def resume(self, timers: Mapping[GroupName, int]) -> None:
         """Give groups that have no timer yet the flush times that :meth:`timers` gave before a restart."""
-        shift_ns = self._clock.now_ns() - self._clock.monotonic_us() * 1000
+        offset_ns = self._clock.now_ns() - self._clock.monotonic_us() * 1000
         for group in self._groups:
             due_ns = timers.get(group.identity)
             if due_ns is not None:
-                group.resume((due_ns - shift_ns) // 1000)
+                group.resume((due_ns - offset_ns) // 1000)
 
     async def succeed(self, old: Dispatcher, *, is_changed: bool = False) -> None:
-        """Before :meth:`run`: have the groups go on where those of a halted dispatcher stopped.
+        """Before :meth:`run`: let the groups continue where those of a halted dispatcher stopped.
 
         If the configuration ``is_changed``, the groups that are past their ``group_wait`` flush now and count their
         ``group_interval`` from now. With the old phase, their next change could be notified later than by Alertmanager.

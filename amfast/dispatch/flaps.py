@@ -31,16 +31,16 @@ class Flaps(Struct, frozen=True):
     """The recent flaps of a group, by their hashes."""
 
     found_ns: Mapping[int, int] = MappingProxyType({})
-    """When a flush has last found each, the latest last. Times decide, as a replay skips flushes without a change."""
+    """When a flush last found each flap, the latest last. These are times, because a replay skips idle flushes."""
     in_step: frozenset[int] = frozenset()
-    """Those that were found twice, until a regular flush sees them firing."""
+    """The alerts that were found flapping twice, until a regular flush sees them firing."""
     interval_ns: int = 0
     caught_ns: int = 0
-    """When the group last had an extra flush for one of them. A regular flush has to come before the next."""
+    """When the group last had an extra flush for a flap. A regular flush has to come before the next."""
     caught: frozenset[int] = frozenset()
-    """Those that such a flush has seen firing. The others need not wait, or the same one would always be first."""
+    """The alerts that an extra flush has seen firing. Only these wait, or the same alert would always be first."""
     booked_until_ns: int = 0
-    """Each such flush books one interval. Without that limit, a hundred flapping hosts would page every minute."""
+    """Each extra flush books one interval. Without that limit, a hundred flapping hosts would page every minute."""
 
     def after_flush(self, alerts: SnapshotAlerts, now_ns: int, interval_ns: int) -> Flaps:
         """What is known after a flush of these alerts."""
@@ -93,7 +93,7 @@ NO_FLAPS: Final = Flaps()
 
 
 class EndedGroups(OrderedDict[str, Flaps]):
-    """The flaps of a route's groups that have ended, by their keys. Flapping alerts may all rest at the same flush."""
+    """The flaps of a route's groups that have ended, by key. Flapping alerts may all be resolved at the same flush."""
 
     def keep(self, key: str, flaps: Flaps, now_ns: int) -> None:
         """Keep the flaps of a group for its next life, and forget those that are too old to matter."""

@@ -1,7 +1,7 @@
 """The timers of all groups, in one heap with one timer of the event loop.
 
-One request may make tens of thousands of groups, which are then due together. They are called a few at a time, and the
-next ones only when the flushes before them have had their turn, so that the node starts no more than it can finish.
+One request may create tens of thousands of groups, which are then due together. They are called in batches, each only
+after the flushes of the previous batch have run, so that the node starts no more than it can finish.
 """
 
 import asyncio
@@ -20,12 +20,12 @@ from amfast.runtime.tasks import report_failure
 SPACING_US: Final = 100_000
 """Flushes after a group's first are made together if they are due within this time of one another.
 
-A processor that wakes for each flush must refill its caches each time, which costs more than the flush itself.
+A CPU that wakes for each flush must refill its caches each time, which costs more than the flush itself.
 """
 OVERDUE_US: Final = 200_000
-"""When a call is this late, there is a backlog, and what is due is no longer called in the order of its times."""
+"""A call that is this late starts a backlog, which sets the order of the due calls (``backlog.py``)."""
 _SORTING_US: Final = 5 * BUDGET_US
-"""Putting calls into the backlog gets more time than making them, or it would fall behind too."""
+"""Filling the backlog gets more time than making the calls, or it would fall behind too."""
 _RETRY_US: Final = 10_000_000
 """A call that has failed is made again after this time."""
 _BUSY: Final = -(1 << 62)
@@ -52,10 +52,9 @@ Entry = tuple[int, int, Ticking]
 class FlushTimers:
     """Calls what is due, in the order of the times.
 
-    At most ``batch_size`` are called together, because much of their work may be done by the tasks that they start or
-    cancel. Those that need no task get no more time together than other long work. Calls that become due within
-    ``spacing_us`` of the last ones wait for the end of that time. With ``origin``, overdue calls are made in the order
-    of ``backlog.py``.
+    At most ``batch_size`` calls are made together, because the tasks that they start or cancel may do much of their
+    work. A batch also ends after ``BUDGET_US``, like other long work. Calls that become due within ``spacing_us`` of
+    the last batch wait for the end of that time. With ``origin``, overdue calls go through a :class:`Backlog`.
     """
 
     def __init__(

@@ -19,7 +19,7 @@ LABELS_SHOWN_US = 5_000_000
 def recorded_route(route: Route, pipeline: FlushPipeline) -> bytes:
     """What the history keeps of a route with each alert, as a JSON object without its opening brace.
 
-    After a reload, only this says for how long an alert had to wait, and whether it could reach anybody.
+    After a reload, only this record says for how long an alert had to wait, and whether it could reach anybody.
     """
     options = route.options
     fields: dict[str, object] = {
@@ -32,7 +32,7 @@ def recorded_route(route: Route, pipeline: FlushPipeline) -> bytes:
 
 
 class GroupDetails:
-    """Writes the JSON behind a group's alerts. It keeps no reference to a group, so that none is part of a cycle."""
+    """Writes the JSON that follows a group's alerts. It refers to no group, so that no group is part of a cycle."""
 
     def __init__(
         self, route: Route, clock: Clock, render_labels: RenderLabels, route_json: bytes = b""

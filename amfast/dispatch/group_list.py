@@ -30,7 +30,7 @@ class GroupList:
         return len(self._slots) - len(self._free_slots)
 
     def __iter__(self) -> Iterator[Group]:
-        """Yield each present group unless it has ended before its turn. Groups added meanwhile may be included."""
+        """Yield each current group unless it ends before it is reached. Groups added meanwhile may be included."""
         return filter(None, islice(self._slots, len(self._slots)))
 
     def routes(self) -> list[Route]:

@@ -38,7 +38,7 @@ class Awaited(Enum):
     SUCCESSOR = auto()
     """All alerts have ended while their notification waited, so any alert that fires next is awaited."""
     EXTRA_FLUSH = auto()
-    """The awaited alert has come, or a mute has ended. The flush is only for the integrations that lack the alert."""
+    """The awaited alert has arrived, or a mute has ended. The flush is only for the integrations that lack it."""
     ANY = auto()
     """The node has restarted. Alertmanager would have forgotten the group, so any alert is awaited."""
     NEW_LIFE = auto()
@@ -142,7 +142,7 @@ class GroupSchedule:
         return self.timer.due_us
 
     def has_firing(self, since_ns: int = 0) -> bool:
-        """Whether an alert fires now, or has since a time. It may have begun to since the snapshot of a flush."""
+        """Whether an alert fires now, or has fired since a time. This reads the store, and not a flush's snapshot."""
         since_ns = since_ns or self._shared.clock.now_ns()
         return any(alert.ends_at_ns > since_ns for alert in self.rows.stored())
 
@@ -165,10 +165,10 @@ class GroupSchedule:
         awaited = self._awaited
         now_ns = clock.now_ns()
         if alert.ends_at_ns <= now_ns:
-            return  # Prometheus repeats resolutions too, and those must not put off the ones that wait.
+            return  # Prometheus resends resolutions too, and those must not delay the pending ones.
         group_wait_ns = self.group_wait_ns(alert.labels if self.has_own_timers else None)
         waited_us = clock.monotonic_us() + group_wait_ns // 1000
-        # A new group flushes an alert at once that has fired for ``group_wait``.
+        # A new group immediately flushes an alert that has already fired for ``group_wait``.
         has_waited = not self.has_own_timers and alert.starts_at_ns + group_wait_ns < now_ns
         first_flush_us = clock.monotonic_us() if has_waited else waited_us
         if self.rows.awaits_post and not self._shared.is_shared_copy(alert):
@@ -261,7 +261,7 @@ class GroupSchedule:
     def await_post(self) -> None:
         """Note that only copies from members fire. Alertmanager would begin its group at the next post to this node.
 
-        That post moves the phase, whatever else the group awaits meanwhile. The timer of a restart stays.
+        That post moves the phase, whatever else the group awaits meanwhile. A timer restored from disk stays.
         """
         is_resumed = self._awaited in (Awaited.ANY, Awaited.OLDER)
         if not is_resumed and self._shared.pipeline.has_receivers and not self.has_own_timers:
@@ -292,7 +292,7 @@ class GroupSchedule:
     async def catch_up(self, was_firing: Mapping[int, bool]) -> None:
         """At a reload, look at the alerts that have begun to fire since the predecessor's :meth:`firing_by_row`.
 
-        They have come before this group knew which ones it awaits.
+        These alerts have arrived before this group knew which ones it awaits.
         """
         clock = self._shared.clock
         if self.due_us is None or self.due_us <= clock.monotonic_us():

@@ -7,11 +7,11 @@ asked for at 100 s, or one that begins only at 350 s, is followed by those at 33
 A group of copies from members moves its phase when a sender posts to this node. Alertmanager would begin its group only
 then, and may so see a short alert that falls between the flushes of the old phase.
 
-The old phase stays beside the new one only if it is the *common phase*: the one that a new alert has given to all nodes
-at once. The members flush then anyway, so it adds no message, and the first node sends without their peer wait. Any
-other, such as that of the copies at a start, would add a message to each interval of a busy group. Until
-a post moves such a phase, its flushes only stand by (``Flush.is_standby``). They cannot take the phase of a member
-from the log instead, because an entry is written an unknown time after its flush.
+The old phase stays beside the new one only if it is the *common phase*: the one that a new alert has set on all nodes
+at once. The members flush then anyway, so that phase adds no notification, and the first node sends without their peer
+wait. Any other phase, such as that of the copies at a start, would add a notification to each interval of a busy group.
+Until a post moves such a phase, its flushes are on standby (``Flush.is_standby``). The group cannot take a member's
+phase from the log instead, because an entry is written an unknown time after its flush.
 """
 
 from collections.abc import Callable
@@ -27,10 +27,7 @@ _SAME_PHASE_US: Final = 1_000_000
 """If a sender posts to all nodes, a copy may overtake the post by this much."""
 _IN_STEP_BEFORE_US: Final = 500_000
 _IN_STEP_AFTER_US: Final = 2_000_000
-"""A group is in step with a collision that came at most so long before and after the end of its own peer wait.
-
-:meth:`GroupTimer._is_in_step` has an example.
-"""
+"""How long before and after the end of a group's peer wait a collision is in step (:meth:`GroupTimer._is_in_step`)."""
 
 
 class GroupTiming(Struct, frozen=True):
@@ -43,7 +40,7 @@ class GroupTiming(Struct, frozen=True):
     """Starts the flushes that follow at each ``group_interval``, several together."""
     cluster_wait_s: Callable[[], float]
     take_collision: Callable[[str], bool]
-    """Says once whether a peer has notified the group with this key at the same moment as this node."""
+    """Says once whether the group with this key had a *collision*: a peer notified it at the same moment."""
     collided_us: Callable[[], int]
     """Gives the monotonic time of the last collision of any group; 0 if there was none."""
     not_before_us: int
@@ -82,7 +79,7 @@ class GroupTimer:
         """This is set only while the timer runs."""
         self._phase_us = 0
         self._common_phase_us: int | None = None
-        """This is equal to the phase until :meth:`move_phase` has moved that."""
+        """Equals the phase until :meth:`move_phase` moves the phase."""
         self._asked_us: int | None = None
         """The earliest time that was given to :meth:`ask_for` since the last flush began."""
         self.due_us: int | None = None
@@ -101,8 +98,8 @@ class GroupTimer:
     def set_phase(self, phase_us: int, began_us: int | None = None) -> None:
         """Be due at a time, and from there at each interval.
 
-        ``began_us`` is the start of the alert that sets the phase, if that alert is new. Unless it began before this
-        process could flush, the members have got it at the same time, and the phase is the common one.
+        ``began_us`` is the start of the alert that sets the phase, if that alert is new. Unless the alert began before
+        this process could flush, the members have received it at the same time, and the phase is the common one.
         """
         not_before_us = self._route.timing.not_before_us
         self._phase_us = phase_us
@@ -247,11 +244,11 @@ class GroupTimer:
     def _is_in_step(self) -> bool:
         """Whether this group would have notified at the time of the last collision too, within the last interval.
 
-        Say the group is due at 600 s, with an interval of 300 s and a peer wait of 15 s. It had its turn at 315 s, so
-        it is in step with a collision between 314.5 s and 317 s.
+        Say the group is due at 600 s, with an interval of 300 s and a peer wait of 15 s. Its last peer wait ended at
+        315 s, so it is in step with a collision between 314.5 s and 317 s.
         """
         timing = self._route.timing
-        collided_us = self._route.timing.collided_us()
+        collided_us = timing.collided_us()
         if not collided_us or self.due_us is None:
             return False
         if timing.clock.monotonic_us() - collided_us > self._route.interval_us:

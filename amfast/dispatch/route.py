@@ -27,7 +27,7 @@ from amfast.model.timestamp import NS
 
 @dataclass(frozen=True, slots=True)
 class RouteOptions:
-    """What a route hands down to its children."""
+    """The settings that child routes inherit."""
 
     receiver: str
     group_by: tuple[str, ...]
@@ -39,7 +39,7 @@ class RouteOptions:
     """Their values may be templates."""
     labels_are_templates: bool = field(init=False, compare=False, default=False)
     flush_limit_us: int = field(init=False, compare=False, default=0)
-    """How long a flush may take, beside the wait for this node's turn."""
+    """How long a flush may take, not counting the peer wait."""
 
     def __post_init__(self) -> None:
         limit_s = max(self.group_interval_ns / NS, FLUSH_TIME_MIN_S)
@@ -55,10 +55,10 @@ _ROOT_DEFAULTS = RouteOptions(
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Route:
-    """One node of the tree, what it inherits filled in.
+    """One node of the tree, with its inherited settings filled in.
 
-    ``key`` is printed into group keys and may repeat among siblings; ``id`` is unique, and changes when a route is put
-    before this one. ``name`` is the key, with a number behind it for each further route that has the same.
+    ``key`` is part of group keys and may repeat among siblings; ``id`` is unique, and changes when a route is inserted
+    before this one. ``name`` is the key, followed by a number for each further route with the same key.
     """
 
     options: RouteOptions
@@ -73,7 +73,7 @@ class Route:
     """Whether the configuration gives this route a receiver. Otherwise it inherits that of its parent."""
     name: str = ""
     all_hours: tuple[RouteHours, ...] = ()
-    """The hours of this route, and then those of its twins, which have the same key and receiver."""
+    """The hours of this route, and then those of the sibling routes with the same key and receiver."""
     asked_labels: frozenset[str] = frozenset()
     """The names in the matchers of this route and of those above it."""
     aggregation: str = field(init=False, default="")

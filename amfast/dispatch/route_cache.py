@@ -9,11 +9,12 @@ from amfast.dispatch.value_kinds import ValueKinds
 from amfast.matching.budget import Budget
 from amfast.matching.regex import literals_of
 from amfast.model.json_text import receivers_json
+
 from amfast.model.labels import Labels
 
 REMEMBERED: Final = 1000
 LETTERS_REMEMBERED: Final = 1000
-"""A cache key with more letters is kept as its hash, which no sender can make collide in this process."""
+"""A cache key with more characters is kept as its hash, which no sender can make collide in this process."""
 
 
 class RoutedTo(Struct, frozen=True):
@@ -36,7 +37,7 @@ class RouteCache:
         self._asked_values = _asked_values(root)
         self._by_cache_key: dict[tuple[str | None, ...] | int, RoutedTo] = {}
         self._by_routes: dict[tuple[Route, ...], RoutedTo] = {}
-        """Where there is a group for each alert, each is asked about, and most go the same way."""
+        """With a group for each alert, every alert is routed, and most share their routes."""
         self.kinds = ValueKinds(root)
 
     def of(self, labels: Labels, budget: Budget | None = None) -> RoutedTo:

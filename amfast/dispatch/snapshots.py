@@ -21,11 +21,11 @@ class RouteSnapshots:
 
     def __init__(self) -> None:
         self._being_read: dict[tuple[str, ...], Snapshot] = {}
-        """Integrations that are down retry together. The others wait for the copy of the first, and may borrow it."""
+        """Integrations that are down retry together. The later ones wait for the first one's snapshot, and share it."""
         self._hashes: dict[tuple[str, ...], tuple[int, ...]] = {}
-        """Those that fired in the last snapshot. The log's entry holds these integer objects anyway.
+        """The hashes that fired in a group's last snapshot. The log's entry holds these integer objects anyway.
 
-        Alerts leave a group only after a snapshot has had them as resolved, so nothing stays of one that has shrunk.
+        Alerts leave a group only after a snapshot has had them as resolved, so nothing stays of a group that shrinks.
         """
 
     async def take(
@@ -33,8 +33,8 @@ class RouteSnapshots:
     ) -> Snapshot:
         """Take a snapshot at a moment when no request is half stored, so that none is split over two flushes.
 
-        It judges the alerts by the time of that moment. By an earlier one, those that a request has resolved would
-        fire. It shares the memory of the ``earlier`` snapshot if the alerts have not changed.
+        The snapshot judges the alerts by the time of that moment. By an earlier time, alerts that a request has just
+        resolved would fire. It shares the memory of the ``earlier`` snapshot if the alerts have not changed.
         """
         first_waited_us = None
         while True:

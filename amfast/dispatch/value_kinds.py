@@ -1,7 +1,6 @@
 """Finds which values of a label are all the same to the routing tree.
 
-To a route for ``instance=~"db.*"`` there are two kinds of instances. So the tree is asked about two alerts, and not
-about each.
+To a route for ``instance=~"db.*"`` there are two kinds of instances. So only two alerts need routing, and not each.
 """
 
 from typing import Final

@@ -41,7 +41,7 @@ class AcknowledgementStage(Stage):
             hashes[position]: at_ns for position, at_ns in ends_ns.items() if not alerts.has_ended(position)
         }
         view.extend(_Acknowledged(alerts, view.acknowledged, ended_ns))
-        # A new group takes over which of these alerts were notified as resolved under another key.
+        # A new group inherits which of these alerts were notified as resolved under another key.
         for delivery in self._setup.all_deliveries if flush.number == 1 else ():
             if delivery.role.send_resolved:
                 self._context.outbox.inheritance.take_resolutions(
@@ -69,7 +69,7 @@ class _Acknowledged(Extension):
     def select(self, case: Case) -> Case:
         """An acknowledged alert stays in the notifications, or its group could seem resolved while it fires.
 
-        An escalation receiver or a fallback gets only those that it knows, since the others must not escalate.
+        An escalation receiver or a fallback gets only the alerts that it knows, since the others must not escalate.
         """
         known = case.refiring.union(case.record.notified if case.role.send_resolved else case.record.firing)
         if case.is_primary:
@@ -79,7 +79,7 @@ class _Acknowledged(Extension):
         return replace(case, alerts=only(self._among, added.union(case.alerts.hashes)))
 
     def refiring(self, case: Case, hashes: Hashes) -> Hashes:
-        """The acknowledged alerts that fire, although "resolved" may be the last that people were notified of.
+        """The acknowledged alerts that fire, although their last notification may have been a resolution.
 
         For an escalation receiver or a fallback, a resolution counts only within the alert's present episode.
         """
@@ -92,7 +92,7 @@ class _Acknowledged(Extension):
         return hashes.union(self._overlooked(case), self._firing & maybe_resolved, resolved)
 
     def _overlooked(self, case: Case) -> Hashes:
-        """The acknowledged alerts that fire on, although a Go member has just called their whole group resolved."""
+        """The acknowledged alerts that still fire, although a Go member has just resolved their whole group."""
         entry = case.record.entry
         # An entry with only muted alerts stands for no notification (``decision/muted_alerts.py``).
         if entry is None or entry.firing or (lists_muted(entry) and not entry.resolved):
@@ -100,7 +100,7 @@ class _Acknowledged(Extension):
         return self._firing & case.record.omitted if case.node.is_of_go_member(entry) else NO_HASHES
 
     def reminders(self, notified_ns: int) -> Hashes:
-        """Nobody works on an alert whose acknowledgement has ended, so it is notified again."""
+        """Nobody works on an alert whose acknowledgement has ended, so the alert is notified again."""
         return terms.later_than(self._ended_ns, notified_ns)
 
     def amend(self, draft: Draft) -> Draft:
@@ -108,14 +108,14 @@ class _Acknowledged(Extension):
         draft = replace(draft, unattended=frozenset(draft.unattended) - (self._hashes - case.refiring))
         if entry is None:
             return draft
-        # The entry is written after the answer, and an acknowledgement may have ended since the request was made.
+        # The entry is written after the response, and an acknowledgement may have ended since the request was built.
         made_before_ns = entry.timestamp_ns - min(all_listed_ns(entry), acknowledged_ns(entry))
         if not (reminders := case.view.reminders(case.flush.now_ns - case.age_ns - made_before_ns)):
             return draft
         return replace(draft, reminders=reminders, is_repeat_due=terms.listed_ago_ns(case) > 0)
 
     def on_skipped(self, case: Case, draft: Draft, why: Why) -> Case:
-        """If all that fires is acknowledged, Alertmanager clears the entry, and so notifies the others' next outage."""
+        """If all firing alerts are acknowledged, Alertmanager clears the entry, so the others' return is notified."""
         role, record = case.role, case.record
         is_exempt = role.send_resolved or role.fallback_for or case.is_outdated or why is Why.AWAITS_SENDER
         if is_exempt or not (draft.resolved and self._hashes.issuperset(draft.shown.firing)):

@@ -31,7 +31,7 @@ Episodes = Mapping[int, tuple[Labels, int]]
 
 
 class NotifiedElsewhere(Protocol):
-    """See :class:`amfast.daemon.heard_alerts.HeardAlerts`."""
+    """Knows what the receivers of other routes were notified of (``daemon/heard_alerts.py``)."""
 
     async def unpaged(self, alerts: Episodes, /) -> set[int]: ...
 
@@ -59,24 +59,23 @@ class DeliveryContext:
     is_on_call: Callable[[Labels], bool] = lambda _labels: False
     """Whether an alert can escalate, or somebody has acknowledged it in an earlier episode."""
     notified_elsewhere: NotifiedElsewhere | None = None
-    """Knows what the receivers of other routes have got."""
     release_ended: ReleaseEnded | None = None
     """This is None in a dry run, which must change no acknowledgement."""
     on_stopped: Callable[[Flush, Mapping[int, Labels]], None] | None = None
-    """Is called with the alerts, by hash, whose notification was on its way, and which the stages now drop."""
+    """Is called with the alerts, by hash, whose notification was pending, and which the stages now drop."""
     on_kept_open: Callable[[frozenset[int]], None] | None = None
-    """Is called with the hashes of the resolutions that wait because their group is not over."""
+    """Is called with the hashes of the resolutions that wait because their group may still fire."""
     tracing: CurrentTracer = field(default_factory=CurrentTracer)
     recording: Recording = field(default_factory=Recording)
     restored: RestoredAlerts = NOTHING_RESTORED
     cold_start: ColdStart | None = None
     report_gaps: ReportGaps | None = None
     started_ns: int = 0
-    """The wall time since which this process has received alerts; by default that of now."""
+    """The wall time since which this process has received alerts; by default the present time."""
     removes_muted: bool = False
     """Whether the feature ``muted-alerts-in-nflog`` is enabled (``decision/muted_alerts.py``)."""
     outbox: Outbox = field(init=False)
-    """Every context has its own, so that a dry run takes no turn from the node."""
+    """Every context has its own, so that a dry run uses none of the node's queues."""
     storms: Storms = field(init=False)
     facts: NodeFacts = field(init=False)
 

@@ -98,7 +98,7 @@ class Pipeline:
                 delivery.note_wait(View(flush, flush.alerts), before)
         departures = self._departures(flush)
         if departures is not None:
-            await in_steps(departures.sorting_out(flush.alerts, flush.now_ns), context.clock.pause)
+            await in_steps(departures.find_causes(flush.alerts, flush.now_ns), context.clock.pause)
         view = await self.run_stages(flush, is_counted=True)
         if departures is not None:
             view.after_peer_wait = partial(departures.record, view, context.recording)

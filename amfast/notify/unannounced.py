@@ -1,8 +1,8 @@
-"""Tells the history why alerts have ended before anybody was told that they fired.
+"""Records in the history why alerts have resolved before they were notified as firing.
 
-The first flush that finds an alert over decides that. It does so before it delivers, because its own message replaces
-the entry that shows what the receiver knew. It records only after the peer wait, because a peer's page may have
-been on its way.
+The first flush that finds an alert resolved determines the cause. It does so before delivery, because its notification
+replaces the entry that shows what the receiver knew. It records the cause only after the peer wait, because a peer's
+notification may have been in flight.
 """
 
 from collections import defaultdict
@@ -20,22 +20,22 @@ from amfast.runtime.slices import STEP_ITEMS
 
 
 class Announced(Struct, frozen=True):
-    """What one integration has of a group."""
+    """What one integration was notified of for a group."""
 
     hashes: frozenset[int]
-    """The alerts that it has got as firing, or is still owed."""
+    """The alerts that were notified as firing, or are undelivered."""
     logged_ns: int
-    """The time of its entry in the notification log; 0 if there is none."""
+    """The time of the integration's entry in the notification log; 0 if there is none."""
     logged_firing: Sequence[int]
     send_resolved: bool
 
     def covers(self, resolved: Sequence[int]) -> bool:
-        """Whether it is plain that none of these alerts has ended unannounced to the integration."""
+        """Whether a quick check shows that the integration was notified of all these resolved alerts."""
         return self.send_resolved and self.hashes.issuperset(resolved)
 
 
 class Departures:
-    """The resolved alerts of one flush. Each integration has had ``before``, and ``read`` says what it has by then."""
+    """The resolved alerts of one flush. ``before`` is from before the peer wait, and ``read`` is called after it."""
 
     def __init__(
         self, waits: GroupWaits, before: Sequence[Announced], read: Callable[[], Sequence[Announced]]
@@ -45,8 +45,8 @@ class Departures:
         self._before = before
         self._by_cause: dict[Hindrance, list[int]] = defaultdict(list)
 
-    def sorting_out(self, alerts: Alerts, now_ns: int) -> Generator[None]:
-        """Find the causes, in steps. ``alerts`` are all of the flush, also the muted."""
+    def find_causes(self, alerts: Alerts, now_ns: int) -> Generator[None]:
+        """Find the causes, in steps. ``alerts`` are all alerts of the flush, including the muted ones."""
         resolved = frozenset(alerts.resolved)
         stale = [_of_earlier_firings(alerts, resolved, announced) for announced in self._before]
         deduplicated = frozenset[int]().union(*stale)
@@ -56,7 +56,7 @@ class Departures:
         if not (suspects := united(unknown, deduplicated)):
             return
         logged_ns = max(announced.logged_ns for announced in self._before)
-        # A node remembers a page beyond the next entry only for the sake of its resolution.
+        # Without send_resolved, the next entry erases the record of a notified alert.
         forgotten_ns = 0 if any(announced.send_resolved for announced in self._before) else logged_ns
         unknown_to_some = unknown - deduplicated.intersection(*stale)
         for first in range(0, len(alerts), STEP_ITEMS):
@@ -65,7 +65,7 @@ class Departures:
                 enumerate(hashes, first), map(suspects.__contains__, hashes)
             ):
                 ends_ns = alerts.stored_at(position).ends_at_ns
-                # An entry from after the end may have replaced that of a page. Its writer has judged the alert.
+                # An entry from after the end may have replaced that of a page. Its writer has recorded any cause.
                 if not logged_ns < ends_ns <= alerts.now_ns:
                     continue
                 (episode_ns,), (starts_ns,) = alerts.episodes_ns(position, 1), alerts.starts_ns(position, 1)
@@ -99,14 +99,14 @@ class Departures:
 
 
 def record_named(case: Case, recording: Recording) -> None:
-    """Record the alerts that a notice has named as over. Each node that owed them does, as the sender of it may die."""
+    """Record the alerts that a storm notice has named as resolved. Each node does, as the notice's sender may die."""
     if recording.to_history is not None and (group := case.flush.group_info) is not None:
         why = WhyUnannounced(Hindrance.NAMED_AS_OVER, case.flush.interval_us * 1000)
         recording.to_history(Unannounced(group, why, tuple(sorted(case.named)), case.key[2:]))
 
 
 def _of_earlier_firings(alerts: Alerts, resolved: frozenset[int], announced: Announced) -> frozenset[int]:
-    """The resolved alerts that an integration without resolutions has had as firing since before they began."""
+    """The resolved alerts that an entry without ``send_resolved`` has had as firing since before they began."""
     if announced.send_resolved or resolved.isdisjoint(announced.logged_firing):
         return frozenset()
     later = alerts.without(alerts.begun_before(announced.logged_ns + 1))

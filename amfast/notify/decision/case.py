@@ -52,11 +52,11 @@ class Why(StrEnum):
 
 
 class Overdue(NamedTuple):
-    """A notification that has been due since a time. A quiet time that begins later does not mute its alerts."""
+    """A notification that has been due since a time. A time interval that begins later does not mute its alerts."""
 
     since_ns: int
     hashes: Hashes
-    """These alerts pass whenever their episodes began."""
+    """These alerts pass even if their episodes began later."""
 
 
 class View(Struct, eq=False):
@@ -78,7 +78,7 @@ class View(Struct, eq=False):
     """Whether a sibling route with the same key is within its active hours, and has this group too."""
     overdue: Overdue | None = None
     unconfirmed: Hashes = NO_HASHES
-    """The alerts that have expired although they may still be firing (``trust/``)."""
+    """The alerts that have expired although they may still be firing: NOT_REPEATED or UNREACHED in ``trust/``."""
     timed_out: Hashes = NO_HASHES
     """The unmuted alerts that ``resolve_timeout`` has ended, perhaps before any flush saw them firing."""
     acknowledged: Hashes = NO_HASHES
@@ -122,14 +122,14 @@ class IntegrationRole(Struct, frozen=True):
     fallback_for: str = ""
     """The receiver that this integration is the fallback of, if any."""
     key_suffix: str = ""
-    """Its messages have this behind the key of their group."""
+    """The notifications append this to the group key."""
     has_storm_notices: bool = False
-    """Whether it is a chat, and notices may name its alerts."""
+    """Whether the integration is a chat, in which storm notices may name its alerts."""
     resolves_while_muted: bool = False
 
 
 class NodeFacts(Struct, frozen=True):
-    """What the node knows besides. The functions only look something up."""
+    """What a decision may read of the node. The functions have no side effects."""
 
     restored: RestoredAlerts
     started_ns: int
@@ -151,26 +151,26 @@ class Case(Struct, frozen=True):
     record: Record
     node: NodeFacts
     now_ns: int
-    """The wall time of the decision. That of the flush lies before the peer wait."""
+    """The wall time of the decision. The flush's ``now_ns`` lies before the peer wait."""
     age_ns: int = 0
-    """The age of the entry at the time of the flush."""
+    """The age of the log entry at the time of the flush."""
     waiting_since_ns: int = 0
     """Since when the undelivered alerts have waited in this process; 0 if they have not."""
     down_error: NotifyError | None = None
-    """This is set while they have had no chance to arrive, because their destination is down."""
+    """Is set while the undelivered alerts have had no chance to arrive, because their destination is down."""
     expired_ns: int = 0
     """Alertmanager would have stopped retrying the alerts that ended before this time."""
     is_outdated: bool = False
-    """Whether the alerts were taken before the entry was written, so that their ends say nothing against it."""
+    """Whether the snapshot of the alerts is older than the entry, so that their ends do not contradict the entry."""
     # The rules set these.
     held: Hashes = NO_HASHES
-    """The alerts that are left out until they can be trusted, and that keep the group's incident open meanwhile."""
+    """The unconfirmed alerts that are left out, and that keep the group's incident open meanwhile."""
     missed: Hashes = NO_HASHES
     """The undelivered alerts that have ended, and are sent as firing all the same."""
     given_up: Hashes = NO_HASHES
     """The undelivered alerts that have ended, and that this decision gives up."""
     named: Hashes = NO_HASHES
-    """The alerts that were undelivered until this decision, and that a notice has named as over."""
+    """The alerts that were undelivered until this decision, and that a storm notice has named as resolved."""
     other_records: tuple[tuple[Key, Record], ...] = ()
     """The records of other integrations that this decision changes."""
     flush_again_us: int | None = None
@@ -201,18 +201,18 @@ class Case(Struct, frozen=True):
 
 
 class Draft(Struct, frozen=True):
-    """The notification as it would be, beside the last one."""
+    """The notification as it would be sent, compared with the last one."""
 
     case: Case
     shown: Alerts
     """The alerts, with the missed ones as firing."""
     resolved: tuple[int, ...]
     unattended: Collection[int]
-    """The firing alerts on which nobody works, or which fire again."""
+    """The firing alerts that are not acknowledged, or that are re-firing."""
     returned: Hashes
     """See :attr:`Due.returned`."""
     known: Hashes = NO_HASHES
-    """The alerts that the last notification had as firing, and that have not been over since."""
+    """The alerts that the last notification had as firing, and that have not resolved since."""
     is_repeat_due: bool = False
     reminders: Hashes = NO_HASHES
 
@@ -230,11 +230,11 @@ class Due(Struct, frozen=True):
     is_repeat_due: bool = False
     """Whether the repeat interval is over, whatever else the reason is."""
     returned: frozenset[int] = frozenset()
-    """The hashes of alerts that the entry has as firing, but that have ended since and are news again."""
+    """The hashes of alerts that the entry has as firing, but that have resolved since and so are new again."""
     reminders: frozenset[int] = frozenset()
     """The hashes of the firing alerts whose acknowledgement has ended since the entry."""
     reached: frozenset[str] = frozenset()
-    """The recipients who have got the message, while others are refused."""
+    """The recipients of a mail that the server has accepted, while it has rejected others."""
 
     @property
     def key(self) -> Key:
@@ -268,14 +268,14 @@ class Due(Struct, frozen=True):
 
     @property
     def has_only_resolutions(self) -> bool:
-        """Whether the only news is the end of alerts that the integration has got."""
+        """Whether the only change is the resolution of alerts that the integration was notified of."""
         is_sent_for_firing = self.firing and (self.reason != SOME_RESOLVED or self.is_repeat_due)
         if is_sent_for_firing:
             return False
         return not self.unnotified_resolved()
 
     def has_same_changes_as(self, earlier: Due) -> bool:
-        """Whether it is due for the same alerts and the same reason as before a wait."""
+        """Whether the notification is due for the same alerts and the same reason as before a wait."""
         return self.entry is earlier.entry and _changes(self) == _changes(earlier)
 
     def unnotified_resolved(self) -> tuple[int, ...]:
@@ -334,7 +334,7 @@ class Extension:
         return NO_HASHES
 
     def on_lost(self, case: Case, _lost: Hashes, /) -> Case:
-        """Some undelivered alerts have ended, and are given up."""
+        """Some undelivered alerts have resolved, and are given up."""
         return case
 
     def new_again(self, _case: Case, hashes: Hashes, /) -> Hashes:

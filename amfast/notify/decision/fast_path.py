@@ -1,13 +1,11 @@
-"""Predicts the decision for a plain flush, as TCP's header prediction does for the segment that comes in order.
+"""Predicts the decision for a plain flush, as TCP's header prediction does for a segment that arrives in order.
 
-Most flushes find that the log already says what the group would say, or have one obvious piece of news. For them the
-rules come down to a few comparisons of the alerts with the entry. Whatever else there is goes to the rules.
+Most flushes find no change, or one obvious change. For them the rules come down to a few comparisons of the alerts with
+the log entry. A case is *plain* if its view has no active extension, and its record has no notes but those of mutes and
+of earlier resolutions. So a new extension or note sends its flushes to the rules without a change here.
 
-A case is plain by its structure: its view has no extension, and its record has no notes but those of mutes and of
-earlier resolutions. So a new extension or note sends its flushes to the rules without a change here.
-
-For example, the entry has db1 and db2 as firing. While both fire, nothing is due. If db3 joins them, or db2 ends, that
-is the news. But if db2 fires with a later start than the entry, only the rules know whether it is a new episode.
+For example, the entry has db1 and db2 as firing. While both fire, nothing is due. If db3 joins them, or db2 resolves, a
+notification is due. But if db2 fires with a start after the entry, only the rules know whether that is a new episode.
 
 **The rules are the only authority.** In the tests they run behind every prediction, and have to agree
 (``tests/support/predictions.py``).
@@ -75,7 +73,7 @@ def _is_plain(case: Case) -> bool:
 
 
 def _need_no_notification(case: Case) -> bool:
-    """Whether it is plain that resolved alerts, which the entry does not have as firing, cause no message."""
+    """Whether a quick check shows that resolved alerts, which the entry does not have as firing, need none."""
     record, alerts = case.record, case.alerts
     if not case.role.send_resolved:
         return bool(alerts.firing or not record.firing)

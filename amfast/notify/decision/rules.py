@@ -1,7 +1,7 @@
 """The rules of delivery: :func:`decide` says what is due, and :func:`settle` records the outcome of an attempt.
 
 Both are pure. They get a case (``case.py``) and return a new record (``log/record.py``). Begin with the four tables at
-the end of this file: each row is a function above, which says in its first line what the rule is.
+the end of this file: each row is a function whose docstring states the rule.
 
 1. ``SELECTION`` says which alerts a notification would have.
 2. ``NEW_AGAIN`` says which of them are new, although the last notification had them as firing.
@@ -48,19 +48,19 @@ _WAIT_MAX_NS: Final = 86_400 * NS
 
 
 class Outcome(Enum):
-    """What has become of a notification."""
+    """What has become of a notification. ``OUTCOMES`` says what is recorded for each."""
 
     DELIVERED = auto()
     WAITS = auto()
     UNANSWERED = auto()
-    """An attempt has got no answer, and may have arrived."""
+    """An attempt has had no response, and may have arrived."""
     AMBIGUOUS = auto()
-    """An attempt has got an error that a service may also give after it has taken a message."""
+    """An attempt has failed with an error that a service may also return after it has accepted a message."""
     TOO_LARGE = auto()
     REACHED_SOME = auto()
-    """Some recipients have got it, and others are refused."""
+    """The mail server has accepted some recipients, and rejected others."""
     LEFT_WITH_SOME = auto()
-    """It is tried no more in this form, and some recipients may have it."""
+    """The mail is not retried in this form, and some recipients may have received it."""
 
 
 class Decision(Struct, frozen=True):
@@ -93,7 +93,7 @@ def decide(case: Case) -> Decision:
 
 
 def settle(record: Record, due: Due, outcome: Outcome) -> Settled:
-    """Take in what has become of a message. ``record`` is the present one, as a peer may have delivered meanwhile."""
+    """Record the outcome of a notification. ``record`` is the current one, as a peer may have delivered meanwhile."""
     if outcome is Outcome.DELIVERED:
         return _delivered(record, due)
     for note in OUTCOMES[outcome]:
@@ -105,17 +105,17 @@ def settle(record: Record, due: Due, outcome: Outcome) -> Settled:
 
 
 def keep_muted_pending(case: Case) -> Case:
-    """A receiver that may have got an alert as firing gets its resolution, even if the alert is muted by then."""
+    """A receiver that may know an alert as firing gets its resolution, even if the alert is muted by then."""
     view, record = case.view, case.record
     if not case.role.send_resolved or not (view.muted or record.pending):
         return case
-    # The mute ends the attempts, one of which may have opened an incident. Those of a re-firing alert go on.
+    # A mute ends the attempts, one of which may have opened an incident. The attempts for a re-firing alert go on.
     maybe_notified = record.maybe_fired and record.maybe_fired - case.refiring
     in_group = record.pending if view.is_escalation else record.pending.intersection(case.alerts.hashes)
     pending = united(united(record.notified, maybe_notified).intersection(view.muted), in_group)
     if not (pending or record.pending):
         return case
-    # An unchanged note is made again all the same, since the log would let it expire.
+    # An unchanged note is written again, or the log would let it expire.
     return case.with_record(replace(record, pending=pending))
 
 
@@ -133,7 +133,7 @@ def _has_muted_resolution(case: Case) -> bool:
 def _still_undelivered(case: Case) -> Hashes:
     """An undelivered alert is dropped if it is silenced or inhibited while it waits.
 
-    A quiet time only puts the alert off. It was due before that began, and nobody has chosen not to be notified.
+    A time interval only postpones the alert, which was due before the interval began and which nobody chose to mute.
     """
     view = case.view
     if view.is_quiet_time or not view.muted:
@@ -152,9 +152,9 @@ def _drop_old_resolutions(case: Case) -> Case:
 
 
 def _announce_or_give_up(case: Case) -> Case:
-    """An owed alert that has ended is *missed*: it is sent as firing all the same, unless it is given up as *lost*.
+    """An undelivered alert that has resolved is *missed*, and still sent as firing, unless it is given up as *lost*.
 
-    An attempt without an answer may have opened an incident for a lost alert, so that is still closed.
+    An attempt without a response may have opened an incident for a lost alert, so its resolution is still sent.
     """
     record = case.record
     if not record.undelivered:
@@ -164,9 +164,9 @@ def _announce_or_give_up(case: Case) -> Case:
     lost = _lost_already(case, ended)
     if given_up := _to_give_up(case, ended - lost):
         lost |= given_up
-        is_refused = case.down_error is None or not case.down_error.retry
-        earlier = record.rejected.intersection(case.alerts.resolved) if is_refused else NO_HASHES
-        record = replace(record, lost=Lost(lost | earlier, case.now_ns, is_refused))
+        is_rejected = case.down_error is None or not case.down_error.retry
+        earlier = record.rejected.intersection(case.alerts.resolved) if is_rejected else NO_HASHES
+        record = replace(record, lost=Lost(lost | earlier, case.now_ns, is_rejected))
     record = replace(record, undelivered=undelivered - lost if lost else undelivered).with_pending(
         lost & record.maybe_fired
     )
@@ -177,7 +177,7 @@ def _announce_or_give_up(case: Case) -> Case:
 
 
 def _lost_already(case: Case, ended: Hashes) -> Hashes:
-    """A peer may have given alerts up during this wait, or the last process after it had saved them as owed."""
+    """A peer may have given alerts up during this wait, or the last process after it had saved them as undelivered."""
     if (lost := case.record.lost) is None:
         return NO_HASHES
     if lost.at_ns >= (case.waiting_since_ns or case.now_ns):
@@ -188,12 +188,12 @@ def _lost_already(case: Case, ended: Hashes) -> Hashes:
 
 
 def _to_give_up(case: Case, ended: Hashes) -> Hashes:
-    """Nobody wants a backlog after a long outage, so an ended alert is tried only as long as Alertmanager would.
+    """Nobody wants a backlog after a long outage, so a resolved alert is retried only as long as by Alertmanager.
 
-    That may have flushed it just before its end, and retries for as long as a flush of its last node may take. Say
+    Alertmanager may flush an alert just before its end, and retries until the deadline of its last node's flush. Say
     ``group_interval`` is 5 minutes, Slack is down from 10:00, and an alert fires from 10:01 to 10:03. If an attempt
     fails after 10:08, the alert is lost. Each node adds its own peer wait, so that only the first reports the loss.
-    A message that only stands in line is tried for a day, and so is that of a fallback, which has nobody behind it.
+    A notification that is only queued is tried for a day, and so is that of a fallback, which is the last resort.
     """
     if not (since_ns := case.waiting_since_ns):
         return NO_HASHES
@@ -209,13 +209,13 @@ def _to_give_up(case: Case, ended: Hashes) -> Hashes:
 
 
 def _drop_rejected(case: Case) -> Case:
-    """The lost alerts for which the service has refused a message are left out, or it would refuse the next one too."""
+    """Lost alerts of a notification that the service has rejected are left out, or it would reject the next one too."""
     if case.record.lost is None:
         return case
     return case.without(case.record.rejected.intersection(case.alerts.resolved) - case.record.notified_or_due)
 
 
-# Which alerts of the last message are new again
+# Which alerts of the last notification are new again
 
 
 def new_again(case: Case) -> Hashes:
@@ -234,7 +234,7 @@ def _begun_anew(case: Case) -> Hashes:
 def _ended_since(case: Case) -> Hashes:
     """An alert is new after an end that the entry does not show.
 
-    Examples are a resolution that was held back or got no response, and an alert that was over when it was sent.
+    Examples are a resolution that was held back or got no response, and an alert that had resolved when it was sent.
     """
     record, entry = case.record, case.record.entry
     if case.role.send_resolved or not (entry and entry.receiver_data) or case.node.is_of_go_member(entry):
@@ -245,7 +245,7 @@ def _ended_since(case: Case) -> Hashes:
 def _back_in_new_group(case: Case) -> Hashes:
     """Without ``send_resolved``, Alertmanager clears the entry when its group ends, and so notifies every return.
 
-    The entry here has missed that end if its destination was out of the configuration then, or if only copies from
+    The entry has missed the group's end if its destination was not in the configuration then, or if only copies from
     members, which Alertmanager would not have, have kept the group alive.
     """
     alerts, record = case.alerts, case.record
@@ -298,8 +298,8 @@ def _is_over(draft: Draft) -> bool:
     """Nothing fires, and an alert that the receiver knows has ended.
 
     Alertmanager accepts any resolved alert here. A node that lacks the alerts which its peers have notified would then
-    clear the entry, and their resolution would never be sent. Without ``send_resolved`` only the entry is written.
-    That is done for any resolved alert, unless a member with other routes may still have the others in its group.
+    clear the entry, and their resolution would never be sent. Without ``send_resolved`` only the entry is written, for
+    any resolved alert, unless a member with other routes may still have the other alerts in its group.
     """
     if draft.shown.firing or not draft.resolved:
         return False
@@ -310,11 +310,7 @@ def _is_over(draft: Draft) -> bool:
 
 
 def _only_seems_over(draft: Draft) -> bool:
-    """The message would close the group's incident only because the node lacks an alert, or has put one off.
-
-    Say pod a was paged, and the cold start holds pod b. If a ends now, the message lacks b and reads "resolved".
-    Alertmanager's would have b. So the resolution waits, and goes along with b, or when b has ended too.
-    """
+    """The notification would close the group's incident only because an alert is missing, held back or muted."""
     if not (draft.case.role.send_resolved and _is_over(draft)):
         return False
     view = draft.case.view
@@ -327,7 +323,7 @@ def _only_seems_over(draft: Draft) -> bool:
 
 
 def _shrinks(draft: Draft) -> bool:
-    """An alert has ended while others fire, and no message has said so.
+    """An alert has resolved while others fire, and no notification has said so.
 
     Behind a load balancer a repeated resolution reaches some nodes only, so the entry of a peer may lack it.
     """
@@ -346,7 +342,7 @@ def _has_nothing_open(draft: Draft) -> bool:
 
 
 def _is_unchanged(draft: Draft) -> bool:
-    """No repeat is due. Only an alert on which nobody works is worth one."""
+    """No repeat is due, or all firing alerts are acknowledged."""
     return not (draft.is_repeat_due and draft.unattended)
 
 
@@ -402,18 +398,18 @@ def _delivered(record: Record, due: Due) -> Settled:
 
 
 def _mark_undelivered(record: Record, due: Due) -> Record:
-    """The new alerts are owed, unless a peer has delivered them meanwhile, and perhaps their resolution too."""
+    """The new alerts are undelivered, unless a peer has delivered them meanwhile, and perhaps their resolution too."""
     if record.undelivered.issuperset(due.firing):
-        return record  # Every retry asks, and a set of the alerts of a large group takes megabytes.
+        return record  # This runs at every retry, and a set of the alerts of a large group takes megabytes.
     new = due.newly_firing()
     if corrected := due.case.record.unlogged_ends:
-        # A message that only corrects an unconfirmed resolution is no page: that firing was notified.
+        # A notification that only corrects a resolution without a response is no page: that firing was notified.
         new -= corrected.intersection(due.alerts.at(due.alerts.begun_before(due.case.record.at_ns)).hashes)
     if record.undelivered or due.missed:
         new = new.difference(record.undelivered, due.missed)
     if (entry := record.entry) is due.entry or entry is None:
         return record.with_undelivered(new)
-    # These are the alerts that the entry would have settled, had they been owed when it came.
+    # The peer's entry would have cleared its alerts, had they been marked as undelivered when it arrived.
     return record.with_undelivered(
         new.difference(entry.firing if due.case.node.is_of_go_member(entry) else announced_in(entry))
     )
@@ -428,7 +424,7 @@ def _may_have_opened(record: Record, due: Due) -> Record:
 
 
 def _may_have_closed(record: Record, due: Due) -> Record:
-    """The last word may be "resolved", so a relapse has to be sent. A copy does less harm."""
+    """The receiver may have the resolution, so a re-firing alert has to be sent. A duplicate does less harm."""
     if not due.case.role.send_resolved:
         return record
     before = replace(record, entry=due.entry)
@@ -448,7 +444,7 @@ def _lose_unknown_resolutions(record: Record, due: Due) -> Record:
 
 
 def _note_recipients(record: Record, due: Due) -> Record:
-    """Those who have got a mail get no copy of it from a later flush, a peer or the next process."""
+    """The recipients of a mail get no duplicate of it from a later flush, a peer or the next process."""
     before, alerts = record.partial, due.sent_alerts
     is_known = before and before.recipients >= due.reached and terms.covers(before, due.case.view, alerts)
     if is_known or record.entry is not due.entry:
@@ -458,7 +454,7 @@ def _note_recipients(record: Record, due: Due) -> Record:
 
 
 def _follow_recipients(record: Record, due: Due) -> Record:
-    """Those who have got a mail hear of every change from there, also of one that leads back to the entry."""
+    """The recipients of a mail are notified of every later change, even of one that leads back to the entry."""
     if (partial := record.partial) is None:
         return record
     if record.entry is not None:
@@ -466,16 +462,16 @@ def _follow_recipients(record: Record, due: Due) -> Record:
     return record.with_pending(partial.firing) if due.case.role.send_resolved else record
 
 
-# What is noted without a message
+# What is recorded without a notification
 
 
 def after_wait(case: Case, before: Alerts) -> Record:
-    """An alert that ends while its flush waits is owed, unless somebody has notified it or it was to escalate."""
+    """An alert that resolves while its flush waits is undelivered, unless a peer has notified it or it escalates."""
     record = case.record
     ended = frozenset(case.alerts.resolved).intersection(before.firing)
     if not (ended and case.view.keeps_ended):
         return record
-    # A peer may have sent the resolution too by now. An alert from disk may have been over long before the flush.
+    # A peer may have sent the resolution too by now. An alert from disk may have resolved long before the flush.
     sent_ns = record.recovered_ns(ended)
     ends = terms.ends_ns(case.alerts, ended - record.notified).items()
     return record.with_undelivered(
@@ -484,7 +480,7 @@ def after_wait(case: Case, before: Alerts) -> Record:
 
 
 def after_flush(case: Case) -> Record:
-    """When nothing is left to send, the notes on the attempts end, so that the same alerts can be news to all again."""
+    """When nothing is left to send, drop the notes on the attempts, so that the same alerts can be new again."""
     record = case.record
     record = replace(
         record, undelivered=_still_undelivered(case), maybe_fired=record.maybe_fired & record.pending
@@ -508,8 +504,8 @@ NEW_AGAIN: Final[Sequence[Callable[[Case], Hashes]]] = (
 )
 
 REASONS: Final[Sequence[tuple[Callable[[Draft], bool], Why, str | None]]] = (
-    # The last column is Alertmanager's word, which templates get. Without one, nothing is sent.
-    # Only a message renews an entry, so a row that holds back repeats lets it expire, and the group then begins anew.
+    # The last column is Alertmanager's reason, which templates get. Without one, nothing is sent.
+    # Only a notification renews an entry. So a row that holds repeats back lets it expire, and the group begins anew.
     (_begins, Why.NEW, FIRST),
     (_grows, Why.NEW, MORE_FIRING),
     (_only_seems_over, Why.NOT_OVER, None),

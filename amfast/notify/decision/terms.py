@@ -1,4 +1,4 @@
-"""The terms in which the rules speak of alerts, such as *new episode*."""
+"""Helpers that the rules share: the times and episodes of alerts, and when a repeat is due."""
 
 from collections.abc import Collection
 
@@ -20,14 +20,13 @@ def ends_ns(alerts: Alerts, hashes: Collection[int]) -> dict[int, int]:
 
 
 def are_put_off(case: Case, resolved: Hashes) -> bool:
-    """Whether it is sure that a mute has put off all these resolutions.
+    """Whether a mute has certainly postponed all these resolutions.
 
-    Alertmanager drops a muted resolution at the first flush after the end, so it would send none of them now.
-    But it has one again that was reported since, and Prometheus repeats resolutions for 15 minutes.
+    Alertmanager drops a muted resolution at the first flush after the end, so it would send none of them now, except
+    one that was reported again since. Prometheus resends resolutions for 15 minutes.
 
-    The record does not say why a resolution is pending. That of an escalation receiver may have waited for a young
-    alert, and that of an alert which has run out for its sender. They do not count, as an incident that stays open
-    rings nobody.
+    The record does not say why a resolution is pending. An escalation's may have waited for a young alert, and an
+    expired alert's for its sender. These do not count, because an incident that stays open pages nobody.
     """
     flush = case.flush
     if case.view.is_escalation or not resolved <= case.record.pending - flush.lingering:
@@ -64,7 +63,7 @@ def ended_before(alerts: Alerts, times_ns: Times) -> Hashes:
 
 
 def named_as_over(record: Record, alerts: Alerts) -> Hashes:
-    """The resolved alerts that have not fired since a notice named them as over, unless a message has had them."""
+    """The resolved alerts that have not fired since a storm notice named them, unless they were notified as firing."""
     if not record.named_ns:
         return NO_HASHES
     return ended_before(alerts, among(record.named_ns, frozenset(alerts.resolved) - record.notified))
@@ -89,8 +88,8 @@ def listed_ago_ns(case: Case) -> int:
 def repeat_after_ns(case: Case) -> int:
     """The age of the last message beyond which a flush repeats it.
 
-    An entry is written after its flush, so it is not quite a ``group_interval`` old at the next one. That flush has to
-    repeat if ``repeat_interval`` is no longer. The margin is small for a peer's entry, or members that flush at
+    An entry is written after its flush, so it is not quite a ``group_interval`` old at the next flush, which still has
+    to repeat if ``repeat_interval`` is at most that. The margin is small for a peer's entry, or members that flush at
     different times would all repeat.
     """
     repeat_ns, interval_ns = case.flush.repeat_interval_ns, case.flush.interval_us * 1000
@@ -100,7 +99,7 @@ def repeat_after_ns(case: Case) -> int:
 
 
 def covers(partial: Partial, view: View, alerts: Alerts) -> bool:
-    """Whether some alerts are neither a change nor a repeat to those who have got a mail."""
+    """Whether some alerts are neither a change nor a repeat for the recipients of a partly delivered mail."""
     flush, acknowledged = view.flush, view.acknowledged
     firing = frozenset(alerts.firing)
     if firing - acknowledged and abs(flush.now_ns - partial.at_ns) > flush.repeat_interval_ns:
@@ -123,7 +122,7 @@ def new_episodes(case: Case, alerts: Alerts, *, ignores_starts: bool = False) ->
     if len(earlier) == len(alerts):
         return NO_HASHES
     node = case.node
-    # A script may give a large group starts in the future. An object or a set for all of it would hold the node up.
+    # A script may give a large group starts in the future. An object or a set for all its alerts would block the loop.
     later = alerts.without(earlier).still_firing()
     episodes = enumerate(later.episodes_ns(0, len(later)))
     later = later.at([position for position, began_ns in episodes if began_ns > entry.timestamp_ns])

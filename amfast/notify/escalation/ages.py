@@ -1,9 +1,9 @@
 """Counts the age of alerts for a receiver with ``min_age`` (docs/on-call.md, Escalate).
 
-The age is that of the alert's episode, without the time in which it was muted. Most alerts are never muted, and need
-nothing but their episode. For the others a *sample* says how old they were at the flush that found a mute begun or
-ended. An alert that fires from 10:00 and is silenced from 10:05 to 11:00 may have the sample "5 minutes at 10:07,
-muted" and then "7 minutes at 11:02". With a ``min_age`` of 15 minutes it is due at 11:10.
+The age is that of the alert's episode, without the time in which the alert was muted. Most alerts are never muted, and
+need only their episode. For the others, a flush that finds a mute begun or ended takes a *sample* of the age. An alert
+that fires from 10:00 and is silenced from 10:05 to 11:00 may have the sample "5 minutes at 10:07, muted" and then
+"7 minutes at 11:02". With a ``min_age`` of 15 minutes it is due at 11:10.
 
 The samples of a group are a replicated fact, so they are on disk and with the peers.
 """
@@ -45,8 +45,8 @@ class AgeSample(NamedTuple):
     def is_contradicted(self, mutes: Iterable[Span], known_since_ns: int) -> bool:
         """Whether this sample says "muted" of a time at which nothing muted the alert.
 
-        That happens when a node is cut off, and somebody ends the silence on the other side. ``mutes`` are complete
-        only from ``known_since_ns`` on, so an older sample is believed.
+        That happens when somebody ends the silence on the other side of a partition. ``mutes`` are complete only from
+        ``known_since_ns`` on, so an older sample is trusted.
         """
         return self.at_ns > known_since_ns and not any(
             mute.since_ns - _SKEW_NS <= self.at_ns < mute.until_ns + _SKEW_NS for mute in mutes
@@ -55,10 +55,10 @@ class AgeSample(NamedTuple):
     def after_mutes(
         self, mutes: Iterable[Span], now_ns: int, downtimes: Sequence[tuple[int, int]], *, is_muted: bool
     ) -> AgeSample:
-        """The sample at a flush, which finds the alert muted or not. It is this one if that still holds.
+        """The sample at a flush, which finds the alert muted or not; this sample if it still holds.
 
-        The age grows in the gaps between the mutes. If the alert was muted, and the node no longer knows that mute,
-        it lasts until the next known one begins, or else until now.
+        The age grows in the gaps between the mutes. A mute that the node has forgotten lasts until the next known one
+        begins, or else until now.
         """
         relevant_mutes = sorted(
             mute

@@ -18,7 +18,7 @@ from amfast.model.unannounced import GroupWaits
 from amfast.notify.escalation.primary_routes import Muting, PrimaryRoutes, primary_routes
 
 SPACINGS: Final = 30
-"""An escalation may wait for this part of ``min_age``, for alerts that follow closely."""
+"""An escalation may wait for ``min_age`` divided by this, to include alerts that follow closely."""
 
 
 def spacing_ns(min_age_ns: int) -> int:
@@ -36,7 +36,7 @@ class Escalation(NamedTuple):
 
     flushed_ns: int = 0
     has_begun: bool = False
-    """Whether an alert was old enough. Others then keep to :func:`call_gap_ns`."""
+    """Whether an alert was old enough. Further alerts then wait for :func:`call_gap_ns`."""
     has_young: bool = False
     """Whether an alert was held back."""
     passed_ns: int = 0
@@ -44,18 +44,17 @@ class Escalation(NamedTuple):
     acknowledged: frozenset[int] = frozenset()
     """The hashes of the alerts that were acknowledged when a flush last saw them."""
     watch_ns: int = 0
-    """How often to look whether a mute has ended; 0 if no muted alert could be the first to escalate.
+    """How often to check whether a mute has ended; 0 if no muted alert could be the first to escalate.
 
-    A mute may end at any time, and its alert then has to age by what it lacks. One flush in that time is enough.
+    A mute may end at any time, and its alert then has to reach ``min_age``. One flush in that time is enough.
     """
-
     in_gap: Mapping[int, int] = MappingProxyType({})
-    """When a flush last found alerts of any age that did not fire, beside one that has passed; by hash."""
+    """By hash, when a flush last found an alert of any age not firing, beside one that was old enough."""
     further_watch_ns: int = 0
     """The same as ``watch_ns``, for the muted alerts beside one that has escalated."""
 
     def is_quiet(self, now_ns: int, min_age_ns: int) -> bool:
-        """Whether the next escalation is a first one, because none has passed for ``min_age``."""
+        """Whether the next escalation is a first one, because no alert has been old enough for ``min_age``."""
         return not self.has_begun and now_ns >= self.passed_ns + min_age_ns
 
 
@@ -119,7 +118,7 @@ class GroupMaker:
 
 
 class EscalationGroup(Group):
-    """Until it escalates, the group takes the timers of the ``primaries``, so that it looks at its alerts as often."""
+    """Until it escalates, the group uses the timers of the ``primaries``, so that it checks its alerts as often."""
 
     __slots__ = ("_maker", "primaries")
     _flush_class = EscalationFlush
@@ -190,7 +189,7 @@ class EscalationGroup(Group):
         return clock.monotonic_us() + (gap_ns - ago_ns) // 1000
 
     def _flush_for_further(self, alert: StoredAlert, now_ns: int, waited_us: int) -> None:
-        """Flush when an alert may escalate beside one that has. One that came of age in a gap has to fire a while."""
+        """Flush when an alert may escalate beside one that has. One that aged while resolved waits ``group_wait``."""
         aged_ns = alert.episode_began_ns + self._min_age_ns
         rested_us = self._rested_us()
         if aged_ns >= now_ns:
@@ -203,9 +202,9 @@ class EscalationGroup(Group):
                 and self.due_us is not None
                 and rested_us <= due_us < self.due_us - MARGIN_US
             ):
-                # Regular flushes that stayed in the gaps of this alert would resolve it after each call.
+                # Regular flushes that stayed in the gaps of this alert would resolve it after each escalation.
                 self.timer.set_phase(due_us + MARGIN_US)
-            rested_us = due_us  # The last flush has missed it, and the one after the gap could do so again.
+            rested_us = due_us  # The last flush has missed the alert, and a later one could miss it again.
         elif aged_ns > self.escalation.flushed_ns:
             due_us = waited_us
         else:
@@ -215,7 +214,7 @@ class EscalationGroup(Group):
     def _flush_when_old_enough(self, alert: StoredAlert, now_ns: int, primary_ns: int) -> None:
         """Flush when an alert reaches ``min_age``, as no regular flush may see it firing.
 
-        Before a first escalation, also flush after ``primary_ns`` as the primary receiver's group would, because only a
+        Before a first escalation, also flush after ``primary_ns``, the primary routes' ``group_wait``, because only a
         flush notices a mute. An alert that is old enough waits as long, so that brief flaps do not escalate.
         """
         min_age_ns = self._min_age_ns

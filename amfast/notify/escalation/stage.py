@@ -35,9 +35,9 @@ from amfast.notify.stages.stage import Stage, StageSetup
 from amfast.runtime.slices import STEP_ITEMS, batches
 
 _SILENCES_KNOWN_NS: Final = 1800 * NS
-"""A node surely remembers the silences of this time, so it can tell that a sample of a mute is wrong."""
+"""A node remembers all silences of this period, so it can detect a sample that wrongly says "muted"."""
 _HAND_OVER_NS: Final = NS
-"""At a change of shifts, the last message of a twin gets this long to be answered. It would else be sent twice."""
+"""When a route becomes active, its sibling's last notification gets this long to finish, to avoid a duplicate."""
 
 
 class Background(NamedTuple):
@@ -46,11 +46,11 @@ class Background(NamedTuple):
     alerts: Alerts
     """All alerts of the flush."""
     notified: Hashes
-    """The alerts that some integration has got as firing, or that are undelivered."""
+    """The alerts that some integration was notified of as firing, or that are undelivered."""
     logged: Hashes
     """The alerts that the last notification of some integration had as firing."""
     recovered_ns: Times
-    """For the firing alerts that some integration has last got as resolved, when that was."""
+    """For the firing alerts whose last notification to some integration was a resolution, its time."""
 
 
 class _Escalating(Extension):
@@ -88,9 +88,9 @@ class _Escalating(Extension):
 class MinAgeStage(Stage):
     """Drops the alerts that are too young, and the resolutions of those that were never notified.
 
-    An alert is notified when it is old enough, by an extra flush. Beside one that has escalated, that flush is
-    asked for only when the last message is ``call_gap_ns`` old, or a spreading outage would call the receiver for each
-    host. The gap holds no alert back from a flush that comes sooner, as a regular one may.
+    An extra flush notifies an alert when it is old enough. Beside an alert that has escalated, the stage asks for that
+    flush only when the last notification is ``call_gap_ns`` old, or a spreading outage would page for each host.
+    The gap holds no alert back from a flush that comes sooner, as a regular one may.
     """
 
     span_name = "notify.MinAgeStage.Exec"
@@ -110,10 +110,8 @@ class MinAgeStage(Stage):
     async def run(self, view: View) -> None:
         labels = {**view.flush.route_labels, ESCALATION_LABEL: format_duration(self._min_age_ns)}
         view.flush = replace(view.flush, route_labels=dict(sorted(labels.items())))
-        view.is_escalation, view.keeps_ended = (
-            True,
-            False,
-        )  # Nobody has to be paged for an alert that is over.
+        view.is_escalation = True
+        view.keeps_ended = False  # An alert that has resolved need not escalate.
         background, firing = self._background(view), len(view.alerts.firing)
         if view.alerts or not view.is_quiet_time or not await self._await_active_hours(view, background):
             view.alerts = await self._old_enough(view, background)
@@ -147,8 +145,7 @@ class MinAgeStage(Stage):
             due_ns |= await self._after_swap_ns(flush, alerts, due_ns)
         if due_ns and not is_escalated:
             old_enough = {alert_hash for alert_hash, at_ns in due_ns.items() if at_ns <= now_ns}
-            # If one of them escalates anyway, the others must not wait for the next flush.
-            # So they are put off only if all of them are spared.
+            # If one alert escalates anyway, the others must not wait for the next flush. So all wait, or none.
             if (
                 old_enough
                 and (spared_ns := await self._spared_until_ns(flush, alerts, old_enough)).keys() == old_enough
@@ -194,7 +191,7 @@ class MinAgeStage(Stage):
         return flush.now_ns if escalation_of(flush.group).has_young else None
 
     async def _after_swap_ns(self, flush: Flush, alerts: Alerts, due_ns: Mapping[int, int]) -> dict[int, int]:
-        """The new times of the alerts that a relief was called for, if this receiver has come with another pager."""
+        """The new due times of the alerts that have escalated to an alternate, if a primary receiver was swapped."""
         pauses = AgePauses(self._muters.intervals, flush, flush.now_ns - self._min_age_ns)
         episodes = {}
         change_ns = 0
@@ -211,9 +208,9 @@ class MinAgeStage(Stage):
         return dict.fromkeys(await elsewhere.handed_over(episodes, change_ns), change_ns + self._min_age_ns)
 
     async def _spared_until_ns(self, flush: Flush, alerts: Alerts, old: set[int]) -> dict[int, int]:
-        """For the ``old`` alerts that no pager has heard of: when their present firing has lasted for ``group_wait``.
+        """For the ``old`` alerts that no primary receiver knows: when their current firing reaches ``group_wait``.
 
-        They flap in blips that the pagers are spared, so nobody could have acknowledged them.
+        These alerts flap too briefly for the primary routes to notify them, so nobody could have acknowledged them.
         """
         aged = only(alerts, frozenset(old))
         flaps = {}
@@ -233,9 +230,9 @@ class MinAgeStage(Stage):
         return {alert_hash: ends_ns[alert_hash] for alert_hash in await elsewhere.unpaged(flaps)}
 
     async def _await_active_hours(self, view: View, background: Background) -> bool:
-        """In a quiet time, follow the alerts that age under another route. False if there are none.
+        """While the route is inactive, track the alerts that age under another route. False if there are none.
 
-        The group is flushed at the change of shifts, as an alert may be due by then.
+        The group is flushed when its time intervals next change, as an alert may be due by then.
         """
         flush = view.flush
         if view.has_active_sibling:
@@ -256,7 +253,7 @@ class MinAgeStage(Stage):
         return True
 
     async def _ageing(self, flush: Flush, alerts: Alerts) -> Alerts:
-        """The alerts whose age no time interval stops now."""
+        """The alerts whose ageing no time interval pauses now."""
         pauses = AgePauses(self._muters.intervals, flush, flush.now_ns)
         stopped = []
         for positions in batches(range(len(alerts))):
@@ -265,10 +262,7 @@ class MinAgeStage(Stage):
         return alerts.without(stopped)
 
     def _in_gap(self, flush: Flush, alerts: Alerts, samples: Mapping[int, AgeSample]) -> Mapping[int, int]:
-        """See :attr:`amfast.notify.escalation.group.Escalation.in_gap`.
-
-        The group forgets such an alert before its gap ends.
-        """
+        """See :attr:`amfast.notify.escalation.group.Escalation.in_gap`. The group drops such alerts meanwhile."""
         now_ns = flush.now_ns
         before = escalation_of(flush.group).in_gap
         in_gap = {
@@ -292,8 +286,8 @@ class MinAgeStage(Stage):
     async def _samples(self, flush: Flush, background: Background, unmuted: Alerts) -> dict[int, AgeSample]:
         """The age of each alert. This also saves the samples that mutes have changed.
 
-        It does so for resolved alerts too, because an episode may be made of blips that no flush sees firing.
-        What has escalated is left out, or the receiver could be notified that the whole group is resolved.
+        Resolved alerts are included, because an episode may consist of flaps that no flush sees firing. Escalated
+        alerts are left out, or the receiver could be notified that the whole group is resolved.
         """
         nflog = self._context.nflog
         downtimes = self._context.restored.downtimes
@@ -313,7 +307,7 @@ class MinAgeStage(Stage):
         else:
             inhibited, silenced = {}, {}
         unmuted_hashes = frozenset(unmuted.hashes)
-        # Alerts for whose samples there is no room count their muted time too.
+        # An alert whose sample does not fit into the fact ages while it is muted, too.
         capacity = ALERTS_MAX - len(saved)
         has_peers = bool(self._context.last_peer_wait_s())
         samples: dict[int, AgeSample] = {}
@@ -330,7 +324,7 @@ class MinAgeStage(Stage):
                 ]
                 if before.is_muted and saved[alert_hash].is_contradicted(mutes, known_since_ns):
                     before = saved[alert_hash]._replace(is_muted=False)
-                # The peers take over a stopped age, and for them the time has counted in which this node was down.
+                # The peers adopt the sample of a muted alert, and have counted the time in which this node was down.
                 stops_for_peers = has_peers and is_muted and not before.is_muted
                 not_counted = () if stops_for_peers else downtimes
                 sample = samples[alert_hash] = before.after_mutes(
@@ -341,7 +335,7 @@ class MinAgeStage(Stage):
                     capacity -= alert_hash not in saved
             await self._context.clock.pause()
         if resolved := changed.keys() & alerts.resolved:
-            # A peer may have the next episode already, and would take a sample from now for one of that.
+            # A peer may have the next episode already, and would apply a sample from now to that episode.
             for alert_hash in await self._ended_by(only(alerts, resolved), now_ns - QUIET_S * NS):
                 del changed[alert_hash]
         if changed or (saved and ages.are_expiring(nflog, key, now_ns)):
@@ -391,14 +385,14 @@ def _remember(flush: Flush, escalation: Escalation) -> None:
 
 
 def _not_before(mutes: Iterable[Span], since_ns: int) -> Iterator[Span]:
-    """Cut off the time before these mutes came into force. What muted an alert then is in its sample."""
+    """Clip mutes to the time since their configuration became active. The sample covers what muted an alert before."""
     return (Span(max(mute.since_ns, since_ns), mute.until_ns) for mute in mutes if mute.until_ns > since_ns)
 
 
 def _is_escalated(background: Background, alert_hash: int, began_ns: int) -> bool:
-    """Whether the receiver has got the alert's present episode, perhaps from a peer that did not know of a mute.
+    """Whether the alert's current episode has escalated, perhaps through a peer that did not know of a mute.
 
-    The resolution that one integration has got says more than the old entry of another that has failed since.
+    A resolution that was sent to one integration outweighs the old entry of another that has failed since.
     """
     recovered_ns = background.recovered_ns.get(alert_hash)
     if recovered_ns is None:

@@ -1,6 +1,6 @@
-"""All that explain, the lists, acknowledging and the health check may know of delivery. Nothing here changes the node.
+"""The read-only view of delivery for explain, the lists, acknowledgements and the health check.
 
-``receipts.py`` says what an integration has got, ``readers.py`` what waits or fails for a group, and ``health.py`` how
-an integration is doing. ``health_watch.py`` says where that may have changed. ``forecast.py`` says what comes next, by
-dry runs of the node's own pipeline.
+``receipts.py`` says what an integration was notified of, ``readers.py`` what is queued or failing for a group, and
+``health.py`` whether an integration is healthy. ``forecast.py`` says what comes next, by dry runs of the node's own
+pipeline.
 """

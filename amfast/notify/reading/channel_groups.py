@@ -76,9 +76,9 @@ class GroupsByChannel:
     async def visit(
         self, channel: bytes, waiting: Collection[Key], visitor: Callable[[ChannelGroup], Awaitable[None]]
     ) -> bool:
-        """Call ``visitor`` with each group of a channel. False if a reload has come between, and some may be missing.
+        """Call ``visitor`` with each group of a channel. False if some may be missing because of a reload meanwhile.
 
-        The messages with the keys in ``waiting`` are known to go to that channel.
+        The notifications with the keys in ``waiting`` are known to go to that channel.
         """
         if (dispatcher := self._dispatcher()) is None:
             return False
@@ -98,9 +98,8 @@ class GroupsByChannel:
                 snapshot = await in_steps(take_snapshot(group.rows, clock.now_ns()), clock.pause)
                 flush = group.flush_at(snapshot.now_ns, snapshot.alerts(), DetachedGroup())
                 alerts, listed, unsent = await _counted(pipelines[group.rows.receiver], delivery, flush)
-                # The group's real message shows as firing those alerts that ended before they could be notified. The
-                # message that is rendered here does the same, or it would miss the names that a template shows only for
-                # firing alerts.
+                # The real notification shows undelivered alerts as firing even if they have resolved. This one does
+                # too, or it would miss the names that a template shows only for firing alerts.
                 sent = (alerts or unsent).as_firing(delivery.record(flush).undelivered)
                 notification = partial(
                     supposed_notification, dispatcher, group.route, delivery, replace(flush, alerts=sent)
@@ -142,8 +141,8 @@ async def _counted(
 ) -> tuple[Alerts, frozenset[int], Alerts]:
     """The alerts of a group that a notice counts, the hashes of those that are ``is_listed``, and the ``unsent`` ones.
 
-    An alert that the channel has got as firing counts while it fires, even under a mute, because a silence is no
-    recovery. A resolved alert counts only while the channel has yet to hear of its end.
+    An alert that was notified as firing counts while it fires, even under a mute, because a silence is no recovery.
+    A resolved alert counts only until the channel is notified of its resolution.
     """
     context, alerts, view = delivery.context, flush.alerts, View(flush, flush.alerts)
     for stage in pipeline.stages:
@@ -151,7 +150,7 @@ async def _counted(
             await stage.run(view)
     unmuted = view.alerts
     if context.report_gaps is not None and context.report_gaps.may_concern(alerts):
-        # An alert that has run out while the node could not hear its sender may well fire on.
+        # An alert that has expired unconfirmed may still be firing.
         alerts = alerts.as_firing(await context.report_gaps.find(alerts, context.clock))
     record = delivery.record(flush)
     notified, firing = record.notified, frozenset(alerts.firing)

@@ -15,6 +15,7 @@ from amfast.dispatch.group import Group
 from amfast.dispatch.snapshots import take_snapshot
 from amfast.events import Recording
 from amfast.model.flush_alerts import Alerts
+from amfast.model.news import only, without
 from amfast.model.notification import Integration, Notification
 from amfast.model.unconfirmed import ReportGap
 from amfast.notify.delivery_context import DeliveryContext
@@ -47,7 +48,7 @@ class DryNotification(NamedTuple):
     firing: frozenset[int]
     resolved: frozenset[int]
     known_firing: frozenset[int]
-    """The alerts that the receiver has as firing, and that are no reason for it."""
+    """The alerts that the receiver already knows as firing, and that are no reason for the notification."""
 
     def has(self, alert_hash: int) -> bool:
         """Whether the notification has this alert, as firing or as resolved."""
@@ -73,7 +74,7 @@ class Scope(NamedTuple):
     alerts: Callable[[], Alerts | None] = lambda: None
     """Gives the alerts that are being delivered, as others may have joined the group since."""
     positions: Sequence[int] | None = None
-    """The integrations that it has yet to reach; None for all. The others wait for the next flush."""
+    """The integrations that the flush has yet to reach; None for all. The others wait for the next flush."""
 
 
 WHOLE: Final = Scope()
@@ -112,7 +113,7 @@ class ShiftedClock:
 
 
 class _DryIntegration:
-    """Stands for an integration, and keeps the notification that it gets."""
+    """Replaces an integration, and records the notification instead of sending it."""
 
     def __init__(self, integration: Integration) -> None:
         self.kind = integration.kind
@@ -168,9 +169,9 @@ class DryRun:
         self.awaiting_inhibitor: frozenset[int] = frozenset()
         """The alerts that are unconfirmed because their inhibiting alert may not have arrived since the start."""
         self.kept_open: set[int] = set()
-        """The alerts whose resolution has waited in some flush, because their group was not over."""
+        """The alerts whose resolution has waited in some flush, because their group may still fire."""
         self.held_until_us = 0
-        """From this time on, such alerts are notified in any case."""
+        """From this time on, the alerts in ``awaiting_inhibitor`` are notified in any case."""
         self._now_ns = clock.now_ns()
         self._clock = ShiftedClock(clock, self._now_ns)
         self._integrations = [_DryIntegration(delivery.integration) for delivery in pipeline.deliveries]
@@ -231,7 +232,7 @@ class DryRun:
         )
         flush = replace(self._group.flush_at(at_ns, alerts, group, at_us), is_extra=is_extra_flush)
         if scope.only_for:
-            # Who is passed over depends on the last regular flush, which is worked out from these two times.
+            # Which integrations skip the flush depends on the last regular one, which follows from these two times.
             regular_us = self._group.timer.due_after(at_us)
             flush = replace(flush, only_for=scope.only_for, began_us=at_us, next_us=regular_us)
         pipeline = self._pipeline
@@ -240,7 +241,7 @@ class DryRun:
         await pipeline(flush)
         await group.wait_idle()
         is_for_all = not scope.only_for and len(pipeline.deliveries) == len(self._integrations)
-        if alerts is self._remaining:  # Those of a flush under way are only a part of the group.
+        if alerts is self._remaining:  # The alerts of a flush in progress are only a part of the group.
             self.stage_state = group.stage_state
         if is_for_all:
             self._forget_resolved(alerts, group.retained)
@@ -251,7 +252,7 @@ class DryRun:
             # The first escalation has asked for its own flush. Until then, others matter only if any mute changes.
             group.stage_state = {**group.stage_state, Escalation: escalation._replace(has_young=False)}
         elif self._alert_hash is not None and self._flushes > FLUSHES_FOR_ALL:
-            watched = _without(watched, self._alert_hash.__ne__)
+            watched = only(watched, {self._alert_hash})
         notifications = [integration.notification for integration in self._integrations]
         flush_by_us = group.flush_by_us
         next_change_ns = await pipeline.next_change_ns(flush, watched) if is_for_all else at_ns
@@ -261,7 +262,7 @@ class DryRun:
         """Drop the resolved alerts of a flush, as its group would, unless their resolutions are still pending."""
         forgotten = frozenset(flushed.resolved).intersection(self._remaining.resolved) - pending
         if forgotten:
-            self._remaining = _without(self._remaining, forgotten.__contains__)
+            self._remaining = without(self._remaining, forgotten)
 
     async def inspect(self) -> None:
         """Find the alerts that were not received since the start. Call this after the first flush."""
@@ -279,12 +280,6 @@ class DryRun:
     def has(self, alert_hash: int) -> bool:
         """Whether an alert is in the group."""
         return alert_hash in (self._hashes or ())
-
-
-def _without(alerts: Alerts, is_omitted: Callable[[int], bool]) -> Alerts:
-    return alerts.without(
-        [position for position, alert_hash in enumerate(alerts.hashes) if is_omitted(alert_hash)]
-    )
 
 
 def stop_watching_peers(context: DeliveryContext) -> None:

@@ -19,7 +19,7 @@ For two minutes after a start a dozen may notify nothing, because inhibiting ale
 _HORIZON_NS: Final = 9 * 10**18
 """No flush is run after this time, in 2255. A silence may last until 9999, but the node's clock has only 64 bits."""
 _YOUNG_MAX: Final = 500
-_READINGS_NS: Final = 1_000_000
+_CONVERSION_ERROR_NS: Final = 1_000_000
 """The two clocks are read one after the other, so a time converted from one to the other may be off by this much."""
 _DRIFT_NS: Final = 10_000_000
 """The wall clock may drift this far from the monotonic one until a notification repeats. A flush may then find that it
@@ -36,13 +36,13 @@ class NextNotification(NamedTuple):
     """When this flush begins."""
     reason: str
     earliest_ns: int | None = None
-    """The time of the flush before. That one sends this already if it begins some milliseconds late."""
-    is_news: bool = False
-    """Whether the alert itself is a reason for it."""
+    """The time of the previous flush, which sends this notification already if it begins some milliseconds late."""
+    is_for_alert: bool = False
+    """Whether the alert itself is a reason for the notification."""
 
     @property
     def cause(self) -> Cause | None:
-        """Why a group that fires on is sent again: it is repeated, or some alerts are newly firing or resolved."""
+        """Why a group that still fires is notified again: for a repeat, or for newly firing or resolved alerts."""
         return _CAUSES.get(self.reason)
 
 
@@ -50,7 +50,7 @@ class _Flushed(NamedTuple):
     at_ns: int
     notifications: list[DryNotification | None]
     earliest_ns: int | None
-    """The time of the flush before, if that one may send the same already."""
+    """See :attr:`NextNotification.earliest_ns`."""
 
 
 class Forecast:
@@ -74,11 +74,11 @@ class Forecast:
         self.dry_run = DryRun(group, pipeline, clock, alert_hash, choose)
         self._group = group
         self._due_us = receiver.due_us(group)
-        self._shift_ns = clock.now_ns() - clock.monotonic_us() * 1000
+        self._offset_ns = clock.now_ns() - clock.monotonic_us() * 1000
         self._deliveries = pipeline.deliveries
         self._is_flushing = group.is_flushing
         self._scopes = [self._present_scope()] if group.is_flushing else []
-        """These are for the flush under way and the next one. All later flushes are regular."""
+        """These are for the flush in progress and the next one. All later flushes are regular."""
         self._scopes.append(Scope(group.next_only_for))
         # Once a group has escalated, no flush is skipped while an alert is too young. Half may be extra flushes.
         interval_ns = group.route.options.group_interval_ns
@@ -148,7 +148,7 @@ class Forecast:
             earliest_ns = self._flush_after(change_ns - _DRIFT_NS)
             self._earliest_ns = None if earliest_ns == self._next_ns else earliest_ns
         if flushed.flush_by_us is not None:
-            self._flush_by(self._shift_ns + flushed.flush_by_us * 1000 + _READINGS_NS)
+            self._flush_by(self._offset_ns + flushed.flush_by_us * 1000 + _CONVERSION_ERROR_NS)
         return True
 
     def _flush_by(self, asked_ns: int) -> None:
@@ -176,13 +176,13 @@ class Forecast:
         return next((alerts for alerts in in_flight if alerts is not None), None)
 
     def _due_ns(self) -> int | None:
-        return None if self._due_us is None else self._shift_ns + self._due_us * 1000
+        return None if self._due_us is None else self._offset_ns + self._due_us * 1000
 
     def _flush_after(self, time_ns: int) -> int | None:
         """The time of the first flush at or after a time."""
         if (at_us := self._due_us) is None:
             return None
-        target_us = -((self._shift_ns - time_ns) // 1000)
+        target_us = -((self._offset_ns - time_ns) // 1000)
         watch_us = self._group.next_check_us(max(target_us, at_us) - 1, self.dry_run.stage_state)
         if at_us < target_us:
             period_us = self._group.route.options.group_interval_ns // 1000
@@ -192,4 +192,4 @@ class Forecast:
             else:
                 at_us += period_us
             at_us += max(-((at_us - target_us) // period_us), 0) * period_us
-        return self._shift_ns + min(at_us, watch_us or at_us) * 1000
+        return self._offset_ns + min(at_us, watch_us or at_us) * 1000

@@ -1,7 +1,7 @@
 """Chooses the few alerts of a large group that decide when it escalates, so that its forecast stays cheap.
 
-Alerts with the same mutes grow old at the same pace. Of 10,000 such alerts only two matter: the oldest, and the last
-that follows it closely enough to be waited for. The stages then compute the time from these.
+Alerts with the same mutes age alike. Of 10,000 such alerts only two matter: the oldest, and the last one that follows
+closely enough for the escalation to wait for it. The stages then compute the time from these two.
 """
 
 from collections import defaultdict

@@ -32,7 +32,7 @@ from amfast.notify.stages.stage import Muters
 from amfast.notify.trust.restored_alerts import NOTHING_RESTORED
 
 _SUCCESSOR_DUE_NS: Final = 16 * NS
-"""So long after a window has begun, the node may not have made the next one yet."""
+"""For this long after a window has begun, the node may not have created the next one yet."""
 _FLUSHES_MAX: Final = 800
 """This is enough for a silence of a year on a route whose time interval begins and ends each day."""
 

@@ -40,7 +40,7 @@ _UNKNOWN_REASON: Final = "unknown"
 
 
 class PeerNotifications:
-    """Records the entries that the log takes from peers in the history, and knows the latest of each integration.
+    """Records the peers' log entries in the history, and knows the latest entry of each integration.
 
     ``unsigned_writer`` names the node that wrote an entry without a name at a time, as far as that is known.
     """
@@ -63,7 +63,7 @@ class PeerNotifications:
         nflog.peer_watchers.append(self._take)
 
     def begin(self, active_config: Callable[[], tuple[Config, Route]]) -> Iterator[None]:
-        """Take in, in steps, what the log has had before the first configuration came into force."""
+        """Process, in steps, the entries that the log has had before the first configuration became active."""
         self._active_config = active_config
         while self._early:
             self._take(self._early.popleft())
@@ -74,7 +74,7 @@ class PeerNotifications:
             yield
 
     def follow_configuration(self) -> None:
-        """Go by the configuration in force, and keep nothing of an earlier one."""
+        """Switch to the active configuration, and keep nothing of an earlier one."""
         if self._active_config is not None and self._active_config()[0] is not self._config:
             self._read(*self._active_config())
 

@@ -1,9 +1,9 @@
-"""Says what an integration has got of an alert, when, and how sure that is. These rules hold for all who ask.
+"""Says which state of an alert an integration was notified of, when, and how certain that is.
 
 * An alert that the log's entry has as firing was sent then. That counts unless its episode has surely begun later.
-* One that this entry or an earlier one has as resolved had ended by then. That counts if its episode had begun.
-* One that was sent as firing and is left out since, as under a silence, counts although the time is not known.
-* One that is still owed, or was only in an attempt without an answer, does not count. A mute does not change that.
+* An alert that this entry or an earlier one has as resolved had ended by then. That counts if its episode had begun.
+* An alert that was sent as firing and is left out since, as under a silence, counts although the time is not known.
+* An alert that is undelivered, or was only in an attempt without a response, does not count, even if it is muted.
 """
 
 from collections import defaultdict
@@ -27,22 +27,22 @@ class SentMessage(NamedTuple):
     is_cut: bool
     warning: str
     changes: frozenset[int] | None
-    """If it has listed only what had changed, the alerts that are known to be among that."""
+    """If the message has listed only the changes, the alerts that are known to be among them."""
 
 
 class Receipt(NamedTuple):
-    """The last word that an integration has of some alerts, which are given by their hashes."""
+    """The last state of some alerts that an integration was notified of. Alerts are given by their hashes."""
 
     alerts: frozenset[int]
     fires: bool
     at_ns: int | None = None
-    """When the log has noted that; None if it no longer says."""
+    """The time of the notification; None if the log has lost it."""
     message: SentMessage | None = None
-    """None if a later message has replaced it, or if the end was logged without being sent."""
+    """None if a later message has replaced this one, or if the resolution was logged without being sent."""
     is_sure: bool = True
-    """If False, it may rest only on an attempt that got no answer."""
+    """If False, the receipt may rest only on an attempt without a response."""
     muted: frozenset[int] = frozenset()
-    """Those of the alerts that have been muted since."""
+    """The alerts that have been muted since."""
 
     def is_before(self, began_ns: Mapping[int, int]) -> bool:
         """Whether one of the alerts has, as far as this node has seen, begun a new episode since."""
@@ -50,7 +50,7 @@ class Receipt(NamedTuple):
 
 
 def receipts_of(delivery: Delivery, key: Key, hashes: Iterable[int]) -> list[Receipt]:
-    """Sort alerts by their receipts. One of which the integration has got nothing is in none."""
+    """Group alerts by their receipts. An alert that the integration was never notified of is in none."""
     nflog = delivery.context.nflog
     record = nflog.record_of(key)
     others = frozenset(hashes)
@@ -83,7 +83,7 @@ def receipts_of(delivery: Delivery, key: Key, hashes: Iterable[int]) -> list[Rec
 
 
 def with_expired(delivery: Delivery, key: Key, hashes: Iterable[int]) -> list[Receipt]:
-    """Like :func:`receipts_of`, with the messages whose entries have expired under a mute. Nothing is sent by these."""
+    """Like :func:`receipts_of`, with the messages whose entries have expired under a mute. No decision uses these."""
     hashes = frozenset(hashes)
     receipts = receipts_of(delivery, key, hashes)
     context = delivery.context

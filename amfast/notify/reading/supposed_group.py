@@ -38,7 +38,7 @@ def supposed_group(
     make_group: MakeGroup = plain_group,
     routes: tuple[Route, ...] = (),
 ) -> Iterator[Group]:
-    """A group that has just got its first alert, and has set the time of its first flush. It never flushes."""
+    """A group that has just received its first alert, and has set the time of its first flush. It never flushes."""
     store = AlertStore(
         clock=clock,
         log=NO_LOG,

@@ -79,11 +79,11 @@ def _is_within(mutes: Sequence[Span], at_ns: int) -> bool:
 
 
 class _IntervalStage(Stage):
-    """Drops the alerts of a flush in a quiet time of its route.
+    """Drops the alerts of a flush in a *quiet time*, in which time intervals mute the route.
 
     A quiet time does not stop a flush that began before it. A page that is due at 17:59:50 is still retried at
-    18:00:10, as with Alertmanager, and does not wait for the morning. Alerts that have come since do wait. Later
-    flushes carry the page on only if their view says that it is ``overdue``.
+    18:00:10, as with Alertmanager, and does not wait for the morning. Alerts that have begun since do wait. A later
+    flush passes the page on only if ``View.overdue`` names it.
     """
 
     is_mute = True
@@ -124,7 +124,7 @@ def _begun_after(alerts: Alerts, at_ns: int) -> list[int]:
 
 
 def _has_group(sibling: RouteHours, flush: Flush, alerts: Alerts) -> bool:
-    """Whether a sibling route has a group with the same labels. It may also group by some that the alerts lack."""
+    """Whether a sibling route has a group with the same labels. The sibling may also group by absent labels."""
     if sibling.group_by == flush.all_hours[0].group_by:
         return True
     return sibling.group_labels(flush.group_labels) == flush.group_labels and any(

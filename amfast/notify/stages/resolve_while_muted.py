@@ -29,7 +29,7 @@ class ResolveWhileMutedStage(Stage):
         is_outside = flush.active_time_intervals and not holding(flush.active_time_intervals, now_ns)
         is_quiet = bool(is_outside or holding(flush.mute_time_intervals, now_ns))
         if is_quiet and not view.is_quiet_time and len(flush.all_hours) > 1:
-            return  # Nobody has looked whether a sibling route is active, which may have other alerts.
+            return  # No stage has checked for an active sibling route, whose group may have other alerts.
         view.extend(_ResolvedUnderMute(is_quiet_time=is_quiet))
 
     async def next_change_ns(self, _flush: Flush, _alerts: Alerts) -> None:
@@ -42,7 +42,7 @@ class _ResolvedUnderMute(Extension):
 
     def _resolved(self, case: Case) -> Hashes:
         """The muted alerts that the integration may know."""
-        # In a quiet time a message would disturb people. Closing an incident wakes nobody.
+        # In a quiet time a message would disturb people, but closing an incident wakes nobody.
         is_disturbing = self._is_quiet_time and not block_of(case.role.kind).kept_for_a_group
         if is_disturbing or not case.role.resolves_while_muted:
             return NO_HASHES

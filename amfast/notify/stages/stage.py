@@ -1,4 +1,4 @@
-"""What a stage of a flush is, and what it may ask. ``amfast.notify.pipeline.STAGES`` lists the stages."""
+"""The interface of a stage, and what a stage may use. ``amfast.notify.pipeline.STAGES`` lists the stages."""
 
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
@@ -18,13 +18,13 @@ class Muter(Protocol):
     """Knows which alerts are muted, by inhibition rules or by silences."""
 
     def may_mute(self, alerts: Alerts, /) -> bool:
-        """False if a quick look shows that none of the alerts is muted, or ever was."""
+        """False if a quick check shows that none of the alerts is muted, or ever was."""
         ...
 
     async def muted(
         self, alerts: Alerts, now_ns: int, before: MutesFound, /, *, is_recorded: bool
     ) -> MutesFound:
-        """The alerts that are muted at a time. ``before`` is their group's last answer, which may still hold.
+        """The alerts that are muted at a time. ``before`` is their group's cached result, which may still hold.
 
         ``is_recorded`` is false for explain, and for real flushes while history and recorder are both off.
         """
@@ -33,7 +33,7 @@ class Muter(Protocol):
     async def muted_spans(
         self, alerts: Alerts, since_ns: int, now_ns: int, /
     ) -> Mapping[int, Sequence[Span]]:
-        """By the positions of alerts, their known mutes between two times. Earlier and later ones may be there too."""
+        """By position, the alerts' known mutes between two times. Earlier and later mutes may be included."""
         ...
 
 
@@ -77,13 +77,13 @@ class TimeIntervals(Protocol):
 
 
 class Muters(NamedTuple):
-    """What the stages ask."""
+    """The sources of mutes that the stages query."""
 
     inhibitions: Muter
     silences: Silencer
     intervals: TimeIntervals
     inhibitions_since_ns: int = 0
-    """Before this time the inhibition rules may have been others. The same goes for the time intervals."""
+    """Before this time the inhibition rules may have been different. The same goes for the time intervals."""
     intervals_since_ns: int = 0
 
 
@@ -95,7 +95,7 @@ class StageSetup(NamedTuple):
     deliveries: Sequence[Delivery]
     """One for each integration of the receiver."""
     all_deliveries: Sequence[Delivery]
-    """Those, followed by the deliveries of the receiver's fallback."""
+    """``deliveries``, followed by those of the receiver's fallback."""
     min_age_ns: int
 
 
@@ -108,7 +108,7 @@ class Stage(ABC):
 
     span_name: ClassVar[str] = ""
     reason: ClassVar[str] = ""
-    """Why the stage drops alerts, as metrics and traces name it. Both names are empty if the stage drops none."""
+    """Why the stage drops alerts, in metrics and traces. This and ``span_name`` are empty if the stage drops none."""
     is_mute: ClassVar[bool] = False
     """Whether the stage is one of Alertmanager's mutes. Only these run for a receiver without integrations, whose
     alerts have labels but no hashes or other texts (``Alerts.has_texts``).
@@ -130,8 +130,8 @@ class Stage(ABC):
         """Change the view: set its ``alerts`` to those that pass, or add an extension."""
 
     async def next_change_ns(self, flush: Flush, _alerts: Alerts, /) -> int | None:
-        """The first time at which the stage may decide otherwise although no alert has changed; None for never.
+        """The first time at which the stage may decide differently although no alert has changed; None for never.
 
-        Explain and replay skip the flushes until then. A stage that does not override this has none skipped.
+        Explain and replay skip the flushes until then. By default they skip none.
         """
         return flush.now_ns

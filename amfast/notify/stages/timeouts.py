@@ -1,7 +1,7 @@
 """Finds the alerts that ``resolve_timeout`` may have ended before any flush saw them firing.
 
 A script posts a failed backup once, just after its group's flush. With a ``resolve_timeout`` below ``group_interval``,
-the next flush finds it resolved, and Alertmanager never pages for it. The rules send it as firing all the same.
+the next flush finds the alert resolved, and Alertmanager never pages for it. The rules still send it as firing.
 """
 
 from amfast.dispatch.flush import Flush
@@ -12,7 +12,7 @@ from amfast.notify.stages.stage import Stage, StageSetup
 
 
 class TimeoutStage(Stage):
-    """Marks those alerts, unless they were muted when they ended."""
+    """Marks the alerts that have timed out between flushes, unless they were muted when they ended."""
 
     @classmethod
     def is_needed(cls, setup: StageSetup) -> bool:
@@ -45,10 +45,9 @@ class _TimedOut(Extension):
     def select(self, case: Case) -> Case:
         """An alert that has timed out is undelivered, unless its episode was notified."""
         record, timed_out = case.record, case.view.timed_out.intersection(case.alerts.resolved)
+        # At a first flush without an entry, a reload has added the group or the destination after the alert's end.
         if not case.is_primary or (record.entry is None and case.flush.is_first):
-            return (
-                case  # At a first flush, an edit has made the group or the destination after the alert's end.
-            )
+            return case
         notified = timed_out & record.notified
         notified -= terms.later_than(terms.episodes_ns(case.alerts, notified), record.at_ns)
         resolved = terms.ended_before(case.alerts, record.recovered_ns(timed_out))
@@ -58,11 +57,11 @@ class _TimedOut(Extension):
 def _timed_out(flush: Flush, alerts: Alerts) -> list[int]:
     """The positions of the alerts that began after the last flush, fired for ``group_wait``, and have timed out.
 
-    If that flush is not known, as after a restart, these are the alerts that fired for at most an interval and ended
-    within the last one.
+    If the last flush is not known, as after a restart, these are the alerts that fired for at most an interval and
+    ended within the last one.
     """
     interval_ns, count = flush.interval_us * 1000, len(alerts)
-    # A flush that came later than the last regular one may have been cut off by a reload before it decided anything.
+    # A reload may have interrupted a flush after the last regular one before that flush decided anything.
     flushed_ns = (waits := flush.group.waits(flush)) and waits.flushed_ns
     flushed_ns = flushed_ns and min(flushed_ns, flush.now_ns - interval_ns)
     times = zip(alerts.starts_ns(0, count), alerts.episodes_ns(0, count), alerts.ends_ns(0), strict=True)
@@ -73,7 +72,7 @@ def _timed_out(flush: Flush, alerts: Alerts) -> list[int]:
         and ends_ns - starts_ns >= flush.group_wait_ns
         and max(starts_ns, episode_ns) >= (flushed_ns or ends_ns - interval_ns)
     ]
-    # Most resolutions arrive after their end, which is cheaper to see than the last field, the flag of a timeout.
+    # Most resolutions arrive after their end. That check is cheaper than reading the last field, the timeout flag.
     return [
         position
         for position, stored in zip(short, map(alerts.stored_at, short), strict=True)

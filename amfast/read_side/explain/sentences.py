@@ -467,9 +467,9 @@ def _since(
     if trouble:
         which = "that of this firing" if is_of_earlier_firing else "the next notification"
         return f"; {which} has not arrived yet: {trouble}"
-    is_no_news = is_of_earlier_firing and not (integration.send_resolved or coming.is_news)
+    is_no_news = is_of_earlier_firing and not (integration.send_resolved or coming.is_for_alert)
     why = f" ({NO_NEWS})" if is_no_news else ""
-    if integration.only_changes and coming.fires and not coming.is_news and coming.cause != "repeat":
+    if integration.only_changes and coming.fires and not coming.is_for_alert and coming.cause != "repeat":
         return f"{why}; the message at {_when(coming)} lists only what has changed in its group"
     return why + _again(coming)
 
@@ -533,10 +533,10 @@ def _again(coming: NextNotification) -> str:
     if not coming.fires:
         return f", and gets its resolution at {_when(coming)}"
     if coming.cause == "repeat":
-        if coming.is_news:
+        if coming.is_for_alert:
             return f"{again}, as its acknowledgement is over then"
         return f"; this repeats at {_when(coming)}"
-    if coming.is_news:
+    if coming.is_for_alert:
         return again
     if coming.cause == "firing":
         return f"{again}, with another alert of the group that is new to it"
