@@ -9,7 +9,6 @@ from amfast.dispatch.value_kinds import ValueKinds
 from amfast.matching.budget import Budget
 from amfast.matching.regex import literals_of
 from amfast.model.json_text import receivers_json
-
 from amfast.model.labels import Labels
 
 REMEMBERED: Final = 1000

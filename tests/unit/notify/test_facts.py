@@ -13,7 +13,7 @@ from amfast._ext.codec.pb import decode_entries, encode_entry
 from amfast.config.extra import Expectation
 from amfast.model.pace import Destination, Rate, TemplatedAddress
 from amfast.model.timestamp import NS
-from amfast.notify.escalation.ages import Reading, read_readings
+from amfast.notify.escalation.ages import AgeSample, read_samples
 from amfast.notify.health import failure_log
 from amfast.notify.health.failed_addresses import FailedAddress, FailedAddresses
 from amfast.notify.health.failure_log import LoggedOutage, SetAside
@@ -21,7 +21,7 @@ from amfast.notify.log.facts import FACT_MARK, Facts, Unsigned, encode_value
 from amfast.notify.log.formats import HAND_OVER, HandOver
 from amfast.notify.log.heartbeat_log import HeartbeatEntry
 from amfast.notify.log.last_notified_log import notified_before_mute
-from amfast.notify.log.log_keys import ALL_GROUPS, key_of_readings, log_key
+from amfast.notify.log.log_keys import ALL_GROUPS, key_of_ages, log_key
 from amfast.notify.log.loss_log import Loss, recent_loss
 from amfast.notify.log.lost_post_log import lost_posts
 from amfast.notify.log.receiver_data import texts_in, with_texts
@@ -126,7 +126,7 @@ def test_the_notes_of_a_record_of_0_8_0_are_converted(upgraded):
         last_partial=Partial(frozenset({"ann", "bob"}), (6,), (7,), NOW_NS, NOW_NS),
     )
     assert HAND_OVER.get(upgraded, (ALL_GROUPS, *KEY[1:])).value == HandOver(frozenset({8}), frozenset({9}))
-    assert read_readings(upgraded, key_of_readings("{}:{}", "team")) == {10: Reading(NOW_NS, 60 * NS, True)}
+    assert read_samples(upgraded, key_of_ages("{}:{}", "team")) == {10: AgeSample(NOW_NS, 60 * NS, True)}
     assert notified_before_mute(upgraded, KEY, NOW_NS) == {Writer("old", NOW_NS): {1}}
 
 

@@ -4,7 +4,7 @@ import pytest
 
 from amfast.config.load import loads
 from amfast.dispatch.route import build_routes
-from amfast.model.shift import ActiveHours
+from amfast.model.route_hours import ActiveHours
 from amfast.model.timestamp import NS
 from amfast.notify.escalation.primary_routes import primary_routes
 
@@ -45,7 +45,7 @@ def test_the_escalation_receiver_waits_as_long_as_a_muted_primary_route_if_there
 
 
 def test_other_escalations_with_hours_are_alternates_and_those_with_a_higher_min_age_are_set_apart():
-    day, night = ROUTES["deputy"].shift, ROUTES["director"].shift
+    day, night = ROUTES["deputy"].hours, ROUTES["director"].hours
     assert primaries(["lead", "deputy", "director"]).hours == ActiveHours((), (day, night), (night,))
 
 

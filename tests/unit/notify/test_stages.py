@@ -9,14 +9,14 @@ from msgspec.structs import astuple
 
 from amfast.config.load import loads
 from amfast.matching.matcher import MatchType
-from amfast.model.shift import ActiveHours, Shift
+from amfast.model.route_hours import ActiveHours, RouteHours
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.mute.intervals import IntervalsByName
 from amfast.mute.silences import Silences
 from amfast.notify.decision.case import Overdue
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.escalation.active_hours import AgePauses
 from amfast.notify.escalation.group import EscalationFlush
-from amfast.notify.escalation.shifts import Stops
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.stages.mutes import SilenceStage, TimeActiveStage, TimeMuteStage
@@ -39,14 +39,17 @@ BY_TIME = Muters(None, None, IntervalsByName(loads(CONFIG, "am.yml").intervals))
 SETUP = StageSetup(BY_TIME, None, (), (), min_age_ns=0)
 by_day = pytest.mark.parametrize(
     ("stage", "shift"),
-    [(TimeActiveStage(SETUP), Shift(active=("day",))), (TimeMuteStage(SETUP), Shift(mute=("night",)))],
+    [
+        (TimeActiveStage(SETUP), RouteHours(active=("day",))),
+        (TimeMuteStage(SETUP), RouteHours(mute=("night",))),
+    ],
     ids=["active", "mute"],
 )
 
 
 def view_of(shift, *siblings, alerts=None, at_s=100, **fields):
     hours = {"active_time_intervals": shift.active, "mute_time_intervals": shift.mute}
-    return view_at(at(at_s).ns, alerts, shifts=(shift, *siblings), **hours, **fields)
+    return view_at(at(at_s).ns, alerts, all_hours=(shift, *siblings), **hours, **fields)
 
 
 @by_day
@@ -77,7 +80,7 @@ def test_a_forecast_looks_again_when_the_quiet_time_begins(stage, shift):
 
 @pytest.mark.parametrize("stage", [TimeActiveStage, TimeMuteStage])
 def test_a_route_without_hours_or_siblings_needs_no_look_at_the_time(stage):
-    view = view_of(Shift(), alerts=flushed_alerts(alert(name="a")))
+    view = view_of(RouteHours(), alerts=flushed_alerts(alert(name="a")))
     without_intervals = SETUP._replace(muters=BY_TIME._replace(intervals=None))
     run_virtual(lambda _: stage(without_intervals).run(view))
     assert view.alerts is view.flush.alerts
@@ -88,7 +91,7 @@ def test_a_route_without_hours_or_siblings_needs_no_look_at_the_time(stage):
     [(("name",), True), (("name", "absent"), True), (("name", "host"), False), ((), False)],
 )
 def test_a_sibling_route_is_active_only_for_a_group_that_it_has_too(group_by, has_group):
-    shifts = Shift(active=("day",), group_by=("name",)), Shift(active=("night",), group_by=group_by)
+    shifts = RouteHours(active=("day",), group_by=("name",)), RouteHours(active=("night",), group_by=group_by)
     view = view_of(*shifts, alerts=flushed_alerts(alert(name="a", host="b")), group_labels={"name": "a"})
     run_virtual(lambda _: TimeActiveStage(SETUP).run(view))
     assert view.has_active_sibling is has_group
@@ -99,11 +102,11 @@ def test_a_sibling_route_is_active_only_for_a_group_that_it_has_too(group_by, ha
 def test_every_flush_judges_a_slower_escalation_receiver_by_the_hour_after_the_change(
     hours, is_later_step, flush_s
 ):
-    slower = (Shift(active=(hours,)),)
+    slower = (RouteHours(active=(hours,)),)
     primaries = SimpleNamespace(hours=ActiveHours(alternates=slower, slower=slower))
-    plain = view_of(Shift(active=("night",)), at_s=flush_s).flush
+    plain = view_of(RouteHours(active=("night",)), at_s=flush_s).flush
     flush = EscalationFlush(*astuple(plain), primaries_of=lambda _: primaries)
-    stopped = Stops(BY_TIME.intervals, flush, at(-9000).ns).of(flushed_alerts(alert(name="a")), 0)
+    stopped = AgePauses(BY_TIME.intervals, flush, at(-9000).ns).of(flushed_alerts(alert(name="a")), 0)
     assert bool(stopped) is is_later_step
 
 
