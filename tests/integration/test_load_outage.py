@@ -112,7 +112,7 @@ def test_amfast_and_alertmanager_pass_side_by_side(tmp_path):
     assert "| measure | ours | theirs | ratio |" in done.stdout
     assert "unknown" not in done.stdout
     assert [bool(run["short_flushes"]) for run in runs(tmp_path)] == [True, False]
-    assert done.stdout.count("of the flushes took the short way") == 1
+    assert done.stdout.count("of the flushes ended without waiting") == 1
     assert [run["notified"]["resolved"] >= 100 for run in runs(tmp_path)] == [True, True]
     assert len(list(tmp_path.glob("*.svg"))) == 5
 

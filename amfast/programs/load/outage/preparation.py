@@ -137,7 +137,7 @@ class Preparation:
         return True
 
     async def counters(self, targets: Sequence[Target]) -> tuple[float | None, dict[str, int]]:
-        """The part of the nodes' flushes that took the short way, if they say, and their failed notifications."""
+        """The part of the nodes' flushes that ended without waiting, if they say, and their failed notifications."""
         flushes, failed = Counter[str](), Counter[str]()
         try:
             for target in targets:

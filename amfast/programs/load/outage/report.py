@@ -162,7 +162,7 @@ class OutageReport:
         yield from _table(runs, lambda run: _details(run, scenario))
         for title, run in runs.items():
             if run.short_flushes is not None:
-                yield f"- **{title}**: {run.short_flushes:.0%} of the flushes took the short way"
+                yield f"- **{title}**: {run.short_flushes:.0%} of the flushes ended without waiting"
         yield from self._notes()
 
     def _method(self, runs: dict[str, OutageResult]) -> Iterator[str]:

@@ -28,7 +28,7 @@ class OutageResult:
     timeline: list[tuple[float, float]]
     """Seconds since the beginning, and the processor time of a node until then."""
     short_flushes: float | None = None
-    """The part of all flushes that took the short way. Only amfast counts them."""
+    """The part of all flushes that ended without waiting. Only amfast counts them."""
     identity: Identity = field(default_factory=Identity)
     intake: Intake | None = None
     messages: dict[str, int] = field(default_factory=dict)
