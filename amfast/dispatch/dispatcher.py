@@ -193,9 +193,7 @@ class Dispatcher:
             return
         labels = self._places.routed_labels(stored)
         routed_to = await self._thread.within_budget_or_apart(partial(self._route_cache.of, labels))
-        if not self._places.join(
-            stored
-        ):  # An alert with the same routed labels may have been placed meanwhile.
+        if not self._places.join(stored):  # A similar alert may have been placed meanwhile.
             self._put(stored, labels, routed_to)
         to_recorder = self._context.recording.to_recorder
         if to_recorder is not None:

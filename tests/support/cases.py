@@ -9,6 +9,7 @@ from copy import replace
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.timestamp import NS
+from amfast.model.unconfirmed import Unconfirmed
 from amfast.notify.acknowledgements import _Acknowledged
 from amfast.notify.decision.case import Case, Extension, IntegrationRole, NodeFacts
 from amfast.notify.escalation.stage import _Escalating
@@ -17,7 +18,7 @@ from amfast.notify.log.log_keys import Key, log_key
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.record import NO_RECORD, Record
 from amfast.notify.trust.restored_alerts import NOTHING_RESTORED
-from amfast.notify.trust.verdict import Reason, _Unconfirmed
+from amfast.notify.trust.verdict import _LeaveOutUnconfirmed
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert, at
 from tests.support.flushes import HOUR_NS, flush_at, view_at
@@ -73,10 +74,10 @@ def acknowledged(case: Case, among: str, active: str = "", ended: str = "") -> C
     return _extended(case, extension, acknowledged=hashes(active))
 
 
-def unconfirmed(case: Case, by_reason: Mapping[Reason, str] | None = None) -> Case:
+def unconfirmed(case: Case, by_reason: Mapping[Unconfirmed, str] | None = None) -> Case:
     """The alerts from disk need no reason, because the extension finds them itself."""
     hashes_by_reason = {reason: hashes(letters) for reason, letters in (by_reason or {}).items()}
-    return _extended(case, _Unconfirmed(hashes_by_reason, lacks_alerts=False))
+    return _extended(case, _LeaveOutUnconfirmed(hashes_by_reason))
 
 
 def as_escalation(case: Case) -> Case:

@@ -73,7 +73,7 @@ def _is_plain(case: Case) -> bool:
 
 
 def _need_no_notification(case: Case) -> bool:
-    """Whether a quick check shows that resolved alerts, which the entry does not have as firing, need none."""
+    """A quick check for resolved alerts that the entry does not have as firing. False leaves them to the rules."""
     record, alerts = case.record, case.alerts
     if not case.role.send_resolved:
         return bool(alerts.firing or not record.firing)

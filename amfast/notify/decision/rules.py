@@ -466,7 +466,7 @@ def _follow_recipients(record: Record, due: Due) -> Record:
 
 
 def after_wait(case: Case, before: Alerts) -> Record:
-    """An alert that resolves while its flush waits is undelivered, unless a peer has notified it or it escalates."""
+    """An alert that resolves while its flush waits is undelivered, unless it was notified or was to escalate."""
     record = case.record
     ended = frozenset(case.alerts.resolved).intersection(before.firing)
     if not (ended and case.view.keeps_ended):

@@ -6,10 +6,10 @@ import pytest
 
 from amfast.model.notification import NotifyError
 from amfast.model.timestamp import NS
+from amfast.model.unconfirmed import Unconfirmed
 from amfast.notify.decision.case import Case, Why
 from amfast.notify.decision.rules import Outcome, decide, settle
 from amfast.notify.trust.restored_alerts import RestoredAlerts
-from amfast.notify.trust.verdict import Reason
 from tests.support.alerts import alert
 from tests.support.cases import (
     NODE,
@@ -46,7 +46,7 @@ SENT = {
 BY_REASON = SENT | {
     Why.MUTED: case_of("", notified("a"), muted=tuple(hashes("a"))),
     Why.NOTHING_OPEN: case_of("-a"),
-    Why.NOT_OVER: unconfirmed(case_of("-a", notified("a")), {Reason.MAYBE_INHIBITED: "b"}),
+    Why.NOT_OVER: unconfirmed(case_of("-a", notified("a")), {Unconfirmed.INHIBITOR_AWAITED: "b"}),
     Why.UNCHANGED: case_of("a", notified("a")),
     Why.AWAITS_SENDER: repeat_from_disk(),
 }

@@ -4,9 +4,8 @@ import pytest
 
 from amfast.config.load import loads
 from amfast.dispatch.route import build_routes
-from amfast.model.route_hours import ActiveHours
 from amfast.model.timestamp import NS
-from amfast.notify.escalation.primary_routes import primary_routes
+from amfast.notify.escalation.primary_routes import ActiveHours, primary_routes
 
 CONFIG = """
 route:

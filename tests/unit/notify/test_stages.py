@@ -9,7 +9,7 @@ from msgspec.structs import astuple
 
 from amfast.config.load import loads
 from amfast.matching.matcher import MatchType
-from amfast.model.route_hours import ActiveHours, RouteHours
+from amfast.model.route_hours import RouteHours
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.mute.intervals import IntervalsByName
 from amfast.mute.silences import Silences
@@ -17,6 +17,7 @@ from amfast.notify.decision.case import Overdue
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.escalation.active_hours import AgePauses
 from amfast.notify.escalation.group import EscalationFlush
+from amfast.notify.escalation.primary_routes import ActiveHours
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.stages.mutes import SilenceStage, TimeActiveStage, TimeMuteStage
