@@ -19,7 +19,7 @@ from amfast.dispatch.route import build_routes
 from amfast.model.labels import make_labels
 from amfast.model.timestamp import Time
 from amfast.notify.decision.rules import Why, decide
-from tests.support.cases import case_of, told
+from tests.support.cases import case_of, notified
 from tests.support.flush_alerts import flushed_alerts
 
 NOW = Time(1_800_000_000_000_000_000, 0)
@@ -68,7 +68,7 @@ def test_entry_decode(benchmark: BenchmarkFixture) -> None:
 
 def test_decision_that_the_log_knows_it_all(benchmark: BenchmarkFixture) -> None:
     ten = "a b c d e f g h i j"
-    case = case_of(ten, told(ten))
+    case = case_of(ten, notified(ten))
     assert benchmark(decide, replace(case, alerts=flushed_alerts(*case.alerts))).why is Why.UNCHANGED
 
 
