@@ -42,17 +42,19 @@ from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import IntervalsByName
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.escalation.group import GroupMaker
-from amfast.notify.health.attempts import TrackedIntegration, carried_over, note_changes
-from amfast.notify.health.failing import named_integrations
 from amfast.notify.health.failure_log import renew_outage
-from amfast.notify.health.outage_changes import excuse_unreached, follow_configuration, follow_moves
+from amfast.notify.health.health import Health
+from amfast.notify.health.outage_changes import (
+    carried_over,
+    excuse_unreached,
+    follow_configuration,
+    follow_moves,
+)
 from amfast.notify.log.identities import Identities
-from amfast.notify.log.log_keys import key_of_integration
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline, min_ages_ns
 from amfast.notify.reading.backlogs import backlogs
 from amfast.notify.reading.channel_groups import GroupsByChannel
-from amfast.notify.reading.health import IntegrationHealth, health_of
 from amfast.notify.reading.health_watch import HealthWatch
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget
 from amfast.notify.stages.stage import Muters
@@ -122,7 +124,7 @@ class PreparedConfig(Struct, frozen=True):
     inhibitor: Inhibitor
     pipelines: Mapping[str, Pipeline]
     builder: PipelineBuilder
-    known: Mapping[str, Sequence[TrackedIntegration]]
+    known: Mapping[str, Sequence[Health]]
     """The integrations of each receiver, with the state of sending through them."""
     audiences: Identities
     route_labels: RouteLabels
@@ -220,8 +222,8 @@ class Coordinator:
         """For how long ``--dispatch.start-delay`` still holds back all flushes."""
         return max(self._parts.not_before_us - self._parts.clock.monotonic_us(), 0)
 
-    def integrations(self, receiver: str) -> Sequence[TrackedIntegration]:
-        """The integrations of a receiver in their order, with the state of sending through them."""
+    def health(self, receiver: str) -> Sequence[Health]:
+        """The health records of a receiver's integrations, in their order."""
         return () if self._in_force is None else self._in_force.known[receiver]
 
     def is_used(self, receiver: str) -> bool:
@@ -235,40 +237,31 @@ class Coordinator:
         pipeline = self._in_force.pipelines.get(receiver)
         return () if pipeline is None else pipeline.deliveries
 
-    def health(self, receiver: str) -> Iterator[IntegrationHealth]:
-        """How each integration of a receiver is doing."""
-        deliveries = {delivery.attempts: delivery for delivery in self.deliveries(receiver)}
-        for name, config, attempts in named_integrations(receiver, self.integrations(receiver)):
-            yield health_of(self._parts.context, name, config, attempts, deliveries.get(attempts))
-
-    def _failing(self) -> list[tuple[IntegrationHealth, int]]:
+    def _failing(self) -> list[tuple[Health, int]]:
         """The integrations that are failing, and since when."""
         return [
-            (health, health.failure[0])
+            (health, failing.since_ns)
             for name in self.health_watch.restless()
             for health in self.health(name)
-            if health.failure
+            if (failing := health.failing())
         ]
 
     async def follow_moves(self, since_ns: int) -> None:
         """See :func:`amfast.notify.health.outage_changes.follow_moves`."""
-        used = {
-            receiver.name: self.integrations(receiver.name)
-            for receiver in self.config.receivers
-            if self.is_used(receiver.name)
-        }
+        used = [
+            each for receiver in self.config.receivers for each in self.health(receiver.name) if each.is_used
+        ]
         await in_steps(follow_moves(self.nflog, used, since_ns), self._parts.clock.pause)
 
     def excuse_unreached(self, since_ns: int) -> None:
         """See :func:`amfast.notify.health.outage_changes.excuse_unreached`."""
         for receiver in self.config.receivers:
-            excuse_unreached(self.nflog, receiver.name, self.integrations(receiver.name), since_ns)
+            excuse_unreached(self.nflog, self.health(receiver.name), since_ns)
 
     async def renew_outages(self) -> None:
         """Keep the entries of the failing integrations from expiring."""
         for health, _ in self._failing():
-            name = health.receiver, health.config.kind, health.position
-            renew_outage(self.nflog, key_of_integration(name), self._parts.clock.now_ns())
+            renew_outage(self.nflog, health.key, self._parts.clock.now_ns())
 
     def watch_hanging(self, tasks: Tasks, interval_s: float) -> None:
         """Put the failures of attempts that hang into the notification log, so that they outlast a kill."""
@@ -483,7 +476,9 @@ class Coordinator:
         muters = self._parts.muters(config, inhibitor)
         previous = {} if self._in_force is None else self._in_force.known
         by_receiver = {
-            receiver.name: carried_over(receiver.integrations, previous.get(receiver.name, ()))
+            receiver.name: carried_over(
+                self.nflog, self._parts.context.clock, receiver, previous.get(receiver.name, ())
+            )
             for receiver in config.receivers
         }
         parts = self._parts
@@ -596,16 +591,19 @@ class Coordinator:
         context = self._parts.context
         self.health_watch.follow(new.known)
         moved = self.nflog.follow(new.audiences)
-        for receiver_name, integrations in new.known.items():
+        changed_ns = 0 if previous is None else context.clock.now_ns()
+        for receiver_name, records in new.known.items():
             earlier = () if previous is None else previous.known.get(receiver_name, ())
-            follow_configuration(self.nflog, receiver_name, integrations, earlier)
-            if previous is not None:
-                note_changes(integrations, earlier, context.clock.now_ns())
+            follow_configuration(self.nflog, records, earlier, changed_ns)
+            for health in records:
+                health.is_used = self.is_used(receiver_name)
+            for delivery in self.deliveries(receiver_name):
+                delivery.activate()
         # The settings of an integration do not show that a file, a template or a route label has changed.
         for slot, at_ns in new.audiences.changed_ns.items():
-            for name, config, attempts in named_integrations(slot[1], new.known.get(slot[1], ())):
-                if name == slot[1:] and not is_plain(config):
-                    attempts.changed_ns = max(attempts.changed_ns, at_ns)
+            for health in new.known.get(slot[1], ()):
+                if health.key[1:] == slot[1:] and not is_plain(health.config):
+                    health.changed_ns = max(health.changed_ns, at_ns)
         context.counts.show(
             (integration.kind, receiver.name)
             for receiver in new.config.receivers
@@ -744,7 +742,7 @@ class Coordinator:
                 "Those of one kind that reach one host have the same service_hash.",
                 [
                     (
-                        (str(each.position), each.config.kind, each.receiver, service_digest(each.config)),
+                        (str(each.index), each.config.kind, each.receiver, service_digest(each.config)),
                         max(now_ns - since_ns, 0) / NS,
                     )
                     for each, since_ns in self._failing()

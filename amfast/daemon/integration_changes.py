@@ -15,8 +15,7 @@ from amfast.daemon.coordinator import Coordinator
 from amfast.daemon.environment import Environment
 from amfast.daemon.parts import logger
 from amfast.model.wire import Nothing
-from amfast.notify.health.attempts import Attempts
-from amfast.notify.health.failing import named_integrations
+from amfast.notify.health.health import Health
 from amfast.read_side.answers.members import TIMEOUT_S, ClusterMembers
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import in_steps
@@ -39,7 +38,7 @@ _QUESTION: Final = Question("ask.integrations", TIMEOUT_S, Nothing, _File, Topic
 
 
 class IntegrationChanges:
-    """Keeps :attr:`amfast.notify.health.attempts.Attempts.changed_ns` of all integrations in a file."""
+    """Keeps :attr:`amfast.notify.health.health.Health.changed_ns` of all integrations in a file."""
 
     def __init__(
         self,
@@ -98,33 +97,33 @@ class IntegrationChanges:
         in_receivers = {
             (slot.partition(" ")[0], settings) for slot in times_ns for settings in times_ns[slot]
         }
-        for slot, config, attempts in self._integrations():
+        for slot, health in self._integrations():
             if is_own or slot in times_ns:
-                settings = _short_digest(config)
+                settings = _short_digest(health.config)
                 saved_ns = times_ns[slot].get(settings, self._clock.now_ns())
-                attempts.changed_ns = max(saved_ns, attempts.changed_ns)
-                attempts.has_moved = (
+                health.changed_ns = max(saved_ns, health.changed_ns)
+                health.has_moved = (
                     settings not in times_ns[slot] and (slot.partition(" ")[0], settings) in in_receivers
                 )
             yield
 
     def _present_lines(self) -> Generator[None, None, list[str]]:
         lines = []
-        for slot, config, attempts in self._integrations():
-            lines.append(f"{slot} {_short_digest(config)} {attempts.changed_ns}")
+        for slot, health in self._integrations():
+            lines.append(f"{slot} {_short_digest(health.config)} {health.changed_ns}")
             yield
         return lines
 
-    def _integrations(self) -> Iterator[tuple[str, IntegrationConfig, Attempts]]:
-        """Each integration that is in force now, with the beginning of its line."""
+    def _integrations(self) -> Iterator[tuple[str, Health]]:
+        """Each integration of the active configuration, with the beginning of its line."""
         coordinator = self._coordinator
-        receivers = [
-            (receiver.name, coordinator.integrations(receiver.name))
+        records = [
+            (health.index, health)
             for receiver in coordinator.config.receivers
+            for health in coordinator.health(receiver.name)
         ]
-        for receiver, integrations in receivers:
-            for (_, kind, index), config, attempts in named_integrations(receiver, integrations):
-                yield f"{name_digest(receiver, kind)} {index}", config, attempts
+        for index, health in records:
+            yield f"{name_digest(health.receiver, health.kind)} {index}", health
 
 
 def _short_digest(config: IntegrationConfig) -> str:

@@ -9,7 +9,7 @@ from msgspec import Struct
 
 from amfast.client.http import HttpClient
 from amfast.config.receivers.common import block_of
-from amfast.config.types import Config, IntegrationConfig, Receiver
+from amfast.config.types import Config, Receiver
 from amfast.daemon.former_flush import FormerPipeline
 from amfast.dispatch.route import Route
 from amfast.model.errors import AmfastError
@@ -17,8 +17,8 @@ from amfast.model.notification import Integration, NotifyError
 from amfast.model.pace import ChannelOf, DestinationOf, TemplatedAddress
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.fallback.receiver import FallbackSettings
-from amfast.notify.health.attempts import Attempts, TrackedIntegration
 from amfast.notify.health.failed_addresses import FailedAddresses
+from amfast.notify.health.health import Health
 from amfast.notify.log.fallback_names import notified_and_owner
 from amfast.notify.log.log_keys import IntegrationName
 from amfast.notify.pipeline import Pipeline
@@ -44,14 +44,14 @@ class _Whereabouts(Struct, frozen=True):
 
 
 class PipelineBuilder:
-    """``known`` has the integrations of each receiver with their attempts. A replay gives ``dry_targets``."""
+    """``known`` has the integrations of each receiver with their health. A replay gives ``dry_targets``."""
 
     def __init__(
         self,
         config: Config,
         templates: Renderer,
         muters: Muters,
-        known: Mapping[str, Sequence[TrackedIntegration]],
+        known: Mapping[str, Sequence[Health]],
         context: DeliveryContext,
         clients: tuple[HttpClient, MailClient],
         log: logging.Logger,
@@ -68,16 +68,16 @@ class PipelineBuilder:
         self._sharers: dict[str, list[str]] = {}
         """The receivers, by the names of their templated addresses."""
         self._targets: dict[str, list[DeliveryTarget]] = {}
-        self.whereabouts: dict[Attempts, _Whereabouts] = {}
+        self.whereabouts: dict[Health, _Whereabouts] = {}
         """The next builder takes over those that are still true."""
         self._former: dict[tuple[IntegrationName, str], Pipeline] = {}
 
     def for_routes(self, root: Route, previous: PipelineBuilder | None = None) -> dict[str, Pipeline]:
         """Make a pipeline for each receiver that can be notified. Raises AmfastError."""
         if previous is not None:
-            kept = {attempts for integrations in self._known.values() for _, attempts in integrations}
+            kept = {health for records in self._known.values() for health in records}
             self.whereabouts = {
-                attempts: where for attempts, where in previous.whereabouts.items() if attempts in kept
+                health: where for health, where in previous.whereabouts.items() if health in kept
             }
         config, targets = self._config, self._targets
         used = {route.options.receiver for route in root.walk()} | config.notified_without_route
@@ -129,25 +129,24 @@ class PipelineBuilder:
 
     def _targets_of(self, receiver: Receiver) -> list[DeliveryTarget]:
         if self._dry_targets is not None:
-            return list(self._dry_targets(receiver))
+            dry_targets = zip(self._dry_targets(receiver), self._known[receiver.name], strict=True)
+            return [target._replace(health=health) for target, health in dry_targets]
         try:
             integrations = build(receiver, *self._clients, self._templates, self._context.clock.pause)
         except AmfastError as error:
             self._log.error("A receiver cannot be built", extra={"attrs": {"err": str(error)}})
             raise
         return [
-            self._target(integration, receiver, *tracked)
-            for integration, tracked in zip(integrations, self._known[receiver.name], strict=True)
+            self._target(integration, receiver, health)
+            for integration, health in zip(integrations, self._known[receiver.name], strict=True)
         ]
 
-    def _target(
-        self, integration: Integration, receiver: Receiver, config: IntegrationConfig, attempts: Attempts
-    ) -> DeliveryTarget:
-        templates = self._templates
+    def _target(self, integration: Integration, receiver: Receiver, health: Health) -> DeliveryTarget:
+        config, templates = health.config, self._templates
         sources = receiver, templates, list(map(_text_in, files_needed(config)))
-        where = self.whereabouts.get(attempts)
+        where = self.whereabouts.get(health)
         if where is None or where.sources != sources:
-            where = self.whereabouts[attempts] = _Whereabouts(
+            where = self.whereabouts[health] = _Whereabouts(
                 sources,
                 destination_of(config, templates, receiver),
                 address_of(config, templates),
@@ -156,7 +155,7 @@ class PipelineBuilder:
             )
         return DeliveryTarget(
             integration,
-            attempts,
+            health,
             where.destination,
             failed_addresses=self._failed_addresses(where.address, receiver.name),
             announcing_channel=where.announcing_channel,

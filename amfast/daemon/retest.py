@@ -15,11 +15,9 @@ from amfast.model.errors import drop_frames
 from amfast.model.labels import Labels, format_labels, make_labels
 from amfast.model.notification import ANSWER_S, Notification, NotifyError
 from amfast.notify.decision.case import FIRST
-from amfast.notify.health.attempts import Attempt
+from amfast.notify.health.attempt import Attempt
 from amfast.notify.health.failed_addresses import FailedAddress
-from amfast.notify.health.failing import has_one_address, note_overdue, untried_outage
-from amfast.notify.health.failure_log import LoggedOutage, end_outage, logged_outage
-from amfast.notify.log.log_keys import IntegrationName, key_of_integration
+from amfast.notify.health.failure_log import LoggedOutage
 from amfast.notify.sending.delivery import Delivery
 from amfast.runtime.clock import Clock
 from amfast.runtime.pausing import steps_of
@@ -53,34 +51,22 @@ class Retests:
         # Wrong labels are refused before anything is sent.
         sample_alerts.alerts_of(sample_alerts.body_of(labels, {}), self._clock.now_ns())
         async with self._turn:
-            retests = []
-            for delivery in self._coordinator.deliveries(receiver):
-                name = receiver, delivery.integration.kind, delivery.integration.index
-                if self._needs_test(name, delivery):
-                    retests.append(self._retest(name, delivery, labels))
+            retests = [
+                self._retest(delivery, labels)
+                for delivery in self._coordinator.deliveries(receiver)
+                if delivery.health.failing() or any(delivery.health.unproven())
+            ]
             return await asyncio.gather(*retests)
 
-    def _needs_test(self, name: IntegrationName, delivery: Delivery) -> bool:
-        nflog = self._coordinator.nflog
-        attempts = delivery.attempts
-        return bool(
-            delivery.failing(name[0])
-            or untried_outage(nflog, name, attempts)
-            or attempts.doubt
-            or _addresses(delivery)
-        )
-
-    async def _retest(self, name: IntegrationName, delivery: Delivery, extra_labels: Labels) -> Retested:
-        nflog = self._coordinator.nflog
-        key = key_of_integration(name)
-        attempts = delivery.attempts
+    async def _retest(self, delivery: Delivery, extra_labels: Labels) -> Retested:
+        health = delivery.health
+        name = health.key[1:]
         addresses = _addresses(delivery)
         address = next((failed for failed in addresses if _agree(failed.labels, extra_labels)), None)
-        unproven_outage = attempts.doubt.outage if attempts.doubt else None
-        outage = logged_outage(nflog, key) or unproven_outage
+        outage = health.outage or health.unproven_outage
         if (failure := address or outage or next(iter(addresses), None)) is None:
             return Retested(*name[1:], f"nothing was sent, as {_OVERDUE}")
-        is_fixed = has_one_address(attempts, delivery.destination)
+        is_fixed = health.has_one_address(delivery.destination)
         labels = extra_labels if is_fixed else _with_labels_of_group(extra_labels, failure.group_key)
         route = self._route_of(name[0], failure.group_key, labels)
         is_same_address = True
@@ -89,16 +75,14 @@ class Retests:
         body = sample_alerts.body_of(labels, {})
         if error := await self._send(name[0], route, delivery, body):
             # An address that is still dead, among many, keeps its warning and does not begin an outage.
-            if address is None or untried_outage(nflog, name, attempts):
+            if address is None or health.untried_outage:
                 now_ns = self._clock.now_ns()
                 send_resolved = delivery.integration.send_resolved
                 outage = LoggedOutage(now_ns, 0, send_resolved, error, group_key=failure.group_key)
-                note_overdue(nflog, name, attempts, outage, now_ns)
+                health.begin_outage(outage)
             return Retested(*name[1:], error)
-        end_outage(nflog, key)
-        attempts.doubt = None
-        attempts.outages_begun = 0
-        warnings = [attempts.flaw]
+        health.end_outage()
+        warnings = [health.flaw]
         if not is_fixed:
             tried = format_labels(labels)
             warnings.append(
@@ -114,7 +98,7 @@ class Retests:
             resolved = sample_alerts.resolved(body, self._clock.now_ns())
             if error := await self._send(name[0], route, delivery, resolved):
                 warnings.append(f"its resolution has failed, so close its incident by hand: {error}")
-        still_failing = delivery.failing(name[0])
+        still_failing = health.failing()
         error = f"the test alert has arrived, but {_OVERDUE}" if still_failing else ""
         return Retested(*name[1:], error, "; ".join(filter(None, warnings)))
 
@@ -150,10 +134,10 @@ class Retests:
         """Make one attempt, which the API shows as the last, and return its error."""
         notification = await self._notification(receiver, route, body)
         integration = delivery.integration
-        attempts = delivery.attempts
+        health = delivery.health
         attempt = Attempt()
         began_us = self._clock.monotonic_us()
-        attempts.begin(_GROUP_KEY, attempt, began_us)
+        health.begin(_GROUP_KEY, attempt, began_us)
         ANSWER_S.set(_ANSWER_S)
         try:
             async with asyncio.timeout(_ANSWER_S):
@@ -165,10 +149,10 @@ class Retests:
             attempt.error = f"no answer within {_ANSWER_S} s"
         finally:
             attempt.took_us = self._clock.monotonic_us() - began_us
-            attempts.mark_done(_GROUP_KEY)
+            health.forget(_GROUP_KEY)
         if attempt.error:
             return attempt.error
-        attempts.flaw = notification.trouble
+        health.flaw = notification.trouble
         if delivery.failed_addresses is not None:
             delivery.failed_addresses.note_delivery(notification)
         if (to_history := self._recording.to_history) is not None:

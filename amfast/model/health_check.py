@@ -58,7 +58,7 @@ class Flood(Struct, frozen=True):
 
 
 class FailingIntegration(Struct, frozen=True):
-    """An integration that is failing (``notify/health/failing.py``)."""
+    """An integration that is failing (``notify/health``)."""
 
     receiver: str
     integration: str

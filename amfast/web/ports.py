@@ -328,7 +328,7 @@ class IntegrationStatus(Struct, frozen=True):
     node: str | None = None
     """This node made the attempt. It is None if that is not known, or if clustering is off."""
     is_failing: bool = False
-    """See :mod:`amfast.notify.health.failing`."""
+    """See :mod:`amfast.notify.health`."""
     is_from_log: bool = False
     """Whether only the notification log shows the attempt: a success, or the first failure of an outage."""
     failing_since_ns: int | None = None

@@ -2,7 +2,7 @@
 
 import pytest
 
-from amfast.notify.health import failing
+from amfast.notify.health import health
 from tests.blackbox.health_check_truth import check
 
 
@@ -14,5 +14,5 @@ def test_the_health_check_names_the_integrations_that_fail_and_no_others(scenari
 
 
 def test_the_check_notices_a_node_that_forgets_outages(monkeypatch):
-    monkeypatch.setattr(failing, "logged_outage", lambda *_: None)
+    monkeypatch.setattr(health, "logged_outage", lambda *_: None)
     assert any("does not say so" in untruth for untruth in check("oncall", 2)[0])

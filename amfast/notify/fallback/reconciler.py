@@ -19,7 +19,6 @@ from amfast.model.timestamp import NS
 from amfast.notify.decision.case import Due, View, Why
 from amfast.notify.decision.rules import Decision, keep_muted_pending, new_again
 from amfast.notify.fallback.receiver import Fallback
-from amfast.notify.health.attempts import HANG_US
 from amfast.notify.health.failure_log import (
     clock_since_ns,
     failing_since_ns,
@@ -28,6 +27,7 @@ from amfast.notify.health.failure_log import (
     record_failure,
 )
 from amfast.notify.log.log_keys import Key
+from amfast.notify.queue.limits import HANG_US
 from amfast.notify.sending.delivery import Delivery
 from amfast.notify.sending.outgoing import REQUEUE_US, Outgoing
 from amfast.notify.sending.reconciler import Reconciler, Source, State
@@ -272,13 +272,15 @@ class FallbackReconciler(Reconciler):
     def _delay_of(self, outgoing: Outgoing, now_us: int) -> _Delay | int | None:
         """Why a notification is failing, or else when it may be. One that only has resolutions never is."""
         due, error, report, outage = outgoing.due, outgoing.error, outgoing.report, outgoing.queue.outage
-        is_only_late = not (outage.failures or report.is_unanswered) and (error is None or error.is_too_many)
+        is_only_late = not (outage.failures or report.attempt.is_unanswered) and (
+            error is None or error.is_too_many
+        )
         has_new_alerts = due.newly_firing() or due.reminders
         if due.has_only_resolutions or outgoing.has_peer_delivered() or (is_only_late and not has_new_alerts):
             return None
         place = self.delivery.context.outbox.places.get(due.key)
         since_us = outgoing.began_us if place is None else place.since_us
-        if error is not None and report.is_failing:
+        if error is not None and report.has_failed:
             delay = _Delay(str(error), is_final=outgoing.is_final(error))
         else:
             # After a reload or a restart the notification first gets a chance to leave the queue.
@@ -287,14 +289,14 @@ class FallbackReconciler(Reconciler):
                 failing_us = min(failing_us, max(since_us + self._grace_us, outgoing.began_us + REQUEUE_US))
             if now_us + TIMER_RESOLUTION_US < failing_us:
                 return failing_us
-            if report.is_unanswered or outage.error:
+            if report.attempt.is_unanswered or outage.error:
                 # After a long outage the service may have recovered, so the attempt first gets time to be answered.
-                delay = _Delay("no answer" if report.is_unanswered else outage.error, HANG_US * 1000)
+                delay = _Delay("no answer" if report.attempt.is_unanswered else outage.error, HANG_US * 1000)
             else:
                 is_limited = outgoing.queue.is_limited(outgoing.ticket.pace)
                 awaited = "the rate limit of the service" if is_limited else "its turn"
                 delay = _Delay(f"it waits for {awaited}", is_rate_limit=True)
-        if report.is_unanswered:
+        if report.attempt.is_unanswered:
             self.delivery.context.outbox.keep_place(due)  # The new alerts may end while the attempt hangs.
         # A repeat has no new alerts, and a notification without firing alerts has resolutions that nobody knows of.
         self._record(due.key, since_us, tuple(due.newly_firing()) or due.firing or due.unnotified_resolved())

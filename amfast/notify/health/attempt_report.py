@@ -1,7 +1,6 @@
-"""Tells the log, the metrics, the history and the API how the attempts of a notification go. It decides nothing."""
+"""Reports a notification's attempts to the health record, the log, the metrics and the history. It decides nothing."""
 
 import logging
-from copy import replace
 from typing import Final
 
 from amfast.config.receivers.common import block_of
@@ -10,59 +9,43 @@ from amfast.events import NotNotified, fallback_details
 from amfast.model.notification import FailureReason, Integration, Notification, NotifyError
 from amfast.notify.decision.case import Due
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.health.attempts import HANG_US, Attempt, Attempts, Doubt
-from amfast.notify.health.failed_addresses import FailedAddresses
-from amfast.notify.health.failing import note_overdue, outage_of, was_sent
-from amfast.notify.health.failure_log import NOTHING_WRITTEN, LoggedOutage, end_outage, logged_outage
+from amfast.notify.health.attempt import NO_ANSWER, Attempt
+from amfast.notify.health.health import Health
 from amfast.notify.health.metrics import shown_reason
-from amfast.notify.log.log_keys import Key
-from amfast.notify.queue.limits import PAUSE_MAX_S
+from amfast.notify.queue.limits import HANG_US, PAUSE_MAX_S
 from amfast.notify.queue.outage import Outage
 
 BACKLOG_US: Final = 60_000_000
-"""A notification that waits this long for its turn is something that people should know of."""
-_SLOW_US: Final = 60_000_000
-"""A service that is only slow answers within this time, and should leave no failure in the history."""
-_NO_ANSWER: Final = "no answer"
+"""People should learn of a notification that is queued for this long."""
+_HISTORY_DELAY_US: Final = 6 * HANG_US
+"""The history shows a hanging attempt only after this time, so that a service that is merely slow leaves no failure."""
 _SHORT_PAUSE_S: Final = 10.0
-"""The node finds a service's limit by being refused. So one refusal with a pause up to this long is no failure."""
-_ONLY_PEERS: Final = "has failed repeatedly at this node, and only peers have delivered"
-_ONLY_RESOLUTIONS: Final = "has taken only resolutions since it refused a message"
+"""The node finds a service's limit by being throttled. So one 429 with a pause up to this long is no failure."""
 _CLOSED_AT_ONCE_US: Final = 500_000
 """A connection that ends sooner without an answer, as at a proxy without a backend, has hardly delivered anything."""
 _NO_ATTEMPT: Final = Attempt()
-"""The messages that have made no attempt yet share this one, which is never changed."""
+"""The notifications that have made no attempt yet share this object, which is never changed."""
 
 
 class AttemptReport:
-    """Reports on what one flush does to deliver to one integration."""
+    """Reports on one notification to one integration."""
 
     __slots__ = (
-        "_attempts",
         "_context",
         "_counts",
-        "_failed_addresses",
+        "_health",
         "_integration",
         "_is_starved",
         "_logged_error",
         "_paused_until_us",
         "attempt",
         "flush",
-        "is_failing",
-        "is_unanswered",
+        "has_failed",
     )
 
-    def __init__(
-        self,
-        integration: Integration,
-        attempts: Attempts,
-        failed_addresses: FailedAddresses | None,
-        context: DeliveryContext,
-        due: Due,
-    ) -> None:
+    def __init__(self, integration: Integration, health: Health, context: DeliveryContext, due: Due) -> None:
         self._integration = integration
-        self._attempts = attempts
-        self._failed_addresses = failed_addresses
+        self._health = health
         self.flush = due.case.view.flush
         self._counts = context.counts.of(integration.kind, self.flush.receiver)
         self._context = context
@@ -70,68 +53,56 @@ class AttemptReport:
         self._is_starved = False
         self._logged_error = ""
         self._paused_until_us = 0
-        """The end of a pause that the destination has asked for. Unlike a back-off, it outlasts the flush."""
-        self.is_failing = False
-        self.is_unanswered = False
-        """Whether an attempt is under way, or was cut off."""
-
-    @property
-    def _key(self) -> Key:
-        """Names the group, and the integration's outage. That of a fallback has the fallback's own name."""
-        flush, integration = self.flush, self._integration
-        return flush.group_key.encode(), flush.receiver, integration.kind, integration.index
+        """The end of a pause that the destination has asked for. Unlike a back-off, a pause outlasts the flush."""
+        self.has_failed = False
+        """Whether an attempt has failed, other than by the first brief throttling."""
 
     def begin(self, notification: Notification) -> None:
         """Report that an attempt begins."""
+        flush, integration = self.flush, self._integration
         self._counts.requests += 1
-        self.is_unanswered = True
         if self.attempt is _NO_ATTEMPT:
             self.attempt = Attempt()
-        entry = self._context.nflog.peek(self._key)
+        key = flush.group_key.encode(), flush.receiver, integration.kind, integration.index
+        entry = self._context.nflog.peek(key)
         self.attempt.entry_ns = 0 if entry is None else entry.timestamp_ns
-        now_us = self._context.clock.monotonic_us()
-        self._attempts.begin(self.flush.group_key, self.attempt, now_us, notification.alerts)
+        self._health.begin(
+            flush.group_key, self.attempt, self._context.clock.monotonic_us(), notification.alerts
+        )
 
     def succeeded(self) -> None:
-        """Report that an attempt has ended with a success."""
+        """Report that an attempt has succeeded."""
         attempt = self.attempt
         attempt.took_us = took_us = self._context.clock.monotonic_us() - (attempt.began_us or 0)
         self._counts.latency.observe(took_us / 1e6)
-        self.is_unanswered = False
         if attempt.may_have_arrived:
-            self._attempts.unanswered_ns = self._context.clock.now_ns()
+            self._health.unanswered_ns = self._context.clock.now_ns()
 
     def record_failed_attempt(
         self, notification: Notification, error: NotifyError | None, outage: Outage | None
     ) -> None:
-        """Report that an attempt has failed, or was cut off without an error. ``outage`` may have caused that."""
+        """Report that an attempt has failed, or was cut off without an error. ``outage`` may be the cause."""
         attempt = self.attempt
         has_outlasted = attempt.is_outdated and attempt.outage is not outage
         is_own_error = attempt.error and (attempt.outage is None or has_outlasted)
         attempt.outage = None if is_own_error else outage
+        attempt.is_cut_off = error is None
         attempt.is_misdirected = error is not None and error.is_misdirected
         attempt.is_unreached = error is None or error.is_unreached
         attempt.throttled_in = None
-        if error is not None and self._failed_addresses is not None:
-            attempt.on_abandoned = self._failed_addresses.note_failure(
-                notification, error, is_refusal=outage is None
-            )
-        attempt.took_us = self._context.clock.monotonic_us() - (attempt.began_us or 0)
-        self._counts.latency.observe(attempt.took_us / 1e6)
+        if error is not None and (addresses := self._health.failed_addresses) is not None:
+            attempt.on_abandoned = addresses.note_failure(notification, error, is_rejection=outage is None)
+        attempt.took_us = took_us = self._context.clock.monotonic_us() - (attempt.began_us or 0)
+        self._counts.latency.observe(took_us / 1e6)
         self._counts.failed_requests += 1
-        self.is_unanswered = error is None
-        attempt.may_have_arrived |= self.is_unanswered or (error is not None and error.may_have_arrived)
+        attempt.may_have_arrived |= error is None or error.may_have_arrived
         if attempt.may_have_arrived:
-            self._attempts.unanswered_ns = self._context.clock.now_ns()
-        if (
-            self.has_hung()
-            if error is None
-            else error.may_have_arrived and attempt.took_us >= _CLOSED_AT_ONCE_US
-        ):
-            self._count_unanswered(attempt.took_us)
+            self._health.unanswered_ns = self._context.clock.now_ns()
+        if self.hangs() or (error is not None and error.may_have_arrived and took_us >= _CLOSED_AT_ONCE_US):
+            self._count_unanswered(took_us)
 
     def _count_unanswered(self, took_us: int) -> None:
-        """This node or a peer will repeat the attempt. A service that keeps one thing for a group merges that."""
+        """This node or a peer will repeat the attempt. A service with one incident per group merges the copies."""
         self.attempt.unanswered_count += 1
         duplicates = self._context.counts.duplicates
         if duplicates is not None and not block_of(self._integration.kind).kept_for_a_group:
@@ -139,50 +110,26 @@ class AttemptReport:
             duplicates.note_unanswered(name, took_us, self.attempt.unanswered_count)
 
     def delivered(self, notification: Notification, waited_us: int) -> None:
-        """Report a success, and how long the notification has waited for its destination."""
-        outage = logged_outage(self._context.nflog, self._key)
-        self._attempts.outages_begun = 0
-        if outage is not None or self._attempts.doubt is not None:
-            self._weigh(notification, outage)
-        if outage is not None:
-            if notification.wrote_nothing:
-                notification.trouble = NOTHING_WRITTEN
-            else:
-                end_outage(self._context.nflog, self._key)
+        """Report a delivery, and how long the notification was queued."""
+        self._health.on_delivered(notification)
         self.attempt.error = ""
-        self._attempts.flaw = notification.trouble
-        if self._failed_addresses is not None and not notification.wrote_nothing:
-            self._failed_addresses.note_delivery(notification)
         log = self._context.log
         if notification.trouble:
             attrs = {**self._log_fields(), "err": notification.trouble}
             log.warning("Notified, but not all of it worked", extra={"attrs": attrs})
-        if waited_us > BACKLOG_US and not self.is_failing:
+        if waited_us > BACKLOG_US and not self.has_failed:
             waited = f"{waited_us / 1e6:.0f}s"
             self._log(
                 logging.INFO, "Notified after waiting for its turn", reason=notification.reason, waited=waited
             )
             return
         # After a warning about a failed attempt, the log must also show the success.
-        level = logging.INFO if self.is_failing else logging.DEBUG
+        level = logging.INFO if self.has_failed else logging.DEBUG
         if log.isEnabledFor(level):
             self._log(level, "Notified", reason=notification.reason)
 
-    def _weigh(self, notification: Notification, outage: LoggedOutage | None) -> None:
-        """Note whether a delivery shows that the integration can page again.
-
-        A resolution may not show that, because the request that closes an incident lacks the fields that open one.
-        """
-        attempts = self._attempts
-        if notification.alerts.firing or not block_of(self._integration.kind).kept_for_a_group:
-            attempts.doubt = None
-        elif outage is not None and not outage.down_ns:
-            attempts.doubt = Doubt(_ONLY_RESOLUTIONS, outage)
-        elif attempts.doubt is not None and attempts.doubt.words == _ONLY_PEERS:
-            attempts.doubt = None
-
     def throttled(self, outage: Outage, *, is_starved: bool) -> None:
-        """Report a 429, before :meth:`failed`. If the message ``is_starved``, no success of another ends its error."""
+        """Report a 429, before :meth:`failed`. The error of a starved notification outlasts the success of others."""
         self._is_starved = is_starved
         if is_starved:
             self.attempt.outage = None
@@ -199,18 +146,18 @@ class AttemptReport:
         follows_pause: bool,
         paused_until_us: int = 0,
     ) -> None:
-        """Report an error that is followed by another attempt. It is logged if it differs from the last one.
+        """Report an error that is followed by another attempt. Only a new error text is logged.
 
-        ``follows_pause`` says that the destination has taken nothing since it last asked for a pause.
+        ``follows_pause`` says that the destination has accepted nothing since it last asked for a pause.
         """
         why = str(error)
-        is_first_refusal = error.is_too_many and self.attempt.number == 1 and not follows_pause
-        if is_first_refusal and error.after_s <= _SHORT_PAUSE_S and not self._is_starved:
+        is_first_throttling = error.is_too_many and self.attempt.number == 1 and not follows_pause
+        if is_first_throttling and error.after_s <= _SHORT_PAUSE_S and not self._is_starved:
             self._log(logging.DEBUG, "The destination takes no more, waiting in line", err=why)
-            self._attempts.mark_done(self.flush.group_key)
+            self._health.forget(self.flush.group_key)
             self.attempt.error = why
             return
-        self.is_failing = True
+        self.has_failed = True
         self._paused_until_us = paused_until_us
         self._show(why, retry_us)
         if why != self._logged_error or self.attempt.is_unrecorded:
@@ -218,38 +165,31 @@ class AttemptReport:
         if why != self._logged_error:
             self._logged_error = why
             self._log(logging.WARNING, "Sending failed, trying again", err=why)
-        self.note_overdue(due, why, is_down=not is_final)
+        self._note_overdue(due, why, is_down=not is_final)
 
-    def note_overdue(self, due: Due, why: str, *, is_down: bool) -> None:
+    def _note_overdue(self, due: Due, why: str, *, is_down: bool) -> None:
         """Begin the integration's outage, unless a peer has delivered the notification meanwhile."""
-        nflog, clock = self._context.nflog, self._context.clock
-        now_ns, now_us = clock.now_ns(), clock.monotonic_us()
-        began_ns = now_ns - (now_us - (self.attempt.began_us or now_us)) * 1000
-        entry = nflog.peek(due.key)
-        is_overtaken = nflog.has_peer_delivered(due.key, due.entry)
-        if entry is None or not is_overtaken or not was_sent(entry, self._attempts):
-            starts_fallback_clock = is_down and not is_overtaken
-            down_ns = began_ns if starts_fallback_clock else 0
-            outage = outage_of(self._attempts, due.key, self.attempt)
-            is_throttled = outage.is_throttled and not self.is_unanswered
-            outage = replace(outage, since_ns=began_ns, down_ns=down_ns, error=why, is_throttled=is_throttled)
-            is_new = not is_throttled and logged_outage(nflog, self._key) is None
-            note_overdue(nflog, self._key[1:], self._attempts, outage, now_ns)
-            # A later node seldom has a turn, in which it could show that it works again.
-            if is_new and not self._context.cluster_wait_s() and logged_outage(nflog, self._key) is not None:
-                self._attempts.outages_begun += 1
-                if self._attempts.outages_begun > 1:
-                    self._attempts.doubt = Doubt(_ONLY_PEERS, outage)
+        context = self._context
+        entry = context.nflog.peek(due.key)
+        is_overtaken = context.nflog.has_peer_delivered(due.key, due.entry)
+        if entry is None or not is_overtaken or not self._health.was_sent(entry):
+            is_down, is_first_node = is_down and not is_overtaken, not context.cluster_wait_s()
+            self._health.on_overdue(due.key, self.attempt, why, is_down=is_down, is_first_node=is_first_node)
 
-    def hanging(self, due: Due) -> None:
-        """Report that an attempt is overdue. The history does not wait for its end, which may be minutes away."""
-        self.note_overdue(due, _NO_ANSWER, is_down=True)
+    def hangs(self) -> bool:
+        return self.attempt.hangs(self._context.clock.monotonic_us())
+
+    def note_if_hanging(self, due: Due) -> None:
+        """Report an attempt that hangs now, because its end may be minutes away."""
+        if not self.hangs():
+            return
+        self._note_overdue(due, NO_ANSWER, is_down=True)
         waited_us = self._context.clock.monotonic_us() - (self.attempt.began_us or 0)
         is_overtaken = self._context.nflog.has_peer_delivered(due.key, due.entry)
         is_reported = self.attempt.error or self._logged_error
-        if waited_us >= _SLOW_US and not (is_overtaken or is_reported):
-            self._logged_error = _NO_ANSWER
-            self._record(due, NotifyError(_NO_ANSWER, retry=True), is_retried=True)
+        if waited_us >= _HISTORY_DELAY_US and not (is_overtaken or is_reported):
+            self._logged_error = NO_ANSWER
+            self._record(due, NotifyError(NO_ANSWER, retry=True), is_retried=True)
 
     def paused(self, error: NotifyError) -> None:
         """Report that an error has paused the whole destination."""
@@ -267,19 +207,19 @@ class AttemptReport:
         self._log(logging.ERROR, "Sending failed, trying again at the next interval", err=str(error))
 
     def cut_off(self, due: Due, error: NotifyError | None, *, is_dead: bool) -> None:
-        """Report that the flush has ended without a success. ``is_dead`` says that the destination fails for all."""
-        if not (self.is_failing or self.is_unanswered or is_dead):
+        """Report that the notification has expired undelivered. ``is_dead`` says that the destination fails for all."""
+        if not (self.has_failed or self.attempt.is_unanswered or is_dead):
             self._log(logging.DEBUG, "Waiting for the destination goes on in the next flush")
             self.record_if_failed_meanwhile(due)
             return
         now_us = self._context.clock.monotonic_us()
         is_late = now_us + TIMER_RESOLUTION_US >= self.flush.deadline_us
         reason: FailureReason = "contextDeadlineExceeded" if is_late else "contextCanceled"
-        has_hung = self.has_hung()
-        if error is None or not self.is_failing:
-            error = NotifyError(_NO_ANSWER, retry=True, reason=reason)
+        has_hung = self.hangs()
+        if error is None or not self.has_failed:
+            error = NotifyError(NO_ANSWER, retry=True, reason=reason)
         if has_hung or is_dead:
-            self.note_overdue(due, str(error), is_down=has_hung)
+            self._note_overdue(due, str(error), is_down=has_hung)
         self._count_failure(due, error)
         # Thousands may have waited for a dead destination without any attempt, and would flood the log.
         level = logging.WARNING if self.attempt.number else logging.DEBUG
@@ -287,23 +227,19 @@ class AttemptReport:
 
     def overtaken(self, due: Due) -> None:
         """Report that a peer has delivered meanwhile. An attempt that hangs here may have arrived too."""
-        if self.has_hung():
+        self.note_if_hanging(due)
+        if self.hangs():
             self._record(
                 due, NotifyError("no answer, and a peer has notified", retry=False), is_retried=False
             )
 
-    def has_hung(self) -> bool:
-        """An attempt that a stop cuts off after a moment says nothing of the service."""
-        waited_us = self._context.clock.monotonic_us() + TIMER_RESOLUTION_US - (self.attempt.began_us or 0)
-        return self.is_unanswered and waited_us >= HANG_US
-
     def given_up(self, due: Due, error: NotifyError) -> None:
         """Report that a notification has failed for a reason of its own."""
-        self.note_overdue(due, str(error), is_down=False)
+        self._note_overdue(due, str(error), is_down=False)
         self._count_failure(due, error)
 
     def _count_failure(self, due: Due, error: NotifyError) -> None:
-        self.is_failing = True
+        self.has_failed = True
         self._counts.failures[shown_reason(due.case.role.kind, error)] += 1
         self._show(str(error), None)
         self._record_unless_queued(due, error, is_retried=False)
@@ -316,9 +252,9 @@ class AttemptReport:
             self._record(due, error, is_retried=is_retried)
 
     def record_if_failed_meanwhile(self, due: Due) -> None:
-        """Record a throttled attempt whose destination has taken nothing for too long since, as in a long pause."""
-        attempt = self._attempts.of(self.flush.group_key)
-        if attempt and attempt.is_unrecorded and attempt.trouble(self._context.clock.monotonic_us()):
+        """Record a throttled attempt whose destination has accepted nothing for too long since, as in a long pause."""
+        attempt = self._health.attempt_of(self.flush.group_key)
+        if attempt and attempt.is_unrecorded and attempt.why_overdue(self._context.clock.monotonic_us()):
             attempt.is_unrecorded = False
             self._record(due, NotifyError(attempt.error, retry=True), is_retried=True, attempt=attempt)
 
@@ -340,7 +276,7 @@ class AttemptReport:
                     str(error),
                     (attempt or self.attempt).number,
                     goes_on=is_retried,
-                    may_have_arrived=self.is_unanswered or error.may_have_arrived,
+                    may_have_arrived=self.attempt.is_unanswered or error.may_have_arrived,
                     is_partial=error.is_partial,
                     details=role + recording.annotations_sent(due.sent_alerts),
                 )
@@ -357,7 +293,7 @@ class AttemptReport:
             if next_us:
                 own_turn_us = next_us + int(self._context.cluster_wait_s() * 1e6)
                 next_us = max(own_turn_us, self._paused_until_us)
-        self._attempts.fail(flush.group_key, self.attempt, why, next_us, is_given_up=retry_us is None)
+        self._health.fail(flush.group_key, self.attempt, why, next_us, is_given_up=retry_us is None)
 
     def _log(self, level: int, text: str, **fields: str) -> None:
         attrs = {**self._log_fields(), "attempts": self.attempt.number, **fields}

@@ -83,7 +83,7 @@ class FailedAddresses:
         return addresses
 
     def note_failure(
-        self, notification: Notification, error: NotifyError, *, is_refusal: bool
+        self, notification: Notification, error: NotifyError, *, is_rejection: bool
     ) -> Callable[[], None] | None:
         """Remember the address of a notification that was permanently rejected.
 
@@ -95,7 +95,7 @@ class FailedAddresses:
         if error.is_too_many or (error.is_unreached and not self._address.chooses_host):
             return None
         remember = partial(self._remember, self._failed(notification, str(error)))
-        if is_refusal:
+        if is_rejection:
             remember()
         return remember
 

@@ -1,7 +1,7 @@
 """Remembers since when notifications have failed, so that restarts and peers go on counting from there.
 
 There are two clocks. An *outage* belongs to an integration. It begins when a notification of any group is overdue, and
-only a success or new settings end it (``failing.py``), so alerts that come and go add up. A *failure* belongs to the
+only a success or new settings end it (``health.py``), so alerts that come and go add up. A *failure* belongs to the
 notification of one group, and is kept only for a fallback. It runs on while other groups succeed, as a service may
 fail on one message and accept all others.
 
@@ -29,7 +29,7 @@ _ERROR_CHARS_MAX: Final = 300
 _KEY_CHARS_MAX: Final = 500
 
 
-# The outage of an integration. It is named by the key of any of its groups.
+# The outage of an integration, which is the replicated part of its health record. The key of any group names it.
 
 
 class SetAside(StrEnum):
@@ -57,19 +57,19 @@ class LoggedOutage(Struct, frozen=True, omit_defaults=True):
     """
     send_resolved: bool
     error: str = ""
-    """The error with which it began."""
+    """The error with which the outage began."""
     settings: str = ""
     """See :func:`amfast.config.integration_digests.settings_digest`."""
     node: str = ""
     group_key: str = ""
-    """The group with which it began, so that a retest can take the same address."""
+    """The group with which the outage began, so that a retest can take the same address."""
     set_aside: SetAside | None = None
     overdue_ns: Unsigned = 0
-    """Since when its notification was overdue, if other groups have succeeded between then and ``since_ns``."""
+    """Since when the notification was overdue, if other groups have succeeded between then and ``since_ns``."""
     address: str = ""
     """See :func:`amfast.config.integration_digests.address_digest`."""
     is_unreached: bool = False
-    """Whether it began without any answer of the service."""
+    """Whether the outage began without any answer of the service."""
     is_of_peer: bool = False
     is_throttled: bool = False
     """Whether the service has only answered with "too many requests"."""
@@ -119,7 +119,7 @@ def set_outage_aside(nflog: NotificationLog, key: Key, outage: LoggedOutage, why
 
 
 def renew_outage(nflog: NotificationLog, key: Key, now_ns: int) -> None:
-    """Write an outage again before its entry expires. A pager that nobody tries for a week is not well again."""
+    """Write an outage again before its entry expires. A pager that nobody tries for a week is still failing."""
     fact = OUTAGES.get(nflog, standalone_key(OUTAGES.name, *key[1:]))
     if fact and fact.needs_renewal(now_ns) and (outage := logged_outage(nflog, key)):
         write_outage(nflog, key, outage)
@@ -137,7 +137,7 @@ def clock_since_ns(nflog: NotificationLog, key: Key, failing_ns: int) -> int:
 
 
 def has_ended_since(nflog: NotificationLog, key: Key, began_ns: int, now_ns: int) -> bool:
-    """Whether an outage has ended after an attempt began, whose failure is then no news."""
+    """Whether an outage has ended after an attempt began, whose failure is then outdated."""
     fact = OUTAGES.get(nflog, standalone_key(OUTAGES.name, *key[1:]))
     if fact is None or not (fact.value.is_over or fact.value.set_aside is SetAside.CUT_OFF):
         return False
@@ -147,7 +147,7 @@ def has_ended_since(nflog: NotificationLog, key: Key, began_ns: int, now_ns: int
 def end_outage(nflog: NotificationLog, key: Key) -> None:
     """Note that an integration has accepted a message, or is gone."""
     if (outage := logged_outage(nflog, key)) is not None:
-        error = "" if outage.is_throttled else outage.error  # The throttled message only waits on.
+        error = "" if outage.is_throttled else outage.error  # A throttled notification stays queued.
         ended = LoggedOutage(outage.since_ns, 0, False, error, group_key=outage.group_key, is_over=True)
         write_outage(nflog, key, ended)
 
@@ -165,7 +165,7 @@ def error_before_end(nflog: NotificationLog, key: Key, after_ns: int) -> str:
 
 
 def end_outage_by_entry(nflog: NotificationLog, entry: EntryFields) -> None:
-    """End an outage if a peer's entry shows a later success. Alertmanager does not end it."""
+    """End an outage if a peer's entry shows a later success. Alertmanager ends no outages."""
     outage = logged_outage(nflog, entry[:4])
     # Without send_resolved, the end of a group is logged although nothing is sent. So may a muted group be.
     if (
@@ -212,19 +212,19 @@ def has_failed(nflog: NotificationLog, key: Key) -> bool:
 
 
 def last_failure_ns(nflog: NotificationLog, key: Key) -> int | None:
-    """When a group's last failure began, even if its alerts have ended since."""
+    """When a group's last failure began, even if its alerts are resolved by now."""
     fact = FAILURES.get(nflog, key)
     return fact.value.since_ns if fact else None
 
 
 def failed_alerts(nflog: NotificationLog, key: Key) -> tuple[int, ...]:
-    """The hashes of the alerts with which a group's failure began; none once it is over."""
+    """The hashes of the alerts with which a group's failure began; none once the failure is over."""
     failure = _undelivered(nflog, key)
     return failure.alerts if failure and not failure.is_over else ()
 
 
 def undelivered_alerts(nflog: NotificationLog, key: Key) -> tuple[int, ...]:
-    """The alerts of a group's last failure, even if they have ended or were muted since; none after a success."""
+    """The alerts of a group's last failure, even if they are resolved or muted by now; none after a success."""
     failure = _undelivered(nflog, key)
     return failure.alerts if failure else ()
 

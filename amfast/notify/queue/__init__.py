@@ -195,7 +195,7 @@ An attempt waits for its answer until the receiver's ``timeout``. Without one, i
 Until then it delays the messages of other groups only by the limits here and above.
 
 **Some services accept only a few concurrent requests** (``Pace.at_once``), and reject the others. An attempt stops
-counting among those after ``HUNG_US`` = 10 s without an answer, or a few that hang would hold up all messages.
+counting among those after ``HANG_US`` = 10 s without an answer, or a few that hang would hold up all messages.
 ``test_receivers_share_the_connections_that_a_server_allows``
 ``test_requests_that_hang_do_not_hold_up_the_others_until_they_time_out``
 

@@ -182,7 +182,7 @@ class DestinationQueue:
 
     def hangs_from_us(self) -> int:
         """The time from which this node's attempts count as hanging, unless an answer comes; 0 if none is awaited."""
-        return self._unanswered_since_us + limits.HUNG_US if self._unanswered_since_us else 0
+        return self._unanswered_since_us + limits.HANG_US if self._unanswered_since_us else 0
 
     def arrivals_for_peers(self, *, is_hanging: bool) -> list[int]:
         """The arrival times of this node's messages, which its peers have to count against the rates.
@@ -193,7 +193,7 @@ class DestinationQueue:
         own_us = self.period.own_us
         if is_hanging:
             return own_us[: bisect_right(own_us, self._unanswered_since_us)]
-        since_us = self._clock.monotonic_us() - limits.HUNG_US
+        since_us = self._clock.monotonic_us() - limits.HANG_US
         return sorted(own_us + [spent_us for spent_us in self.period.unanswered_us if spent_us > since_us])
 
     def rates(self, pace: Pace) -> tuple[Rate, ...]:
@@ -463,9 +463,9 @@ class DestinationQueue:
         if in_flight >= IN_FLIGHT_MIN and self._has_too_many_connections():
             capacity_us = in_flight_us[-1] + limits.ANSWER_WAIT_US
         if 0 < pace.at_once <= in_flight:
-            capacity_us = max(capacity_us, in_flight_us[-pace.at_once] + limits.HUNG_US)
+            capacity_us = max(capacity_us, in_flight_us[-pace.at_once] + limits.HANG_US)
         if 1 <= self._tolerated_concurrency < in_flight + 1:
-            capacity_us = max(capacity_us, in_flight_us[-int(self._tolerated_concurrency)] + limits.HUNG_US)
+            capacity_us = max(capacity_us, in_flight_us[-int(self._tolerated_concurrency)] + limits.HANG_US)
         if pace.is_announced and not self.worked_us and in_flight >= limits.UNTIL_ANNOUNCED:
             capacity_us = max(capacity_us, in_flight_us[-limits.UNTIL_ANNOUNCED] + limits.ANSWER_WAIT_US)
         if self.outage.failures and self.rates(pace):
@@ -585,7 +585,7 @@ class DestinationQueue:
         if ticket is self._pause_probe:
             self.paused_until_us = min(self.paused_until_us, now_us)
             self._pause_probe = None
-        if self.hanging_peers and now_us - ticket.began_us < limits.HUNG_US:
+        if self.hanging_peers and now_us - ticket.began_us < limits.HANG_US:
             self.hanging_peers.clear()
         if ticket.claim.is_throttled_retry:
             self._next_throttled_retry_us = 0

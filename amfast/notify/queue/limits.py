@@ -51,7 +51,7 @@ THROTTLED_SPACING_KEPT: Final = 0.9
 
 # Attempts in flight, and outages
 
-HUNG_US: Final = 10_000_000
+HANG_US: Final = 10_000_000
 """An attempt hangs after this long without an answer, and then stops counting against the concurrency limits.
 
 Otherwise a few hanging attempts would block all messages until they time out.

@@ -1,7 +1,10 @@
 """Judges from failed attempts whether a destination is down, and which messages the outage has held up.
 
-This matters for an alert that ends before it was sent. If the service was down for its whole wait,
-``decision/rules.py`` may drop the alert. So in doubt the service counts as up, and people hear of the alert.
+This matters for an alert that is resolved before it was sent. If the service was down for its whole wait,
+``decision/rules.py`` may drop the alert. So in doubt the service counts as up, and people are notified.
+
+Several integrations can share a destination, so this state is apart from their health records (``notify/health``).
+A record refers to the ``Outage`` in which an attempt failed, to learn whether the error is still current.
 """
 
 from typing import Final
@@ -15,7 +18,7 @@ OUTAGE_DETECTION_US: Final = 2_000_000
 """An outage is expected to show, by a failed attempt, within this time after a message was queued.
 
 If the first failed attempt began later than that, the message was waiting for the queue's limits, and the outage is not
-blamed for its delay. Raising the time blames outages for more delays, so more alerts that have ended are given up.
+blamed for its delay. Raising the time blames outages for more delays, so more resolved alerts are given up.
 """
 _FAILURE_VALID_US: Final = 100_000_000
 """At a destination with a rate, a failed attempt is evidence of an outage for this long. No back-off is that long.
@@ -28,10 +31,10 @@ _UNKNOWN_ERROR: Final = NotifyError("the service was down", retry=True)
 
 
 class Outage(Struct):
-    """The attempts that have failed since a destination last took a message. Times are monotonic."""
+    """The attempts that have failed since a destination last accepted a message. Times are monotonic."""
 
     taken_us: int = 0
-    """When the destination last took a message, from any node."""
+    """When the destination last accepted a message, from any node."""
     failures: int = 0
     throttled_attempts: int = 0
     """How many attempts the service has throttled. These are not counted in ``failures``."""
@@ -43,14 +46,14 @@ class Outage(Struct):
     last_began_us: int = 0
     last_ended_us: int = 0
     is_of_several: bool = False
-    """Whether more than one message has failed, with an error that a retry may mend."""
+    """Whether more than one message has failed, with an error that a retry may fix."""
     throttled_since_us: int = 0
     """Since when the service has throttled every attempt; 0 if the last attempt failed in another way."""
     is_over: bool = False
-    """Whether the destination has taken a message again. The queue then has a new ``Outage``."""
+    """Whether the destination has accepted a message again. The queue then has a new ``Outage``."""
 
     def on_failed(self, error: NotifyError, ticket: Ticket, now_us: int) -> None:
-        """Take in the error of an attempt that has failed or was throttled."""
+        """Record the error of an attempt that has failed or was throttled."""
         if error.is_too_many:
             self.throttled_attempts += 1
             self.throttled_since_us = self.throttled_since_us or now_us
@@ -68,9 +71,9 @@ class Outage(Struct):
         self.throttled_since_us = 0
 
     def is_failure(self, now_us: int) -> bool:
-        """Whether the destination is failing. Throttling alone makes it so only after a while."""
-        has_taken_nothing = 0 < self.throttled_since_us < now_us - THROTTLED_MAX_US
-        return not self.is_over and (self.failures > 0 or has_taken_nothing)
+        """Whether the destination is down. Throttling alone counts only after ``THROTTLED_MAX_US``."""
+        has_accepted_nothing = 0 < self.throttled_since_us < now_us - THROTTLED_MAX_US
+        return not self.is_over and (self.failures > 0 or has_accepted_nothing)
 
     def spans(self, ticket: Ticket) -> bool:
         """Whether this outage covers the whole wait of a ticket's message.

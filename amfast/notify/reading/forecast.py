@@ -172,7 +172,7 @@ class Forecast:
 
     def _in_flight(self) -> Alerts | None:
         """The alerts of the present flush, if an integration is attempting to deliver them or will retry."""
-        in_flight = (delivery.attempts.alerts_in_flight(self._group.key) for delivery in self._deliveries)
+        in_flight = (delivery.health.alerts_in_flight(self._group.key) for delivery in self._deliveries)
         return next((alerts for alerts in in_flight if alerts is not None), None)
 
     def _due_ns(self) -> int | None:

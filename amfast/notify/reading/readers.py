@@ -1,4 +1,4 @@
-"""Reads a receiver's pipeline for one request: what its integrations have got of a group, and what waits or fails."""
+"""Reads a receiver's pipeline for one request: what its integrations were notified of, and what is queued or fails."""
 
 from collections.abc import Generator, Iterable, Mapping
 from functools import cached_property
@@ -11,20 +11,22 @@ from amfast.dispatch.flush import FlushPipeline
 from amfast.dispatch.group import Group
 from amfast.dispatch.snapshots import take_snapshot
 from amfast.notify.escalation.group import Escalation, EscalationGroup, escalation_of
-from amfast.notify.health.attempts import HANG_US
-from amfast.notify.health.failing import Failing
+from amfast.notify.health.attempt import NO_ANSWER
 from amfast.notify.health.failure_log import (
+    LoggedOutage,
     clock_since_ns,
     error_before_end,
     failing_since_ns,
     logged_outage,
     outage_changes,
 )
+from amfast.notify.health.health import Failing
 from amfast.notify.log.last_notified_log import notified_before_mute
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import COLLISION_NS
 from amfast.notify.log.writer import writer_of
 from amfast.notify.pipeline import Pipeline
+from amfast.notify.queue.limits import HANG_US
 from amfast.notify.reading.health import SeenAttempt, seen_attempt
 from amfast.notify.reading.receipts import Receipt, of_present_episodes, receipts_of, with_expired
 from amfast.notify.sending.delivery import Delivery
@@ -40,9 +42,9 @@ class MessageProgress(NamedTuple):
     undelivered: frozenset[int]
     """The alerts whose first notification has had to wait, and is not sent yet."""
     is_refused: bool
-    """Whether it waits in line because its destination has failed for everybody lately."""
+    """Whether the message is queued because its destination has lately failed for all groups."""
     is_paced: bool
-    """Whether it waits for a rate or a pause, or was only throttled."""
+    """Whether the message waits for a rate or a pause, or was only throttled."""
     paused_until_ns: int | None
 
 
@@ -58,8 +60,9 @@ class IntegrationReader:
     def __init__(self, delivery: Delivery, owner: str, receiver: str) -> None:
         self._delivery = delivery
         self._owner = owner
+        self._health = health = delivery.health
         self._nflog, self._clock = delivery.context.nflog, delivery.context.clock
-        integration, attempts = delivery.integration, delivery.attempts
+        integration = delivery.integration
         self.receiver = receiver
         self.kind, self.index = integration.kind, integration.index
         self.name = f"{self.kind}[{self.index}]"
@@ -67,14 +70,14 @@ class IntegrationReader:
         self.only_changes = delivery.role.only_changes
         self.resolves_while_muted = delivery.role.resolves_while_muted
         self.started_ns = delivery.context.started_ns
-        self.changed_ns = attempts.changed_ns
-        self.failed_ns = attempts.failed_ns
-        self.unanswered_ns = attempts.unanswered_ns
+        self.changed_ns = health.changed_ns
+        self.failed_ns = health.failed_ns
+        self.unanswered_ns = health.unanswered_ns
 
     def _key(self, group_key: str) -> Key:
         return self._delivery.key_of(group_key, self._owner)
 
-    # What it has got
+    # What the integration was notified of
 
     def receipts(self, group_key: str, hashes: Iterable[int]) -> list[Receipt]:
         """See :func:`receipts_of`."""
@@ -91,16 +94,16 @@ class IntegrationReader:
         return of_present_episodes(self._delivery, receipt, began_ns, starts_ns)
 
     def named_ns(self, group_key: str, alert_hash: int) -> int:
-        """When a notice has last named an alert as over; 0 if the log knows of none."""
+        """When a notice has last listed an alert as resolved; 0 if the log knows of none."""
         return self._nflog.record_of(self._key(group_key)).named_ns.get(alert_hash, 0)
 
     def has_any(self, group_key: str, *, or_resolved: bool = False) -> bool:
-        """Whether its last message of a group had a firing alert."""
+        """Whether the integration's last message of a group had a firing alert."""
         record = self._nflog.record_of(self._key(group_key))
         return bool(record.firing or (or_resolved and record.resolved))
 
     def notified_as_firing(self, group_key: str) -> HashTable:
-        """The alerts of a group of which its last word is that they fire."""
+        """The alerts of a group that the integration last got as firing."""
         record = self._nflog.record_of(key := self._key(group_key))
         expired = (
             () if record.entry else notified_before_mute(self._nflog, key, self._clock.now_ns()).values()
@@ -115,34 +118,35 @@ class IntegrationReader:
         return self._nflog.record_of(self._key(group_key)).at_ns
 
     def nothing_since_ns(self, group_key: str, repeat_interval_ns: int, loaded_ns: int) -> int:
-        """Since when it has surely got nothing of a group. The configuration is in force from ``loaded_ns``."""
+        """Since when the integration has surely got nothing of a group. The configuration dates from ``loaded_ns``."""
         if logged_ns := self.logged_ns(group_key):
             return logged_ns
         # An entry may have been written under another key before a reload, or have expired after the repeat interval.
         since_ns = max(loaded_ns, self._clock.now_ns() - repeat_interval_ns)
-        outage = logged_outage(self._nflog, self._key(group_key))
-        return since_ns if outage is None else min(since_ns, outage.since_ns)
+        return since_ns if self._outage is None else min(since_ns, self._outage.since_ns)
 
     def undelivered(self, group_key: str) -> frozenset[int]:
         """The alerts whose first notification has had to wait, and is not sent yet."""
         return self._nflog.record_of(self._key(group_key)).undelivered
 
-    # What waits or fails
+    # What is queued or fails
 
     @cached_property
     def failure(self) -> tuple[int, str] | None:
-        """Since when it is failing at any node and for any group, and with which error."""
+        """Since when the integration is failing at any node and for any group, and with which error."""
         return self._failing and (self._failing.since_ns, self._failing.error)
 
     @cached_property
     def _failing(self) -> Failing | None:
-        return self._delivery.failing(self.receiver)
+        return self._health.failing()
+
+    @cached_property
+    def _outage(self) -> LoggedOutage | None:
+        return logged_outage(self._nflog, self._key(""))
 
     @property
     def is_throttled(self) -> bool:
-        """Whether the service keeps a message of any node waiting, which need not be a failure."""
-        outage = logged_outage(self._nflog, self._key(""))
-        return self._delivery.attempts.is_throttled or (outage is not None and outage.is_throttled)
+        return self._health.is_throttled
 
     def progress(self, group_key: str) -> MessageProgress:
         key = self._key(group_key)
@@ -150,12 +154,12 @@ class IntegrationReader:
         outgoing = outgoing_of(self._delivery, key)
         queue = outgoing.queue if outgoing is not None and outgoing.awaits_permit else None
         paused_us = 0 if queue is None else queue.paused_until_us - now_us
-        attempt = self._delivery.attempts.of(group_key)
-        seen = seen_attempt(attempt, now_ns, now_us) if attempt and not attempt.is_abandoned(now_us) else None
+        attempt = self._health.attempt_of(group_key)
+        seen = seen_attempt(attempt, self._clock) if attempt and not attempt.is_abandoned(now_us) else None
         entry = self._nflog.peek(key)
         if seen and entry and seen.began_at_ns < writer_of(entry).at_ns <= now_ns + COLLISION_NS:
             seen = None  # Another node has delivered what fails or hangs here.
-        is_throttled = bool(seen and attempt and attempt.is_queued(now_us))
+        is_throttled = seen is not None and seen.is_throttled
         return MessageProgress(
             is_on_its_way=outgoing is not None or attempt is not None,
             attempt=None if is_throttled else seen,
@@ -182,19 +186,20 @@ class IntegrationReader:
         flushed_ago_ns = (now_us - group.flushed_us) * 1000
         if entry is not None and self._nflog.age_ns(key, entry, self._clock.now_ns()) <= flushed_ago_ns:
             return ""  # This node or a peer has delivered it since the flush began.
-        attempt = delivery.attempts.of(group.key)
+        attempt = self._health.attempt_of(group.key)
         if attempt is not None and attempt.began_us is not None:
             has_hung = group.has_failed and not attempt.is_queued(now_us)
-            return attempt.trouble(now_us) or ("no answer" if has_hung else "")
+            return attempt.why_overdue(now_us) or (NO_ANSWER if has_hung else "")
         outgoing, waiting = outgoing_of(delivery, key), delivery.context.outbox.places.get(key)
         is_held = outgoing and outgoing.awaits_permit and waiting and now_us - waiting.since_us >= HANG_US
-        # An integration remembers only a few failing groups, so the error of another one has to do.
-        if (group.has_failed or is_held) and (latest := delivery.attempts.overdue(now_us)):
-            return latest.trouble(now_us)
+        # A health record keeps only a few failed groups, so the error of another group has to do.
+        if (group.has_failed or is_held) and (overdue := self._health.overdue(now_us)):
+            _, latest = overdue[0]
+            return latest.why_overdue(now_us)
         return "it waits in line" if is_held else ""
 
     def error(self, group: Group) -> str:
-        """The error with which it is failing, or else the one that a peer has got for a group's present flush.
+        """The error with which the integration is failing, or else a peer's error for a group's present flush.
 
         A rate limit is no error, whichever node the service has throttled.
         """
@@ -202,7 +207,10 @@ class IntegrationReader:
             return ""
         if self.failure is not None:
             _, error = self.failure
-            is_own = self._outage is not None and self._outage[1:] == (group.key, error)
+            is_own = self._outage is not None and (self._outage.group_key, self._outage.error) == (
+                group.key,
+                error,
+            )
             return error if is_own else f"it has failed for another group: {error}"
         if group.flushed_us is None:
             return ""
@@ -212,18 +220,17 @@ class IntegrationReader:
         return error_before_end(self._nflog, self._key(group.key), earliest_ns)
 
     def began_to_fail_with(self, group_key: str) -> bool:
-        """Whether its outage began with this group, and after the group's last message."""
-        since_ns, failed_key, _ = self._outage or (0, "", "")
-        return failed_key == group_key and since_ns > self.logged_ns(group_key)
-
-    @cached_property
-    def _outage(self) -> tuple[int, str, str] | None:
-        outage = logged_outage(self._nflog, self._key(""))
-        return (outage.since_ns, outage.group_key, outage.error) if outage else None
+        """Whether the integration's outage began with this group, and after the group's last message."""
+        outage = self._outage
+        return (
+            outage is not None
+            and outage.group_key == group_key
+            and outage.since_ns > self.logged_ns(group_key)
+        )
 
 
 class ReceiverReader:
-    """A receiver of the configuration in force. ``fallback`` is the name of its fallback, if it has one."""
+    """A receiver of the active configuration. ``fallback`` is the name of its fallback, if it has one."""
 
     def __init__(self, pipeline: FlushPipeline, name: str) -> None:
         self.name = name
@@ -235,7 +242,7 @@ class ReceiverReader:
         if not isinstance(pipeline, Pipeline):
             return
         self.pipeline = pipeline
-        """This is only for the dry runs of this folder."""
+        """This is only for the dry runs of this package."""
         self.integrations = [IntegrationReader(delivery, name, name) for delivery in pipeline.deliveries]
         if (fallback := pipeline.fallback) is not None:
             self.fallback, self.fallback_after_ns = fallback.settings.receiver, fallback.settings.after_ns
@@ -259,7 +266,7 @@ class ReceiverReader:
         return isinstance(group, EscalationGroup) and bool(group.primaries.hours.alternates)
 
     def is_fallback_in_use(self, group_key: str) -> bool:
-        """Whether the fallback is in charge of a group, or is still owed a message of it."""
+        """Whether the fallback is in charge of a group, or has undelivered alerts of the group."""
         fallback = self.pipeline.fallback
         return (fallback is not None and fallback.is_in_charge(group_key)) or any(
             fallback.has_any(group_key) or fallback.progress(group_key).undelivered
@@ -267,7 +274,7 @@ class ReceiverReader:
         )
 
     def fallback_times_ns(self, group_key: str, flush_ns: int | None) -> tuple[int | None, int | None]:
-        """Since when a group fails, and when its fallback is due. ``flush_ns`` is when it would get further alerts."""
+        """Since when a group fails, and when its fallback is due. ``flush_ns`` is when the next flush adds alerts."""
         context, fallback = self.pipeline.context, self.pipeline.fallback
         keys = [delivery.key_of(group_key, self.name) for delivery in self.pipeline.deliveries]
         clocks_ns = [
@@ -311,8 +318,8 @@ def deliveries_state(dispatcher: Dispatcher) -> tuple[int, int, int]:
         if pipeline.fallback:
             logged += sum(nflog.changes_of(delivery.logged_as) for delivery in pipeline.fallback.deliveries)
         for delivery in pipeline.deliveries:
-            failed += delivery.attempts.failing_count
-            if delivery.failing(receiver):
+            failed += delivery.health.failed_groups
+            if delivery.health.failing():
                 # In an outage that the log has already, a further group is undelivered as soon as it is flushed.
                 flushing = dispatcher.flushes_in_progress()
     return failed, logged, flushing

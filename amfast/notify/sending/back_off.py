@@ -1,4 +1,4 @@
-"""Says how long a message waits after a failed attempt, before it lines up again."""
+"""Says how long a message waits after a failed attempt, before it is queued again."""
 
 from random import Random
 from typing import Final
@@ -62,7 +62,7 @@ class BackOff(Struct, eq=False):
     """The delay before a notification's next attempt. As in Alertmanager, each flush starts with a new one."""
 
     not_before_us: int = 0
-    """The end of the back-off or of a new peer wait. The message's next ticket does not stand in line before then."""
+    """The end of the back-off or of a new peer wait. The message's next ticket is not eligible before then."""
     throttled_after_pause: int = 0
     """How many 429s the message has got since it was first throttled right after a pause, including that one.
 

@@ -6,6 +6,7 @@ A delivery is built from the configuration, and serves all groups. What belongs 
 import logging
 from collections.abc import Awaitable, Iterable
 from copy import replace
+from functools import partial
 from typing import NamedTuple
 
 from amfast.config.extra import ReceiverExtra
@@ -23,12 +24,10 @@ from amfast.notify.decision.fast_path import predict
 from amfast.notify.decision.muted_alerts import muted_to_remove
 from amfast.notify.decision.rules import Decision, Outcome, after_flush, after_wait, decide, settle
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.health.attempts import Attempts
 from amfast.notify.health.failed_addresses import FailedAddresses
-from amfast.notify.health.failing import Failing, failing, note_abandoned
+from amfast.notify.health.health import Health
 from amfast.notify.health.losses import report_loss
 from amfast.notify.log.destination_details import destination_details
-from amfast.notify.log.fallback_names import notified_and_owner
 from amfast.notify.log.last_notified_log import keep_last_notified
 from amfast.notify.log.log_keys import Key, log_key
 from amfast.notify.log.nflog import COLLISION_NS
@@ -39,16 +38,13 @@ from amfast.notify.unannounced import record_named
 
 
 class DeliveryTarget(NamedTuple):
-    """An integration, with its settings and the state that it keeps over reloads.
-
-    A :class:`Delivery` is made from it.
-    """
+    """The input for a :class:`Delivery`: an integration, its settings, and the state that outlives reloads."""
 
     integration: Integration
-    attempts: Attempts | None = None
-    """The outcomes of the integration's attempts so far, which outlive a reload."""
+    health: Health | None = None
+    """A dry run, whose attempts never fail, may leave the record out."""
     destination: DestinationOf | None = None
-    """Where the integration's messages wait for permits. With None, it gets a queue of its own, without any rate."""
+    """Where the integration's messages wait for permits. With None, they get their own queue, without a rate."""
     logged_as: str = ""
     """For a fallback's integration, the receiver's name in the notification log, such as ``sms (fallback of pager)``.
     """
@@ -82,7 +78,6 @@ class Delivery:
         self.integration = integration = target.integration
         self.context = context
         self.logged_as = target.logged_as
-        self._fallback_receiver = notified_and_owner(target.logged_as)[0]
         self.role = IntegrationRole(
             integration.kind,
             integration.send_resolved,
@@ -92,7 +87,12 @@ class Delivery:
             target.storm_notices and block_of(integration.kind).is_chat,
             target.resolve_while_muted and integration.send_resolved,
         )
-        self.attempts = target.attempts or Attempts()
+        self.health = target.health or Health(
+            context.nflog,
+            context.clock,
+            ("", integration.kind, integration.index),
+            block_of(integration.kind)(),
+        )
         self.destination = target.destination or Destination(self.role.kind, b"%d" % id(self))
         self.failed_addresses = target.failed_addresses
         self.announcing_channel = target.announcing_channel
@@ -114,12 +114,13 @@ class Delivery:
     def record(self, flush: Flush) -> Record:
         return self.context.nflog.record_of(self.key(flush))
 
-    def failing(self, receiver: str) -> Failing | None:
-        """How the integration, which belongs to ``receiver``, is failing; None if it is not."""
-        context, destination = self.context, self.destination
-        name = receiver, self.integration.kind, self.integration.index
-        taken_us = context.outbox.queues.taken_us(destination) if isinstance(destination, Destination) else 0
-        return failing(context.nflog, name, self.attempts, context.clock, taken_us)
+    def activate(self) -> None:
+        """Point the health record, which outlives reloads, at this configuration's destination and addresses."""
+        health, destination, queues = self.health, self.destination, self.context.outbox.queues
+        health.failed_addresses = self.failed_addresses
+        health.accepted_us = (
+            partial(queues.taken_us, destination) if isinstance(destination, Destination) else int
+        )
 
     # The decision
 
@@ -142,7 +143,7 @@ class Delivery:
             case,
             waiting_since_ns=now_ns - (context.clock.monotonic_us() - place.since_us) * 1000,
             down_error=place.down_error,
-            expired_ns=self.attempts.failed_ns - int(retried_s * NS),
+            expired_ns=self.health.failed_ns - int(retried_s * NS),
         )
 
     def begin(self, view: View) -> Due | None:
@@ -177,9 +178,8 @@ class Delivery:
             and nflog.is_of_peer(entry)
             and key not in nflog.undelivered_keys
         ):
-            view.retained |= resolved.intersection(
-                entry.firing
-            )  # The peer may die before it sends these resolutions.
+            # The peer may die before it sends these resolutions.
+            view.retained |= resolved.intersection(entry.firing)
             return True
         return False
 
@@ -190,9 +190,7 @@ class Delivery:
         """
         context = self.context
         if view.alerts:
-            context.nflog.query(
-                self.key(view.flush)
-            )  # This feeds Alertmanager's metrics of the log's queries.
+            context.nflog.query(self.key(view.flush))  # This feeds Alertmanager's query metrics.
         case = self.case(view)
         if stale_alerts is not None:
             case = replace(case, alerts=stale_alerts, is_outdated=True)
@@ -232,7 +230,7 @@ class Delivery:
         return due
 
     def note_wait(self, view: View, before: Alerts) -> None:
-        """Note in the log the new alerts that have ended during a wait, so that they are still sent."""
+        """Note in the log the new alerts that were resolved during a wait, so that they are still sent."""
         case = self.case(view)
         self.context.nflog.keep(case.key, after_wait(case, before), view.flush)
 
@@ -253,12 +251,9 @@ class Delivery:
             context.nflog.keep(key, after_flush(self.case(view)), flush)
 
     def _abandon(self, key: Key, flush: Flush) -> None:
-        """If the group's notification has failed, tell the health check that it is given up."""
-        if (failed := self.attempts.mark_done(flush.group_key)) is not None:
-            name = self._fallback_receiver or flush.receiver, key[2], key[3]
-            note_abandoned(
-                self.context.nflog, name, self.attempts, self.destination, key, failed, self.context.clock
-            )
+        """If the group's notification has failed, report to the health record that it is given up."""
+        if (failed := self.health.forget(flush.group_key)) is not None:
+            self.health.on_abandoned(key, failed, self.destination)
 
     def retained(self, flush: Flush) -> Hashes:
         """The alerts that the group must keep even if they are resolved, until the integration was notified of that."""
@@ -277,7 +272,7 @@ class Delivery:
     def write_log(self, due: Due) -> None:
         """Write the entry for a decision that has no alerts to send."""
         if due.key not in self.context.outbox.sending:
-            # The report needs the old entry, to see whether a peer has delivered what has failed here.
+            # The health record needs the old entry, to see whether a peer has delivered what has failed here.
             self._abandon(due.key, due.case.flush)
         now_us = self.context.clock.monotonic_us()
         self._write_log(due, build_notification(due, self.context.external_url), now_us, now_us)
@@ -354,7 +349,7 @@ class Delivery:
                 reason += ENDED_IN_QUEUE
             if notification.is_cut:
                 reason += CUT
-            attempt = self.attempts.of(flush.group_key)
+            attempt = self.health.attempt_of(flush.group_key)
             attempts = 1 if attempt is None else attempt.number
             details = recording.annotations_sent(notification.alerts)
             if (duplicates := self.context.counts.duplicates) is not None and duplicates.is_clustered:
@@ -381,6 +376,6 @@ class Delivery:
 
 
 def last_firing_ns(deliveries: Iterable[Delivery], group_key: str, receiver: str) -> int:
-    """The wall time at which one of some integrations has last got a firing alert of a group; 0 if none has."""
+    """The wall time at which one of some integrations was last notified of a group's firing alert; else 0."""
     entries = (each.context.nflog.peek(each.key_of(group_key, receiver)) for each in deliveries)
     return max((entry.timestamp_ns for entry in entries if entry is not None and entry.firing), default=0)

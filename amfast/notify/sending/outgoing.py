@@ -18,9 +18,10 @@ from amfast.model.pace import UNPACED, Destination
 from amfast.notify.decision.case import Due
 from amfast.notify.decision.rules import Outcome
 from amfast.notify.decision.terms import episodes_ns
+from amfast.notify.health.attempt import NO_ANSWER
 from amfast.notify.health.attempt_report import BACKLOG_US, AttemptReport
-from amfast.notify.health.attempts import HANG_US
 from amfast.notify.queue.destination_queue import DestinationQueue
+from amfast.notify.queue.limits import HANG_US
 from amfast.notify.queue.outage import Outage
 from amfast.notify.queue.tickets import Ticket
 from amfast.notify.queue.urgency import RESERVES_OF_REPEATS, has_new_firing, ranking
@@ -46,17 +47,17 @@ The bodies of thousands of waiting messages would fill the memory. A higher valu
 return fewer retries have to render their templates again.
 """
 _AUTH_FAILURES: Final = 3
-"""From this attempt on, an error about the credentials counts as a refusal for good, so the fallback is due at once.
+"""From this attempt on, an error about the credentials counts as a permanent rejection, so the fallback is due at once.
 
 An earlier attempt may have read a secret's file while that was being replaced, which must not page the fallback. With a
 higher value, the fallback of a receiver with wrong credentials is paged later.
 """
 _LONG_BACKLOG_US: Final = 600_000_000
-"""A new alert that has waited this long for its turn is a problem, although its service takes other messages."""
+"""A new alert that has been queued this long is a problem, although its service accepts other messages."""
 REQUEUE_US: Final = 400_000
-"""After a reload or a restart all waiting messages line up again, which by itself may delay each for this long.
+"""After a reload or a restart all waiting messages are queued again, which by itself may delay each for this long.
 
-A shorter wait in line causes no backlog warning and no fallback, as the message may be about to leave. A higher value
+A shorter wait causes no backlog warning and no fallback, as the message may be about to leave. A higher value
 delays the warning and the fallback for a message that is really stuck.
 """
 
@@ -130,9 +131,7 @@ class Outgoing:
         """
         self.has_permit = False
         """Whether the ticket holds a permit that no attempt has used yet."""
-        self.report = AttemptReport(
-            delivery.integration, delivery.attempts, delivery.failed_addresses, context, due
-        )
+        self.report = AttemptReport(delivery.integration, delivery.health, context, due)
         self.began_us = self._refreshed_us = context.clock.monotonic_us()
         self.needs_refresh = False
         self.error: NotifyError | None = None
@@ -144,7 +143,7 @@ class Outgoing:
         self._place: Place | None = None
         """The outbox drops a place as soon as a peer delivers, so the notification keeps its own reference."""
         self._keeps_place = False
-        """Whether it was woken only to refresh its alerts, and so queues again without a new peer wait."""
+        """Whether the notification was woken only for a refresh, and so is queued again without a new peer wait."""
         self._partial_mail: PartialMail | None = None
         self._watcher: StormWatcher | None = None
         context.outbox.add(due.case.key, self)
@@ -199,7 +198,7 @@ class Outgoing:
     def take_permit(self) -> None:
         """Take a permit for the first attempt without queueing, if one is free.
 
-        A notification that has a place, or alerts that ended unnotified, has to be ranked against the others instead.
+        A notification with a place, or with alerts that were resolved unnotified, has to be ranked instead.
         """
         case = self.due.case
         if not (case.missed or case.key in self._context.outbox.places):
@@ -213,7 +212,7 @@ class Outgoing:
     def check_permit(self, rank: int) -> None:
         """After a refresh, return a permit that the notification may no longer use.
 
-        That is so if it has become less urgent, needs another destination, or a storm notice is about to replace it.
+        Its rank or its destination may have changed, or a storm notice may be about to replace it.
         """
         is_replaced = self._watcher is not None and self._watcher.replaces(self)
         if rank > self.ticket.claim.rank or is_replaced or self._next_destination() != self._destination:
@@ -255,7 +254,7 @@ class Outgoing:
         return True
 
     def _reader(self) -> bytes:
-        """Who takes turns with others behind a rate or a pause: the channel of a chat, or else the receiver."""
+        """The unit of the round robin behind a rate or a pause: the channel of a chat, or else the receiver."""
         # A template may choose another channel than at the last wait, if the message's alerts have changed.
         channel = self._delivery.channel
         channel = channel if isinstance(channel, bytes) else channel(self.notification)
@@ -311,7 +310,7 @@ class Outgoing:
     def _down_error(self, *, is_down: bool) -> NotifyError | None:
         """The value for ``Place.down_error``: the error that keeps the message from arriving, or None.
 
-        There is one if the destination ``is_down`` for this message, or if the mail server refuses some recipients.
+        There is one if the destination ``is_down`` for this message, or if the mail server rejects some recipients.
         """
         error = self.error
         if not (is_down or (error is not None and error.is_partial)):
@@ -331,7 +330,7 @@ class Outgoing:
     def _enter_watcher(self, channel: bytes) -> int:
         """Register the message with the watcher that sends its channel a notice if many messages wait.
 
-        Returns 0, or, if a notice is going to replace the message, the time until which it has to stay out of the line.
+        Returns 0, or, if a notice is going to replace the message, the time until which it stays out of the queue.
         An edit is not registered, because edits have a rate of their own and get no notice.
         """
         if not self.due.case.role.has_storm_notices or self._destination is not self._message_destination:
@@ -432,7 +431,7 @@ class Outgoing:
     def waited_us(self) -> int:
         """For the history, how long a delivered notification was queued or throttled; 0 if it has also failed."""
         report = self.report
-        has_error = report.is_failing and not report.attempt.throttled_in
+        has_error = report.has_failed and not report.attempt.throttled_in
         has_failed = self.ticket.claim.failures or has_error or report.attempt.may_have_arrived
         return 0 if has_failed or self.due.case.role.fallback_for else self._queued_for_us
 
@@ -456,10 +455,12 @@ class Outgoing:
         notification = self.notification
         if notification.announced_rate:
             queue.on_announced(notification.announced_rate)
-        is_taken_by_some = failure is not None and failure.is_partial and len(notification.done) > done_before
+        is_partly_accepted = (
+            failure is not None and failure.is_partial and len(notification.done) > done_before
+        )
         if notification.done:
             self._begin_partial_mail().note_reached(self.due, notification)
-        self._end_failed_permit(queue, failure, is_taken_by_some=is_taken_by_some)
+        self._end_failed_permit(queue, failure, is_partly_accepted=is_partly_accepted)
         is_own_error = failure is not None and (failure.is_partial or self.is_final(failure))
         # If the destination was down when the attempt began, the error is put down to that outage, even if another
         # attempt has succeeded since.
@@ -467,7 +468,7 @@ class Outgoing:
         self.report.record_failed_attempt(notification, failure, None if is_own_error else outage)
 
     def _end_failed_permit(
-        self, queue: DestinationQueue, failure: NotifyError | None, *, is_taken_by_some: bool
+        self, queue: DestinationQueue, failure: NotifyError | None, *, is_partly_accepted: bool
     ) -> None:
         """End the permit of an attempt that has failed or was cut off.
 
@@ -483,7 +484,7 @@ class Outgoing:
             is_unanswered = failure.is_unanswered
         is_counted = failure is None or (is_unanswered and queue.counts_unanswered(ticket))
         queue.end(ticket, is_counted=is_counted, is_unanswered=is_unanswered)
-        if is_taken_by_some:
+        if is_partly_accepted:
             queue.confirm(ticket)
         if self.has_peer_delivered():
             # The peer's delivery counts against the rate, so this node's attempt at the same message no longer does.
@@ -493,11 +494,11 @@ class Outgoing:
             place.queue, place.spent_us = queue, ticket.spent_us
 
     def _has_rate(self, queue: DestinationQueue) -> bool:
-        """Whether attempts at this destination count against a rate, so that the peers have to be told of them."""
+        """Whether attempts at this destination count against a rate, so that the peers have to learn of them."""
         return bool(self._destination.shared or queue.rates(self._destination.pace))
 
     def _fail(self, queue: DestinationQueue, error: NotifyError) -> Result:
-        """Tell the queue and the record of an attempt's error, and set the back-off for the retry."""
+        """Report an attempt's error to the queue and the record, and set the back-off for the retry."""
         ticket, report = self.ticket, self.report
         if error.is_partial:
             queue.on_working()
@@ -511,7 +512,7 @@ class Outgoing:
         if error.may_have_arrived:
             self.settle(Outcome.UNANSWERED)
         elif error.is_ambiguous and not block_of(self._delivery.integration.kind).is_mail:
-            # An HTTP service may answer 500 although it has taken the message. A mail server's error leaves no such
+            # An HTTP service may answer 500 although it has accepted the message. A mail server's error leaves no such
             # doubt.
             self.settle(Outcome.AMBIGUOUS)
         if not error.retry:
@@ -538,18 +539,16 @@ class Outgoing:
         return Result.RETRY
 
     def is_final(self, error: NotifyError) -> bool:
-        """Whether an error is a refusal for good, so that the fallback need not wait for the retries.
+        """Whether an error is a permanent rejection, so that the fallback need not wait for the retries.
 
-        Mail and Telegram retry even such errors, because somebody may mend the cause.
+        Mail and Telegram retry even such errors, because somebody may fix the cause.
         """
         if not error.retry or (error.after_s > 0 and error.reason not in ("rateLimited", "serverError")):
             return True
         return error.reason == "authError" and self.report.attempt.number >= _AUTH_FAILURES
 
     def note_if_hanging(self) -> None:
-        """If the present attempt hangs, record the integration's outage now, and not only when the attempt ends."""
-        if self.report.has_hung():
-            self.report.hanging(self.due)
+        self.report.note_if_hanging(self.due)
 
     @property
     def answer_due_us(self) -> int:
@@ -565,7 +564,7 @@ class Outgoing:
         now_us = self._context.clock.monotonic_us() + TIMER_RESOLUTION_US
         is_young = now_us < self.began_us + FLUSH_TIME_MIN_S * 1e6
         return (
-            is_young and self.error is not None and self.report.is_failing and not self.has_peer_delivered()
+            is_young and self.error is not None and self.report.has_failed and not self.has_peer_delivered()
         )
 
     def go_on(self, due: Due) -> None:
@@ -587,23 +586,22 @@ class Outgoing:
             return
         place = self._keep_place()
         self.settle(Outcome.LEFT_WITH_SOME)
-        if self.report.is_unanswered:
+        if self.report.attempt.is_unanswered:
             place.count_failure()
             self.settle(Outcome.UNANSWERED)
             # The attempt has hung because of an outage if it was made at once or during that outage.
             is_in_outage = (
                 not place.claim.queued_us or place.down_error is not None or place.claim.failures > 1
             )
-            has_failed = self.report.has_hung() or (self.error is not None and self.report.is_failing)
+            has_failed = self.report.hangs() or (self.error is not None and self.report.has_failed)
             if has_failed and is_in_outage and self.queue.worked_us < self.ticket.began_us:
-                place.down_error = NotifyError("no answer", retry=True, is_unanswered=True)
+                place.down_error = NotifyError(NO_ANSWER, retry=True, is_unanswered=True)
         elif self.error is not None and self.queue.is_down_for(self.ticket):
             place.down_error = self.error
 
     def expire(self) -> None:
         """End the attempts after :meth:`interrupt`. As in Alertmanager, a failing notification counts as failed now."""
         if self.has_peer_delivered():
-            self.note_if_hanging()
             self.report.overtaken(self.due)
         else:
             self.report.cut_off(self.due, self.error, is_dead=self.queue.is_dead)
@@ -628,7 +626,7 @@ class Outgoing:
     def is_only_queued(self) -> bool:
         """Whether the notification waits for a rate, a pause or a peer, while the service seems to work."""
         error, queue = self.error, self.queue
-        if error is None and (self.report.is_unanswered or self._place is None):
+        if error is None and (self.report.attempt.is_unanswered or self._place is None):
             return False
         if (place := self._context.outbox.places.get(self.due.key)) is not None and place.is_starved:
             return False
@@ -644,13 +642,13 @@ class Outgoing:
 
     @property
     def is_throttled_backlog(self) -> bool:
-        """Whether a throttled message has waited as long as a backlog, whatever it has to tell."""
+        """Whether a throttled message has waited as long as a backlog, whatever its alerts are."""
         queued_us = self.ticket.claim.queued_us
         return self.is_throttled and 0 < queued_us < self._context.clock.monotonic_us() - BACKLOG_US
 
     @property
     def is_backlog(self) -> bool:
-        """Whether the message has a new firing alert, and has waited for its turn although the service works."""
+        """Whether the message has a new firing alert, and has been queued for long although the service works."""
         claim, error = self.ticket.claim, self.error
         awaits_turn = self.awaits_permit or (error is not None and error.is_too_many)
         if not awaits_turn or self.queue.outage.failures or not has_new_firing(claim.rank):
@@ -660,7 +658,7 @@ class Outgoing:
 
     @property
     def is_long_backlog(self) -> bool:
-        """After a restart the wait is not known, and counts from the begin of the oldest new alert."""
+        """After a restart the wait is not known, and counts from the start of the oldest new alert."""
         if not self.is_backlog:
             return False
         clock = self._context.clock

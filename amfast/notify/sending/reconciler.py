@@ -167,7 +167,7 @@ class Reconciler:
         if self.state is State.QUEUED and outgoing is not None:
             outgoing.dequeue(is_for_flush=True)
             self._stop()
-        elif self.state is State.STAGGERED or (outgoing is not None and outgoing.report.has_hung()):
+        elif self.state is State.STAGGERED or (outgoing is not None and outgoing.report.hangs()):
             self._cut_off_at(0)
 
     def _cut_off_at(self, time_us: int) -> None:

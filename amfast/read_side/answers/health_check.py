@@ -31,7 +31,7 @@ from amfast.model.metric import Measured
 from amfast.model.stranded import Stranded
 from amfast.model.timestamp import NS
 from amfast.model.wire import Nothing
-from amfast.notify.reading.health import IntegrationHealth
+from amfast.notify.health.health import Health
 from amfast.read_side.answers.health_check_findings import conclude
 from amfast.read_side.answers.in_force import InForce
 from amfast.read_side.answers.member_clocks import MemberClocks
@@ -267,25 +267,26 @@ class HealthCheck:
             yield "--alerts.per-alertname-limit drops alerts, of which nobody is notified"
 
 
-def _doubts(integrations: Sequence[IntegrationHealth]) -> Iterator[str]:
+def _doubts(integrations: Sequence[Health]) -> Iterator[str]:
     for integration in integrations:
-        if integration.loss is not None:
-            group, error = integration.loss
+        if (loss := integration.loss()) is not None:
+            group, error = loss
             yield (
                 f"{integration} may have lost a notification in the last day: alerts of "
                 f"{group} ended, and a node gave up. The error was: {error}"
             )
     for integration in integrations:
-        for words, error in integration.unproven:
+        unproven = list(integration.unproven())
+        for words, error in () if unproven and integration.failing() else unproven:
             retest = f"amfast-tool receivers retest {integration.receiver}"
             yield f"{integration} {words}; {retest} tries it. The error was: {error}"
 
 
-def _failing(integrations: Sequence[IntegrationHealth], now_ns: int) -> Iterator[FailingIntegration]:
+def _failing(integrations: Sequence[Health], now_ns: int) -> Iterator[FailingIntegration]:
     for integration in integrations:
-        if integration.failure is not None:
-            since_ns, error, _ = integration.failure
-            name = f"{integration.config.kind}[{integration.position}]"
+        if (failing := integration.failing()) is not None:
+            since_ns, error = failing.since_ns, failing.error
+            name = f"{integration.config.kind}[{integration.index}]"
             for_ms = max(now_ns - since_ns, 0) // 1_000_000
             service = service_digest(integration.config)
             yield FailingIntegration(integration.receiver, name, error[:_ERROR_CHARS_MAX], for_ms, service)

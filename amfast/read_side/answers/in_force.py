@@ -1,13 +1,13 @@
 """What the answers need to know of the configuration in force."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Protocol
 
 from amfast.config.types import Config
 from amfast.dispatch.route import Route
 from amfast.model.health_check import FailedReload
 from amfast.model.stranded import Stranded
-from amfast.notify.reading.health import IntegrationHealth
+from amfast.notify.health.health import Health
 from amfast.notify.reading.health_watch import HealthWatch
 
 
@@ -34,7 +34,7 @@ class InForce(Protocol):
     @property
     def delay_left_us(self) -> int: ...
 
-    def health(self, receiver: str, /) -> Iterator[IntegrationHealth]: ...
+    def health(self, receiver: str, /) -> Sequence[Health]: ...
 
     def is_used(self, receiver: str, /) -> bool: ...
 

@@ -12,7 +12,8 @@ from amfast.matching.budget import Budget
 from amfast.model.derived import Derived
 from amfast.model.labels import Labels
 from amfast.model.timestamp import Time
-from amfast.notify.reading.health import IntegrationHealth
+from amfast.notify.health.health import Health
+from amfast.notify.reading.health import shown_attempt
 from amfast.notify.reading.peer_notifications import PeerNotifications
 from amfast.read_side.answers.in_force import InForce
 from amfast.sharing.sharing import Sharing
@@ -82,12 +83,13 @@ class StatusQueries:
     def _integrations_of(self, receiver: str) -> Sequence[IntegrationStatus]:
         return tuple(map(self._status, self._in_force.health(receiver)))
 
-    def _status(self, health: IntegrationHealth) -> IntegrationStatus:
+    def _status(self, health: Health) -> IntegrationStatus:
         """Show this node's attempt, unless the notification log has a later one by another node."""
-        status = IntegrationStatus(health.config.kind, health.position, health.config.send_resolved)
-        attempt = health.attempt
-        if health.failure is not None:
-            since_ns, error, node = health.failure
+        status = IntegrationStatus(health.config.kind, health.index, health.config.send_resolved)
+        failing = health.failing()
+        attempt = shown_attempt(health, failing)
+        if failing is not None:
+            since_ns, error, node = failing.since_ns, failing.error, failing.node
             status = replace(status, is_failing=True, failing_since_ns=since_ns)
             if attempt is None or not attempt.error:
                 # The attempt was one of another node, or of an earlier process.
@@ -105,9 +107,9 @@ class StatusQueries:
             attempted_at_ns=attempt.began_at_ns,
             took_ns=attempt.took_ns,
             error=attempt.error,
-            is_throttled=health.is_throttled,
+            is_throttled=attempt.is_throttled,
             next_at_ns=attempt.next_at_ns,
-            warning="" if health.failure or attempt.took_ns is None else health.flaw,
+            warning="" if failing or attempt.took_ns is None else health.flaw,
         )
 
     def routes(self, labels: Labels, budget: Budget | None) -> RouteStatus:

@@ -384,7 +384,7 @@ def test_receivers_that_no_route_uses_do_not_matter_wherever_they_are_listed(
     async def main(clock: VirtualClock) -> None:
         node = CoordinatedNode(clock)
         unused, used = (f"{{name: {one}, webhook_configs: [{{url: 'http://h/{one}'}}]}}" for one in "ur")
-        assert node.running.integrations("r") == ()
+        assert node.running.health("r") == ()
         counted: list[list[tuple[str, str]]] = []
         monkeypatch.setattr(node.counts, "show", lambda found: counted.append(list(found)))
         for receivers in ([unused, used], [used, unused], [unused.replace("u,", "v,"), used, unused]):
@@ -393,7 +393,7 @@ def test_receivers_that_no_route_uses_do_not_matter_wherever_they_are_listed(
             await clock.sleep(6)
             assert [url for url, _ in node.http.taken()] == ["http://h/r"]
             assert (node.value("receivers"), node.value("integrations")) == (1, 1)
-            assert [len(node.running.integrations(name)) for name in "ru"] == [1, 1], "the API lists both"
+            assert [len(node.running.health(name)) for name in "ru"] == [1, 1], "the API lists both"
             assert counted[-1] == [("webhook", "r")]
         await node.running.stop()
 

@@ -2,6 +2,7 @@
 
 from contextlib import closing
 from copy import replace
+from itertools import chain
 
 import pytest
 
@@ -9,20 +10,19 @@ from amfast.config.load import loads
 from amfast.model.pace import Destination
 from amfast.model.timestamp import NS
 from amfast.notify.health import failure_log
-from amfast.notify.health.attempts import Attempt, carried_over, note_changes
-from amfast.notify.health.failing import (
-    failing,
-    note_abandoned,
-    note_overdue,
-    outage_of,
-    untried_outage,
+from amfast.notify.health.attempt import Attempt
+from amfast.notify.health.failure_log import LoggedOutage, end_outage, logged_outage, outage_since_ns
+from amfast.notify.health.outage_changes import (
+    carried_over,
+    excuse_unreached,
+    follow_configuration,
+    follow_moves,
 )
-from amfast.notify.health.failure_log import end_outage, logged_outage, outage_since_ns
-from amfast.notify.health.outage_changes import excuse_unreached, follow_configuration, follow_moves
 from amfast.notify.log.log_keys import log_key
 from amfast.notify.queue.outage import Outage
 from amfast.runtime.slices import exhaust
-from tests.support.alerts import at
+from tests.support.alerts import alert, at
+from tests.support.flush_alerts import flushed_alerts
 from tests.support.notification_log import HOUR_NS, build
 from tests.support.states import marshalled
 from tests.support.virtual import VirtualClock, VirtualLoop
@@ -59,8 +59,8 @@ class OutageLog:
         self.reload(pager=HOOK)
 
     @property
-    def attempts(self):
-        return self.receivers["pager"][0][1]
+    def health(self):
+        return self.receivers["pager"][0]
 
     def tick(self):
         self.clock.now_s += 1
@@ -73,32 +73,38 @@ class OutageLog:
         earlier, self.receivers = self.receivers, {}
         for receiver in config.receivers:
             before = earlier.get(receiver.name, ())
-            integrations = self.receivers[receiver.name] = carried_over(receiver.integrations, before)
-            note_changes(integrations, before, now_ns)
-            follow_configuration(self.log, receiver.name, integrations, before)
-        exhaust(follow_moves(self.log, self.receivers, now_ns))
+            records = self.receivers[receiver.name] = carried_over(self.log, self.clock, receiver, before)
+            follow_configuration(self.log, records, before, now_ns)
+        exhaust(follow_moves(self.log, chain(*self.receivers.values()), now_ns))
 
     def attempt(self, **fields):
         """Make an attempt that fails."""
         self.tick()
         attempt = Attempt(**{"is_unreached": False, **fields})
-        self.attempts.begin(GROUP, attempt, self.clock.monotonic_us())
-        self.attempts.fail(GROUP, attempt, "broken", None)
+        self.health.begin(GROUP, attempt, self.clock.monotonic_us())
+        self.health.fail(GROUP, attempt, "broken", None)
         return attempt
 
     def begin_outage(self, *, is_unreached=False, **fields):
         """Fail in a way that only the log remembers, and return the time."""
-        outage = outage_of(self.attempts, KEY, self.attempt(is_unreached=is_unreached))
+        self.attempt(is_unreached=is_unreached)
         now_ns = self.clock.now_ns()
-        outage = replace(outage, **{"since_ns": now_ns, "down_ns": now_ns, **fields})
-        note_overdue(self.log, NAME, self.attempts, outage, now_ns)
-        self.attempts.mark_done(GROUP)
+        outage = LoggedOutage(
+            now_ns,
+            now_ns,
+            self.health.config.send_resolved,
+            "broken",
+            group_key=GROUP,
+            is_unreached=is_unreached,
+        )
+        self.health.begin_outage(replace(outage, **fields))
+        self.health.forget(GROUP)
         return now_ns
 
     def abandon(self, attempt):
         self.tick()
-        self.attempts.mark_done(GROUP)
-        note_abandoned(self.log, NAME, self.attempts, Destination("webhook", b""), KEY, attempt, self.clock)
+        self.health.forget(GROUP)
+        self.health.on_abandoned(KEY, attempt, Destination("webhook", b""))
 
     def deliver_another_group(self):
         self.tick()
@@ -110,16 +116,16 @@ class OutageLog:
 
     def rejoin(self, cut_off_ns=0):
         self.tick()
-        excuse_unreached(self.log, "pager", self.receivers["pager"], cut_off_ns)
+        excuse_unreached(self.log, self.receivers["pager"], cut_off_ns)
 
     def failing(self):
-        return failing(self.log, NAME, self.attempts, self.clock)
+        return self.health.failing()
 
     def state(self, receiver="pager"):
-        name, attempts = (receiver, "webhook", 0), self.receivers[receiver][0][1]
-        if untried_outage(self.log, name, attempts):
+        health = self.receivers[receiver][0]
+        if health.untried_outage:
             return "untried"
-        return "failing" if failing(self.log, name, attempts, self.clock) else "well"
+        return "failing" if health.failing() else "well"
 
 
 @pytest.fixture
@@ -142,7 +148,7 @@ def test_an_integration_is_failing_since_its_first_notification_was_overdue(node
     assert node.failing()[:2] == (overdue_ns or began_ns, "broken")
 
 
-def test_the_time_of_a_fallback_counts_from_the_first_failure_that_is_no_refusal(node):
+def test_the_time_of_a_fallback_counts_from_the_first_failure_that_is_no_rejection(node):
     refused_ns = node.begin_outage(down_ns=0)
     assert outage_since_ns(node.log, KEY) is None
     down_ns = node.begin_outage()
@@ -198,7 +204,7 @@ def test_no_other_entry_is_taken_for_an_outage(node):
     [({}, "failing"), ({"outage": Outage()}, "well"), ({"is_misdirected": True}, "well")],
     ids=["message", "service", "address"],
 )
-def test_a_later_delivery_mends_a_lost_page_unless_its_message_was_at_fault(node, cause, state):
+def test_a_later_delivery_fixes_a_lost_page_unless_its_message_was_at_fault(node, cause, state):
     node.begin_outage()
     lost = []
     attempt = node.attempt(on_abandoned=lambda: lost.append(GROUP), is_unreached=True, **cause)
@@ -207,7 +213,7 @@ def test_a_later_delivery_mends_a_lost_page_unless_its_message_was_at_fault(node
     assert (node.state(), lost) == (state, [GROUP])
 
 
-def test_an_earlier_delivery_mends_no_lost_page(node):
+def test_an_earlier_delivery_fixes_no_lost_page(node):
     node.begin_outage()
     node.deliver_another_group()
     node.abandon(node.attempt(is_misdirected=True))
@@ -359,3 +365,34 @@ def test_a_failure_ends_with_its_last_alert_and_they_stay_undelivered_until_a_su
     assert failed_and_undelivered(node) == (failed, (1, 2))
     node.record([1, 2])
     assert failed_and_undelivered(node) == ((), ())
+
+
+# Attempts in flight
+
+
+def test_alerts_are_in_flight_from_the_first_attempt_until_the_notification_is_given_up(node):
+    health, attempt, alerts = node.health, Attempt(), flushed_alerts(alert(alertname="Down"))
+    us_at = node.clock.us_at
+    assert health.alerts_in_flight(GROUP) is None
+    health.begin(GROUP, attempt, us_at(0), alerts)
+    health.fail(GROUP, attempt, "503", us_at(1))
+    assert health.alerts_in_flight(GROUP) is alerts
+    health.begin(GROUP, attempt, us_at(1), alerts)
+    health.fail(GROUP, attempt, "400", None, is_given_up=True)
+    assert health.alerts_in_flight(GROUP) is None
+    assert attempt.first_began_us == us_at(0)
+
+
+def test_an_integration_is_failing_after_ten_seconds_without_an_answer(node):
+    began_ns, attempt = node.tick(), Attempt()
+    node.health.begin(GROUP, attempt, node.clock.monotonic_us())
+    node.clock.now_s += 9
+    assert node.failing() is None
+    node.tick()
+    assert node.failing()[:3] == (began_ns, "no answer", attempt)
+
+
+@pytest.mark.parametrize(("took_s", "hangs"), [(1, False), (10, True)])
+def test_an_attempt_that_is_cut_off_hangs_only_if_it_had_waited_for_ten_seconds(took_s, hangs):
+    attempt = Attempt(began_us=1, took_us=took_s * 1_000_000, is_cut_off=True)
+    assert attempt.hangs(3600 * 1_000_000) == hangs

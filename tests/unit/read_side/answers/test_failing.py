@@ -8,8 +8,7 @@ from amfast.client.answers import Answer
 from amfast.config.integration_digests import service_digest, settings_digest
 from amfast.config.load import loads
 from amfast.model.pace import Destination
-from amfast.notify.health.attempts import Attempts
-from amfast.notify.health.failing import has_one_address
+from amfast.notify.health.health import Health
 from amfast.programs.tool.history import describe
 from tests.support.alert_side import post
 from tests.support.alerts import alert
@@ -477,8 +476,8 @@ def test_the_health_check_and_explain_warn_while_the_limit_per_alertname_drops_a
 def test_a_retest_knows_that_a_template_chooses_the_recipient_of_a_mail(to, has_one):
     mail = f"{{to: '{to}@x.example', from: a@x.example, smarthost: 'x.example:25'}}"
     config = loads(f"route: {{receiver: a}}\nreceivers: [{{name: a, email_configs: [{mail}]}}]", "")
-    attempts = Attempts(config.receivers[0].integrations[0])
-    assert has_one_address(attempts, Destination("email", b"")) == has_one
+    health = Health(None, None, ("a", "email", 0), config.receivers[0].integrations[0])
+    assert health.has_one_address(Destination("email", b"")) == has_one
 
 
 @pytest.mark.parametrize("mode", ["fails", "refuses"])
