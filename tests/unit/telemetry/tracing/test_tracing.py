@@ -95,21 +95,16 @@ def test_of_each_header_the_first_value_or_secret_is_sent(collector: Collector) 
     assert (sent["x-a"], sent["x-b"], sent["content-encoding"]) == ("one", "three", "gzip")
 
 
-def test_what_stays_is_above_what_comes_next(collector: Collector) -> None:
+def test_a_span_is_above_those_that_begin_within_its_block_and_no_others(collector: Collector) -> None:
     async def run() -> None:
         tracing = CurrentTracer()
         manager = TracingManager(tracing, make_context, LOG)
         await manager.apply(config(collector))
 
-        async def chain() -> None:
-            with tracing.span("first", {}, stays=True):
-                pass
-            with tracing.span("second", {"a": "b"}, kind="client") as span:
-                span.event("now")
-                span.fail("no")
-                assert tracing.headers()["traceparent"].startswith("00-")
-
-        await asyncio.create_task(chain())
+        with tracing.span("first", {}), tracing.span("second", {"a": "b"}, kind="client") as span:
+            span.event("now")
+            span.fail("no")
+            assert tracing.headers()["traceparent"].startswith("00-")
         with tracing.span("third", {}):
             pass
         await manager.stop()
