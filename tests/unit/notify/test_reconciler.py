@@ -1,0 +1,230 @@
+"""The life of a reconciler, what a waiting group costs, and how a new feature joins the pipeline."""
+
+import asyncio
+from collections.abc import Callable
+
+import pytest
+
+from amfast.dispatch.group import Group
+from amfast.notify import pipeline
+from amfast.notify.decision.case import Extension
+from amfast.notify.fallback.reconciler import FallbackReconciler
+from amfast.notify.sending.reconciler import Reconciler, State
+from amfast.notify.stages.stage import Stage
+from tests.support.fallbacks import CONFIG, DOWN, REFUSED, A, B, pager_down
+from tests.support.nodes import Nodes
+
+FALLBACK = "fallback: sms, fallback_after: 2m"
+WITH_FALLBACK = f"receivers: {{pager: {{{FALLBACK}}}}}"
+
+
+@pytest.fixture
+def states(monkeypatch) -> list[str]:
+    """The name of each state that a reconciler enters."""
+    entered, slot = [], Reconciler.state
+
+    def enter(reconciler: Reconciler, state: State) -> None:
+        if not entered or entered[-1] != state.name:
+            entered.append(state.name)
+        slot.__set__(reconciler, state)
+
+    monkeypatch.setattr(Reconciler, "state", property(slot.__get__, enter))
+    return entered
+
+
+def groups(nodes: Nodes, node: int = 0) -> list[Group]:
+    return list(nodes.nodes[node].app.groups())
+
+
+def reconcilers(nodes: Nodes, node: int = 0) -> list[Reconciler]:
+    return [consumer for group in groups(nodes, node) for consumer in group.consumers]
+
+
+# States
+
+
+def test_a_reconciler_is_queued_between_its_attempts_and_gone_after_the_one_that_succeeds(states):
+    with pager_down(extra="") as (nodes, pager, _):
+        nodes.post(A)
+        nodes.pass_s(0.2)
+        assert states == ["IDLE", "RUNNING", "SENDING", "RUNNING", "QUEUED"]
+        pager.outage = None
+        nodes.pass_s(2)
+        assert states[5:] == ["RUNNING", "SENDING", "RUNNING", "IDLE"]
+        assert (len(pager.arrived), len(groups(nodes)), reconcilers(nodes)) == (1, 1, [])
+
+
+def test_a_rejected_notification_leaves_its_reconciler_failed_until_the_next_flush():
+    with pager_down(extra="") as (nodes, pager, _):
+        pager.outage = REFUSED
+        nodes.post(A)
+        nodes.pass_s(1)
+        pager.outage = None
+        nodes.until_elapsed(299)
+        assert [each.state for each in reconcilers(nodes)] == [State.FAILED]
+        nodes.pass_s(2)
+        assert (len(pager.arrived), reconcilers(nodes)) == (1, [])
+
+
+def test_a_follower_is_idle_in_its_peer_wait_and_staggered_before_it_takes_over():
+    with pager_down(2, extra="") as (nodes, pager, _):
+        nodes.hosts["pager"].respond(DOWN, node=0)
+        pager.outage = None
+        nodes.post(A)
+        for at_s, expected in (14, [State.IDLE]), (16, [State.STAGGERED]), (17, []):
+            nodes.until_elapsed(at_s)
+            assert [each.state for each in reconcilers(nodes, 1)] == expected
+        assert len(pager.arrived) == 1
+
+
+def test_the_entry_of_a_peer_ends_a_queued_reconciler():
+    with pager_down(2, extra="") as (nodes, pager, _):
+        nodes.hosts["pager"].respond(DOWN, node=0)
+        pager.outage = None
+        nodes.post(A)
+        nodes.until_elapsed(16)
+        assert [each.state for each in reconcilers(nodes)] == [State.QUEUED]
+        nodes.until_elapsed(16.8)
+        assert (len(pager.arrived), reconcilers(nodes)) == (1, [])
+
+
+@pytest.mark.parametrize("extra", ["", WITH_FALLBACK], ids=["without a fallback", "with a fallback"])
+@pytest.mark.parametrize("size", [1, 2])
+def test_no_reconciler_is_left_when_an_outage_and_its_group_have_ended(size, extra):
+    with pager_down(size, interval="1m", extra=extra) as (nodes, pager, sms):
+        nodes.post(A)
+        nodes.until_elapsed(150)
+        pager.outage = None
+        nodes.until_elapsed(230)
+        assert (len(pager.arrived), len(sms.arrived)) == (1, bool(extra))
+        assert [reconcilers(nodes, node) for node in range(size)] == [[]] * size
+        nodes.post(A, ends_in_s=0)
+        nodes.pass_s(60)
+        for app in (node.app for node in nodes.nodes):
+            assert list(app.groups()) == []
+
+
+def test_a_flush_has_ended_while_its_notification_still_retries():
+    with pager_down(interval="30s", extra="") as (nodes, pager, _):
+        nodes.post(A)
+        nodes.pass_s(1)
+        (group,), (reconciler,) = groups(nodes), reconcilers(nodes)
+        for flushes in (1, 2, 3):
+            assert (group._task, nodes.metric("amfast_flushes_total")) == (None, flushes)
+            assert (reconcilers(nodes), reconciler.flush_number) == ([reconciler], flushes)
+            assert reconciler.outgoing is not None
+            nodes.pass_s(30)
+        pager.outage = None
+        nodes.pass_s(10)
+        assert len(pager.arrived) == 1
+
+
+# What a waiting group costs
+
+
+def wait_for_peer(nodes: Nodes, post: Callable[[], None]) -> State:
+    nodes.hosts["pager"].service.outage = None
+    post()
+    nodes.pass_s(5)
+    return State.IDLE
+
+
+def wait_for_back_off(nodes: Nodes, post: Callable[[], None]) -> State:
+    nodes.hosts["pager"].latency_s = 0  # No attempt is then in flight when the test looks.
+    post()
+    nodes.pass_s(1)
+    return State.QUEUED
+
+
+def wait_for_permit(nodes: Nodes, post: Callable[[], None]) -> State:
+    nodes.hosts["pager"].service.outage = None
+    nodes.post(B | {"g": "takes the only permit"})
+    nodes.pass_s(1)
+    post()
+    nodes.pass_s(10)
+    return State.QUEUED
+
+
+@pytest.mark.parametrize("count", [1, 200])
+@pytest.mark.parametrize("has_fallback", [False, True], ids=["without a fallback", "with a fallback"])
+@pytest.mark.parametrize("wait", [wait_for_peer, wait_for_back_off, wait_for_permit])
+def test_a_waiting_group_holds_no_task(wait, has_fallback, count):
+    """A fallback waits for its start in each of these cases."""
+    settings = [FALLBACK] * has_fallback + ["pace: 1/1h"] * (wait is wait_for_permit)
+    last = int(wait is wait_for_peer)
+    with pager_down(last + 1, extra=f"receivers: {{pager: {{{', '.join(settings)}}}}}") as (nodes, _, sms):
+        tasks = len(asyncio.all_tasks(nodes.loop))
+        state = wait(nodes, lambda: nodes.post(*(B | {"g": str(number)} for number in range(count))))
+        waiting = [(type(each), each.state) for each in reconcilers(nodes, last)]
+        assert waiting == [(Reconciler, state), (FallbackReconciler, State.IDLE)][: 1 + has_fallback] * count
+        assert (len(asyncio.all_tasks(nodes.loop)), sms.arrived) == (tasks, [])
+
+
+def test_a_fallback_that_has_waited_without_a_task_starts_on_time():
+    with pager_down(extra=WITH_FALLBACK) as (nodes, _, sms):
+        tasks = len(asyncio.all_tasks(nodes.loop))
+        nodes.post(A)
+        nodes.until_elapsed(119)
+        assert (len(asyncio.all_tasks(nodes.loop)), sms.arrived) == (tasks, [])
+        nodes.pass_s(2)
+        assert [one.at_s for one in sms.arrived] == pytest.approx([120], abs=0.5)
+
+
+# New features
+
+
+class DropB(Stage):
+    """Drops the alert ``b``."""
+
+    span_name = "notify.DropB.Exec"
+    reason = "toy"
+
+    async def run(self, view):
+        alerts = view.alerts
+        view.alerts = alerts.without([each for each in range(len(alerts)) if alerts.labels_at(each) == B])
+
+
+class NoRepeats(Extension):
+    def holds_repeat(self, _draft):
+        return True
+
+
+class NoRepeatsOfA(Stage):
+    """Has a group with the alert ``a`` never repeat."""
+
+    async def run(self, view):
+        if any(alert.labels == A for alert in view.alerts):
+            view.extend(NoRepeats())
+
+
+@pytest.mark.parametrize("extra", ["", WITH_FALLBACK], ids=["retry", "fallback"])
+def test_a_new_stage_drops_alerts_from_retries_and_from_a_fallback_too(monkeypatch, extra):
+    monkeypatch.setattr(pipeline, "STAGES", [*pipeline.STAGES, DropB])
+    with pager_down(extra=extra) as (nodes, pager, sms):
+        nodes.post(A, B)
+        nodes.pass_s(10)
+        pager.outage = DOWN if extra else None
+        nodes.pass_s(120)
+        (arrival,) = sms.arrived if extra else pager.arrived
+        assert [alert["labels"] for alert in arrival.message["alerts"]] == [A]
+        assert nodes.nodes[0].app._counts.suppressed == {"toy": 1}
+
+
+def test_a_new_extension_takes_part_in_the_decisions_of_the_views_that_have_it(monkeypatch):
+    monkeypatch.setattr(pipeline, "STAGES", [*pipeline.STAGES, NoRepeatsOfA])
+    config = CONFIG.replace("[g]", "[i]").replace("1h", "25s")
+    with pager_down(interval="10s", config=config, extra="") as (nodes, pager, _):
+        pager.outage = None
+        nodes.post(A, B)
+        nodes.pass_s(35)
+        nodes.post(A, ends_in_s=0)
+        nodes.pass_s(10)
+    sent = [
+        (round(one.at_s), one.message["groupLabels"]["i"], one.message["status"]) for one in pager.arrived
+    ]
+    assert sorted(sent) == [
+        (0, "a", "firing"),
+        (0, "b", "firing"),
+        (30, "b", "firing"),
+        (40, "a", "resolved"),
+    ]
