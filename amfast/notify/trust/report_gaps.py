@@ -25,7 +25,7 @@ class _Copies(Protocol):
     def unreached_gap_of(self, stored: StoredAlert, /) -> ReportGap | None: ...
 
 
-class _Rules(Protocol):
+class _InhibitionRules(Protocol):
     """See :class:`amfast.mute.inhibition.Inhibitor`."""
 
     @property
@@ -38,7 +38,7 @@ class ReportGaps(Struct, frozen=True):
     """Combines what the store and the active inhibition rules know of missed reports."""
 
     copies: _Copies
-    rules: Callable[[], _Rules]
+    rules: Callable[[], _InhibitionRules]
 
     def may_concern(self, alerts: Alerts) -> bool:
         return alerts.has_texts and (bool(alerts.resolved) or self.rules().has_unconfirmed_sources)
