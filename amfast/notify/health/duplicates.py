@@ -31,7 +31,7 @@ _OCCASIONS: Final = 3
 _OCCASIONS_WITHIN_US: Final = 3_600_000_000
 """Duplicates go on if there are ``_OCCASIONS`` within this time."""
 _OVER_US: Final = 1_800_000_000
-"""They have ended if there was none for this long."""
+"""Duplicates have ended if there was none for this long."""
 _UNANSWERED_IN_A_ROW: Final = 3
 """So many attempts at one message without an answer are no accident, however short the time."""
 _ROLLOUT_US: Final = 600_000_000
@@ -101,7 +101,7 @@ class Duplicates:
             sent[key] = digest, entry.timestamp_ns, due_us, sent_us, now_us, repeat_interval_ns
 
     def note_unanswered(self, integration: str, took_us: int, in_a_row: int) -> None:
-        """Count an attempt that may have arrived. ``in_a_row`` is how many such its message has had."""
+        """Count an attempt that may have arrived. ``in_a_row`` counts such attempts of its notification."""
         duplicate = _Duplicate(self._clock.monotonic_us(), DuplicateCause.UNANSWERED, integration, took_us)
         self._count(duplicate, is_lasting=in_a_row >= _UNANSWERED_IN_A_ROW)
 

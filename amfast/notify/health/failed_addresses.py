@@ -2,7 +2,7 @@
 
 Say that Slack has ``channel: '#{{ .CommonLabels.team }}'``, and ``#db`` was archived. The next message to ``#web`` ends
 the integration's outage, but shows nothing of ``#db``. So that address stays in a replicated fact, and the health
-check warns of it. A digest of the templates names the fact, so it needs no care if the integration moves.
+check warns of it. A digest of the templates names the fact, so the fact need not move with the integration.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -36,7 +36,7 @@ class FailedAddress(Struct, frozen=True):
 
     digest: str
     labels: Labels
-    """The labels that have chosen it, as far as that can be told."""
+    """The labels that have chosen the address, as far as they are known."""
     group_key: str
     error: str
     receiver: str

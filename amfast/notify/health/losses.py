@@ -1,4 +1,4 @@
-"""Tells the log, the history and the health check of alerts that were given up, as they ended without arriving."""
+"""Reports alerts that were resolved undelivered and given up to the log, the history and the health check."""
 
 from amfast.events import NotNotified, fallback_details
 from amfast.model.labels import format_labels

@@ -32,7 +32,7 @@ class IntegrationCounts(Struct):
     failures: dict[str, int] = field(default_factory=lambda: dict.fromkeys(_REASONS, 0))
     """The notifications that were given up, by reason."""
     losses: int = 0
-    """The failures that no later flush makes good."""
+    """The notifications that no later flush retries."""
     latency: Histogram = field(default_factory=lambda: Histogram(LATENCY_BOUNDS_S))
 
 
