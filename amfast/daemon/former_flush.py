@@ -63,6 +63,7 @@ class FormerGroup(DetachedGroup):
 
     def let_go(self) -> None:
         self.halt()
+        self.consumers = ()  # They refer to the group, and hold its alerts through their snapshots.
         self.rows.close()
 
     def is_due(self) -> bool:

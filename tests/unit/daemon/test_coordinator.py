@@ -313,7 +313,7 @@ class Failing:
 
 
 STEPS = [
-    *(f"parts.{name}" for name in ("load_config", "load_templates", "stages", "trace", "record")),
+    *(f"parts.{name}" for name in ("load_config", "load_templates", "muters", "trace", "record")),
     *(f"store.{name}" for name in ("sources", "place_all")),
     *(f"dispatcher.{name}" for name in ("halt", "begin", "place", "succeed", "let_go", "record_all", "run")),
 ]
@@ -358,11 +358,16 @@ def test_a_reload_that_fails_at_any_step_leaves_the_old_configuration_in_force(
         is_flushed = STEPS.index(step) + after > STEPS.index("dispatcher.succeed")
         resolution = [("http://h/old", '"resolved ending"')]
         early = node.http.taken()
-        if step == "dispatcher.run" and after:  # The new configuration was active for that flush.
-            assert {url for url, _ in early} == {"http://h/new"}
+        if step == "dispatcher.run" and after:
+            # The new configuration has made that flush and ended the group. The old one's new group flushes at once.
+            assert early == [
+                ("http://h/new", '"firing told"'),
+                ("http://h/new", '"resolved ending"'),
+                *resolution,
+            ]
         else:
             assert early == resolution * is_flushed
-            resolution *= not is_flushed
+        resolution *= not is_flushed
         await clock.sleep(1.5)
         assert node.http.taken() == [("http://h/old", '"firing waiting"')]
         await clock.sleep(20)
