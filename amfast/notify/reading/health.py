@@ -1,10 +1,29 @@
-"""Shows the attempts of a health record with wall times."""
+"""What the read side sees of a health record. Attempts are shown with wall times."""
 
-from typing import NamedTuple
+from collections.abc import Iterator
+from typing import NamedTuple, Protocol
 
+from amfast.config.types import IntegrationConfig
 from amfast.notify.health.attempt import Attempt
-from amfast.notify.health.health import Failing, Health
+from amfast.notify.health.health import Failing
 from amfast.runtime.clock import Clock
+
+
+class HealthReader(Protocol):
+    """The part of :class:`amfast.notify.health.health.Health` that readers may use."""
+
+    receiver: str
+    index: int
+    config: IntegrationConfig
+    flaw: str
+    last: Attempt | None
+    clock: Clock
+
+    def failing(self) -> Failing | None: ...
+
+    def unproven(self) -> Iterator[tuple[str, str]]: ...
+
+    def loss(self) -> tuple[str, str] | None: ...
 
 
 class SeenAttempt(NamedTuple):
@@ -40,7 +59,7 @@ def seen_attempt(attempt: Attempt, clock: Clock) -> SeenAttempt | None:
     )
 
 
-def shown_attempt(health: Health, failing: Failing | None) -> SeenAttempt | None:
+def shown_attempt(health: HealthReader, failing: Failing | None) -> SeenAttempt | None:
     """This node's attempt that is overdue, or else its last."""
     attempt = (failing and failing.attempt) or health.last
     if attempt is None or (seen := seen_attempt(attempt, health.clock)) is None:

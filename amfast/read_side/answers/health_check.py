@@ -31,7 +31,7 @@ from amfast.model.metric import Measured
 from amfast.model.stranded import Stranded
 from amfast.model.timestamp import NS
 from amfast.model.wire import Nothing
-from amfast.notify.health.health import Health
+from amfast.notify.reading.health import HealthReader
 from amfast.read_side.answers.health_check_findings import conclude
 from amfast.read_side.answers.in_force import InForce
 from amfast.read_side.answers.member_clocks import MemberClocks
@@ -267,7 +267,7 @@ class HealthCheck:
             yield "--alerts.per-alertname-limit drops alerts, of which nobody is notified"
 
 
-def _doubts(integrations: Sequence[Health]) -> Iterator[str]:
+def _doubts(integrations: Sequence[HealthReader]) -> Iterator[str]:
     for integration in integrations:
         if (loss := integration.loss()) is not None:
             group, error = loss
@@ -282,7 +282,7 @@ def _doubts(integrations: Sequence[Health]) -> Iterator[str]:
             yield f"{integration} {words}; {retest} tries it. The error was: {error}"
 
 
-def _failing(integrations: Sequence[Health], now_ns: int) -> Iterator[FailingIntegration]:
+def _failing(integrations: Sequence[HealthReader], now_ns: int) -> Iterator[FailingIntegration]:
     for integration in integrations:
         if (failing := integration.failing()) is not None:
             since_ns, error = failing.since_ns, failing.error

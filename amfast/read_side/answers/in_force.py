@@ -7,7 +7,7 @@ from amfast.config.types import Config
 from amfast.dispatch.route import Route
 from amfast.model.health_check import FailedReload
 from amfast.model.stranded import Stranded
-from amfast.notify.health.health import Health
+from amfast.notify.reading.health import HealthReader
 from amfast.notify.reading.health_watch import HealthWatch
 
 
@@ -34,7 +34,7 @@ class InForce(Protocol):
     @property
     def delay_left_us(self) -> int: ...
 
-    def health(self, receiver: str, /) -> Sequence[Health]: ...
+    def health(self, receiver: str, /) -> Sequence[HealthReader]: ...
 
     def is_used(self, receiver: str, /) -> bool: ...
 

@@ -12,8 +12,7 @@ from amfast.matching.budget import Budget
 from amfast.model.derived import Derived
 from amfast.model.labels import Labels
 from amfast.model.timestamp import Time
-from amfast.notify.health.health import Health
-from amfast.notify.reading.health import shown_attempt
+from amfast.notify.reading.health import HealthReader, shown_attempt
 from amfast.notify.reading.peer_notifications import PeerNotifications
 from amfast.read_side.answers.in_force import InForce
 from amfast.sharing.sharing import Sharing
@@ -83,7 +82,7 @@ class StatusQueries:
     def _integrations_of(self, receiver: str) -> Sequence[IntegrationStatus]:
         return tuple(map(self._status, self._in_force.health(receiver)))
 
-    def _status(self, health: Health) -> IntegrationStatus:
+    def _status(self, health: HealthReader) -> IntegrationStatus:
         """Show this node's attempt, unless the notification log has a later one by another node."""
         status = IntegrationStatus(health.config.kind, health.index, health.config.send_resolved)
         failing = health.failing()
