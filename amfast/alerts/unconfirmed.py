@@ -6,7 +6,7 @@ An alert that runs out is over only if the node would have learned of a repeat. 
 * its sender repeats its alerts, and has not resolved this one; and
 * since its last report a node has started or has been lost, and that gap is still open.
 
-Alertmanager would not have such an alert at all. So its end is not notified (``notify/trust/verdict.py``).
+Alertmanager would not have such an alert at all. So its end is not notified (``notify/stages/trust.py``).
 Nobody notes which member a copy came from: a member that gets the alert from its sender notifies the expiry itself.
 
 For example, a machine reboots at 10:00 with its Prometheus, whose rule has ``for: 10m``. The saved alert runs out at

@@ -509,14 +509,10 @@ class Coordinator:
             used_integrations=sum(len(pipeline.deliveries) for pipeline in pipelines.values()),
         )
 
-    async def _put_in_force(
-        self, new: PreparedConfig, timers: Mapping[GroupName, int] | None = None, *, is_changed: bool = False
-    ) -> None:
-        """Give posted alerts to the new groups at once, and then, in steps, the stored ones."""
+    def _dispatcher_for(self, new: PreparedConfig, intervals: IntervalsByName) -> Dispatcher:
         parts = self._parts
-        intervals = IntervalsByName(new.config.intervals)
         muting = partial(_muting_now, intervals, parts.clock)
-        dispatcher = Dispatcher(
+        return Dispatcher(
             new.root,
             new.pipelines,
             parts.store.places,
@@ -537,6 +533,14 @@ class Coordinator:
             make_group=GroupMaker(new.route_cache, min_ages_ns(new.pipelines), muting),
             gate=None if parts.group_costs is None else parts.group_costs.gate,
         )
+
+    async def _put_in_force(
+        self, new: PreparedConfig, timers: Mapping[GroupName, int] | None = None, *, is_changed: bool = False
+    ) -> None:
+        """Give posted alerts to the new groups at once, and then, in steps, the stored ones."""
+        parts = self._parts
+        intervals = IntervalsByName(new.config.intervals)
+        dispatcher = self._dispatcher_for(new, intervals)
         await parts.record(new.config.event_recorder)
         self._reading = None
         await parts.queries.lists.finish()

@@ -24,8 +24,7 @@ from amfast.model.own_alerts import HEARTBEAT_MISSING, USUAL_HEARTBEATS
 from amfast.model.permission import ALL_GRANTS, Grants
 from amfast.model.silence import ACKNOWLEDGED, Silence, SilenceRefused
 from amfast.model.timestamp import NS
-from amfast.notify.escalation.group import EscalationGroup
-from amfast.notify.pipeline import min_age_of
+from amfast.notify.reading.escalations import can_escalate, reschedule_escalations
 from amfast.oncall import rules
 from amfast.oncall.acknowledgements import (
     ALERTS_MAX,
@@ -44,7 +43,7 @@ from amfast.read_side.queries.alert_queries import AlertQueries
 from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import Rounds, Signal
 from amfast.runtime.settling import SettlingCluster
-from amfast.runtime.slices import batches, in_steps
+from amfast.runtime.slices import in_steps
 from amfast.runtime.tasks import Tasks
 from amfast.web.ports import AlertFilter
 
@@ -103,14 +102,8 @@ class OnCall:
 
     async def _on_older_episodes(self) -> None:
         await self._queries.wait_loaded()
-        dispatcher = self._queries.dispatcher
-        if dispatcher is None:
-            return
-        for groups in batches(list(dispatcher.groups())):
-            for group in groups:
-                if isinstance(group, EscalationGroup):
-                    group.on_older_episodes()
-            await self._clock.pause()
+        if (dispatcher := self._queries.dispatcher) is not None:
+            await reschedule_escalations(dispatcher, self._clock)
 
     async def _check(self) -> float:
         """Continue the recurring silences, and release the acknowledged alerts whose episodes are over.
@@ -262,9 +255,7 @@ class OnCall:
     def can_escalate(self, labels: Labels) -> bool:
         """See :attr:`amfast.notify.delivery_context.DeliveryContext.can_escalate`."""
         dispatcher = self._queries.dispatcher
-        if dispatcher is None or not any(map(min_age_of, dispatcher.pipelines().values())):
-            return False
-        return any(min_age_of(dispatcher.pipeline_of(route)) for route in dispatcher.root.match(labels))
+        return dispatcher is not None and can_escalate(dispatcher, labels)
 
     async def planned(self, count: int) -> Sequence[Planned]:
         return await in_steps(self._recurring_silences.planned(count), self._clock.pause)

@@ -347,6 +347,7 @@ class Dispatcher:
         groups = iter(self._groups)
         leaving = self._groups.clear()
         self._context.busy.clear()
+        self._context.overdue.clear()
         for group in groups:
             self._firing_at_halt.pop(group, None)
             await group.let_go()

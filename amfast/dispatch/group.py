@@ -67,8 +67,10 @@ class GroupContext(Struct, frozen=True):
     on_concluded: Callable[[Group, Flush], None] | None = None
     gate: FlushGate | None = None
     """Limits concurrent flushes under memory pressure."""
-    busy: set[Group] = msgspec.field(default_factory=set)
-    """The groups for which :attr:`Group.is_flushing` is true."""
+    busy: dict[Group, Snapshot | None] = msgspec.field(default_factory=dict)
+    """The groups for which :attr:`Group.is_flushing` is true. A group's next snapshot may share its latest one."""
+    overdue: set[Group] = msgspec.field(default_factory=set)
+    """The groups whose timer has fired while a flush or its peer wait was still running."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -93,8 +95,6 @@ class Group(GroupSchedule):
         "_flushes",
         "_id",
         "_info",
-        "_is_overdue",
-        "_snapshot",
         "_started_us",
         "_task",
         "consumers",
@@ -124,10 +124,6 @@ class Group(GroupSchedule):
         """When the group began, if it has skipped ``group_wait``. Otherwise its first flush tells."""
         self._task: asyncio.Task[None] | None = None
         """The task of a flush that has not handed its alerts over yet."""
-        self._is_overdue = False
-        """Whether the timer has fired while a flush or its peer wait was still running."""
-        self._snapshot: Snapshot | None = None
-        """The latest snapshot while consumers are working. The next one shares its memory if nothing has changed."""
         self._id = ""
         self._info: GroupInfo | None = None
 
@@ -260,8 +256,8 @@ class Group(GroupSchedule):
 
     def next_due_us(self) -> int | None:
         """When a successor has to flush. A flush that waits, or has left something undelivered, is made again."""
-        gate = self._shared.context.gate
-        is_unfinished = self._task or self.consumers or self._is_overdue or self._carried.is_interrupted
+        gate, overdue = self._shared.context.gate, self._shared.context.overdue
+        is_unfinished = self._task or self.consumers or self in overdue or self._carried.is_interrupted
         if self.due_us is None or not (is_unfinished or (gate is not None and gate.is_waiting(self))):
             return self.due_us
         return self.due_us - self._shared.timing.interval_us
@@ -307,9 +303,9 @@ class Group(GroupSchedule):
         """Begin a flush, unless the last one or its peer wait is still running, or memory is short."""
         context = self._shared.context
         if (self._task or self.consumers) and self._is_preparing:
-            self._is_overdue = True
+            context.overdue.add(self)
         elif context.gate is None or context.gate.is_open or context.gate.lets_begin(self, due_us):
-            context.busy.add(self)
+            context.busy.setdefault(self, None)
             # Most flushes never wait, so they have ended when the eager task's constructor returns.
             task = asyncio.Task(self._flush(due_us), loop=asyncio.get_running_loop(), eager_start=True)
             if task.done():
@@ -329,7 +325,8 @@ class Group(GroupSchedule):
         is_extra = timer.is_extra(due_us)
         is_standby = self.rows.awaits_post and self._is_standby(due_us, now_ns)
         timer.begin_flush(due_us)
-        self._is_overdue, self.rows.has_flushed = False, True
+        self.rows.has_flushed = True
+        shared.context.overdue.discard(self)
         self.flushed_us = began_us = previous_us if previous_us and carried.is_interrupted else now_us
         if carried is not NOTHING_CARRIED:
             self._carried = Carried(carried.retained, carried.lingering, only_for, only_for, carried.flaps)
@@ -363,7 +360,9 @@ class Group(GroupSchedule):
                 if shared.route.options.labels_are_templates:
                     flush = await self._with_route_labels(flush)
             await shared.pipeline(flush)
-        except Exception as defect:  # noqa: BLE001 - a defect must not end the group
+        except (Exception, asyncio.CancelledError) as defect:  # A defect must not end the group.
+            if (task := asyncio.current_task()) is not None and task.cancelling():
+                raise
             why = f"{type(defect).__name__}: {defect}"
             self._log(logging.ERROR, "Flush failed, trying again at the next interval", err=why)
         finally:
@@ -379,10 +378,13 @@ class Group(GroupSchedule):
     async def _take_snapshot(self) -> Snapshot:
         shared = self._shared
         with_texts = shared.pipeline.has_receivers or shared.context.recording.to_recorder is not None
-        self._snapshot = await shared.snapshots.take(
-            self.rows, shared.context.arrivals, shared.clock, self._snapshot, with_texts=with_texts
+        arrivals, busy = shared.context.arrivals, shared.context.busy
+        snapshot = await shared.snapshots.take(
+            self.rows, arrivals, shared.clock, busy.get(self), with_texts=with_texts
         )
-        return self._snapshot
+        if self in busy:
+            busy[self] = snapshot
+        return snapshot
 
     def flush_at(
         self,
@@ -427,7 +429,8 @@ class Group(GroupSchedule):
 
     async def renew(self, flush: Flush) -> Flush:
         now_ns = self._shared.clock.now_ns()
-        alerts = (await self._take_snapshot()).alerts()
+        snapshot = await self._take_snapshot()
+        alerts = snapshot.alerts()
         if (
             alerts.has_texts
             and alerts.resolved
@@ -437,7 +440,7 @@ class Group(GroupSchedule):
         renewed = replace(
             self.flush_at(now_ns, alerts, self, flush.deadline_us, flush.began_us, flush.number),
             group_info=self._recorded_info(),
-            snapshot=self._snapshot,
+            snapshot=snapshot,
             previous_us=flush.previous_us,
             lingering=flush.lingering,
             first_now_ns=flush.first_now_ns or flush.now_ns,
@@ -489,15 +492,14 @@ class Group(GroupSchedule):
         if self._task is not None:
             return
         if not self.consumers or all(consumer.has_failed for consumer in self.consumers):
-            context.busy.discard(self)
-            self._snapshot = None
+            context.busy.pop(self, None)
             if context.gate is not None and self in context.gate.passed:
                 context.gate.release(self)
         if self.is_halted:
             return
         if not self.rows and not self.consumers:
             self._end()
-        elif self._is_overdue and not self._is_preparing:
+        elif self in context.overdue and not self._is_preparing:
             self.timer.catch_up()
 
     def _end(self) -> None:
@@ -505,6 +507,7 @@ class Group(GroupSchedule):
         self.timer.stop()
         self.timer.due_us = self.rows.on_alert = None
         self.rows.close()
+        self._shared.context.overdue.discard(self)
         if self._carried.flaps is not NO_FLAPS:
             self._shared.ended.keep(self.key, self._carried.flaps, self._shared.clock.now_ns())
         self._shared.context.on_empty(self)

@@ -1,4 +1,4 @@
-"""Why a node cannot trust its state of an alert. ``notify/trust/verdict.py`` says what follows from each reason."""
+"""Why a node cannot trust its state of an alert. ``notify/stages/trust.py`` says what follows from each reason."""
 
 from enum import Enum, auto
 from typing import Final, NamedTuple

@@ -28,7 +28,7 @@ from amfast.notify.stages.mutes import InhibitStage, SilenceStage, TimeActiveSta
 from amfast.notify.stages.resolve_while_muted import ResolveWhileMutedStage
 from amfast.notify.stages.stage import Muters, Stage, StageSetup
 from amfast.notify.stages.timeouts import TimeoutStage
-from amfast.notify.trust.verdict import TrustStage
+from amfast.notify.stages.trust import TrustStage
 from amfast.notify.unannounced import Announced, Departures
 from amfast.runtime.slices import in_steps
 

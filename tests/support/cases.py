@@ -17,8 +17,8 @@ from amfast.notify.fallback.rules import FallbackRules, PrimaryRules
 from amfast.notify.log.log_keys import Key, log_key
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.record import NO_RECORD, Record
+from amfast.notify.stages.trust import _LeaveOutUnconfirmed
 from amfast.notify.trust.restored_alerts import NOTHING_RESTORED
-from amfast.notify.trust.verdict import _LeaveOutUnconfirmed
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert, at
 from tests.support.flushes import HOUR_NS, flush_at, view_at

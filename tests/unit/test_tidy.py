@@ -93,23 +93,21 @@ ALLOWED = {
 
 NOTIFY_LAYERS = (
     ("log",),
+    ("trust",),
     ("decision",),
     ("queue", "unannounced"),
     ("health",),
     ("delivery_context",),
     ("sending",),
     ("stages",),
-    ("acknowledgements", "escalation", "fallback", "trust"),
+    ("acknowledgements", "escalation", "fallback"),
     ("pipeline",),
     ("reading", "traced"),
 )
 """The parts of ``notify/``, from the bottom up. Each may import only lower layers, so no feature imports another."""
 UPWARD_IN_NOTIFY = {
-    ("log", "decision"),
-    ("decision", "trust"),
     ("health", "delivery_context"),
     ("delivery_context", "sending"),
-    ("delivery_context", "trust"),
 }
 """The known exceptions, as importer and imported. Each closes a cycle between parts, so add none."""
 

@@ -30,7 +30,7 @@ from amfast.notify.log.log_keys import Key
 from amfast.notify.queue.limits import HANG_US
 from amfast.notify.sending.delivery import Delivery
 from amfast.notify.sending.outgoing import REQUEUE_US, Outgoing
-from amfast.notify.sending.reconciler import Reconciler, Source, State
+from amfast.notify.sending.reconciler import Reconciler, ReconcilerState, Source
 
 _GRACE_US: Final = 5_000_000
 """After each flush, a primary without an error gets this long to deliver before its delay counts as a failure.
@@ -47,7 +47,7 @@ _ERROR_CHARS: Final = 200
 
 A longer one could crowd the alerts out of an SMS.
 """
-_AT_REST: Final = State.IDLE, State.FAILED
+_AT_REST: Final = ReconcilerState.IDLE, ReconcilerState.FAILED
 
 
 class _Started(Enum):
@@ -128,7 +128,7 @@ class FallbackReconciler(Reconciler):
 
     @property
     def flush_number(self) -> int:
-        is_watching = self.state is State.IDLE and self._watched is not None
+        is_watching = self.state is ReconcilerState.IDLE and self._watched is not None
         return self._watched.flush.number if is_watching and self._watched else super().flush_number
 
     def offer(self, view: View, start_us: int) -> None:
@@ -156,7 +156,7 @@ class FallbackReconciler(Reconciler):
         """Returns the times of the next checks. The watch ends when there are none, and no primary is working."""
         primaries = [each for each in self.group.consumers if type(each) is Reconciler]
         is_working = any(each.state not in _AT_REST or each.is_offered(view) for each in primaries)
-        has_failed = any(each.state is State.FAILED for each in primaries)
+        has_failed = any(each.state is ReconcilerState.FAILED for each in primaries)
         has_succeeded = not (is_working or has_failed or view.is_left_to_sibling)
         if has_succeeded:
             self._fallback.trim_backlog(view.flush.group_key, counts_undelivered=True)
@@ -174,12 +174,12 @@ class FallbackReconciler(Reconciler):
     def _stop_watching(self, view: View) -> None:
         self._watched = None
         if self._started is _Started.NOTHING and self.state in _AT_REST:
-            self.state = State.IDLE
+            self.state = ReconcilerState.IDLE
             if not view.is_left_to_sibling:
                 case = self.delivery.case(view)
                 self.delivery.apply(case, Decision(Why.FALLBACK_IDLE, keep_muted_pending(case)))
                 self.delivery.end(view)
-        if self.state is State.IDLE:
+        if self.state is ReconcilerState.IDLE:
             self._leave()
             self._source.conclude(view)
 
@@ -229,7 +229,7 @@ class FallbackReconciler(Reconciler):
         """
         context, flush = self.delivery.context, view.flush
         entry = context.nflog.peek(key := self.delivery.key(flush))
-        if entry is None or key in context.nflog.undelivered_keys or self.state is not State.IDLE:
+        if entry is None or key in context.nflog.undelivered_keys or self.state is not ReconcilerState.IDLE:
             return False
         listed = frozenset((*entry.firing, *entry.resolved))
         retried = (each.outgoing for each in self.group.consumers if type(each) is Reconciler)

@@ -21,7 +21,6 @@ from amfast.notify.health.failure_log import (
     outage_changes,
 )
 from amfast.notify.health.health import Failing
-from amfast.notify.log.last_notified_log import notified_before_mute
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import COLLISION_NS
 from amfast.notify.log.writer import writer_of
@@ -30,6 +29,7 @@ from amfast.notify.queue.limits import HANG_US
 from amfast.notify.reading.health import SeenAttempt, seen_attempt
 from amfast.notify.reading.receipts import Receipt, of_present_episodes, receipts_of, with_expired
 from amfast.notify.sending.delivery import Delivery
+from amfast.notify.sending.last_notified_log import notified_before_mute
 from amfast.notify.sending.outgoing import Outgoing
 from amfast.runtime.slices import batches
 

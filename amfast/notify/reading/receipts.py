@@ -11,12 +11,12 @@ from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
-from amfast.notify.log.last_notified_log import notified_before_mute
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.receiver_data import ALL_LISTED_AT, NO_RESOLUTIONS, WARNING, WAS_CUT, listed_in
 from amfast.notify.log.writer import writer_of
 from amfast.notify.sending.delivery import Delivery
+from amfast.notify.sending.last_notified_log import notified_before_mute
 
 
 class SentMessage(NamedTuple):

@@ -28,11 +28,11 @@ from amfast.notify.health.failed_addresses import FailedAddresses
 from amfast.notify.health.health import Health
 from amfast.notify.health.losses import report_loss
 from amfast.notify.log.destination_details import destination_details
-from amfast.notify.log.last_notified_log import keep_last_notified
 from amfast.notify.log.log_keys import Key, log_key
 from amfast.notify.log.nflog import COLLISION_NS
 from amfast.notify.log.receiver_data import WARNING_CHARS_MAX, with_texts
 from amfast.notify.log.record import NO_HASHES, Hashes, Record, united
+from amfast.notify.sending.last_notified_log import keep_last_notified
 from amfast.notify.sending.message import build_notification, carried_receiver_data, texts_to_log
 from amfast.notify.unannounced import record_named
 

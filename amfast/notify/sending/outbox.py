@@ -3,6 +3,7 @@
 import asyncio
 from collections import Counter
 from collections.abc import Callable, Collection, Coroutine, Iterator
+from itertools import islice
 from typing import Any, Final, Protocol
 
 from amfast._ext.codec.pb import EntryFields
@@ -13,10 +14,10 @@ from amfast.notify.decision.case import Due
 from amfast.notify.decision.rules import Outcome, settle
 from amfast.notify.log.facts import subject_of
 from amfast.notify.log.formats import NAMED
-from amfast.notify.log.inheritance import Inheritance
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.queue.queues import DAY_US, Queues
+from amfast.notify.sending.inheritance import Inheritance
 from amfast.notify.sending.place import Place
 from amfast.runtime.clock import Clock
 from amfast.runtime.gate import FEW, MANY
@@ -65,6 +66,8 @@ class Outbox:
         """Ends the peer waits. Among the timers that begin flushes, each would wait for a storm of the other."""
         self.wake_ups = FlushTimers(clock, MANY, origin=lambda outgoing: outgoing.owner.origin())
         """Resumes a few reconcilers at a time when thousands are woken together, as at the end of an outage."""
+        self.cut_offs = FlushTimers(clock, FEW)
+        """Cancels a few attempts that hang at a time, because each then does much work."""
         self._tasks: dict[asyncio.Task[None], None] = {}
         self.began = Signal()
         """Signals that a notification is in progress after none was. It wakes the check for attempts that hang."""
@@ -101,12 +104,13 @@ class Outbox:
         """After all reconcilers were suspended: wait briefly for the attempts in flight, and cancel the rest."""
         if self._tasks:
             await asyncio.wait(self._tasks, timeout=DRAIN_S)
-        while tasks := [task for task, _ in zip(self._tasks, range(FEW), strict=False)]:
+        # The latest go first, or the connections of the earliest would be free for them.
+        while tasks := list(islice(reversed(self._tasks), FEW)):
             for task in tasks:
                 # A task that is cancelled before its first step would never run its ``finally``.
                 asyncio.get_running_loop().call_soon(task.cancel)
             await asyncio.wait(tasks)
-        for timers in (self.starts, self.wake_ups):
+        for timers in (self.starts, self.wake_ups, self.cut_offs):
             await in_steps(emptying(timers.clear()), self._clock.pause)
 
     def on_reload(self, moved: Callable[[Key], Key]) -> None:

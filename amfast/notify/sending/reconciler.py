@@ -29,6 +29,8 @@ import logging
 from enum import Enum, auto
 from typing import Protocol
 
+from msgspec import Struct
+
 from amfast.dispatch.flush import STAGGER, FlushedGroup
 from amfast.model.labels import Labels
 from amfast.model.notification import NotifyError
@@ -36,10 +38,9 @@ from amfast.notify.decision.case import Due, View
 from amfast.notify.decision.rules import Outcome
 from amfast.notify.sending.delivery import Delivery
 from amfast.notify.sending.outgoing import Outgoing, Result
-from amfast.runtime.clock import Timer
 
 
-class State(Enum):
+class ReconcilerState(Enum):
     """The module's docstring explains each."""
 
     IDLE = auto()
@@ -58,6 +59,16 @@ class Source(Protocol):
     def on_progress(self, reconciler: Reconciler, /) -> None: ...
 
     def conclude(self, view: View, /) -> None: ...
+
+
+class _CutOff(Struct):
+    """Cancels a task at a time."""
+
+    task: asyncio.Task[None]
+    due_us: int | None = None
+
+    def tick(self) -> None:
+        self.task.cancel()
 
 
 class Reconciler:
@@ -82,7 +93,7 @@ class Reconciler:
         self._source = source
         self.delivery = delivery
         self.group = group
-        self.state = State.IDLE
+        self.state = ReconcilerState.IDLE
         self._offer: View | None = None
         """A view whose peer wait is running."""
         self.due_us: int | None = None
@@ -95,14 +106,14 @@ class Reconciler:
         self.error: NotifyError | None = None
         """In the state FAILED, the error with which the service has rejected the notification."""
         self._task: asyncio.Task[None] | None = None
-        self._cut_off: Timer | None = None
+        self._cut_off: _CutOff | None = None
         """Cancels the attempt in flight, for which a later flush is waiting."""
         group.consumers += (self,)
 
     @property
     def flush_number(self) -> int:
         view = self.view or self.next_view or self._offer
-        return 0 if view is None or self.state is State.FAILED else view.flush.number
+        return 0 if view is None or self.state is ReconcilerState.FAILED else view.flush.number
 
     @property
     def is_in_peer_wait(self) -> bool:
@@ -110,7 +121,7 @@ class Reconciler:
 
     @property
     def has_failed(self) -> bool:
-        return self.state is State.FAILED and self._offer is None
+        return self.state is ReconcilerState.FAILED and self._offer is None
 
     def is_offered(self, view: View) -> bool:
         """Whether the peer wait for a view has yet to end here."""
@@ -133,7 +144,7 @@ class Reconciler:
         if view is None:
             return
         view.end_peer_wait()
-        if self.state is not State.IDLE:
+        if self.state is not ReconcilerState.IDLE:
             self.start(view)
         elif (due := self.delivery.begin(view)) is not None:
             self.start(view, due)
@@ -146,16 +157,16 @@ class Reconciler:
     def start(self, view: View, due: Due | None = None) -> None:
         """Begin with a view as soon as no attempt is in flight. ``due`` is its decision, if that has just been made."""
         self.next_view, self.error = view, None
-        if self.state is State.SENDING and self.outgoing is not None:
+        if self.state is ReconcilerState.SENDING and self.outgoing is not None:
             self._cut_off_at(self.outgoing.answer_due_us)
         elif self._task is None:
-            if self.state is State.QUEUED and self.outgoing is not None:
+            if self.state is ReconcilerState.QUEUED and self.outgoing is not None:
                 self.outgoing.dequeue(is_for_flush=True)
             self._spawn(due)
 
     def wake(self) -> None:
         """The notification has left its queue."""
-        if self.state is State.QUEUED and self.outgoing is not None:
+        if self.state is ReconcilerState.QUEUED and self.outgoing is not None:
             self.outgoing.dequeue()
             self._spawn(None)
 
@@ -164,23 +175,27 @@ class Reconciler:
         self.due_us, outgoing = None, self.outgoing
         if self._offer is not None:
             self._offer.end_peer_wait()
-        if self.state is State.QUEUED and outgoing is not None:
+        if self.state is ReconcilerState.QUEUED and outgoing is not None:
             outgoing.dequeue(is_for_flush=True)
             self._stop()
-        elif self.state is State.STAGGERED or (outgoing is not None and outgoing.report.hangs()):
+        elif self.state is ReconcilerState.STAGGERED or (outgoing is not None and outgoing.report.hangs()):
             self._cut_off_at(0)
 
     def _cut_off_at(self, time_us: int) -> None:
-        clock = self.delivery.context.clock
-        if self._cut_off is not None:
-            self._cut_off.cancel()
+        self._cancel_cut_off()
         if self._task is not None:
-            self._cut_off = clock.call_later((time_us - clock.monotonic_us()) / 1e6, self._task.cancel)
+            self._cut_off = _CutOff(self._task)
+            self.delivery.context.outbox.cut_offs.put(time_us, self._cut_off)
+
+    def _cancel_cut_off(self) -> None:
+        if self._cut_off is not None:
+            self._cut_off.due_us = None
+            self._cut_off = None
 
     # The task
 
     def _spawn(self, due: Due | None) -> None:
-        self.state = State.RUNNING
+        self.state = ReconcilerState.RUNNING
         self._task = self.delivery.context.outbox.spawn(self._run(due))
 
     async def _run(self, due: Due | None) -> None:
@@ -204,12 +219,12 @@ class Reconciler:
 
     async def _work(self, due: Due | None) -> None:
         """``due`` is the decision on :attr:`next_view`, if the caller has made one."""
-        while self.state is State.RUNNING:
+        while self.state is ReconcilerState.RUNNING:
             if self.group.is_halted and due is None:
                 self._stop()
             elif (view := self.next_view) is not None:
                 self.next_view = None
-                await self._begin(view, due if due is not None and due.case.view is view else None)
+                await self._begin(view, due if due is not None and due.case.flush is view.flush else None)
                 due = None
             elif self.outgoing is not None:
                 await self._advance(self.outgoing)
@@ -230,9 +245,8 @@ class Reconciler:
             self._end_notification(None)  # The sibling route finds the place and the undelivered alerts.
             return
         current = await self._first_view(view)
-        is_stale = earlier is not None and bool(
-            view.alerts
-        )  # The earlier notification may have seen newer alerts.
+        # The earlier notification may have seen newer alerts.
+        is_stale = earlier is not None and bool(view.alerts)
         if due is None and not is_stale and (due := self.delivery.begin(current)) is None:
             self._end_notification(None)
             return
@@ -258,11 +272,11 @@ class Reconciler:
         context = self.delivery.context
         if due is not None and due.case.view.keeps_ended and due.case.record.at_ns < due.case.flush.now_ns:
             context.outbox.keep_place(due)  # No peer has notified the group since the flush took its alerts.
-        self.state = State.STAGGERED
+        self.state = ReconcilerState.STAGGERED
         if self.group.is_halted:
             self.suspend()
         await context.clock.sleep(stagger_s)
-        self.state = State.RUNNING
+        self.state = ReconcilerState.RUNNING
 
     async def _send(self, due: Due | None) -> None:
         """Make the notification for a new decision, and attempt it at once if a permit is free."""
@@ -293,7 +307,7 @@ class Reconciler:
         if outgoing.has_permit:
             await self._attempt(outgoing)
         elif outgoing.enqueue(rank):
-            self.state = State.QUEUED
+            self.state = ReconcilerState.QUEUED
             self._task = None
             self._source.on_progress(self)
 
@@ -314,25 +328,18 @@ class Reconciler:
             await self._on_logged(due, None)
 
     async def _attempt(self, outgoing: Outgoing) -> None:
-        self.state = State.SENDING
+        self.state = ReconcilerState.SENDING
         try:
             result = await outgoing.attempt()
         except asyncio.CancelledError:
             task = self._task
-            if (
-                self.next_view is None
-                or self.group.is_halted
-                or task is None
-                or not task.cancelling()
-                or task.uncancel()
-            ):
+            is_cut_off = task and task.cancelling() and self.next_view and not self.group.is_halted
+            if not is_cut_off or (task and task.uncancel()):
                 raise
             result = Result.RETRY  # The next flush has cut the attempt off.
         finally:
-            self.state = State.RUNNING
-            if self._cut_off is not None:
-                self._cut_off.cancel()
-                self._cut_off = None
+            self.state = ReconcilerState.RUNNING
+            self._cancel_cut_off()
         if result is Result.DELIVERED:
             await self._on_logged(outgoing.due, outgoing)
         elif result is Result.REJECTED:
@@ -379,7 +386,7 @@ class Reconciler:
 
     async def _finish(self, *, is_logged: bool) -> None:
         """Become IDLE, and let the group drop the resolved alerts of the view."""
-        view, self.view, self._task, self.state = self.view, None, None, State.IDLE
+        view, self.view, self._task, self.state = self.view, None, None, ReconcilerState.IDLE
         self._source.on_progress(self)
         self._leave()
         if is_logged:
@@ -402,12 +409,12 @@ class Reconciler:
             self.outgoing = None
             outgoing.interrupt()
             outgoing.expire()
-        if self.state is not State.IDLE:
+        if self.state is not ReconcilerState.IDLE:
             self._fail()
 
     def _fail(self) -> None:
         self.view = self.next_view = self._task = None
-        self.state = State.FAILED
+        self.state = ReconcilerState.FAILED
         self._source.on_progress(self)
         self.group.on_consumer_change()
 
@@ -424,7 +431,7 @@ class Reconciler:
         self.delivery.context.log.log(
             logging.ERROR, "Flush failed, trying again at the next interval", extra={"attrs": attrs}
         )
-        if self.state is not State.IDLE:
+        if self.state is not ReconcilerState.IDLE:
             self._fail()
 
 

@@ -1,5 +1,5 @@
-"""Says whether the node can trust its state of an alert. Begin with ``verdict.py``.
+"""The evidence on whether the node can trust its state of an alert. ``stages/trust.py`` gives the verdict.
 
-The other files collect the evidence: ``report_gaps.py`` for NOT_REPEATED and UNREACHED, ``restored_alerts.py`` for
-STALE, and ``cold_start.py`` for INHIBITOR_AWAITED.
+``report_gaps.py`` collects it for NOT_REPEATED and UNREACHED, ``restored_alerts.py`` for STALE,
+and ``cold_start.py`` for INHIBITOR_AWAITED.
 """

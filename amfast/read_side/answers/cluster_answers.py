@@ -39,7 +39,7 @@ class _Deliveries(Struct, frozen=True):
     by_receiver: dict[str, list[IntegrationStatus]]
 
 
-_EXPLAIN: Final = private("ask.explain", _Filter, explained.View, explained.check)
+_EXPLAIN: Final = private("ask.explain", _Filter, explained.MemberView, explained.check)
 _DELIVERIES: Final = private("ask.deliveries", Nothing, _Deliveries)
 
 
@@ -78,7 +78,7 @@ class ClusterAnswers:
         )
         unasked += unanswered
         name = self._members.name
-        own_view = explained.View(total, list(alerts))
+        own_view = explained.MemberView(total, list(alerts))
         # Members answer without the history, so this node looks up the ended alerts that only they still have.
         for labels in explained.ended_elsewhere(own_view, views)[:_LOOKED_UP_MAX]:
             exact = [Matcher(MatchType.EQUAL, *label) for label in labels.items()]
@@ -88,12 +88,12 @@ class ClusterAnswers:
         total, merged = explained.merged(name, own_view, views, matchers, limit)
         return {"alerts": merged, "cluster": coverage(name, [name, *views], unasked), "total": total}
 
-    async def _serve_explain(self, request: _Filter) -> explained.View:
+    async def _serve_explain(self, request: _Filter) -> explained.MemberView:
         matchers = await self._thread.run(lambda: matchers_from(request.matchers))
         limit = min(max(request.limit, 1), ALERTS_MAX)
         # The member that asks reads the history of the whole cluster itself.
         total, alerts = await self._explain(matchers, limit, with_history=False)
-        return explained.for_members(explained.View(total, list(alerts)))
+        return explained.for_members(explained.MemberView(total, list(alerts)))
 
     # Receivers
 

@@ -19,7 +19,7 @@ _ESCALATION_EARLIER_NS: Final = 15 * NS
 """People take the time of an escalation for their deadline, so a smaller difference matters there."""
 
 
-class View(Struct, frozen=True):
+class MemberView(Struct, frozen=True):
     """What one node answers by itself: how many alerts match, and the explanations of some."""
 
     total: Natural
@@ -27,9 +27,9 @@ class View(Struct, frozen=True):
     """These are passed on to the client as they are."""
 
 
-def for_members(view: View) -> View:
+def for_members(view: MemberView) -> MemberView:
     """Leave out the explanations of labels that no alert has, which a member makes itself."""
-    return View(view.total, [alert for alert in view.alerts if alert["state"] != "absent"])
+    return MemberView(view.total, [alert for alert in view.alerts if alert["state"] != "absent"])
 
 
 class _Joinable(Struct, frozen=True):
@@ -41,14 +41,14 @@ class _Joinable(Struct, frozen=True):
     sentences: list[str]
 
 
-def check(view: View) -> None:
+def check(view: MemberView) -> None:
     """Raise for a member's view the errors of :data:`amfast.model.members.NONSENSE` that joining it would."""
     convert(view.alerts, list[_Joinable])
     for alert, copy in zip(view.alerts, json.loads(json.dumps(view.alerts, allow_nan=False)), strict=True):
         list(_differences(copy, "", alert))
 
 
-def ended_elsewhere(own_view: View, peer_views: Mapping[str, View]) -> list[dict[str, str]]:
+def ended_elsewhere(own_view: MemberView, peer_views: Mapping[str, MemberView]) -> list[dict[str, str]]:
     """Return the labels of the ended alerts that other nodes explain, and that this one is known to lack."""
     if len(own_view.alerts) < own_view.total:
         return []
@@ -63,7 +63,11 @@ def ended_elsewhere(own_view: View, peer_views: Mapping[str, View]) -> list[dict
 
 
 def merged(
-    name: str, own_view: View, peer_views: Mapping[str, View], matchers: Sequence[Matcher], limit: int
+    name: str,
+    own_view: MemberView,
+    peer_views: Mapping[str, MemberView],
+    matchers: Sequence[Matcher],
+    limit: int,
 ) -> tuple[int, list[Any]]:
     """Return how many alerts match in the cluster, as far as that can be known, and the explanations of some."""
     by_fingerprint = {

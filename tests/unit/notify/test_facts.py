@@ -20,7 +20,6 @@ from amfast.notify.health.failure_log import LoggedOutage, SetAside
 from amfast.notify.log.facts import FACT_MARK, Facts, Unsigned, encode_value
 from amfast.notify.log.formats import HAND_OVER, HandOver
 from amfast.notify.log.heartbeat_log import HeartbeatEntry
-from amfast.notify.log.last_notified_log import notified_before_mute
 from amfast.notify.log.log_keys import ALL_GROUPS, key_of_ages, log_key
 from amfast.notify.log.loss_log import Loss, recent_loss
 from amfast.notify.log.lost_post_log import lost_posts
@@ -30,6 +29,7 @@ from amfast.notify.log.rejection_log import rejected_until_ns
 from amfast.notify.log.storm_log import last_notice
 from amfast.notify.log.writer import Writer
 from amfast.notify.queue.rate_log import RATE_USE, RateUse, read_use
+from amfast.notify.sending.last_notified_log import notified_before_mute
 from tests.support.cases import KEY, SteppedClock, new_log
 from tests.support.flushes import HOUR_NS
 from tests.support.states import marshalled

@@ -28,7 +28,7 @@ from amfast.notify.sending import back_off, delivery
 from amfast.notify.sending.outbox import Outbox
 from amfast.notify.sending.outgoing import Outgoing
 from amfast.notify.sending.reconciler import Reconciler
-from amfast.notify.trust.verdict import _LeaveOutUnconfirmed
+from amfast.notify.stages.trust import _LeaveOutUnconfirmed
 from amfast.programs.virtual.loop import WallClock
 from amfast.runtime.slices import STEP_ITEMS
 from tests.sim.contract import receiver as sim_receiver

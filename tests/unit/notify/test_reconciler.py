@@ -9,7 +9,7 @@ from amfast.dispatch.group import Group
 from amfast.notify import pipeline
 from amfast.notify.decision.case import Extension
 from amfast.notify.fallback.reconciler import FallbackReconciler
-from amfast.notify.sending.reconciler import Reconciler, State
+from amfast.notify.sending.reconciler import Reconciler, ReconcilerState
 from amfast.notify.stages.stage import Stage
 from tests.support.fallbacks import CONFIG, DOWN, REFUSED, A, B, pager_down
 from tests.support.nodes import Nodes
@@ -23,7 +23,7 @@ def states(monkeypatch) -> list[str]:
     """The name of each state that a reconciler enters."""
     entered, slot = [], Reconciler.state
 
-    def enter(reconciler: Reconciler, state: State) -> None:
+    def enter(reconciler: Reconciler, state: ReconcilerState) -> None:
         if not entered or entered[-1] != state.name:
             entered.append(state.name)
         slot.__set__(reconciler, state)
@@ -61,7 +61,7 @@ def test_a_rejected_notification_leaves_its_reconciler_failed_until_the_next_flu
         nodes.pass_s(1)
         pager.outage = None
         nodes.until_elapsed(299)
-        assert [each.state for each in reconcilers(nodes)] == [State.FAILED]
+        assert [each.state for each in reconcilers(nodes)] == [ReconcilerState.FAILED]
         nodes.pass_s(2)
         assert (len(pager.arrived), reconcilers(nodes)) == (1, [])
 
@@ -71,7 +71,7 @@ def test_a_follower_is_idle_in_its_peer_wait_and_staggered_before_it_takes_over(
         nodes.hosts["pager"].respond(DOWN, node=0)
         pager.outage = None
         nodes.post(A)
-        for at_s, expected in (14, [State.IDLE]), (16, [State.STAGGERED]), (17, []):
+        for at_s, expected in (14, [ReconcilerState.IDLE]), (16, [ReconcilerState.STAGGERED]), (17, []):
             nodes.until_elapsed(at_s)
             assert [each.state for each in reconcilers(nodes, 1)] == expected
         assert len(pager.arrived) == 1
@@ -83,7 +83,7 @@ def test_the_entry_of_a_peer_ends_a_queued_reconciler():
         pager.outage = None
         nodes.post(A)
         nodes.until_elapsed(16)
-        assert [each.state for each in reconcilers(nodes)] == [State.QUEUED]
+        assert [each.state for each in reconcilers(nodes)] == [ReconcilerState.QUEUED]
         nodes.until_elapsed(16.8)
         assert (len(pager.arrived), reconcilers(nodes)) == (1, [])
 
@@ -122,27 +122,27 @@ def test_a_flush_has_ended_while_its_notification_still_retries():
 # What a waiting group costs
 
 
-def wait_for_peer(nodes: Nodes, post: Callable[[], None]) -> State:
+def wait_for_peer(nodes: Nodes, post: Callable[[], None]) -> ReconcilerState:
     nodes.hosts["pager"].service.outage = None
     post()
     nodes.pass_s(5)
-    return State.IDLE
+    return ReconcilerState.IDLE
 
 
-def wait_for_back_off(nodes: Nodes, post: Callable[[], None]) -> State:
+def wait_for_back_off(nodes: Nodes, post: Callable[[], None]) -> ReconcilerState:
     nodes.hosts["pager"].latency_s = 0  # No attempt is then in flight when the test looks.
     post()
     nodes.pass_s(1)
-    return State.QUEUED
+    return ReconcilerState.QUEUED
 
 
-def wait_for_permit(nodes: Nodes, post: Callable[[], None]) -> State:
+def wait_for_permit(nodes: Nodes, post: Callable[[], None]) -> ReconcilerState:
     nodes.hosts["pager"].service.outage = None
     nodes.post(B | {"g": "takes the only permit"})
     nodes.pass_s(1)
     post()
     nodes.pass_s(10)
-    return State.QUEUED
+    return ReconcilerState.QUEUED
 
 
 @pytest.mark.parametrize("count", [1, 200])
@@ -156,7 +156,10 @@ def test_a_waiting_group_holds_no_task(wait, has_fallback, count):
         tasks = len(asyncio.all_tasks(nodes.loop))
         state = wait(nodes, lambda: nodes.post(*(B | {"g": str(number)} for number in range(count))))
         waiting = [(type(each), each.state) for each in reconcilers(nodes, last)]
-        assert waiting == [(Reconciler, state), (FallbackReconciler, State.IDLE)][: 1 + has_fallback] * count
+        assert (
+            waiting
+            == [(Reconciler, state), (FallbackReconciler, ReconcilerState.IDLE)][: 1 + has_fallback] * count
+        )
         assert (len(asyncio.all_tasks(nodes.loop)), sms.arrived) == (tasks, [])
 
 

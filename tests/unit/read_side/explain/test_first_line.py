@@ -2,7 +2,7 @@
 
 import pytest
 
-from amfast.read_side.explain.cluster import View, merged
+from amfast.read_side.explain.cluster import MemberView, merged
 from tests.support.nodes import Nodes
 from tests.unit.read_side.explain.questions import NOBODY, PAGE, PAGED, answer, fire, said
 
@@ -66,7 +66,9 @@ def test_a_doubt_follows_what_is_known_here_and_at_other_nodes(nodes: Nodes) -> 
     nodes.post(PAGE, began_s=3600)
     nodes.pass_s(900)
     own = answer(nodes)
-    _, (joined,) = merged("a", View(1, [own]), {"b": View(1, [own | {"state": "resolved"}])}, [], 1)
+    _, (joined,) = merged(
+        "a", MemberView(1, [own]), {"b": MemberView(1, [own | {"state": "resolved"}])}, [], 1
+    )
     *_, of_peer, last = joined["sentences"]
     assert of_peer == "At b it has ended."
     assert last == own["sentences"][-1]
