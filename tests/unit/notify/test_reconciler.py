@@ -173,6 +173,17 @@ def test_a_fallback_that_has_waited_without_a_task_starts_on_time():
         assert [one.at_s for one in sms.arrived] == pytest.approx([120], abs=0.5)
 
 
+@pytest.mark.parametrize(("has_recovered", "sizes"), [(True, [1]), (False, [1, 2])])
+def test_a_fallback_gets_a_later_flush_only_if_the_primary_fails_for_that_flush_too(has_recovered, sizes):
+    with pager_down(extra=WITH_FALLBACK) as (nodes, pager, sms):
+        nodes.post(A)
+        nodes.until_elapsed(299.9)
+        pager.outage = None if has_recovered else DOWN
+        nodes.post(B)
+        nodes.pass_s(6)
+        assert [len(one.message["alerts"]) for one in sms.arrived] == sizes
+
+
 # New features
 
 
