@@ -292,8 +292,8 @@ class Group(GroupSchedule):
         self._labels = self._info = None
 
     async def let_go(self) -> None:
-        """Release all alerts."""
-        self.rows.on_alert = None
+        """Release all alerts, and the consumers, which refer back to the group."""
+        self.rows.on_alert, self.consumers = None, ()
         while not self.rows.close(STEP_ITEMS):
             await self._shared.clock.pause()
 

@@ -253,6 +253,15 @@ class FallbackReconciler(Reconciler):
             return None if primary.state in _AT_REST else (now_us + _GRACE_US, "")
         elif primary.next_view is view:
             delay = self._held_up(primary, outgoing, view, now_us)
+        elif (
+            primary.view is not view
+            and primary.state is ReconcilerState.RUNNING
+            and not outgoing.survives_flush
+        ):
+            return (
+                now_us + _GRACE_US,
+                "",
+            )  # The error is of an earlier flush, and the service may have recovered.
         else:
             delay = self._delay_of(outgoing, now_us)
         if not isinstance(delay, _Delay):
