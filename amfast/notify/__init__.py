@@ -10,7 +10,7 @@ Begin with docs/development/delivery.md, which maps Alertmanager's stages to the
 ``queue/``               says when an attempt may begin
 ``log/``                 is the notification log, with each integration's record of a group and the replicated facts
 ``health/``              says whether an integration is failing
-``trust/``               says whether the node can trust the state that it has of an alert
+``trust/``               has the evidence on whether the node can trust the state that it has of an alert
 ``acknowledgements.py``  keeps acknowledged alerts in notifications, and notifies them when the acknowledgement ends
 ``escalation/``          notifies a receiver with a ``min_age`` of the alerts that are old enough
 ``fallback/``            notifies another receiver when a notification does not arrive

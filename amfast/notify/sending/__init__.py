@@ -8,6 +8,7 @@ docs/development/delivery.md has the design. The destination's queue (``notify/q
 ``outgoing.py``      is one notification, with its ticket in the queue and its attempts
 ``place.py``         is the position in the queue, which outlives the notification
 ``outbox.py``        has what the reconcilers of a node share: timers, tasks, queues and places
+``inheritance.py``   passes undelivered alerts on to a group with a new key, or to a peer
 ``message.py``       builds the notification that the integration and its templates get
 ``back_off.py``      says how long a notification waits after a failed attempt
 ``partial_mail.py``  chooses the recipients of a retry, if only some have got a mail
