@@ -67,10 +67,10 @@ from amfast.model.timestamp import NS, Time
 from amfast.model.version import API_VERSION
 from amfast.mute.excluding_silences import ExcludingSilences
 from amfast.mute.silences import Silences
-from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.queue.traffic import files_for_attempts
+from amfast.notify.sending.delivery_context import DeliveryContext
 from amfast.notify.trust.report_gaps import ReportGaps
 from amfast.read_side.answers.fate import Fates
 from amfast.read_side.answers.health_check import HealthCheck

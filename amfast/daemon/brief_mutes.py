@@ -53,7 +53,7 @@ class BriefMutes:
         self._watches: dict[_GroupOf, _MuteWatch] = {}
 
     def watch(self, flush: Flush, alerts: Mapping[int, Labels]) -> None:
-        """See :attr:`amfast.notify.delivery_context.DeliveryContext.on_stopped`."""
+        """See :attr:`amfast.notify.sending.delivery_context.DeliveryContext.on_stopped`."""
         self._tasks.begin(self._add(_GroupOf(flush.receiver, flush.group_key), alerts, flush.deadline_us))
 
     async def _add(self, name: _GroupOf, alerts: Mapping[int, Labels], deadline_us: int) -> None:

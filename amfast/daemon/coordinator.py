@@ -40,7 +40,6 @@ from amfast.model.stranded import Stranded
 from amfast.model.timestamp import NS
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import IntervalsByName
-from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.escalation.group import GroupMaker
 from amfast.notify.health.failure_log import renew_outage
 from amfast.notify.health.health import Health
@@ -57,6 +56,7 @@ from amfast.notify.reading.backlogs import backlogs
 from amfast.notify.reading.channel_groups import GroupsByChannel
 from amfast.notify.reading.health_watch import HealthWatch
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget
+from amfast.notify.sending.delivery_context import DeliveryContext
 from amfast.notify.stages.stage import Muters
 from amfast.read_side.queries.alert_queries import AlertQueries
 from amfast.receivers.mail.client import MailClient

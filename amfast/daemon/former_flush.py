@@ -16,12 +16,12 @@ from amfast.events import GroupInfo
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.notification import Integration, Notification
-from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.record import NO_HASHES, Hashes
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.reading.peer_notifications import group_labels_in
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget
+from amfast.notify.sending.delivery_context import DeliveryContext
 from amfast.notify.stages.stage import Muters
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import in_steps

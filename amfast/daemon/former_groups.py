@@ -29,7 +29,6 @@ from amfast.dispatch.dispatcher import Dispatcher
 from amfast.model.labels import Labels
 from amfast.model.stranded import Stranded
 from amfast.model.timestamp import NS
-from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.log.fallback_names import notified_and_owner
 from amfast.notify.log.identities import (
     Identities,
@@ -42,6 +41,7 @@ from amfast.notify.log.identities import (
 from amfast.notify.log.log_keys import IntegrationName, Key, log_key
 from amfast.notify.log.record import Hashes, Record
 from amfast.notify.pipeline import Pipeline
+from amfast.notify.sending.delivery_context import DeliveryContext
 from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import UNTIL_WOKEN, Rounds
 from amfast.runtime.slices import STEP_ITEMS, batches

@@ -249,11 +249,11 @@ class OnCall:
         )
 
     def is_on_call(self, labels: Labels) -> bool:
-        """See :attr:`amfast.notify.delivery_context.DeliveryContext.is_on_call`."""
+        """See :attr:`amfast.notify.sending.delivery_context.DeliveryContext.is_on_call`."""
         return self._queries.mutes.silences.kinds.has_named(labels) or self.can_escalate(labels)
 
     def can_escalate(self, labels: Labels) -> bool:
-        """See :attr:`amfast.notify.delivery_context.DeliveryContext.can_escalate`."""
+        """See :attr:`amfast.notify.sending.delivery_context.DeliveryContext.can_escalate`."""
         dispatcher = self._queries.dispatcher
         return dispatcher is not None and can_escalate(dispatcher, labels)
 

@@ -15,7 +15,6 @@ from amfast.dispatch.route import Route
 from amfast.model.errors import AmfastError
 from amfast.model.notification import Integration, NotifyError
 from amfast.model.pace import ChannelOf, DestinationOf, TemplatedAddress
-from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.fallback.receiver import FallbackSettings
 from amfast.notify.health.failed_addresses import FailedAddresses
 from amfast.notify.health.health import Health
@@ -23,6 +22,7 @@ from amfast.notify.log.fallback_names import notified_and_owner
 from amfast.notify.log.log_keys import IntegrationName
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.sending.delivery import DeliveryTarget
+from amfast.notify.sending.delivery_context import DeliveryContext
 from amfast.notify.stages.stage import Muters
 from amfast.notify.traced import TracedPipeline
 from amfast.receivers.destinations import address_of, announcing_channel_of, channel_of, destination_of

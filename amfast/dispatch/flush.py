@@ -60,8 +60,8 @@ class Consumer(Protocol):
         """Whether the consumer has stopped with something undelivered, and waits for the next flush."""
         ...
 
-    def suspend(self) -> None:
-        """Stop working, because a reload or a shutdown has halted the group."""
+    def suspend(self) -> bool:
+        """Stop working, because a reload or a shutdown has halted the group. True if it was waiting for peers."""
         ...
 
 

@@ -278,10 +278,9 @@ class Group(GroupSchedule):
             return None
         self.is_halted = True
         self.timer.stop()
-        if self._is_preparing:
+        were_waiting = [consumer.suspend() for consumer in self.consumers]
+        if self._task is not None or any(were_waiting):
             self._carried = replace(self._carried, is_interrupted=True)
-        for consumer in self.consumers:
-            consumer.suspend()
         if self._task is not None:
             self._task.cancel()
         return self._task
@@ -294,6 +293,7 @@ class Group(GroupSchedule):
     async def let_go(self) -> None:
         """Release all alerts, and the consumers, which refer back to the group."""
         self.rows.on_alert, self.consumers = None, ()
+        self.on_consumer_change()
         while not self.rows.close(STEP_ITEMS):
             await self._shared.clock.pause()
 

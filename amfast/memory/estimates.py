@@ -29,7 +29,7 @@ STATE_COPIES: Final = 3
 """A state for a peer, likewise."""
 SPOT_BYTES: Final = 2000
 """A row of the web UI while it is made (``read_side/queries/worst_spots.py``)."""
-FORECAST_ALERT_BYTES: Final = 500
+FORECAST_ALERT_BYTES: Final = 400
 """An alert's part of the flushes that explain runs to forecast its group."""
 OBJECT_BYTES: Final = 72
 """An object of a group or a flush, on average and at least."""

@@ -16,13 +16,13 @@ from amfast.notify.acknowledgements import AcknowledgementStage
 from amfast.notify.decision.case import Extension, View
 from amfast.notify.decision.rules import has_muted_changes
 from amfast.notify.decision.terms import listed_ago_ns, repeat_after_ns
-from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.escalation.stage import MinAgeStage
 from amfast.notify.fallback.receiver import Fallback, FallbackSettings
 from amfast.notify.fallback.reconciler import offer_to_fallback, wake_fallback
 from amfast.notify.log.log_keys import IntegrationName
 from amfast.notify.log.record import NO_HASHES, Hashes, united
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget
+from amfast.notify.sending.delivery_context import DeliveryContext
 from amfast.notify.sending.reconciler import Reconciler, reconciler_of
 from amfast.notify.stages.mutes import InhibitStage, SilenceStage, TimeActiveStage, TimeMuteStage
 from amfast.notify.stages.resolve_while_muted import ResolveWhileMutedStage
@@ -95,7 +95,7 @@ class Pipeline:
             least_wait_us = int(context.cluster_wait_s() * _WAIT_AFTER_SETTLING * 1e6)
             before, flush = flush.alerts, await flush.group.renew(flush)
             for delivery in self.deliveries:
-                delivery.note_wait(View(flush, flush.alerts), before)
+                delivery.note_wait(View(flush, flush.alerts, keeps_ended=not self.min_age_ns), before)
         departures = self._departures(flush)
         if departures is not None:
             await in_steps(departures.find_causes(flush.alerts, flush.now_ns), context.clock.pause)
@@ -226,7 +226,7 @@ class Pipeline:
         )
 
     def _report_stopped(self, view: View, undelivered: Hashes) -> None:
-        """See :attr:`amfast.notify.delivery_context.DeliveryContext.on_stopped`."""
+        """See :attr:`amfast.notify.sending.delivery_context.DeliveryContext.on_stopped`."""
         if (on_stopped := self.context.on_stopped) is not None and (
             hashes := undelivered.intersection(view.muted)
         ):

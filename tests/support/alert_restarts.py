@@ -12,9 +12,9 @@ from amfast.config.load import loads
 from amfast.config.types import Config
 from amfast.daemon.coordinator import Coordinator, LastingParts
 from amfast.mute.silences import Silences
-from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.sending.delivery_context import DeliveryContext
 from amfast.notify.trust.cold_start import REPEATED_S, ColdStart
 from amfast.notify.trust.restored_alerts import DowntimeEvidence, RestoredAlerts
 from amfast.read_side.queries.alert_queries import AlertQueries

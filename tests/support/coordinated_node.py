@@ -11,9 +11,9 @@ from amfast.config.load import loads
 from amfast.config.types import Config
 from amfast.daemon.coordinator import Coordinator, LastingParts
 from amfast.mute.silences import Silences
-from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.sending.delivery_context import DeliveryContext
 from amfast.read_side.queries.alert_queries import AlertQueries
 from amfast.read_side.queries.mutes import Mutes
 from amfast.receivers.mail.pool import SmtpPool

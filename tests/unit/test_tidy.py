@@ -97,7 +97,6 @@ NOTIFY_LAYERS = (
     ("decision",),
     ("queue", "unannounced"),
     ("health",),
-    ("delivery_context",),
     ("sending",),
     ("stages",),
     ("acknowledgements", "escalation", "fallback"),
@@ -105,11 +104,6 @@ NOTIFY_LAYERS = (
     ("reading", "traced"),
 )
 """The parts of ``notify/``, from the bottom up. Each may import only lower layers, so no feature imports another."""
-UPWARD_IN_NOTIFY = {
-    ("health", "delivery_context"),
-    ("delivery_context", "sending"),
-}
-"""The known exceptions, as importer and imported. Each closes a cycle between parts, so add none."""
 
 CLOCKLESS = (
     "model",
@@ -283,7 +277,7 @@ def test_the_parts_of_notify_import_only_lower_layers():
         if name.startswith("amfast.notify.")
     }
     upward = {(part, other) for part, other in pairs if part != other and layers[other] >= layers[part]}
-    assert upward == UPWARD_IN_NOTIFY
+    assert upward == set()
 
 
 def test_no_reader_reaches_into_delivery_through_an_attribute():

@@ -9,7 +9,6 @@ from amfast.dispatch.flush import STAGGER
 from amfast.model.notification import receiver_seen
 from amfast.model.timestamp import NS
 from amfast.notify.decision.case import Overdue, View
-from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.fallback.rules import FALLBACK_KEPT_NS, FallbackRules, PrimaryRules
 from amfast.notify.health.failure_log import (
     failed_alerts,
@@ -23,6 +22,7 @@ from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import COLLISION_NS
 from amfast.notify.log.record import NO_HASHES, NO_RECORD, Hashes
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget
+from amfast.notify.sending.delivery_context import DeliveryContext
 
 FOR_LABEL: Final = "amfast_fallback_for"
 """In a message to a fallback, this route label has the name of the receiver that has failed."""

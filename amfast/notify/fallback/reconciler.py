@@ -220,6 +220,7 @@ class FallbackReconciler(Reconciler):
         else:
             self._failure = failure
             self.start(view)
+            self.is_view_old = True
 
     def _is_up_to_date(self, view: View) -> bool:
         """Whether the fallback has been notified of the group in this ``group_interval``, with no alert missing.
@@ -258,10 +259,8 @@ class FallbackReconciler(Reconciler):
             and primary.state is ReconcilerState.RUNNING
             and not outgoing.survives_flush
         ):
-            return (
-                now_us + _GRACE_US,
-                "",
-            )  # The error is of an earlier flush, and the service may have recovered.
+            # The error is of an earlier flush, and the service may have recovered.
+            return now_us + _GRACE_US, ""
         else:
             delay = self._delay_of(outgoing, now_us)
         if not isinstance(delay, _Delay):
@@ -360,14 +359,8 @@ class FallbackReconciler(Reconciler):
 
     # The notification
 
-    async def _first_view(self, view: View) -> View:
-        return await self._renew(view)
-
     async def _renew(self, view: View) -> View:
         return self._fallback.redirected(await self._source.renew(view), self._failure)[0]
-
-    def _is_resolution_due(self, _due: Due, _view: View) -> bool:
-        return True
 
     async def _on_logged(self, due: Due, delivered: Outgoing | None) -> None:
         if delivered is not None and self._failure:

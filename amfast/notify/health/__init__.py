@@ -18,7 +18,6 @@ counts from the same outage, with one exception that ``LoggedOutage.down_ns`` ex
 =======================  ==============================================================================================
 ``health.py``            the record, ``Health``. Begin here.
 ``attempt.py``           the latest attempt of one notification
-``attempt_report.py``    reports attempts to the record, the log, the metrics and the history
 ``failure_log.py``       the replicated facts: an integration's outage, and the failure of one group
 ``outage_changes.py``    carries records and outages over reloads and network partitions
 ``failed_addresses.py``  the failed addresses of an integration whose templates choose the address

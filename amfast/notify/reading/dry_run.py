@@ -18,7 +18,6 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.news import only, without
 from amfast.model.notification import Integration, Notification
 from amfast.model.unconfirmed import ReportGap
-from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.escalation.ages import AGES
 from amfast.notify.escalation.group import Escalation, escalation_of
 from amfast.notify.health.metrics import NotifyCounts
@@ -26,6 +25,7 @@ from amfast.notify.log.log_keys import key_of_ages
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.sending.delivery import DeliveryTarget
+from amfast.notify.sending.delivery_context import DeliveryContext
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.slices import in_steps
 from amfast.runtime.tracing import CurrentTracer

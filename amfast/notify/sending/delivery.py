@@ -23,16 +23,16 @@ from amfast.notify.decision.case import Case, Due, IntegrationRole, View, Why
 from amfast.notify.decision.fast_path import predict
 from amfast.notify.decision.muted_alerts import muted_to_remove
 from amfast.notify.decision.rules import Decision, Outcome, after_flush, after_wait, decide, settle
-from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.failed_addresses import FailedAddresses
 from amfast.notify.health.health import Health
-from amfast.notify.health.losses import report_loss
 from amfast.notify.log.destination_details import destination_details
 from amfast.notify.log.log_keys import Key, log_key
 from amfast.notify.log.nflog import COLLISION_NS
 from amfast.notify.log.receiver_data import WARNING_CHARS_MAX, with_texts
 from amfast.notify.log.record import NO_HASHES, Hashes, Record, united
+from amfast.notify.sending.delivery_context import DeliveryContext
 from amfast.notify.sending.last_notified_log import keep_last_notified
+from amfast.notify.sending.losses import report_loss
 from amfast.notify.sending.message import build_notification, carried_receiver_data, texts_to_log
 from amfast.notify.unannounced import record_named
 

@@ -11,8 +11,8 @@ from amfast.events import NoticeAttempted
 from amfast.model.errors import drop_frames
 from amfast.model.notification import ANSWER_S, Integration, Notification, NotifyError
 from amfast.model.pace import Destination
-from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.queue.tickets import Ticket
+from amfast.notify.sending.delivery_context import DeliveryContext
 
 _ANSWER_S: Final = 10.0
 """The timeout of a notice. The messages that the notice is to replace are held back meanwhile."""

@@ -19,12 +19,12 @@ from amfast.notify.decision.case import Due
 from amfast.notify.decision.rules import Outcome
 from amfast.notify.decision.terms import episodes_ns
 from amfast.notify.health.attempt import NO_ANSWER
-from amfast.notify.health.attempt_report import BACKLOG_US, AttemptReport
 from amfast.notify.queue.destination_queue import DestinationQueue
 from amfast.notify.queue.limits import HANG_US
 from amfast.notify.queue.outage import Outage
 from amfast.notify.queue.tickets import Ticket
 from amfast.notify.queue.urgency import RESERVES_OF_REPEATS, has_new_firing, ranking
+from amfast.notify.sending.attempt_report import BACKLOG_US, AttemptReport
 from amfast.notify.sending.back_off import BackOff, follows_pause, never_left
 from amfast.notify.sending.delivery import Delivery
 from amfast.notify.sending.message import build_notification, renewed_notification

@@ -25,8 +25,8 @@ from amfast.model.notification import Integration, Notification
 from amfast.notify.decision.case import Due, View
 from amfast.notify.decision.rules import Outcome
 from amfast.notify.decision.terms import covers
-from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.log.record import Partial
+from amfast.notify.sending.delivery_context import DeliveryContext
 
 _SAME_FLUSH_US: Final = 1_000_000
 """A mail that was sent up to this long before a flush began still counts as a mail of that flush.

@@ -83,6 +83,7 @@ class Reconciler:
         "due_us",
         "error",
         "group",
+        "is_view_old",
         "next_view",
         "outgoing",
         "state",
@@ -100,6 +101,8 @@ class Reconciler:
         """When :meth:`tick` is called."""
         self.next_view: View | None = None
         """A view whose peer wait is over, and which the task has yet to take up."""
+        self.is_view_old = False
+        """Whether the latest view has had to wait before its first decision, which then takes the alerts anew."""
         self.view: View | None = None
         """The view that the reconciler is working on, as its flush has offered it."""
         self.outgoing: Outgoing | None = None
@@ -156,7 +159,7 @@ class Reconciler:
 
     def start(self, view: View, due: Due | None = None) -> None:
         """Begin with a view as soon as no attempt is in flight. ``due`` is its decision, if that has just been made."""
-        self.next_view, self.error = view, None
+        self.next_view, self.error, self.is_view_old = view, None, self._task is not None
         if self.state is ReconcilerState.SENDING and self.outgoing is not None:
             self._cut_off_at(self.outgoing.answer_due_us)
         elif self._task is None:
@@ -170,7 +173,7 @@ class Reconciler:
             self.outgoing.dequeue()
             self._spawn(None)
 
-    def suspend(self) -> None:
+    def suspend(self) -> bool:
         """Stop at once, unless a first attempt is about to begin or an attempt is in flight and does not hang."""
         self.due_us, outgoing = None, self.outgoing
         if self._offer is not None:
@@ -180,6 +183,7 @@ class Reconciler:
             self._stop()
         elif self.state is ReconcilerState.STAGGERED or (outgoing is not None and outgoing.report.hangs()):
             self._cut_off_at(0)
+        return self._offer is not None or self.state is ReconcilerState.STAGGERED
 
     def _cut_off_at(self, time_us: int) -> None:
         self._cancel_cut_off()
@@ -205,10 +209,10 @@ class Reconciler:
             await context.clock.pause()  # A new task would otherwise overtake the work that waits.
             await self._work(due)
         except asyncio.CancelledError:
-            if task is not None and task.cancelling():
-                self._stop()
-            else:
+            if task is None or not task.cancelling():
                 self._on_defect(RuntimeError("something that it waited for was cancelled"))
+            elif self._task is task:
+                self._stop()
         except Exception as defect:  # noqa: BLE001 - a defect must not end the group
             self._on_defect(defect)
         finally:
@@ -219,7 +223,8 @@ class Reconciler:
 
     async def _work(self, due: Due | None) -> None:
         """``due`` is the decision on :attr:`next_view`, if the caller has made one."""
-        while self.state is ReconcilerState.RUNNING:
+        task = self._task
+        while self._task is task:  # A task that has finished may wait for the disk while the next one works.
             if self.group.is_halted and due is None:
                 self._stop()
             elif (view := self.next_view) is not None:
@@ -244,7 +249,7 @@ class Reconciler:
         if view.is_left_to_sibling and not view.alerts:
             self._end_notification(None)  # The sibling route finds the place and the undelivered alerts.
             return
-        current = await self._first_view(view)
+        current = await self._renew(view) if self.is_view_old else view
         # The earlier notification may have seen newer alerts.
         is_stale = earlier is not None and bool(view.alerts)
         if due is None and not is_stale and (due := self.delivery.begin(current)) is None:
@@ -252,17 +257,13 @@ class Reconciler:
             return
         if stagger_s := STAGGER * context.cluster_wait_s():
             await self._stagger(due, stagger_s)
-        if stagger_s or is_stale:
+        if stagger_s or (is_stale and current is view):
             renewed = await self._renew(current)
             self.delivery.note_wait(renewed, current.alerts if due is None else due.alerts)
             due = self.delivery.deduplicate(renewed)
-        elif due is not None and context.nflog.has_peer_delivered(due.key, due.entry):
+        elif due is None or context.nflog.has_peer_delivered(due.key, due.entry):
             due = self.delivery.deduplicate(current)
         await self._send(due)
-
-    async def _first_view(self, view: View) -> View:
-        """The view on which the first decision for an offer is made."""
-        return view
 
     async def _renew(self, view: View) -> View:
         return await self._source.renew(view)
@@ -361,14 +362,12 @@ class Reconciler:
         self._end_notification(view)
         if view is None or self.next_view is not None:
             return
-        if due.missed and self._is_resolution_due(due, view) and not self.group.is_halted:
+        # Missed alerts were sent as firing. One that has ended since the flush is resolved by the next flush.
+        has_ended = due.missed and (self.is_view_old or not due.missed.isdisjoint(view.alerts.resolved))
+        if has_ended and not self.group.is_halted:
             await self._send(self.delivery.deduplicate(await self._renew(view)))
         else:
             await self._finish(is_logged=bool(due.resolved))
-
-    def _is_resolution_due(self, due: Due, view: View) -> bool:
-        """Whether the missed alerts, which were sent as firing, are resolved now rather than by the next flush."""
-        return not due.missed.isdisjoint(view.alerts.resolved)
 
     # The end
 

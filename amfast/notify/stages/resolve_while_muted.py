@@ -18,7 +18,9 @@ class ResolveWhileMutedStage(Stage):
 
     @classmethod
     def is_needed(cls, setup: StageSetup) -> bool:
-        return any(delivery.role.resolves_while_muted for delivery in setup.all_deliveries)
+        return bool(setup.deliveries) and any(
+            delivery.role.resolves_while_muted for delivery in setup.all_deliveries
+        )
 
     async def run(self, view: View) -> None:
         flush = view.flush

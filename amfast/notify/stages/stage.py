@@ -10,8 +10,8 @@ from amfast.model.mutes_found import MutesFound
 from amfast.model.route_hours import RouteHours
 from amfast.model.span import Span
 from amfast.notify.decision.case import View
-from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.sending.delivery import Delivery
+from amfast.notify.sending.delivery_context import DeliveryContext
 
 
 class Muter(Protocol):

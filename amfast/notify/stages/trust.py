@@ -123,9 +123,9 @@ class _LeaveOutUnconfirmed(Extension):
         verdict = self._verdict_for(case, stale)
         left_out = NO_HASHES.union(*verdict.values())
         if case.role.send_resolved:
-            record = record.with_pending(
-                (left_out - stale.intersection(case.alerts.resolved)) & record.notified
-            )
+            # A stale alert that the entry omits must not become pending, because a pending alert is never stale.
+            stale_in_entry = stale.intersection(case.alerts.firing, record.firing)
+            record = record.with_pending(((left_out - stale) & record.notified) | stale_in_entry)
         if case.is_primary:
             # These alerts are due, and are sent even if they end before they are confirmed.
             due = verdict.get(Unconfirmed.INHIBITOR_AWAITED, NO_HASHES) - case.record.omitted

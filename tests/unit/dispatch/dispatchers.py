@@ -12,10 +12,10 @@ from amfast.dispatch.route import build_routes
 from amfast.matching.matcher import MatcherMode, parse_matchers
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Notification
-from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
+from amfast.notify.sending.delivery_context import DeliveryContext
 from tests.support.alert_side import LOG, AlertSide, Nobody, make_store, post, route_to
 from tests.support.flushes import muters
 from tests.support.virtual import START_NS, VirtualClock

@@ -2,10 +2,13 @@
 
 import asyncio
 from collections.abc import Callable
+from unittest.mock import Mock
 
 import pytest
+from msgspec.structs import force_setattr
 
 from amfast.dispatch.group import Group
+from amfast.memory.flush_gate import FlushGate
 from amfast.notify import pipeline
 from amfast.notify.decision.case import Extension
 from amfast.notify.fallback.reconciler import FallbackReconciler
@@ -13,6 +16,8 @@ from amfast.notify.sending.reconciler import Reconciler, ReconcilerState
 from amfast.notify.stages.stage import Stage
 from tests.support.fallbacks import CONFIG, DOWN, REFUSED, A, B, pager_down
 from tests.support.nodes import Nodes
+from tests.support.services.hosts import Late
+from tests.unit.notify.one_group import config_of, got_at, nodes_of, post, silence
 
 FALLBACK = "fallback: sms, fallback_after: 2m"
 WITH_FALLBACK = f"receivers: {{pager: {{{FALLBACK}}}}}"
@@ -242,3 +247,67 @@ def test_a_new_extension_takes_part_in_the_decisions_of_the_views_that_have_it(m
         (30, "b", "firing"),
         (40, "a", "resolved"),
     ]
+
+
+# A flush that meets an attempt in flight, and a reload that meets a peer wait
+
+
+def test_a_flush_that_has_waited_for_an_answer_leaves_out_what_was_silenced_and_has_what_is_new():
+    with nodes_of(config_of(group_wait="0s", group_interval="5s")) as nodes:
+        nodes.hosts["pager"].respond(Late(9))
+        post(nodes, "a")
+        nodes.pass_s(3)
+        post(nodes, "b")
+        nodes.pass_s(3)
+        silence(nodes, "b")
+        post(nodes, "c")
+        nodes.pass_s(15)
+        assert [text for _, text in got_at(nodes)] == ["a", "a c"]
+
+
+def test_an_alert_that_ends_while_a_flush_waits_for_an_answer_is_resolved_right_after_it_is_sent():
+    with nodes_of(config_of(group_wait="0s", group_interval="5s")) as nodes:
+        nodes.hosts["pager"].respond(Late(7, DOWN), None)
+        post(nodes, "a")
+        nodes.pass_s(6)
+        post(nodes, "-a")
+        nodes.pass_s(3.5)
+        assert [text for _, text in got_at(nodes)] == ["a", "-a"]
+
+
+ONE_PAGER = """
+route: {receiver: page, group_wait: 0s, group_interval: 5m}
+receivers: [{name: page, webhook_configs: [{url: 'http://page/'}]}]
+"""
+
+
+@pytest.mark.parametrize("reload_s", [29, 31, 32.5])
+def test_a_reload_in_the_peer_wait_or_the_stagger_does_not_begin_the_wait_anew(reload_s):
+    with Nodes(ONE_PAGER, 3, "page") as nodes:
+        nodes.receivers["page"].cut_off = {0, 1}
+        nodes.post(A)
+        nodes.until_elapsed(reload_s)
+        nodes.reload()
+        nodes.until_elapsed(37)
+        assert [sent.node for sent in nodes.notified] == [2]
+
+
+def test_a_reload_in_the_peer_wait_releases_the_memory_that_the_flush_was_granted():
+    with Nodes(ONE_PAGER, 2, "page") as nodes:
+        nodes.post(A)
+        nodes.pass_s(5)
+        (before,) = groups(nodes, 1)
+        gate = Mock(FlushGate, passed={before})
+        force_setattr(before._shared.context, "gate", gate)
+        nodes.reload()
+        gate.release.assert_called_once_with(before)
+
+
+def test_an_alert_that_ends_while_a_restarted_node_settles_does_not_escalate():
+    with Nodes(ONE_PAGER, 3, "page", "receivers: {page: {min_age: 15m}}") as nodes:
+        nodes.restart(0)
+        nodes.post(A)
+        nodes.pass_s(4)
+        nodes.post(A, ends_in_s=0, began_s=4)
+        nodes.pass_s(400)
+        assert nodes.notified == []

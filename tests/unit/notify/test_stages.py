@@ -14,12 +14,12 @@ from amfast.model.silence import MatcherSpec, Silence
 from amfast.mute.intervals import IntervalsByName
 from amfast.mute.silences import Silences
 from amfast.notify.decision.case import Overdue
-from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.escalation.active_hours import AgePauses
 from amfast.notify.escalation.group import EscalationFlush
 from amfast.notify.escalation.primary_routes import ActiveHours
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.sending.delivery_context import DeliveryContext
 from amfast.notify.stages.mutes import SilenceStage, TimeActiveStage, TimeMuteStage
 from amfast.notify.stages.stage import Muters, StageSetup
 from tests.support.alerts import alert, at

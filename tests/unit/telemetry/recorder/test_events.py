@@ -28,10 +28,10 @@ from amfast.model.notification import Notification, NotifyError
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.silences import Silences
-from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
+from amfast.notify.sending.delivery_context import DeliveryContext
 from amfast.telemetry.recorder.event_format import written
 from amfast.telemetry.recorder.event_forms import json_form
 from tests.support.alert_side import make_store, post, route_to

@@ -8,12 +8,12 @@ from amfast.dispatch.flush import TIMER_RESOLUTION_US
 from amfast.events import NotNotified, fallback_details
 from amfast.model.notification import FailureReason, Integration, Notification, NotifyError
 from amfast.notify.decision.case import Due
-from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.attempt import NO_ANSWER, Attempt
 from amfast.notify.health.health import Health
 from amfast.notify.health.metrics import shown_reason
 from amfast.notify.queue.limits import HANG_US, PAUSE_MAX_S
 from amfast.notify.queue.outage import Outage
+from amfast.notify.sending.delivery_context import DeliveryContext
 
 BACKLOG_US: Final = 60_000_000
 """People should learn of a notification that is queued for this long."""

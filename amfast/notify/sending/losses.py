@@ -5,9 +5,9 @@ from amfast.model.labels import format_labels
 from amfast.model.notification import NotifyError
 from amfast.model.outcome_words import NEVER_ARRIVED, NEVER_CONFIRMED, WAITED_FOR_PERMIT
 from amfast.notify.decision.case import Case
-from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import shown_reason
 from amfast.notify.log.loss_log import record_loss
+from amfast.notify.sending.delivery_context import DeliveryContext
 
 
 def report_loss(context: DeliveryContext, case: Case) -> None:
