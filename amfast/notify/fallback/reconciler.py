@@ -173,7 +173,9 @@ class FallbackReconciler(Reconciler):
 
     def _stop_watching(self, view: View) -> None:
         self._watched = None
-        if self._started is _Started.NOTHING and self.state in _AT_REST:
+        if self._started is _Started.NOTHING and self.state not in _AT_REST:
+            self._notify(view, "")  # The notification of an earlier flush expires, as a primary's does.
+        elif self._started is _Started.NOTHING:
             self.state = ReconcilerState.IDLE
             if not view.is_left_to_sibling:
                 case = self.delivery.case(view)
@@ -218,9 +220,12 @@ class FallbackReconciler(Reconciler):
         if (failure or self._fallback.is_failing(view.flush.group_key)) and self._is_up_to_date(view):
             view.retained |= frozenset(view.flush.alerts.resolved)
         else:
-            self._failure = failure
-            self.start(view)
-            self.is_view_old = True
+            self._notify(view, failure)
+
+    def _notify(self, view: View, failure: str) -> None:
+        self._failure = failure
+        self.start(view)
+        self.is_view_old = True
 
     def _is_up_to_date(self, view: View) -> bool:
         """Whether the fallback has been notified of the group in this ``group_interval``, with no alert missing.
@@ -263,6 +268,11 @@ class FallbackReconciler(Reconciler):
             return now_us + _GRACE_US, ""
         else:
             delay = self._delay_of(outgoing, now_us)
+            is_beginning = (
+                primary.state is ReconcilerState.SENDING and not outgoing.report.attempt.is_unanswered
+            )
+            if delay is None and is_beginning:
+                delay = now_us + _GRACE_US  # An attempt that hangs causes no further event.
         if not isinstance(delay, _Delay):
             return None if delay is None else (delay, "")
         since_ns = min(failing_since_ns(context.nflog, key) or now_ns, now_ns)

@@ -58,7 +58,7 @@ class PrimaryRules(_Rules):
     def _to_correct(self, case: Case, firing: Iterable[int]) -> dict[int, int]:
         """When the fallback got each of these alerts as resolved, unless the primary has got it as firing since.
 
-        Without ``send_resolved``, that resolution is the last that people have heard, so the primary gets the next
+        Without ``send_resolved``, that resolution is the last notification, so the primary gets the next
         re-firing, once. If the fallback got it instead, it would need the next resolution too, and so on without end.
         """
         if case.role.send_resolved:
@@ -102,7 +102,7 @@ class FallbackRules(_Rules):
         self._is_failing = is_failing
 
     def has_changes(self, case: Case) -> bool:
-        """Whether an alert that the fallback knows has ended or re-fired, which it hears of even if it is not due."""
+        """Whether an alert that the fallback knows has ended or re-fired, which it gets even if it is not due."""
         known = (case.record.notified - case.view.unconfirmed) | case.record.undelivered
         has_ended = not known.isdisjoint(case.alerts.resolved)
         return has_ended or has_muted_changes(case) or bool(self._resolved_only_here(case))

@@ -153,7 +153,7 @@ class AttemptReport:
         why = str(error)
         is_first_throttling = error.is_too_many and self.attempt.number == 1 and not follows_pause
         if is_first_throttling and error.after_s <= _SHORT_PAUSE_S and not self._is_starved:
-            self._log(logging.DEBUG, "The destination takes no more, waiting in line", err=why)
+            self._log(logging.DEBUG, "The destination is throttling, queueing", err=why)
             self._health.forget(self.flush.group_key)
             self.attempt.error = why
             return

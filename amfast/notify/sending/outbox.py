@@ -156,7 +156,7 @@ class Outbox:
         return record is not before
 
     def settle_named(self, due: Due, hashes: Collection[int]) -> None:
-        """Record that a storm notice has told the channel that some alerts of a waiting message are resolved.
+        """Record that a storm notice has listed some alerts of a queued notification as resolved.
 
         The message is then refreshed, because those alerts may need no message any more (``decision/storms.py``).
         """

@@ -330,6 +330,7 @@ class Reconciler:
 
     async def _attempt(self, outgoing: Outgoing) -> None:
         self.state = ReconcilerState.SENDING
+        self._source.on_progress(self)
         try:
             result = await outgoing.attempt()
         except asyncio.CancelledError:

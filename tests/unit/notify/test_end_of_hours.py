@@ -171,3 +171,16 @@ def test_the_end_of_one_alert_does_not_settle_what_the_fallback_is_owed_of_anoth
         assert [(second // 10, *counts) for second, *counts in got(nodes, "sms")] == [
             ((QUIET_S + 85) // 10, 2, 0)
         ]
+
+
+def test_the_retries_of_a_fallbacks_repeat_end_with_the_first_flush_of_the_quiet_time(config):
+    config = config.replace("  group_by:", "  group_interval: 5m\n  repeat_interval: 7m\n  group_by:")
+    with Nodes(config, 1, "pager sms", FALLBACK) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        post_to_be_due(nodes, QUIET_S - 1100)
+        nodes.until(QUIET_S - 900)
+        nodes.receivers["sms"].mode = "fails"
+        nodes.until(QUIET_S + 600)
+        nodes.receivers["sms"].mode = "well"
+        nodes.until(QUIET_S + 900)
+        assert len(got(nodes, "sms")) == 1

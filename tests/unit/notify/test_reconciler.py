@@ -16,7 +16,7 @@ from amfast.notify.sending.reconciler import Reconciler, ReconcilerState
 from amfast.notify.stages.stage import Stage
 from tests.support.fallbacks import CONFIG, DOWN, REFUSED, A, B, pager_down
 from tests.support.nodes import Nodes
-from tests.support.services.hosts import Late
+from tests.support.services.hosts import HANGS, Late
 from tests.unit.notify.one_group import config_of, got_at, nodes_of, post, silence
 
 FALLBACK = "fallback: sms, fallback_after: 2m"
@@ -273,6 +273,20 @@ def test_an_alert_that_ends_while_a_flush_waits_for_an_answer_is_resolved_right_
         post(nodes, "-a")
         nodes.pass_s(3.5)
         assert [text for _, text in got_at(nodes)] == ["a", "-a"]
+
+
+def test_a_later_flush_cuts_off_the_attempt_of_a_fallback_whose_primary_has_recovered():
+    config = CONFIG.replace("'http://sms/'", "'http://sms/', timeout: 24h")
+    with pager_down(config=config) as (nodes, pager, _):
+        nodes.hosts["sms"].respond(HANGS)
+        nodes.post(A)
+        nodes.pass_s(150)
+        pager.outage = None
+        nodes.pass_s(250)
+        nodes.hosts["sms"].respond(None)
+        nodes.post(A, ends_in_s=0)
+        nodes.pass_s(900)
+        assert groups(nodes) == []
 
 
 ONE_PAGER = """
