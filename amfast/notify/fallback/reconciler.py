@@ -3,7 +3,7 @@
 A group goes to the fallback when its own notification is failing, and either that failure or the outage of the whole
 integration has lasted for ``fallback_after`` (``health/failure_log.py``). An outage alone sends nothing, because the
 service may have recovered while there was nothing to send. The condition is checked whenever a primary's reconciler
-makes progress, and at the time at which it would become true.
+makes progress, at the time at which it would become true, and after ``_RECHECK_US`` at the latest.
 
 An example with ``fallback_after: 2m``. The pager is down, and an alert fires for 100 s of every 200 s. Its first
 attempt begins the outage. At 100 s the alert ends without having arrived, so at 120 s the fallback gets it, and its
@@ -13,7 +13,7 @@ resolution. At 200 s the alert fires again, the pager is tried and fails, and th
 from enum import Enum, auto
 from typing import Final, NamedTuple
 
-from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US, FlushedGroup
+from amfast.dispatch.flush import TIMER_RESOLUTION_US, FlushedGroup
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import NS
 from amfast.notify.decision.case import Due, View, Why
@@ -36,6 +36,11 @@ _GRACE_US: Final = 5_000_000
 """After each flush, a primary without an error gets this long to deliver before its delay counts as a failure.
 
 That keeps a service that is merely slow from being recorded as failing. A higher value can delay a fallback.
+"""
+_RECHECK_US: Final = 5_000_000
+"""The start condition is checked at least this often, because some of its inputs change without an event for the group.
+
+An attempt begins to hang, another group's attempt begins the destination's outage, or a peer leaves the cluster.
 """
 _OUTCOME_US: Final = 1_000_000
 """While a primary is failing, a resolution for the fallback waits this long for the primary's next error.
@@ -165,11 +170,9 @@ class FallbackReconciler(Reconciler):
             if has_succeeded:
                 _forget_failures(self._fallback, view)
             self._stop_watching(view)
-        # Each time includes the peer wait, which is gone if the peers before this node die meanwhile.
-        wait_us = int((1 + STAGGER) * self.delivery.context.cluster_wait_s() * 1e6)
-        return [
-            at_us - wait_us if at_us - wait_us > now_us + TIMER_RESOLUTION_US else at_us for at_us in times_us
-        ]
+        elif self._started is not _Started.WHOLE_GROUP:
+            times_us.append(now_us + _RECHECK_US)
+        return times_us
 
     def _stop_watching(self, view: View) -> None:
         self._watched = None
@@ -257,6 +260,8 @@ class FallbackReconciler(Reconciler):
             delay: _Delay | int | None = _Delay(str(primary.error), is_final=True)
         elif outgoing is None:
             return None if primary.state in _AT_REST else (now_us + _GRACE_US, "")
+        elif outgoing.error is not None and not outgoing.error.retry:
+            delay = self._delay_of(outgoing, now_us)  # A rejection counts, whichever flush it belongs to.
         elif primary.next_view is view:
             delay = self._held_up(primary, outgoing, view, now_us)
         elif (
@@ -268,11 +273,6 @@ class FallbackReconciler(Reconciler):
             return now_us + _GRACE_US, ""
         else:
             delay = self._delay_of(outgoing, now_us)
-            is_beginning = (
-                primary.state is ReconcilerState.SENDING and not outgoing.report.attempt.is_unanswered
-            )
-            if delay is None and is_beginning:
-                delay = now_us + _GRACE_US  # An attempt that hangs causes no further event.
         if not isinstance(delay, _Delay):
             return None if delay is None else (delay, "")
         since_ns = min(failing_since_ns(context.nflog, key) or now_ns, now_ns)
@@ -323,13 +323,18 @@ class FallbackReconciler(Reconciler):
     def _held_up(
         self, primary: Reconciler, outgoing: Outgoing, view: View, now_us: int
     ) -> _Delay | int | None:
-        """Whether the new alerts of a flush are stuck behind an earlier flush's attempt, or else when they may be."""
-        if now_us + TIMER_RESOLUTION_US < (failing_us := self._watched_us + self._grace_us):
+        """Whether a flush is stuck behind an earlier flush's attempt, or else when it may be."""
+        # An attempt that goes on is judged by its own age, as further flushes may come within the grace.
+        goes_on = (
+            primary.state is ReconcilerState.SENDING and now_us + TIMER_RESOLUTION_US < outgoing.answer_due_us
+        )
+        failing_us = (outgoing.ticket.began_us if goes_on else self._watched_us) + self._grace_us
+        if now_us + TIMER_RESOLUTION_US < failing_us:
             return failing_us
         case = primary.delivery.case(view)
         newly_firing = frozenset(view.alerts.firing) - (frozenset(case.record.firing) - new_again(case))
         if outgoing.has_peer_delivered() or not (undelivered := newly_firing | case.refiring):
-            return None
+            return self._delay_of(outgoing, now_us) if goes_on else None
         self.delivery.context.nflog.keep(case.key, case.record.with_undelivered(newly_firing), view.flush)
         self._record(case.key, self._watched_us, tuple(undelivered))
         return _Delay("no answer", HANG_US * 1000)

@@ -159,6 +159,8 @@ class Reconciler:
 
     def start(self, view: View, due: Due | None = None) -> None:
         """Begin with a view as soon as no attempt is in flight. ``due`` is its decision, if that has just been made."""
+        if self.next_view is not None:
+            self._note_wait(view, self.next_view)
         self.next_view, self.error, self.is_view_old = view, None, self._task is not None
         if self.state is ReconcilerState.SENDING and self.outgoing is not None:
             self._cut_off_at(self.outgoing.answer_due_us)
@@ -249,7 +251,10 @@ class Reconciler:
         if view.is_left_to_sibling and not view.alerts:
             self._end_notification(None)  # The sibling route finds the place and the undelivered alerts.
             return
-        current = await self._renew(view) if self.is_view_old else view
+        current = view
+        if self.is_view_old:
+            current = await self._renew(view)
+            self._note_wait(current, view)
         # The earlier notification may have seen newer alerts.
         is_stale = earlier is not None and bool(view.alerts)
         if due is None and not is_stale and (due := self.delivery.begin(current)) is None:
@@ -267,6 +272,11 @@ class Reconciler:
 
     async def _renew(self, view: View) -> View:
         return await self._source.renew(view)
+
+    def _note_wait(self, view: View, before: View) -> None:
+        """Keep the new alerts that have ended while a view waited. A fallback gets those from its primaries."""
+        if not self.delivery.role.fallback_for:
+            self.delivery.note_wait(view, before.alerts)
 
     async def _stagger(self, due: Due | None, stagger_s: float) -> None:
         """Sleep beyond the peer wait, so that the entry of a peer that sends at this moment can arrive."""
@@ -330,7 +340,6 @@ class Reconciler:
 
     async def _attempt(self, outgoing: Outgoing) -> None:
         self.state = ReconcilerState.SENDING
-        self._source.on_progress(self)
         try:
             result = await outgoing.attempt()
         except asyncio.CancelledError:

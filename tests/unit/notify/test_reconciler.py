@@ -168,6 +168,18 @@ def test_a_waiting_group_holds_no_task(wait, has_fallback, count):
         assert (len(asyncio.all_tasks(nodes.loop)), sms.arrived) == (tasks, [])
 
 
+def test_an_older_outage_counts_as_soon_as_a_notification_that_has_waited_for_a_rate_hangs():
+    with pager_down(extra=f"receivers: {{pager: {{{FALLBACK}, pace: 1/1m}}}}") as (nodes, _, sms):
+        nodes.hosts["pager"].respond(HANGS)
+        nodes.post(A)
+        nodes.until_elapsed(200)
+        nodes.restart(0)
+        nodes.pass_s(14)
+        nodes.post({"i": "b", "g": "other"})
+        nodes.pass_s(75)
+        assert sms.listed == ["a", "b"]
+
+
 def test_a_fallback_that_has_waited_without_a_task_starts_on_time():
     with pager_down(extra=WITH_FALLBACK) as (nodes, _, sms):
         tasks = len(asyncio.all_tasks(nodes.loop))
@@ -187,6 +199,18 @@ def test_a_fallback_gets_a_later_flush_only_if_the_primary_fails_for_that_flush_
         nodes.post(B)
         nodes.pass_s(6)
         assert [len(one.message["alerts"]) for one in sms.arrived] == sizes
+
+
+@pytest.mark.parametrize("is_repeat", [False, True])
+@pytest.mark.parametrize("interval", ["1s", "3s"])
+def test_a_fallback_starts_although_flushes_come_faster_than_an_attempt_hangs(interval, is_repeat):
+    config = config_of(group_interval=interval, repeat_interval="12s")
+    with nodes_of(config, "receivers: {pager: {fallback: sms, fallback_after: 20s}}") as nodes:
+        post(nodes, "a")
+        nodes.pass_s(5 if is_repeat else 0)
+        nodes.hosts["pager"].respond(HANGS)
+        nodes.until_elapsed(45 if is_repeat else 30)
+        assert [text for _, text in got_at(nodes, "sms")][:1] == ["a"]
 
 
 # New features
@@ -275,6 +299,19 @@ def test_an_alert_that_ends_while_a_flush_waits_for_an_answer_is_resolved_right_
         assert [text for _, text in got_at(nodes)] == ["a", "-a"]
 
 
+@pytest.mark.parametrize("interval", ["4s", "6s"])
+def test_an_alert_that_a_flush_has_seen_is_sent_although_it_ends_while_that_flush_waits(interval):
+    with nodes_of(config_of(group_interval=interval)) as nodes:
+        nodes.hosts["pager"].respond(Late(9), None)
+        post(nodes, "a")
+        nodes.until_elapsed(2)
+        post(nodes, "b")
+        nodes.until_elapsed(8)
+        post(nodes, "-b", began_s=6)
+        nodes.until_elapsed(20)
+        assert [text for _, text in got_at(nodes)] == ["a", "a b", "a -b"]
+
+
 def test_a_later_flush_cuts_off_the_attempt_of_a_fallback_whose_primary_has_recovered():
     config = CONFIG.replace("'http://sms/'", "'http://sms/', timeout: 24h")
     with pager_down(config=config) as (nodes, pager, _):
@@ -287,6 +324,14 @@ def test_a_later_flush_cuts_off_the_attempt_of_a_fallback_whose_primary_has_reco
         nodes.post(A, ends_in_s=0)
         nodes.pass_s(900)
         assert groups(nodes) == []
+
+
+def test_a_rejection_starts_the_fallback_although_a_later_flush_waits_for_it():
+    with nodes_of(config_of(group_interval="3s"), WITH_FALLBACK) as nodes:
+        nodes.hosts["pager"].respond(Late(4, REFUSED))
+        post(nodes, "a")
+        nodes.until_elapsed(7)
+        assert got_at(nodes, "sms") == [(5, "a")]
 
 
 ONE_PAGER = """
@@ -315,6 +360,17 @@ def test_a_reload_in_the_peer_wait_releases_the_memory_that_the_flush_was_grante
         force_setattr(before._shared.context, "gate", gate)
         nodes.reload()
         gate.release.assert_called_once_with(before)
+
+
+def test_a_fallback_does_not_wait_for_the_attempts_of_peers_that_have_died():
+    with pager_down(3) as (nodes, pager, sms):
+        pager.outage = REFUSED
+        nodes.post(A)
+        nodes.pass_s(10)
+        nodes.crash(1)
+        nodes.crash(2)
+        nodes.until_elapsed(28)
+        assert len(sms.arrived) == 1
 
 
 def test_an_alert_that_ends_while_a_restarted_node_settles_does_not_escalate():
