@@ -418,6 +418,10 @@ class Reconciler:
             self.outgoing = None
             outgoing.interrupt()
             outgoing.expire()
+        view, delivery = self.next_view, self.delivery
+        has_waited = self.is_view_old and not delivery.role.fallback_for
+        if has_waited and view is not None and view.keeps_ended and (due := delivery.deduplicate(view)):
+            delivery.context.outbox.keep_place(due)  # Its new alerts may have ended by now.
         if self.state is not ReconcilerState.IDLE:
             self._fail()
 

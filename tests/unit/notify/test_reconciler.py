@@ -312,6 +312,19 @@ def test_an_alert_that_a_flush_has_seen_is_sent_although_it_ends_while_that_flus
         assert [text for _, text in got_at(nodes)] == ["a", "a b", "a -b"]
 
 
+def test_an_alert_that_a_waiting_flush_has_seen_is_sent_after_a_reload():
+    with nodes_of(config_of(group_interval="6s")) as nodes:
+        nodes.hosts["pager"].respond(HANGS, None)
+        post(nodes, "a")
+        nodes.until_elapsed(2)
+        post(nodes, "b")
+        nodes.until_elapsed(7.5)
+        post(nodes, "-b", began_s=5.5)
+        nodes.reload()
+        nodes.until_elapsed(20)
+        assert [text for _, text in got_at(nodes)] == ["a b", "a -b"]
+
+
 def test_a_later_flush_cuts_off_the_attempt_of_a_fallback_whose_primary_has_recovered():
     config = CONFIG.replace("'http://sms/'", "'http://sms/', timeout: 24h")
     with pager_down(config=config) as (nodes, pager, _):
