@@ -47,7 +47,7 @@ class Consumer(Protocol):
 
     @property
     def flush_number(self) -> int:
-        """The oldest flush that the consumer has not finished with."""
+        """The consumer has finished with all flushes before this one."""
         ...
 
     @property

@@ -39,8 +39,8 @@ STAGES: Final[list[type[Stage]]] = [
     AcknowledgementStage,
     SilenceStage,
     MinAgeStage,
-    TrustStage,
     ResolveWhileMutedStage,
+    TrustStage,  # It follows all that add muted alerts to a notification, as those may be unconfirmed too.
     TimeoutStage,
 ]
 """The daemon, explain, replay and the simulator all run these. Their extensions take part in the same order."""

@@ -229,6 +229,16 @@ class Delivery:
             flush.group.flush_by(context.clock.monotonic_us() + case.flush_again_us)
         return due
 
+    def keep_new_alerts(self, view: View) -> None:
+        """Record the new alerts of a view that has to wait as undelivered, as a flush or a halt may drop the view.
+
+        A fallback gets them from its primaries. An entry that is newer than the view may have resolved them already.
+        """
+        case = self.case(view)
+        is_kept = view.keeps_ended and not self.role.fallback_for and case.record.at_ns < view.flush.now_ns
+        if is_kept and (due := (predict(case) or decide(case)).due) is not None:
+            self.context.outbox.settle(due, Outcome.WAITS)
+
     def note_wait(self, view: View, before: Alerts) -> None:
         """Note in the log the new alerts that were resolved during a wait, so that they are still sent."""
         case = self.case(view)

@@ -316,7 +316,9 @@ class Outgoing:
         if not (is_down or (error is not None and error.is_partial)):
             return None
         # An earlier flush's attempt may have arrived, which the errors of other messages do not show.
-        return error or (self._place and self._place.down_error) or self.queue.outage.shared_error
+        # A rejection is not passed on, as it would give up the alerts of a notification that may yet be accepted.
+        earlier = self._place and self._place.down_error
+        return error or (earlier if earlier and earlier.retry else self.queue.outage.shared_error)
 
     def _is_stale(self) -> bool:
         """Whether the message needs a refresh: its alerts are old, a peer has delivered, or a notice replaces it."""

@@ -77,6 +77,7 @@ class Reconciler:
     __slots__ = (
         "_cut_off",
         "_offer",
+        "_past",
         "_source",
         "_task",
         "delivery",
@@ -97,6 +98,8 @@ class Reconciler:
         self.state = ReconcilerState.IDLE
         self._offer: View | None = None
         """A view whose peer wait is running."""
+        self._past = 0
+        """The reconciler has finished with the flushes before this number."""
         self.due_us: int | None = None
         """When :meth:`tick` is called."""
         self.next_view: View | None = None
@@ -115,8 +118,8 @@ class Reconciler:
 
     @property
     def flush_number(self) -> int:
-        view = self.view or self.next_view or self._offer
-        return 0 if view is None or self.state is ReconcilerState.FAILED else view.flush.number
+        """The present view does not tell, because it may have replaced one that was not delivered."""
+        return self._offer.flush.number if self._offer and self.state is ReconcilerState.IDLE else self._past
 
     @property
     def is_in_peer_wait(self) -> bool:
@@ -159,9 +162,16 @@ class Reconciler:
 
     def start(self, view: View, due: Due | None = None) -> None:
         """Begin with a view as soon as no attempt is in flight. ``due`` is its decision, if that has just been made."""
-        if self.next_view is not None:
-            self._note_wait(view, self.next_view)
+        waiting = self.next_view
+        if (
+            waiting is not None
+            and view.is_quiet_time
+            and not (view.has_active_sibling or waiting.is_quiet_time)
+        ):
+            return  # As in Alertmanager, a time interval does not mute a flush that was due before it began.
         self.next_view, self.error, self.is_view_old = view, None, self._task is not None
+        if self.is_view_old:
+            self.delivery.keep_new_alerts(view)
         if self.state is ReconcilerState.SENDING and self.outgoing is not None:
             self._cut_off_at(self.outgoing.answer_due_us)
         elif self._task is None:
@@ -251,17 +261,14 @@ class Reconciler:
         if view.is_left_to_sibling and not view.alerts:
             self._end_notification(None)  # The sibling route finds the place and the undelivered alerts.
             return
-        current = view
-        if self.is_view_old:
-            current = await self._renew(view)
-            self._note_wait(current, view)
+        current = await self._renew(view) if self.is_view_old else view
         # The earlier notification may have seen newer alerts.
         is_stale = earlier is not None and bool(view.alerts)
         if due is None and not is_stale and (due := self.delivery.begin(current)) is None:
             self._end_notification(None)
             return
         if stagger_s := STAGGER * context.cluster_wait_s():
-            await self._stagger(due, stagger_s)
+            await self._stagger(current, due, stagger_s)
         if stagger_s or (is_stale and current is view):
             renewed = await self._renew(current)
             self.delivery.note_wait(renewed, current.alerts if due is None else due.alerts)
@@ -273,15 +280,12 @@ class Reconciler:
     async def _renew(self, view: View) -> View:
         return await self._source.renew(view)
 
-    def _note_wait(self, view: View, before: View) -> None:
-        """Keep the new alerts that have ended while a view waited. A fallback gets those from its primaries."""
-        if not self.delivery.role.fallback_for:
-            self.delivery.note_wait(view, before.alerts)
-
-    async def _stagger(self, due: Due | None, stagger_s: float) -> None:
+    async def _stagger(self, view: View, due: Due | None, stagger_s: float) -> None:
         """Sleep beyond the peer wait, so that the entry of a peer that sends at this moment can arrive."""
         context = self.delivery.context
-        if due is not None and due.case.view.keeps_ended and due.case.record.at_ns < due.case.flush.now_ns:
+        if due is None:
+            self.delivery.keep_new_alerts(view)
+        elif view.keeps_ended and due.case.record.at_ns < due.case.flush.now_ns:
             context.outbox.keep_place(due)  # No peer has notified the group since the flush took its alerts.
         self.state = ReconcilerState.STAGGERED
         if self.group.is_halted:
@@ -370,14 +374,16 @@ class Reconciler:
             sent = delivered.notification, delivered.began_us, delivered.ticket.began_us
             self.delivery.on_delivered(due, *sent, delivered.waited_us)
         self._end_notification(view)
-        if view is None or self.next_view is not None:
+        if view is None or (due.missed and self.next_view is not None):
             return
         # Missed alerts were sent as firing. One that has ended since the flush is resolved by the next flush.
         has_ended = due.missed and (self.is_view_old or not due.missed.isdisjoint(view.alerts.resolved))
-        if has_ended and not self.group.is_halted:
-            await self._send(self.delivery.deduplicate(await self._renew(view)))
-        else:
+        if not has_ended:
             await self._finish(is_logged=bool(due.resolved))
+        elif self.group.is_halted:
+            self._stop()  # The group has to keep the alerts, as their resolution is still due.
+        else:
+            await self._send(self.delivery.deduplicate(await self._renew(view)))
 
     # The end
 
@@ -394,13 +400,17 @@ class Reconciler:
             self.delivery.end(view)
 
     async def _finish(self, *, is_logged: bool) -> None:
-        """Become IDLE, and let the group drop the resolved alerts of the view."""
+        """Let the group drop the resolved alerts of the view. The next view gets a task of its own."""
         view, self.view, self._task, self.state = self.view, None, None, ReconcilerState.IDLE
-        self._source.on_progress(self)
-        self._leave()
+        if view is not None and self.next_view is not None:
+            self._past = view.flush.number + 1
+            self._spawn(None)
+        else:
+            self._source.on_progress(self)
+            self._leave()
         if is_logged:
             # The entry has to be on disk first. Otherwise the log would have the alerts as firing after a crash, and
-            # no group would be left to resolve them. A new reconciler serves the flushes that come meanwhile.
+            # no group would be left to resolve them. Another task serves the flushes that come meanwhile.
             self.group.on_consumer_change()
             await self.delivery.context.nflog.wait_written()
         if view is not None:
@@ -418,10 +428,6 @@ class Reconciler:
             self.outgoing = None
             outgoing.interrupt()
             outgoing.expire()
-        view, delivery = self.next_view, self.delivery
-        has_waited = self.is_view_old and not delivery.role.fallback_for
-        if has_waited and view is not None and view.keeps_ended and (due := delivery.deduplicate(view)):
-            delivery.context.outbox.keep_place(due)  # Its new alerts may have ended by now.
         if self.state is not ReconcilerState.IDLE:
             self._fail()
 

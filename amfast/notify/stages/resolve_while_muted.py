@@ -24,7 +24,7 @@ class ResolveWhileMutedStage(Stage):
 
     async def run(self, view: View) -> None:
         flush = view.flush
-        if flush.alerts.firing or len(view.alerts) == len(flush.alerts) or view.unconfirmed:
+        if flush.alerts.firing or len(view.alerts) == len(flush.alerts):
             return
         # The stages of time intervals have not run if inhibition has dropped all alerts.
         holding, now_ns = self._muters.intervals.holding, flush.now_ns
@@ -46,7 +46,7 @@ class _ResolvedUnderMute(Extension):
         """The muted alerts that the integration may know."""
         # In a quiet time a message would disturb people, but closing an incident wakes nobody.
         is_disturbing = self._is_quiet_time and not block_of(case.role.kind).kept_for_a_group
-        if is_disturbing or not case.role.resolves_while_muted:
+        if is_disturbing or case.view.unconfirmed or not case.role.resolves_while_muted:
             return NO_HASHES
         return (case.record.notified | case.record.maybe_fired).intersection(case.view.muted_resolved)
 

@@ -17,7 +17,7 @@ from amfast.notify.stages.stage import Stage
 from tests.support.fallbacks import CONFIG, DOWN, REFUSED, A, B, pager_down
 from tests.support.nodes import Nodes
 from tests.support.services.hosts import HANGS, Late
-from tests.unit.notify.one_group import config_of, got_at, nodes_of, post, silence
+from tests.unit.notify.one_group import config_of, got_at, nodes_of, play, post, silence
 
 FALLBACK = "fallback: sms, fallback_after: 2m"
 WITH_FALLBACK = f"receivers: {{pager: {{{FALLBACK}}}}}"
@@ -116,7 +116,7 @@ def test_a_flush_has_ended_while_its_notification_still_retries():
         (group,), (reconciler,) = groups(nodes), reconcilers(nodes)
         for flushes in (1, 2, 3):
             assert (group._task, nodes.metric("amfast_flushes_total")) == (None, flushes)
-            assert (reconcilers(nodes), reconciler.flush_number) == ([reconciler], flushes)
+            assert (reconcilers(nodes), reconciler.view.flush.number) == ([reconciler], flushes)
             assert reconciler.outgoing is not None
             nodes.pass_s(30)
         pager.outage = None
@@ -325,6 +325,57 @@ def test_an_alert_that_a_waiting_flush_has_seen_is_sent_after_a_reload():
         assert [text for _, text in got_at(nodes)] == ["a b", "a -b"]
 
 
+def test_a_primary_gets_its_resolution_although_the_fallback_finishes_an_earlier_flush_meanwhile():
+    with nodes_of(config_of(), "receivers: {pager: {fallback: sms, fallback_after: 8s}}") as nodes:
+        post(nodes, "a")
+        nodes.until_elapsed(3)
+        nodes.hosts["pager"].respond(HANGS)
+        nodes.hosts["sms"].respond(Late(3))
+        post(nodes, "-a b", began_s=3)
+        nodes.until_elapsed(35)
+        nodes.hosts["pager"].respond(None)
+        nodes.until_elapsed(45)
+        assert [text for _, text in got_at(nodes)] == ["a", "-a b"]
+
+
+def test_an_ended_alert_that_is_sent_as_firing_during_a_shutdown_is_resolved_after_the_start():
+    with nodes_of() as nodes:
+        nodes.hosts["pager"].respond(DOWN)
+        post(nodes, "a")
+        nodes.until_elapsed(8)
+        post(nodes, "-a", began_s=8)
+        nodes.until_elapsed(10.9)
+        nodes.hosts["pager"].respond(Late(0.9))
+        nodes.until_elapsed(11.3)
+        nodes.restart(0)
+        nodes.until_elapsed(40)
+        assert [text for _, text in got_at(nodes)] == ["a", "-a"]
+
+
+def test_a_shutdown_does_not_give_up_an_ended_alert_whose_attempt_is_in_flight():
+    with nodes_of(config_of(group_interval="3s")) as nodes:
+        nodes.hosts["pager"].respond(REFUSED, Late(9), None)
+        post(nodes, "a")
+        nodes.until_elapsed(6)
+        post(nodes, "-a", began_s=6)
+        nodes.until_elapsed(8)
+        nodes.restart(0)
+        nodes.until_elapsed(30)
+        assert [text for _, text in got_at(nodes)] == ["a", "-a"]
+
+
+def test_a_flush_that_waits_for_an_answer_is_sent_although_the_quiet_time_begins():
+    hours = (
+        "time_intervals: [{name: w, time_intervals: [{times: [{start_time: '08:01', end_time: '09:00'}]}]}]"
+    )
+    with nodes_of(config_of(group_interval="4s", routes="[{mute_time_intervals: [w]}]", more=hours)) as nodes:
+        nodes.hosts["pager"].respond(Late(9), None)
+        nodes.until_elapsed(22)
+        play(nodes, "a", "b", each_s=2)
+        nodes.until_elapsed(40)
+        assert got_at(nodes) == [(32, "a"), (32, "a b")]
+
+
 def test_a_later_flush_cuts_off_the_attempt_of_a_fallback_whose_primary_has_recovered():
     config = CONFIG.replace("'http://sms/'", "'http://sms/', timeout: 24h")
     with pager_down(config=config) as (nodes, pager, _):
@@ -339,12 +390,33 @@ def test_a_later_flush_cuts_off_the_attempt_of_a_fallback_whose_primary_has_reco
         assert groups(nodes) == []
 
 
+def test_an_earlier_rejection_does_not_give_up_the_alert_of_an_attempt_that_a_reload_cuts_off():
+    with nodes_of() as nodes:
+        nodes.hosts["pager"].respond(REFUSED, Late(9), None)
+        post(nodes, "a")
+        nodes.until_elapsed(12)
+        post(nodes, "-a", began_s=12)
+        nodes.reload()
+        nodes.until_elapsed(20)
+        assert [text for _, text in got_at(nodes)] == ["a", "-a"]
+
+
 def test_a_rejection_starts_the_fallback_although_a_later_flush_waits_for_it():
     with nodes_of(config_of(group_interval="3s"), WITH_FALLBACK) as nodes:
         nodes.hosts["pager"].respond(Late(4, REFUSED))
         post(nodes, "a")
         nodes.until_elapsed(7)
         assert got_at(nodes, "sms") == [(5, "a")]
+
+
+def test_a_group_drops_its_resolved_alerts_although_every_flush_meets_an_attempt_in_flight():
+    with nodes_of(config_of(group_wait="0s", group_interval="5s")) as nodes:
+        nodes.hosts["pager"].respond(Late(9))
+        for number in range(40):
+            nodes.post({"i": str(number)}, ends_in_s=20)
+            nodes.pass_s(4)
+        (group,) = groups(nodes)
+        assert len(group.rows) < 12
 
 
 ONE_PAGER = """
