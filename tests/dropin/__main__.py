@@ -8,6 +8,7 @@ import tempfile
 import time
 from collections import Counter
 from concurrent.futures import ProcessPoolExecutor
+from multiprocessing import get_context
 from pathlib import Path
 
 import pytest
@@ -83,7 +84,8 @@ def main() -> int:
         ]
     except pytest.skip.Exception as missing:
         parser.error(str(missing))
-    pool, results = ProcessPoolExecutor(args.jobs), []
+    # Only a forked process finds the functions of a package's ``__main__``.
+    pool, results = ProcessPoolExecutor(args.jobs, get_context("fork")), []
     try:
         for seed in args.seeds:
             # Starts take most of the processor's time, so they are spread.
