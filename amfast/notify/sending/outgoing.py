@@ -588,18 +588,19 @@ class Outgoing:
             return
         place = self._keep_place()
         self.settle(Outcome.LEFT_WITH_SOME)
-        if self.report.attempt.is_unanswered:
+        error, is_cut_off = self.error, self.report.attempt.is_unanswered
+        if is_cut_off:
             place.count_failure()
             self.settle(Outcome.UNANSWERED)
+        if is_cut_off or (error is not None and error.is_unanswered):
             # The attempt has hung because of an outage if it was made at once or during that outage.
-            is_in_outage = (
-                not place.claim.queued_us or place.down_error is not None or place.claim.failures > 1
-            )
-            has_failed = self.report.hangs() or (self.error is not None and self.report.has_failed)
+            claim = place.claim
+            is_in_outage = not claim.queued_us or place.down_error is not None or claim.failures > 1
+            has_failed = self.report.hangs() or (error is not None and self.report.has_failed)
             if has_failed and is_in_outage and self.queue.worked_us < self.ticket.began_us:
-                place.down_error = NotifyError(NO_ANSWER, retry=True, is_unanswered=True)
-        elif self.error is not None and self.queue.is_down_for(self.ticket):
-            place.down_error = self.error
+                place.down_error = (
+                    NotifyError(NO_ANSWER, retry=True, is_unanswered=True) if is_cut_off else error
+                )
 
     def expire(self) -> None:
         """End the attempts after :meth:`interrupt`. As in Alertmanager, a failing notification counts as failed now."""
