@@ -137,6 +137,10 @@ class FallbackReconciler(Reconciler):
         return self._watched.flush.number if is_watching and self._watched else super().flush_number
 
     def offer(self, view: View, start_us: int) -> None:
+        now_us, watched = self.delivery.context.clock.monotonic_us(), self._watched
+        if watched and not watched.is_left_to_sibling and (self.due_us or 0) <= now_us + TIMER_RESOLUTION_US:
+            # ``fallback_after`` often ends just at a flush, which would grant the primary a new grace.
+            self._check(watched, self._primaries(), now_us)
         self._offer, self._offer_us = view, start_us
         self.delivery.context.outbox.starts.put(min(start_us, self.due_us or start_us), self)
 
@@ -159,7 +163,7 @@ class FallbackReconciler(Reconciler):
 
     def _watch(self, view: View, now_us: int) -> list[int]:
         """Returns the times of the next checks. The watch ends when there are none, and no primary is working."""
-        primaries = [each for each in self.group.consumers if type(each) is Reconciler]
+        primaries = self._primaries()
         is_working = any(each.state not in _AT_REST or each.is_offered(view) for each in primaries)
         has_failed = any(each.state is ReconcilerState.FAILED for each in primaries)
         has_succeeded = not (is_working or has_failed or view.is_left_to_sibling)
@@ -173,6 +177,9 @@ class FallbackReconciler(Reconciler):
         elif self._started is not _Started.WHOLE_GROUP:
             times_us.append(now_us + _RECHECK_US)
         return times_us
+
+    def _primaries(self) -> list[Reconciler]:
+        return [each for each in self.group.consumers if type(each) is Reconciler]
 
     def _stop_watching(self, view: View) -> None:
         self._watched = None
@@ -241,7 +248,7 @@ class FallbackReconciler(Reconciler):
         if entry is None or key in context.nflog.undelivered_keys or self.state is not ReconcilerState.IDLE:
             return False
         listed = frozenset((*entry.firing, *entry.resolved))
-        retried = (each.outgoing for each in self.group.consumers if type(each) is Reconciler)
+        retried = (each.outgoing for each in self._primaries())
         if not all(outgoing.due.missed <= listed for outgoing in retried if outgoing is not None):
             return False
         if flush.only_for:
