@@ -34,6 +34,7 @@ from msgspec import Struct
 from amfast.dispatch.flush import STAGGER, FlushedGroup
 from amfast.model.labels import Labels
 from amfast.model.notification import NotifyError
+from amfast.model.timestamp import NS
 from amfast.notify.decision.case import Due, View
 from amfast.notify.decision.rules import Outcome
 from amfast.notify.sending.delivery import Delivery
@@ -269,7 +270,9 @@ class Reconciler:
             return
         if stagger_s := STAGGER * context.cluster_wait_s():
             await self._stagger(current, due, stagger_s)
-        if stagger_s or (is_stale and current is view):
+        # A peer wait has no stagger if the peers before this node have left meanwhile.
+        has_waited = context.clock.now_ns() - view.flush.now_ns > NS
+        if stagger_s or (current is view and (is_stale or has_waited)):
             renewed = await self._renew(current)
             self.delivery.note_wait(renewed, current.alerts if due is None else due.alerts)
             due = self.delivery.deduplicate(renewed)

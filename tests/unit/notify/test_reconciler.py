@@ -466,3 +466,14 @@ def test_an_alert_that_ends_while_a_restarted_node_settles_does_not_escalate():
         nodes.post(A, ends_in_s=0, began_s=4)
         nodes.pass_s(400)
         assert nodes.notified == []
+
+
+def test_a_node_whose_peer_dies_during_the_peer_wait_leaves_out_what_was_silenced_meanwhile():
+    with Nodes(ONE_PAGER, 3, "page") as nodes:
+        nodes.crash(0)
+        nodes.crash(1)
+        nodes.post(A, B)
+        nodes.pass_s(20)
+        nodes.silence("i=b", for_s=600, node=2)
+        nodes.pass_s(20)
+        assert [len(sent.firing) for sent in nodes.notified] == [1]
