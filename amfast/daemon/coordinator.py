@@ -621,8 +621,8 @@ class Coordinator:
 
     def _on_peer_entry(self, entry: EntryFields) -> None:
         pipeline = self._in_force and self._in_force.pipelines.get(entry.receiver)
-        if pipeline and pipeline.fallback:
-            pipeline.fallback.on_peer_entry(entry)
+        if pipeline:
+            pipeline.on_peer_entry(entry)
 
     def _deficit_bytes(self) -> int:
         """See :meth:`amfast.memory.admission.Admission.deficit_bytes`. A start has not lived with any."""

@@ -15,6 +15,7 @@ from amfast.dispatch.route import Route
 from amfast.model.errors import AmfastError
 from amfast.model.notification import Integration, NotifyError
 from amfast.model.pace import ChannelOf, DestinationOf, TemplatedAddress
+from amfast.notify.fallback.pipeline import FallbackPipeline
 from amfast.notify.fallback.receiver import FallbackSettings
 from amfast.notify.health.failed_addresses import FailedAddresses
 from amfast.notify.health.health import Health
@@ -30,6 +31,10 @@ from amfast.receivers.factory import build, files_needed
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.notifier import text_in_file
 from amfast.template.rendering import Renderer
+
+
+class _TracedFallbackPipeline(TracedPipeline, FallbackPipeline):
+    pass
 
 
 class _Whereabouts(Struct, frozen=True):
@@ -81,7 +86,6 @@ class PipelineBuilder:
             }
         config, targets = self._config, self._targets
         used = {route.options.receiver for route in root.walk()} | config.notified_without_route
-        pipeline = Pipeline if config.tracing is None else TracedPipeline
         for receiver in config.receivers:
             if receiver.name in used:
                 targets[receiver.name] = self._targets_of(receiver)
@@ -98,16 +102,19 @@ class PipelineBuilder:
             ]
         colliding = _with_colliding_fallback(config, root)
         return {
-            receiver.name: pipeline(
-                self._muters,
-                targets[receiver.name],
-                self._context,
-                _fallback(receiver, targets, has_own_key=receiver.name in colliding),
-                receiver.extra.min_age_ns,
+            receiver.name: self._pipeline(
+                receiver, _fallback(receiver, targets, has_own_key=receiver.name in colliding)
             )
             for receiver in config.receivers
             if receiver.name in targets
         }
+
+    def _pipeline(self, receiver: Receiver, fallback: FallbackSettings | None) -> Pipeline:
+        parts = self._muters, self._targets[receiver.name], self._context, receiver.extra.min_age_ns
+        is_traced = self._config.tracing is not None
+        if fallback is None:
+            return (TracedPipeline if is_traced else Pipeline)(*parts)
+        return (_TracedFallbackPipeline if is_traced else FallbackPipeline)(*parts, fallback)
 
     def for_former_groups(self, sender: IntegrationName, named: str) -> Pipeline | None:
         """See :data:`amfast.daemon.former_groups.PipelineFor`. A receiver that no route uses is built only now."""

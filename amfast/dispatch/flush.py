@@ -232,14 +232,14 @@ class FlushPipeline(Protocol):
         """The receiver's settings that the history keeps with each alert."""
         ...
 
-    def wants_flap(self, group_key: str, labels: Labels, *, is_rested: bool) -> bool:
+    def wants_flap(self, group_key: str, labels: Labels, /, *, is_rested: bool) -> bool:
         """Whether an alert that no regular flush sees firing is worth an extra flush (``flaps.py``).
 
         The group ``is_rested`` if its last notification is a whole interval old.
         """
         ...
 
-    def wants_flush_at_start(self, group_key: str) -> bool:
+    def wants_flush_at_start(self, group_key: str, /) -> bool:
         """Whether a group has to flush at once after a restart, whatever time the last process has saved."""
         ...
 

@@ -1,10 +1,11 @@
 """The pipeline of one receiver: it runs the stages on a flush, and offers the result to each integration."""
 
 from collections.abc import Awaitable, Iterator, Mapping, Sequence
-from functools import partial, reduce
+from functools import cached_property, partial, reduce
 from itertools import filterfalse
 from typing import ClassVar, Final
 
+from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import Flush, FlushPipeline
 from amfast.model.duration import format_duration
 from amfast.model.flush_alerts import Alerts
@@ -17,8 +18,6 @@ from amfast.notify.decision.case import Extension, View
 from amfast.notify.decision.rules import has_muted_changes
 from amfast.notify.decision.terms import listed_ago_ns, repeat_after_ns
 from amfast.notify.escalation.stage import MinAgeStage
-from amfast.notify.fallback.receiver import Fallback, FallbackSettings
-from amfast.notify.fallback.reconciler import offer_to_fallback, wake_fallback
 from amfast.notify.log.log_keys import IntegrationName
 from amfast.notify.log.record import NO_HASHES, Hashes, united
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget
@@ -62,7 +61,6 @@ class Pipeline:
         muters: Muters,
         integrations: Sequence[Integration | DeliveryTarget],
         context: DeliveryContext,
-        fallback: FallbackSettings | None = None,
         min_age_ns: int = 0,
     ) -> None:
         self.muters, self.context, self.min_age_ns = muters, context, min_age_ns
@@ -71,13 +69,15 @@ class Pipeline:
         )
         self.deliveries = tuple(self._delivery_class(target, context) for target in targets)
         self.has_receivers = bool(integrations)
-        self.fallback = fallback and Fallback(fallback, self.deliveries, context, self._delivery_class)
-        self.all_deliveries = self.deliveries + (self.fallback.deliveries if self.fallback else ())
-        """The deliveries of the receiver, and then those of its fallback."""
-        self.extensions: tuple[Extension, ...] = (self.fallback.primary_rules,) if self.fallback else ()
+        self.all_deliveries = self.deliveries
+        """The deliveries that keep records of the receiver's groups. A subclass may add those of another receiver."""
+        self.extensions: tuple[Extension, ...] = ()
         """Every view begins with these."""
-        setup = StageSetup(muters, context, self.deliveries, self.all_deliveries, min_age_ns)
-        self.stages = [stage(setup) for stage in STAGES if stage.is_needed(setup)]
+
+    @cached_property
+    def stages(self) -> list[Stage]:
+        setup = StageSetup(self.muters, self.context, self.deliveries, self.all_deliveries, self.min_age_ns)
+        return [stage(setup) for stage in STAGES if stage.is_needed(setup)]
 
     @property
     def recorded_settings(self) -> dict[str, object]:
@@ -109,9 +109,7 @@ class Pipeline:
         self.conclude(view)
 
     async def run_stages(self, flush: Flush, *, is_counted: bool = False) -> View:
-        view = View(flush, flush.alerts, self.extensions)
-        if self.fallback is not None:
-            self.fallback.prepare(view)
+        view = self._new_view(flush)
         count = len(flush.alerts)
         for stage in self.stages:
             if count or stage.runs_without_alerts:
@@ -126,19 +124,23 @@ class Pipeline:
             view.muted_resolved = tuple(filterfalse(has_passed, flush.alerts.resolved))
         return view
 
+    def _new_view(self, flush: Flush) -> View:
+        return View(flush, flush.alerts, self.extensions)
+
     def _run_stage(self, stage: Stage, view: View) -> Awaitable[None]:
         return stage.run(view)
 
-    def _hand_over(self, view: View, least_wait_us: int) -> None:
-        """Offer a view to each integration. On the first node, one that has nothing due needs no reconciler."""
+    def _hand_over(self, view: View, least_wait_us: int) -> int:
+        """Offer a view to each integration, and return the monotonic time at which the peer wait ends.
+
+        On the first node, an integration that has nothing due needs no reconciler.
+        """
         context, flush = self.context, view.flush
         if flush.number == 1:
             for delivery in self.all_deliveries:
                 context.outbox.inheritance.take_undelivered(delivery.key(flush), view)
-        if view.muted and (flush.only_for or self.fallback is not None):
-            self._report_stopped(
-                view, self._in_progress(flush) if flush.only_for else self.never_arrived(flush.group_key)
-            )
+        if view.muted:
+            self._report_stopped(view, self._undelivered(flush))
         wait_us = int(context.cluster_wait_s() * 1e6)
         # The peers that come before this node get their time to notify, if there may be anything to notify.
         if (
@@ -157,8 +159,7 @@ class Pipeline:
                 reconciler.start(view)
             elif (view.alerts or not view.is_left_to_sibling) and (due := delivery.begin(view)) is not None:
                 Reconciler(self, delivery, flush.group).start(view, due)
-        if self.fallback is not None:
-            offer_to_fallback(self.fallback, self, view, start_us)
+        return start_us
 
     # What the reconcilers ask
 
@@ -167,17 +168,11 @@ class Pipeline:
         view = await self.run_stages(await before.flush.group.renew(before.flush))
         view.trace = before.trace
         if view.muted != before.muted:
-            alerts = before.alerts
-            # An alert that has joined the retries would wait for the next flush in Alertmanager too.
-            positions = (
-                range(len(alerts)) if self.fallback else alerts.begun_before(view.flush.first_now_ns + 1)
-            )
-            self._report_stopped(view, frozenset(alerts.hashes[position] for position in positions))
+            self._report_stopped(view, self._retried(before.alerts, view.flush))
         return view
 
     def on_progress(self, reconciler: Reconciler) -> None:
-        if self.fallback is not None:
-            wake_fallback(reconciler)
+        """A reconciler has queued, replaced or ended its notification."""
 
     def conclude(self, view: View) -> None:
         """Let the group drop the resolved alerts of a flush that no record needs, once all reconcilers are past it."""
@@ -218,8 +213,14 @@ class Pipeline:
             )
         return announced
 
-    def _in_progress(self, flush: Flush) -> Hashes:
-        """The new alerts of the notifications that a flush is about to replace."""
+    def _retried(self, alerts: Alerts, flush: Flush, /) -> Hashes:
+        """The alerts that Alertmanager would be retrying. One that has joined since waits for the next flush there."""
+        return frozenset(alerts.hashes[position] for position in alerts.begun_before(flush.first_now_ns + 1))
+
+    def _undelivered(self, flush: Flush) -> Hashes:
+        """The new alerts of the notifications that an extra flush is about to replace."""
+        if not flush.only_for:
+            return NO_HASHES
         outgoing = (each.outgoing for each in flush.group.consumers if isinstance(each, Reconciler))
         return NO_HASHES.union(
             *[each.due.newly_firing() | each.due.reminders for each in outgoing if each is not None]
@@ -248,18 +249,15 @@ class Pipeline:
                     (delivery.destination, integration.send_resolved),
                 )
 
-    def wants_flap(self, group_key: str, labels: Labels, *, is_rested: bool) -> bool:
-        if self.context.can_escalate(labels) or (self.fallback and self.fallback.is_in_charge(group_key)):
-            return True
+    def wants_flap(self, _group_key: str, labels: Labels, /, *, is_rested: bool) -> bool:
         # An acknowledgement has to keep the last message true, but must not page more often than the alerts did before.
-        return is_rested and self.context.is_on_call(labels)
+        return self.context.can_escalate(labels) or (is_rested and self.context.is_on_call(labels))
 
-    def wants_flush_at_start(self, group_key: str) -> bool:
-        """A mute may have stopped the last notification, and only a flush has the node watch for its end."""
-        return bool(self.never_arrived(group_key))
+    def wants_flush_at_start(self, _group_key: str, /) -> bool:
+        return False
 
-    def never_arrived(self, group_key: str) -> Hashes:
-        return NO_HASHES if self.fallback is None else self.fallback.never_arrived(group_key)
+    def on_peer_entry(self, entry: EntryFields) -> None:
+        """A peer has notified one of the receiver's integrations."""
 
     def notified_ns(self, group_key: str, receiver: str) -> int:
         entries = (

@@ -99,9 +99,10 @@ NOTIFY_LAYERS = (
     ("health",),
     ("sending",),
     ("stages",),
-    ("acknowledgements", "escalation", "fallback"),
+    ("acknowledgements", "escalation"),
     ("pipeline",),
-    ("reading", "traced"),
+    ("fallback", "traced"),
+    ("reading",),
 )
 """The parts of ``notify/``, from the bottom up. Each may import only lower layers, so no feature imports another."""
 

@@ -2,5 +2,5 @@
 
 The integrations of the receiver itself are the *primaries*. Each integration of the fallback has entries of its own in
 the notification log, and reconcilers like any other. They differ only in their start condition (``reconciler.py``) and
-in the alerts that they select (``rules.py``). The pipeline calls ``receiver.py``.
+in the alerts that they select (``rules.py``). Begin with ``pipeline.py``.
 """

@@ -207,7 +207,7 @@ class DryRun:
             )
             for position in positions
         ]
-        pipeline = Pipeline(real.muters, targets, context, None, real.min_age_ns)
+        pipeline = Pipeline(real.muters, targets, context, real.min_age_ns)
         pipeline.extensions = real.extensions
         return pipeline
 

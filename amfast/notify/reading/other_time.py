@@ -141,7 +141,7 @@ async def first_notification_ns(
     )
     stop_watching_peers(context)
     integrations = [delivery.integration for delivery in pipeline.deliveries]
-    later_pipeline = Pipeline(muters, integrations, context, None, pipeline.min_age_ns)
+    later_pipeline = Pipeline(muters, integrations, context, pipeline.min_age_ns)
     maker = GroupMaker(
         None, min_ages_ns(pipelines), lambda active, mute: intervals.muting(active, mute, at_ns)
     )

@@ -11,6 +11,7 @@ from amfast.dispatch.flush import FlushPipeline
 from amfast.dispatch.group import Group
 from amfast.dispatch.snapshots import take_snapshot
 from amfast.notify.escalation.group import Escalation, EscalationGroup, escalation_of
+from amfast.notify.fallback.pipeline import FallbackPipeline
 from amfast.notify.health.attempt import NO_ANSWER
 from amfast.notify.health.failure_log import (
     LoggedOutage,
@@ -244,7 +245,8 @@ class ReceiverReader:
         self.pipeline = pipeline
         """This is only for the dry runs of this package."""
         self.integrations = [IntegrationReader(delivery, name, name) for delivery in pipeline.deliveries]
-        if (fallback := pipeline.fallback) is not None:
+        self._fallback = fallback = pipeline.fallback if isinstance(pipeline, FallbackPipeline) else None
+        if fallback is not None:
             self.fallback, self.fallback_after_ns = fallback.settings.receiver, fallback.settings.after_ns
             self.fallbacks = [IntegrationReader(each, name, self.fallback) for each in fallback.deliveries]
 
@@ -267,15 +269,14 @@ class ReceiverReader:
 
     def is_fallback_in_use(self, group_key: str) -> bool:
         """Whether the fallback is in charge of a group, or has undelivered alerts of the group."""
-        fallback = self.pipeline.fallback
-        return (fallback is not None and fallback.is_in_charge(group_key)) or any(
+        return (self._fallback is not None and self._fallback.is_in_charge(group_key)) or any(
             fallback.has_any(group_key) or fallback.progress(group_key).undelivered
             for fallback in self.fallbacks
         )
 
     def fallback_times_ns(self, group_key: str, flush_ns: int | None) -> tuple[int | None, int | None]:
         """Since when a group fails, and when its fallback is due. ``flush_ns`` is when the next flush adds alerts."""
-        context, fallback = self.pipeline.context, self.pipeline.fallback
+        context, fallback = self.pipeline.context, self._fallback
         keys = [delivery.key_of(group_key, self.name) for delivery in self.pipeline.deliveries]
         clocks_ns = [
             (failing_ns, clock_since_ns(context.nflog, key, failing_ns))
@@ -314,9 +315,8 @@ def deliveries_state(dispatcher: Dispatcher) -> tuple[int, int, int]:
         if not isinstance(pipeline, Pipeline):
             continue
         nflog = pipeline.context.nflog
-        logged += nflog.changes_of(receiver) + outage_changes(nflog)
-        if pipeline.fallback:
-            logged += sum(nflog.changes_of(delivery.logged_as) for delivery in pipeline.fallback.deliveries)
+        names = {receiver, *(delivery.logged_as or receiver for delivery in pipeline.all_deliveries)}
+        logged += sum(map(nflog.changes_of, names)) + outage_changes(nflog)
         for delivery in pipeline.deliveries:
             failed += delivery.health.failed_groups
             if delivery.health.failing():
