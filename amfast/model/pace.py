@@ -22,7 +22,7 @@ class Pace(NamedTuple):
     at_once: int = 0
     """How many attempts may be under way together; 0 for any number."""
     after_refusal: Rate | None = None
-    """A rate that the node keeps only after the service has throttled a message, and until no message waits."""
+    """A rate that the node keeps from a second 429, with a success between the two, until no message waits."""
     is_announced: bool = False
     """Whether the service names its rate in its answers. The node then awaits a first answer before it sends many."""
     of_service: tuple[Rate, ...] = ()

@@ -15,7 +15,7 @@ A robot of Feishu gets 100 messages a minute: tests/unit/notify/test_limits_of_s
 A robot of WeCom gets 20 messages a minute: tests/unit/notify/test_limits_of_services.py::test_a_message_beyond_the_rate_of_its_service_waits_for_the_next_period
 A mailbox of Microsoft 365 sends 30 mails a minute: tests/unit/notify/test_limits_of_services.py::test_a_message_beyond_the_rate_of_its_service_waits_for_the_next_period
 A mailbox of Microsoft 365 sends 3 mails at once: tests/unit/notify/test_limits_of_services.py::test_microsoft_365_gets_three_mails_at_once
-After a 429, Slack, Telegram, Discord, msteams_configs and Feishu keep their second rate: tests/unit/notify/test_limits_of_services.py::test_after_a_429_a_service_gets_its_messages_at_its_second_rate
+After a second 429, Slack, Telegram, Discord, msteams_configs and Feishu keep their second rate: tests/unit/notify/test_limits_of_services.py::test_after_a_second_429_a_service_gets_its_messages_at_its_second_rate
 The rooms of a Webex bot share one limit: tests/unit/notify/test_limits_of_services.py::test_the_rooms_of_one_bot_of_webex_share_a_pause
 WeChat's limit is for each user, department or tag: tests/unit/notify/test_scope_of_limits.py::test_wechat_counts_for_each_named_recipient
 An application of Pushover gets 2 requests at once: tests/unit/notify/test_pace.py::test_receivers_share_the_connections_that_a_server_allows

@@ -61,7 +61,7 @@ class IntegrationBlock(Block):
     ringing_service: ClassVar[str] = ""
     """The service's name, if it calls and escalates by itself. An acknowledgement in amfast does not stop that."""
     is_retried_on_429: ClassVar[bool] = False
-    """Whether Alertmanager retries a 429 whatever time it names. Not read where a 429 pauses the whole destination."""
+    """Whether Alertmanager retries a 429 before the next flush. A new alert's retry then has no peer wait."""
     default_timeout_s: ClassVar[float] = 0
     """When a request counts as hanging and is repeated, unless ``timeout`` is set; 0 for at the next flush.
 

@@ -27,6 +27,7 @@ class DiscordConfig(HttpIntegration):
     )
     notice_bytes: ClassVar = 2000
     is_chat: ClassVar = True
+    is_retried_on_429: ClassVar = True
     ONE_OF: ClassVar = (("webhook_url", "webhook_url_file"),)
 
     webhook_url: Secret | None = key(

@@ -89,6 +89,7 @@ class SlackConfig(HttpIntegration):
     service_url: ClassVar = ServiceUrl(r"hooks\.slack(?:-gov)?\.com", r"/services/[^?]+")
     notice_bytes: ClassVar = 4000
     is_chat: ClassVar = True
+    is_retried_on_429: ClassVar = True
 
     send_resolved: bool = key(BOOL, False, "Whether resolved alerts are notified.", shown=True)
     api_url: Secret | None = key(

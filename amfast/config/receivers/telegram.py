@@ -22,6 +22,7 @@ class TelegramConfig(HttpIntegration):
     default_timeout_s: ClassVar[float] = 130
     """Telegram holds a message beyond its rate back, and delivers it late."""
     is_chat: ClassVar = True
+    is_retried_on_429: ClassVar = True
     ONE_OF: ClassVar = (("chat_id", "chat_id_file"),)
 
     api_url: Url | None = key(URL, None, "Where the API is; if unset, `global.telegram_api_url`.", shown=True)

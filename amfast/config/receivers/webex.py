@@ -18,6 +18,7 @@ class WebexConfig(HttpIntegration):
 
     kind: ClassVar[str] = "webex"
     is_chat: ClassVar = True
+    is_retried_on_429: ClassVar = True
 
     api_url: Url | None = key(URL, None, "Where the API is; if unset, `global.webex_api_url`.")
     message: str = key(TEMPLATE, default("webex.default.message"), "Text.")

@@ -21,6 +21,7 @@ class WechatConfig(HttpIntegration):
 
     kind: ClassVar[str] = "wechat"
     is_chat: ClassVar = True
+    is_retried_on_429: ClassVar = True
 
     send_resolved: bool = key(BOOL, False, "Whether resolved alerts are notified.", shown=True)
     api_secret: Secret | None = key(

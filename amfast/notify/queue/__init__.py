@@ -125,9 +125,9 @@ Throttling: the service answers 429
 
 **A pause stops all messages** if the service documents a limit for the whole destination (``Pace.has_pauses``, as most
 chats do). Further requests would prolong the limit or cause a ban. The pause lasts as long as ``Retry-After`` says,
-from ``PAUSE_MIN_S`` = 1 s to ``PAUSE_MAX_S`` = 600 s. A 429 without a time begins no pause while other attempts are in
-flight. The throttled message keeps its place in the queue. But if the service throttles it again as the first attempt
-after the pause, it backs off beyond the next pause, so that another message gets to try.
+from ``PAUSE_MIN_S`` = 0.5 s to ``PAUSE_MAX_S`` = 600 s. A 429 without a time begins no pause while other attempts are
+in flight. The throttled message keeps its place in the queue. But if the service throttles it again as the first
+attempt after the pause, it backs off, at least until just after the next pause, so that another message gets to try.
 ``test_all_groups_and_receivers_wait_as_long_as_one_was_asked_to``
 ``test_a_retry_after_of_years_is_logged_as_an_error_and_not_obeyed``
 
@@ -135,17 +135,20 @@ after the pause, it backs off beyond the next pause, so that another message get
 success ends the pause. Otherwise one wrong header would hold back pages for ten minutes.
 ``test_a_new_critical_alert_is_tried_in_a_long_pause_and_its_success_ends_the_pause``
 
-**After a 429, a destination that has pauses goes slowly**, or its backlog would be throttled again at once. It keeps
-``Pace.after_refusal``, which is one message a second at Slack. It has only as many attempts in flight as were left at
-the 429, at least one, and one more for every ``SUCCESSES_PER_STEP`` = 10 successes. Both limits end with a success
-after which nothing waits, or when the queue has been idle for ``IDLE_US`` = 2 s.
+**After a 429, a destination that has pauses goes slowly**, or its backlog would be throttled again at once. It has only
+as many attempts in flight as were left at the 429, at least one, and one more for every ``SUCCESSES_PER_STEP`` = 10
+successes. If the service accepts a message and then throttles again, the queue also keeps ``Pace.after_refusal``, which
+is one message a second at Slack. Before that, the rate would hold back a burst that the service may accept, and that
+Alertmanager sends. Both limits end with a success after which nothing waits, or when the queue has been idle for
+``IDLE_US`` = 2 s.
+``test_all_throttled_groups_are_retried_at_the_end_of_the_pause``
 ``test_only_a_rate_in_advance_counts_from_a_slow_answer``
 ``test_after_throttling_as_many_go_at_once_as_were_taken_and_one_more_after_ten_successes``
 
     *Example 2.* Slack answers a warning at 0 s with 429 and ``Retry-After: 30``. A second warning is due at 5 s, and a
-    critical alert at 10 s. The critical alert leaves at 30 s, and the warnings at 31 and 32 s. With
-    ``Retry-After: 240`` the critical alert probes at 10 s. If Slack throttles it too, the three leave at 240, 241 and
-    242 s.
+    critical alert at 10 s. The critical alert leaves at 30 s, and each warning when the message before it is answered.
+    With ``Retry-After: 240`` the critical alert probes at 10 s. If Slack throttles it too, the three leave in the same
+    order from 240 s.
 
 **Elsewhere a 429 delays only its own message**, as a gateway may have throttled one team of many. The message backs
 off, for at least ``Retry-After``, but only until its group's next flush. At the kinds that Alertmanager retries after
@@ -221,7 +224,10 @@ if the peer has some queued too.
 **After a rate, a pause or the spacing of throttled retries, a node adds its peer wait again**, as those end at the
 same moment on all nodes. Here the tenth is not added, so the second node waits 15 s. A node that has delivered after
 any peer, and can go on within ``WORKING_NODE_US`` = 5 s of that, adds nothing. The queue polls its node's position
-every ``POLL_US`` = 1 s, so a node that has become the first stops waiting.
+every ``POLL_US`` = 1 s, so a node that has become the first stops waiting. Nor is a peer wait added to the pause for
+a throttled message with a new alert, at the kinds that Alertmanager retries after a 429. The first node may be unable
+to reach the service, so a duplicate is accepted, as in Alertmanager.
+``test_the_second_node_adds_no_peer_wait_to_the_pause_where_alertmanager_retries``
 ``test_only_the_node_that_works_off_the_line_goes_on_without_a_peer_wait``
 ``test_a_node_that_becomes_the_first_ends_its_peer_wait_within_a_second``
 

@@ -51,6 +51,7 @@ class DestinationQueue:
         "_counted_drops",
         "_counts_arrivals",
         "_dead_attempt_us",
+        "_has_reached_rate",
         "_next_throttled_retry_us",
         "_pause_probe",
         "_probe_timer",
@@ -60,6 +61,7 @@ class DestinationQueue:
         "_success_reserves",
         "_throttled_retries",
         "_throttled_spacing_s",
+        "_throttled_us",
         "_tickets_in_order",
         "_timer",
         "_tolerated_concurrency",
@@ -118,8 +120,12 @@ class DestinationQueue:
         self._pause_probe: Ticket | None = None
         # The concurrency limit after a 429; 0 if there is none.
         self._tolerated_concurrency = 0.0
+        # When the last 429 that limited the concurrency came.
+        self._throttled_us = 0
+        # Whether the service has accepted a message between two such 429s, so that ``Pace.after_refusal`` applies.
+        self._has_reached_rate = False
         self._next_throttled_retry_us = 0
-        self._throttled_spacing_s = limits.PAUSE_MIN_S
+        self._throttled_spacing_s = limits.THROTTLED_SPACING_MIN_S
 
         self.in_flight_us: list[int] = []
         """The start times of the attempts in flight to this destination, oldest first."""
@@ -278,7 +284,7 @@ class DestinationQueue:
         is_quiet = self.worked_us and now_us - self._active_us > limits.IDLE_US
         if is_quiet and not (self.tickets or self.in_flight_us):
             self._tolerated_concurrency = 0.0
-            self._throttled_spacing_s = limits.PAUSE_MIN_S
+            self._throttled_spacing_s = limits.THROTTLED_SPACING_MIN_S
 
     def _enqueue(self, ticket: Ticket) -> None:
         if (back_off := self._back_offs.pop(ticket, None)) is not None:
@@ -374,16 +380,17 @@ class DestinationQueue:
         """
         pace = ticket.pace
         ready_us = peer_us = self.peer_busy_us if reserves else self.peer_urgent_us
-        if self.paused_until_us > ready_us and not ignores_pause:
-            ready_us = self.paused_until_us
+        paused_until_us = 0 if ignores_pause else self.paused_until_us
+        if paused_until_us > ready_us and not ticket.claim.is_due_after_pause:
+            ready_us = paused_until_us
         if pace.rates or self.announced or self.shared:
             ready_us = max(ready_us, self._rate_capacity_us(ticket, now_us, reserves))
         if ticket.claim.is_throttled_retry:
             ready_us = max(ready_us, self._next_throttled_retry_us)
         if pace.after_refusal is not None:
-            # ``after_refusal`` applies only after a 429, but counts earlier messages too, so their times are kept.
+            # ``after_refusal`` applies only after 429s, but counts earlier messages too, so their times are kept.
             self.period.keep_for(pace.after_refusal)
-            if self._tolerated_concurrency:
+            if self._tolerated_concurrency and self._has_reached_rate:
                 ready_us = max(ready_us, self.period.free_us(pace.after_refusal))
         if ready_us and not (ticket.claim.is_reply or self._is_working_node(ready_us, peer_us, reserves)):
             # These limits end at the same moment on all nodes, so each repeats its peer wait from then.
@@ -391,7 +398,7 @@ class DestinationQueue:
         if self._dead_attempt_us > ready_us and self._is_dead_or_throttled:
             ready_us = self._dead_attempt_us
         connection_us = self._connection_capacity_us(pace) if self.in_flight_us else 0
-        return max(ready_us, connection_us, self._refilled_us)
+        return max(ready_us, paused_until_us, connection_us, self._refilled_us)
 
     def _rate_capacity_us(self, ticket: Ticket, now_us: int, reserves: float) -> int:
         """The time from which every rate has capacity for a ticket, with ``reserves`` fifths of the rate left free."""
@@ -590,7 +597,7 @@ class DestinationQueue:
         if ticket.claim.is_throttled_retry:
             self._next_throttled_retry_us = 0
             spacing_s = self._throttled_spacing_s * limits.THROTTLED_SPACING_KEPT
-            self._throttled_spacing_s = max(spacing_s, limits.PAUSE_MIN_S)
+            self._throttled_spacing_s = max(spacing_s, limits.THROTTLED_SPACING_MIN_S)
         if self._tolerated_concurrency:
             if self.tickets or self.is_emptied_by_reload:
                 self._tolerated_concurrency += 1 / limits.SUCCESSES_PER_STEP
@@ -651,10 +658,16 @@ class DestinationQueue:
         if ticket.claim.is_throttled_retry:
             self._throttled_spacing_s = min(2 * self._throttled_spacing_s, limits.THROTTLED_SPACING_MAX_S)
             spacing_s = min(error.after_s or self._throttled_spacing_s, limits.THROTTLED_SPACING_MAX_S)
-            self._next_throttled_retry_us = now_us + int(max(spacing_s, limits.PAUSE_MIN_S) * 1e6)
+            self._next_throttled_retry_us = now_us + int(max(spacing_s, limits.THROTTLED_SPACING_MIN_S) * 1e6)
         if not (ticket.pace.has_pauses or error.is_crowded):
             # The service documents no limit for the whole destination, so it may have throttled this message alone.
             return False
+        # One 429 does not show that the backlog is too fast: the service may take a burst after the pause, and
+        # Alertmanager would send one.
+        self._has_reached_rate = bool(self._tolerated_concurrency) and (
+            self._has_reached_rate or self._throttled_us < self._success_began_us
+        )
+        self._throttled_us = now_us
         in_flight = len(self.in_flight_us)
         self._tolerated_concurrency = max(min(in_flight, self._tolerated_concurrency or in_flight), 1)
         if in_flight and not error.after_s:

@@ -34,8 +34,11 @@ A busy node takes seconds to detect a storm. With no permit left by then, the no
 
 # Throttling
 
-PAUSE_MIN_S: Final = 1.0
-"""The shortest pause after a 429, and the pause if the service names no time. It prevents a tight retry loop."""
+PAUSE_MIN_S: Final = 0.5
+"""The shortest pause after a 429, and the pause if the service names no time. It prevents a tight retry loop.
+
+This is Alertmanager's first back-off, so a higher value would make the retry later than there.
+"""
 PAUSE_MAX_S: Final = 600.0
 """The longest pause, whatever ``Retry-After`` says. A wrong header can silence a destination for this long."""
 LONG_PAUSE_US: Final = 60_000_000
@@ -44,6 +47,8 @@ SUCCESSES_PER_STEP: Final = 10
 """After a 429 has limited concurrency, this many successes raise the limit by one. Faster growth invites a new 429."""
 IDLE_US: Final = 2_000_000
 """A queue that has been empty for this long forgets its throttling. A reload empties the queue for a shorter time."""
+THROTTLED_SPACING_MIN_S: Final = 1.0
+"""The least wait after a retry has got a 429 that begins no pause. It prevents a tight retry loop."""
 THROTTLED_SPACING_MAX_S: Final = 10.0
 """The spacing of throttled retries doubles with each 429, up to this maximum. Services ban senders that keep asking."""
 THROTTLED_SPACING_KEPT: Final = 0.9

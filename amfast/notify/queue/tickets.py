@@ -44,6 +44,8 @@ class QueueClaim(Struct, frozen=True):
     """Whether the message's channel gets storm notices, for which the queue keeps a permit."""
     reader: bytes = b""
     """Who reads the message, such as one thread of a webhook; empty to exempt the ticket from the round robin."""
+    is_due_after_pause: bool = False
+    """Whether no peer wait is added to a pause, because Alertmanager would retry this message's 429 without one."""
     is_reply: bool = False
     """Whether the ticket is for a reply about an acknowledgement. No peer has that reply, so there is no peer wait."""
 

@@ -151,8 +151,9 @@ class AttemptReport:
         ``follows_pause`` says that the destination has accepted nothing since it last asked for a pause.
         """
         why = str(error)
-        is_first_throttling = error.is_too_many and self.attempt.number == 1 and not follows_pause
-        if is_first_throttling and error.after_s <= _SHORT_PAUSE_S and not self._is_starved:
+        # A destination that has pauses is throttled twice before its queue keeps ``Pace.after_refusal``.
+        is_expected = self.attempt.number <= (2 if paused_until_us else 1) and not follows_pause
+        if error.is_too_many and is_expected and error.after_s <= _SHORT_PAUSE_S and not self._is_starved:
             self._log(logging.DEBUG, "The destination is throttling, queueing", err=why)
             self._health.forget(self.flush.group_key)
             self.attempt.error = why

@@ -9,7 +9,7 @@ from amfast.config.receivers.common import block_of
 from amfast.model.notification import NotifyError
 from amfast.notify.decision.case import Due
 from amfast.notify.queue.destination_queue import DestinationQueue
-from amfast.notify.queue.limits import PAUSE_MAX_S, PAUSE_MIN_S
+from amfast.notify.queue.limits import PAUSE_MAX_S, THROTTLED_SPACING_MIN_S
 from amfast.notify.queue.tickets import Ticket
 from amfast.notify.queue.traffic import Traffic
 
@@ -49,6 +49,11 @@ _THROTTLED_GROWTHS_MAX: Final = 7
 
 Alertmanager retries those services after a 429, so amfast lets all throttled messages retry independently there. A
 critical alert then gets ahead only by trying more often than the others. A higher value takes that lead away.
+"""
+_AFTER_PAUSE_US: Final = 10_000
+"""A message that lets another go first after a pause is queued this long after the pause's end.
+
+It only has to exceed the resolution of timers. A higher value makes the retry later than Alertmanager's.
 """
 _GATEWAY_PATIENCE_US: Final = 2_000_000
 """A gateway that answers 504 within this time has not waited for the service, so the message has not arrived.
@@ -113,13 +118,13 @@ class BackOff(Struct, eq=False):
                 wait_s = max(wait_s, _asked_s(error) + traffic.peer_wait_s())
         elif self.throttled_after_pause or ticket.was_first_after_pause:
             # This message was throttled even right after a pause, so the service may object to it alone. It backs off
-            # beyond the next pause, so that another message gets the first permit then.
+            # at least until just after the next pause, so that another message gets the first permit then.
             self.throttled_after_pause += 1
             growths_max = _URGENT_GROWTHS_MAX if ticket.is_urgent else _GROWTHS_MAX
             wait_s = _back_off_s(min(self.throttled_after_pause, growths_max)) * jitter
-            wait_s += max(queue.paused_until_us - now_us, 0) / 1e6
+            wait_s = max(wait_s, (queue.paused_until_us + _AFTER_PAUSE_US - now_us) / 1e6)
         else:
-            wait_s = PAUSE_MIN_S if attempts > 1 and queue.paused_until_us <= now_us else 0
+            wait_s = THROTTLED_SPACING_MIN_S if attempts > 1 and queue.paused_until_us <= now_us else 0
         self.not_before_us = now_us + int(wait_s * 1e6)
 
 

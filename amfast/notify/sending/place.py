@@ -6,6 +6,7 @@ from typing import Final
 from msgspec import Struct
 
 from amfast._ext.codec.pb import EntryFields
+from amfast.config.receivers.common import block_of
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Pace
 from amfast.notify.decision.case import Due
@@ -71,6 +72,7 @@ class Place(Struct, eq=False):
             back_off.may_probe,
             due.case.role.has_storm_notices,
             reader,
+            bool(self.throttled_us and due.newly_firing()) and block_of(due.case.role.kind).is_retried_on_429,
         )
         back_off.may_probe = False
         return Ticket(pace, reserves, self.claim, self.spent_us)

@@ -133,15 +133,15 @@ def test_slack_webex_and_a_private_chat_of_telegram_have_no_rate_in_advance(kind
     ("kind", "count", "period_s"),
     [("slack", 1, 1), ("telegram", 1, 1), ("discord", 5, 2), ("msteams", 4, 1), ("feishu", 5, 1)],
 )
-def test_after_a_429_a_service_gets_its_messages_at_its_second_rate(kind, count, period_s):
+def test_after_a_second_429_a_service_gets_its_messages_at_its_second_rate(kind, count, period_s):
     with counting(of_kind(kind)) as (nodes, counter):
-        nodes.hosts["chat"].latency_s = 0.01
-        nodes.hosts["chat"].respond(too_many(5), None)
+        nodes.hosts["chat"].latency_s = 0.001
+        nodes.hosts["chat"].respond(too_many(2), None, too_many(3), None)
         nodes.post(*alerts(1))
         nodes.pass_s(1)
-        nodes.post(*alerts(count, 1))
+        nodes.post(*alerts(count + 1, 1))
         nodes.pass_s(10)
-    assert counter.times_s == pytest.approx([5] * count + [5 + period_s], abs=0.2)
+    assert counter.times_s == pytest.approx([2] + [5] * count + [5 + period_s], abs=0.2)
 
 
 def test_microsoft_365_gets_three_mails_at_once():
@@ -232,12 +232,12 @@ def test_the_url_of_a_service_has_its_rate_under_another_kind(integration, count
 
 def test_a_webhook_with_a_url_of_slack_keeps_the_pause_and_the_rate_of_slack():
     with counting(webhook(SLACK)) as (nodes, counter):
-        nodes.hosts["chat"].respond(too_many(5), None)
+        nodes.hosts["chat"].respond(too_many(2), None, too_many(3), None)
         nodes.post(*alerts(1))
         nodes.pass_s(1)
-        nodes.post(*alerts(1, 1))
+        nodes.post(*alerts(2, 1))
         nodes.pass_s(6)
-    assert [int(at_s) for at_s in counter.times_s] == [5, 6]
+    assert [int(at_s) for at_s in counter.times_s] == [2, 5, 6]
 
 
 @pytest.mark.parametrize(

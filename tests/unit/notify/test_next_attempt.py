@@ -70,7 +70,8 @@ def test_a_message_that_is_throttled_again_after_a_pause_leaves_the_next_turn_to
         nodes.until_elapsed(6)
         fire(nodes, "b", "other", "warning")
         nodes.until_elapsed(10.5)
-        assert [listing(one.call)[0] for one in nodes.hosts["service"].attempts] == ["main", "main", "other"]
+        attempts = nodes.hosts["service"].attempts
+        assert [listing(one.call)[0] for one in attempts] == ["main", "main", "other", "main"]
 
 
 def test_throttling_that_causes_no_pause_gets_one_retry_at_once_and_then_one_a_second():

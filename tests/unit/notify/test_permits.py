@@ -50,7 +50,11 @@ def test_only_a_rate_in_advance_counts_from_a_slow_answer(pace, answer_s, next_s
     async def main(clock: VirtualClock) -> None:
         sender = Sender(clock, pace)
         sender.fail(sender.begin(), too_many())
-        first, second = sender.wait(), sender.wait()
+        accepted, throttled, first, second = (sender.wait() for _ in range(4))
+        await sender.permit_s(accepted)
+        sender.deliver(accepted)
+        await sender.permit_s(throttled)
+        sender.fail(throttled, too_many())
         first_s = await sender.permit_s(first)
         await clock.sleep(answer_s)
         sender.deliver(first)
@@ -286,7 +290,7 @@ def test_throttled_retries_leave_ever_further_apart_and_closer_again_after_succe
     run_virtual(main)
 
 
-def test_a_pause_without_a_named_time_lasts_a_second() -> None:
+def test_a_pause_without_a_named_time_lasts_half_a_second() -> None:
     async def main(clock: VirtualClock) -> None:
         sender = Sender(clock)
         permits_s = []
@@ -295,7 +299,7 @@ def test_a_pause_without_a_named_time_lasts_a_second() -> None:
             permits_s.append(await sender.permit_s(ticket))
             sender.fail(ticket, too_many())
             assert ticket.was_first_after_pause == (len(permits_s) > 1)
-        assert permits_s == list(range(7))
+        assert permits_s == [number / 2 for number in range(7)]
 
     run_virtual(main)
 

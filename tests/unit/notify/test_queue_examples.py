@@ -55,7 +55,7 @@ def test_example_2_a_pause(pause_s, throttled_s):
         post_at(nodes, (0, "warning"), (5, "warning"), (10, "critical"))
         nodes.pass_s(280)
         assert throttled_at_s == pytest.approx(throttled_s, abs=0.5)
-        assert left_s(slack) == pytest.approx([pause_s + 1, pause_s + 2, pause_s], abs=0.5)
+        assert left_s(slack) == pytest.approx([pause_s + 0.3, pause_s + 0.4, pause_s + 0.2], abs=0.05)
 
 
 def test_example_3_back_offs_in_an_outage():

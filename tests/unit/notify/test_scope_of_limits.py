@@ -110,7 +110,7 @@ class SlackMethods(SlackService):
         (
             "postMessage",
             True,
-            "5 update, 5 postMessage, 10 update, 10 postMessage, 14 postMessage, 15 postMessage",
+            "5 update, 5 postMessage, 10 update, 10 postMessage, 14 postMessage, 14 postMessage",
         ),
     ],
 )

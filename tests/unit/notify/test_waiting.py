@@ -56,7 +56,7 @@ def test_the_rate_that_a_refusal_has_brought_is_kept_only_until_nothing_waits() 
         slack.rates = ()
         nodes.post(*alerts(10, 10))
         nodes.pass_s(0.2)
-        assert (len(slack.refused), len(slack.arrived)) == (9, 20)
+        assert (len(slack.refused), len(slack.arrived)) == (9 + 1, 20)
 
 
 @pytest.mark.parametrize("team", [".CommonLabels.team", "(index .Alerts 0).Labels.team"])
