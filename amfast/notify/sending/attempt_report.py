@@ -70,13 +70,14 @@ class AttemptReport:
             flush.group_key, self.attempt, self._context.clock.monotonic_us(), notification.alerts
         )
 
-    def succeeded(self) -> None:
-        """Report that an attempt has succeeded."""
+    def end_attempt(self) -> int:
+        """Report that an attempt has ended, and return how long it took."""
         attempt = self.attempt
         attempt.took_us = took_us = self._context.clock.monotonic_us() - (attempt.began_us or 0)
         self._counts.latency.observe(took_us / 1e6)
         if attempt.may_have_arrived:
             self._health.unanswered_ns = self._context.clock.now_ns()
+        return took_us
 
     def record_failed_attempt(
         self, notification: Notification, error: NotifyError | None, outage: Outage | None
@@ -92,12 +93,9 @@ class AttemptReport:
         attempt.throttled_in = None
         if error is not None and (addresses := self._health.failed_addresses) is not None:
             attempt.on_abandoned = addresses.note_failure(notification, error, is_rejection=outage is None)
-        attempt.took_us = took_us = self._context.clock.monotonic_us() - (attempt.began_us or 0)
-        self._counts.latency.observe(took_us / 1e6)
-        self._counts.failed_requests += 1
         attempt.may_have_arrived |= error is None or error.may_have_arrived
-        if attempt.may_have_arrived:
-            self._health.unanswered_ns = self._context.clock.now_ns()
+        self._counts.failed_requests += 1
+        took_us = self.end_attempt()
         if self.hangs() or (error is not None and error.may_have_arrived and took_us >= _CLOSED_AT_ONCE_US):
             self._count_unanswered(took_us)
 

@@ -414,7 +414,7 @@ class Outgoing:
             queue.on_announced(notification.announced_rate)
         if (partial_mail := self._partial_mail) is not None and partial_mail.left_out:
             partial_mail.note_reached(self.due, notification)
-        self.report.succeeded()
+        self.report.end_attempt()
         queue.on_delivered(ticket)
         if queue.queued or destination.shared or destination.pace.rates or queue.announced:
             self._context.outbox.queues.report_delivery(destination, ticket.began_us)
@@ -588,7 +588,7 @@ class Outgoing:
             return
         place = self._keep_place()
         self.settle(Outcome.LEFT_WITH_SOME)
-        error, is_cut_off = self.error, self.report.attempt.is_unanswered
+        error, is_cut_off = self.error, self.is_unanswered
         if is_cut_off:
             place.count_failure()
             self.settle(Outcome.UNANSWERED)
@@ -626,22 +626,40 @@ class Outgoing:
         return self.queue.awaits_permit(self.ticket)
 
     @property
+    def is_unanswered(self) -> bool:
+        return self.report.attempt.is_unanswered
+
+    @property
+    def why_stalled(self) -> str:
+        """What keeps a notification without an error of its own from arriving; empty if it only waits in the queue."""
+        return NO_ANSWER if self.is_unanswered else self.queue.outage.error
+
+    @property
+    def _has_error(self) -> bool:
+        """Whether the last attempt has ended with an error other than throttling."""
+        return self.error is not None and not self.error.is_too_many
+
+    @property
+    def is_only_late(self) -> bool:
+        """Whether no attempt at the destination has failed, and none of this notification is unanswered."""
+        return not (self._has_error or self.is_unanswered or self.queue.outage.failures)
+
+    @property
     def is_only_queued(self) -> bool:
         """Whether the notification waits for a rate, a pause or a peer, while the service seems to work."""
-        error, queue = self.error, self.queue
-        if error is None and (self.report.attempt.is_unanswered or self._place is None):
+        if self.error is None and (self.is_unanswered or self._place is None):
             return False
         if (place := self._context.outbox.places.get(self.due.key)) is not None and place.is_starved:
             return False
-        now_us = self._context.clock.monotonic_us()
+        queue, now_us = self.queue, self._context.clock.monotonic_us()
         hangs = 0 < queue.hangs_from_us() < now_us
-        return (error is None or error.is_too_many) and not (queue.outage.is_failure(now_us) or hangs)
+        return not (self._has_error or hangs or queue.outage.is_failure(now_us))
 
     @property
     def is_throttled(self) -> bool:
         """Whether the service has throttled the message, in any flush, and has given no other error since."""
-        place, error = self._context.outbox.places.get(self.due.key), self.error
-        return place is not None and place.throttled_us > 0 and (error is None or error.is_too_many)
+        place = self._context.outbox.places.get(self.due.key)
+        return place is not None and place.throttled_us > 0 and not self._has_error
 
     @property
     def is_throttled_backlog(self) -> bool:
