@@ -41,7 +41,6 @@ from amfast.model.timestamp import NS
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import IntervalsByName
 from amfast.notify.escalation.group import GroupMaker
-from amfast.notify.health.failure_log import renew_outage
 from amfast.notify.health.health import Health
 from amfast.notify.health.outage_changes import (
     carried_over,
@@ -261,7 +260,7 @@ class Coordinator:
     async def renew_outages(self) -> None:
         """Keep the entries of the failing integrations from expiring."""
         for health, _ in self._failing():
-            renew_outage(self.nflog, health.key, self._parts.clock.now_ns())
+            health.renew_outage()
 
     def watch_hanging(self, tasks: Tasks, interval_s: float) -> None:
         """Put the failures of attempts that hang into the notification log, so that they outlast a kill."""
@@ -606,7 +605,7 @@ class Coordinator:
         # The settings of an integration do not show that a file, a template or a route label has changed.
         for slot, at_ns in new.audiences.changed_ns.items():
             for health in new.known.get(slot[1], ()):
-                if health.key[1:] == slot[1:] and not is_plain(health.config):
+                if health.name == slot[1:] and not is_plain(health.config):
                     health.changed_ns = max(health.changed_ns, at_ns)
         context.counts.show(
             (integration.kind, receiver.name)

@@ -17,7 +17,6 @@ from amfast.model.notification import ANSWER_S, Notification, NotifyError
 from amfast.notify.decision.case import FIRST
 from amfast.notify.health.attempt import Attempt
 from amfast.notify.health.failed_addresses import FailedAddress
-from amfast.notify.health.failure_log import LoggedOutage
 from amfast.notify.sending.delivery import Delivery
 from amfast.runtime.clock import Clock
 from amfast.runtime.pausing import steps_of
@@ -60,7 +59,7 @@ class Retests:
 
     async def _retest(self, delivery: Delivery, extra_labels: Labels) -> Retested:
         health = delivery.health
-        name = health.key[1:]
+        name = health.name
         addresses = _addresses(delivery)
         address = next((failed for failed in addresses if _agree(failed.labels, extra_labels)), None)
         outage = health.outage or health.unproven_outage
@@ -76,12 +75,9 @@ class Retests:
         if error := await self._send(name[0], route, delivery, body):
             # An address that is still dead, among many, keeps its warning and does not begin an outage.
             if address is None or health.untried_outage:
-                now_ns = self._clock.now_ns()
-                send_resolved = delivery.integration.send_resolved
-                outage = LoggedOutage(now_ns, 0, send_resolved, error, group_key=failure.group_key)
-                health.begin_outage(outage)
+                health.on_retest_failed(failure.group_key, error)
             return Retested(*name[1:], error)
-        health.end_outage()
+        health.on_retest_delivered()
         warnings = [health.flaw]
         if not is_fixed:
             tried = format_labels(labels)

@@ -281,6 +281,16 @@ def test_the_parts_of_notify_import_only_lower_layers():
     assert upward == set()
 
 
+def test_only_the_health_package_reads_or_writes_stored_outages():
+    importers = {
+        path.parent
+        for path in modules()
+        for _, name in imports(path)
+        if name.startswith("amfast.notify.health.outage_log") and not name.endswith(".LoggedOutage")
+    }
+    assert importers == {PACKAGE / "notify" / "health"}
+
+
 def test_no_reader_reaches_into_delivery_through_an_attribute():
     readers = tuple(f"amfast.{part}" for part, allowed in ALLOWED.items() if "notify.reading" in allowed)
     wrong = [

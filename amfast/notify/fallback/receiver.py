@@ -9,14 +9,9 @@ from amfast.dispatch.flush import STAGGER
 from amfast.model.notification import receiver_seen
 from amfast.model.timestamp import NS
 from amfast.notify.decision.case import Overdue, View
+from amfast.notify.fallback.failure_log import failing_since_ns, last_failure_ns, undelivered_alerts
 from amfast.notify.fallback.rules import FALLBACK_KEPT_NS, FallbackRules, PrimaryRules
-from amfast.notify.health.failure_log import (
-    failed_alerts,
-    failing_since_ns,
-    has_failed,
-    last_failure_ns,
-    undelivered_alerts,
-)
+from amfast.notify.health.health import Health
 from amfast.notify.log.fallback_names import logged_as_fallback
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import COLLISION_NS
@@ -52,6 +47,11 @@ class FallbackSettings(NamedTuple):
     """
 
 
+def counted_since_ns(primary: Health, failing_ns: int) -> int:
+    """The time from which ``fallback_after`` counts for a notification that has failed from ``failing_ns`` on."""
+    return min(failing_ns, primary.down_ns or failing_ns)
+
+
 class Fallback:
     """Has the deliveries to the fallback, beside those to the receiver's own integrations, the ``primaries``."""
 
@@ -83,7 +83,11 @@ class Fallback:
 
     def is_failing(self, group_key: str) -> bool:
         """Whether a primary is failing, for this group alone or in an outage."""
-        return any(has_failed(self._context.nflog, key) for key in self._keys(self.primaries, group_key))
+        nflog, owner = self._context.nflog, self.settings.owner
+        return any(
+            primary.health.down_ns or failing_since_ns(nflog, primary.key_of(group_key, owner))
+            for primary in self.primaries
+        )
 
     def is_unused(self, group_key: str) -> bool:
         """Whether the fallback has no record of a group, and no undelivered notification."""
@@ -104,13 +108,29 @@ class Fallback:
 
     def never_arrived(self, group_key: str) -> Hashes:
         """The group's alerts that failed to reach a primary, and that the fallback has not got either."""
-        nflog = self._context.nflog
-        failed = [undelivered_alerts(nflog, key) for key in self._keys(self.primaries, group_key)]
+        nflog, primary_keys = self._context.nflog, self._keys(self.primaries, group_key)
+        failed = [undelivered_alerts(nflog, key, even_if_over=True) for key in primary_keys]
         notified = [nflog.record_of(key).firing for key in self._keys(self.deliveries, group_key)]
         return NO_HASHES.union(*failed).difference(*notified)
 
-    def due_ns(self, since_ns: int, left_ns: int) -> int:
-        """When this node notifies the fallback, if ``left_ns`` of ``fallback_after`` remained when a failure began.
+    def times_ns(self, group_key: str, flush_ns: int | None) -> tuple[int | None, int | None]:
+        """Since when a group fails, and when the fallback is due. ``flush_ns`` is when the next flush adds alerts."""
+        context, settings = self._context, self.settings
+        failures = [
+            (failing_ns, counted_since_ns(primary.health, failing_ns))
+            for primary in self.primaries
+            if (failing_ns := failing_since_ns(context.nflog, primary.key_of(group_key, settings.owner)))
+        ]
+        if not failures:
+            return None, None
+        since_ns = min(counted_ns for _, counted_ns in failures)
+        due_ns = min(self.due_ns(failing_ns, at_ns + settings.after_ns) for failing_ns, at_ns in failures)
+        if flush_ns and due_ns <= context.clock.now_ns():
+            due_ns = self.due_ns(flush_ns, since_ns + settings.after_ns)
+        return since_ns, due_ns
+
+    def due_ns(self, since_ns: int, deadline_ns: int) -> int:
+        """When this node notifies the fallback of a failure, for which ``fallback_after`` ends at ``deadline_ns``.
 
         That is not before the last node has tried the receiver too. Each node then adds its own peer wait.
         """
@@ -118,7 +138,7 @@ class Fallback:
         attempts_ns = int((1 + STAGGER) * context.last_peer_wait_s() * NS)
         if attempts_ns:  # If the last node succeeds, its entry needs time to reach the first node.
             attempts_ns += COLLISION_NS
-        return since_ns + max(left_ns, attempts_ns) + int((1 + STAGGER) * context.cluster_wait_s() * NS)
+        return max(deadline_ns, since_ns + attempts_ns) + int((1 + STAGGER) * context.cluster_wait_s() * NS)
 
     # Views
 
@@ -133,9 +153,11 @@ class Fallback:
         backlog = NO_HASHES.union(*[nflog.record_of(key).undelivered for key in keys])
         began_ns = last_failure_ns if backlog else failing_since_ns
         since_ns = max(filter(None, (began_ns(nflog, key) for key in primary_keys)), default=0)
-        if not since_ns or now_ns > self.due_ns(since_ns, self.settings.after_ns) + _OVERDUE_NS:
+        if not since_ns or now_ns > self.due_ns(since_ns, since_ns + self.settings.after_ns) + _OVERDUE_NS:
             return None
-        failed = NO_HASHES.union(*[failed_alerts(nflog, key) for key in primary_keys])
+        failed = NO_HASHES.union(
+            *[undelivered_alerts(nflog, key, even_if_over=False) for key in primary_keys]
+        )
         has_got_failure = all(
             entry and entry.timestamp_ns >= since_ns and failed.issubset((*entry.firing, *entry.resolved))
             for entry in map(nflog.peek, keys)

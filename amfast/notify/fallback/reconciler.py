@@ -1,7 +1,7 @@
 """The reconciler of a fallback's integration, whose start condition is that a primary has failed for long enough.
 
 A group goes to the fallback when its own notification is failing, and either that failure or the outage of the whole
-integration has lasted for ``fallback_after`` (``health/failure_log.py``). An outage alone sends nothing, because the
+integration has lasted for ``fallback_after`` (``counted_since_ns``). An outage alone sends nothing, because the
 service may have recovered while there was nothing to send. The condition is checked whenever a primary's reconciler
 makes progress, at the time at which it would become true, and after ``_RECHECK_US`` at the latest.
 
@@ -18,14 +18,10 @@ from amfast.model.duration import format_duration
 from amfast.model.timestamp import NS
 from amfast.notify.decision.case import Due, View, Why
 from amfast.notify.decision.rules import Decision, keep_muted_pending, new_again
-from amfast.notify.fallback.receiver import Fallback
-from amfast.notify.health.failure_log import (
-    clock_since_ns,
-    failing_since_ns,
-    forget_failure,
-    outage_since_ns,
-    record_failure,
-)
+from amfast.notify.fallback.failure_log import failing_since_ns, forget_failure, record_failure
+from amfast.notify.fallback.receiver import Fallback, counted_since_ns
+from amfast.notify.health.attempt import NO_ANSWER
+from amfast.notify.health.health import Health
 from amfast.notify.log.log_keys import Key
 from amfast.notify.queue.limits import HANG_US
 from amfast.notify.sending.delivery import Delivery
@@ -128,8 +124,8 @@ class FallbackReconciler(Reconciler):
         self._started = _Started.NOTHING
         self._failure = ""
         """Says why the fallback is due; empty if the notification only has the alerts that the fallback knows."""
-        self._backlog_since: tuple[int, Key] | None = None
-        """The wall time and the log key of the failure that has caused the backlog."""
+        self._backlog_since: tuple[int, Health] | None = None
+        """The wall time and the primary of the failure that has caused the backlog."""
 
     @property
     def flush_number(self) -> int:
@@ -283,29 +279,25 @@ class FallbackReconciler(Reconciler):
         if not isinstance(delay, _Delay):
             return None if delay is None else (delay, "")
         since_ns = min(failing_since_ns(context.nflog, key) or now_ns, now_ns)
+        health = primary.delivery.health
         # A wait for a rate limit is no sign of an outage, so only its own length counts.
-        clock_ns = since_ns if delay.is_rate_limit else clock_since_ns(context.nflog, key, since_ns)
-        left_ns = (
-            0 if delay.is_final else max(clock_ns + after_ns - since_ns, min(after_ns, delay.left_min_ns))
-        )
-        lasted = format_duration(max(round((now_ns - clock_ns) / NS), 1) * NS)
+        counted_ns = since_ns if delay.is_rate_limit else counted_since_ns(health, since_ns)
+        deadline_ns = max(counted_ns + after_ns, since_ns + min(after_ns, delay.left_min_ns))
+        lasted = format_duration(max(round((now_ns - counted_ns) / NS), 1) * NS)
         outcome = "was refused" if delay.is_final else f"has failed for {lasted}"
         error = delay.error if len(delay.error) <= _ERROR_CHARS else f"{delay.error[:_ERROR_CHARS]}..."
-        due_us = now_us + (self._fallback.due_ns(since_ns, left_ns) - now_ns) // 1000
-        return due_us, f"Notifying {key[1]}/{key[2]}[{key[3]}] {outcome}: {error}"
+        due_ns = self._fallback.due_ns(since_ns, since_ns if delay.is_final else deadline_ns)
+        return now_us + (due_ns - now_ns) // 1000, f"Notifying {health} {outcome}: {error}"
 
     def _delay_of(self, outgoing: Outgoing, now_us: int) -> _Delay | int | None:
         """Why a notification is failing, or else when it may be. One that only has resolutions never is."""
-        due, error, report, outage = outgoing.due, outgoing.error, outgoing.report, outgoing.queue.outage
-        is_only_late = not (outage.failures or report.attempt.is_unanswered) and (
-            error is None or error.is_too_many
-        )
-        has_new_alerts = due.newly_firing() or due.reminders
-        if due.has_only_resolutions or outgoing.has_peer_delivered() or (is_only_late and not has_new_alerts):
+        due, error = outgoing.due, outgoing.error
+        is_late_repeat = outgoing.is_only_late and not (due.newly_firing() or due.reminders)
+        if due.has_only_resolutions or outgoing.has_peer_delivered() or is_late_repeat:
             return None
         place = self.delivery.context.outbox.places.get(due.key)
         since_us = outgoing.began_us if place is None else place.since_us
-        if error is not None and report.has_failed:
+        if error is not None and outgoing.report.has_failed:
             delay = _Delay(str(error), is_final=outgoing.is_final(error))
         else:
             # After a reload or a restart the notification first gets a chance to leave the queue.
@@ -314,14 +306,14 @@ class FallbackReconciler(Reconciler):
                 failing_us = min(failing_us, max(since_us + self._grace_us, outgoing.began_us + REQUEUE_US))
             if now_us + TIMER_RESOLUTION_US < failing_us:
                 return failing_us
-            if report.attempt.is_unanswered or outage.error:
+            if why := outgoing.why_stalled:
                 # After a long outage the service may have recovered, so the attempt first gets time to be answered.
-                delay = _Delay("no answer" if report.attempt.is_unanswered else outage.error, HANG_US * 1000)
+                delay = _Delay(why, HANG_US * 1000)
             else:
                 is_limited = outgoing.queue.is_limited(outgoing.ticket.pace)
                 awaited = "the rate limit of the service" if is_limited else "its turn"
                 delay = _Delay(f"it waits for {awaited}", is_rate_limit=True)
-        if report.attempt.is_unanswered:
+        if outgoing.is_unanswered:
             self.delivery.context.outbox.keep_place(due)  # The new alerts may end while the attempt hangs.
         # A repeat has no new alerts, and a notification without firing alerts has resolutions that nobody knows of.
         self._record(due.key, since_us, tuple(due.newly_firing()) or due.firing or due.unnotified_resolved())
@@ -344,7 +336,7 @@ class FallbackReconciler(Reconciler):
             return self._delay_of(outgoing, now_us) if goes_on else None
         self.delivery.context.nflog.keep(case.key, case.record.with_undelivered(newly_firing), view.flush)
         self._record(case.key, self._watched_us, tuple(undelivered))
-        return _Delay("no answer", HANG_US * 1000)
+        return _Delay(NO_ANSWER, HANG_US * 1000)
 
     @property
     def _grace_us(self) -> int:
@@ -367,17 +359,19 @@ class FallbackReconciler(Reconciler):
         if self._backlog_since is None:
             # After a restart or a reload only the log may know when the failure began.
             failures = []
-            for key in (primary.key(flush) for primary in self._fallback.primaries):
+            for primary in self._fallback.primaries:
+                key, health = primary.key(flush), primary.health
                 if (place := context.outbox.places.get(key)) is not None:
-                    failures.append((now_ns - (now_us - place.since_us) * 1000, key))
-                elif since_ns := outage_since_ns(nflog, key):
-                    failures.append((min(since_ns, failing_since_ns(nflog, key) or since_ns), key))
+                    failures.append((now_ns - (now_us - place.since_us) * 1000, health))
+                elif health.down_ns:
+                    since_ns = failing_since_ns(nflog, key) or health.down_ns
+                    failures.append((counted_since_ns(health, since_ns), health))
             if not failures:
                 return now_us
-            self._backlog_since = min(failures)
-        since_ns, key = self._backlog_since
-        left_ns = clock_since_ns(nflog, key, since_ns) + self._fallback.settings.after_ns - since_ns
-        return max(now_us + (self._fallback.due_ns(since_ns, left_ns) - now_ns) // 1000, 1)
+            self._backlog_since = min(failures, key=lambda failure: (failure[0], failure[1].name))
+        since_ns, health = self._backlog_since
+        deadline_ns = counted_since_ns(health, since_ns) + self._fallback.settings.after_ns
+        return max(now_us + (self._fallback.due_ns(since_ns, deadline_ns) - now_ns) // 1000, 1)
 
     # The notification
 

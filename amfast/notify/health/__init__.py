@@ -13,13 +13,19 @@ A delivery by any node ends the outage, and new settings set it aside. If the pa
 rejects only one group's, the pager is failing for as long as that notification is overdue.
 
 The health check, the summary, explain, ``/api/v2/receivers`` and the metrics all ask ``Health.failing``. A fallback
-counts from the same outage, with one exception that ``LoggedOutage.down_ns`` explains.
+counts from ``Health.down_ns``, which is the start of the same outage unless the service has only rejected messages.
 
-=======================  ==============================================================================================
-``health.py``            the record, ``Health``. Begin here.
-``attempt.py``           the latest attempt of one notification
-``failure_log.py``       the replicated facts: an integration's outage, and the failure of one group
-``outage_changes.py``    carries records and outages over reloads and network partitions
-``failed_addresses.py``  the failed addresses of an integration whose templates choose the address
-=======================  ==============================================================================================
+=======================  =====================  =======================================================================
+type                     scope                  what it is
+=======================  =====================  =======================================================================
+``Health``               integration            the record. Begin here. ``Failing`` is its answer to ``failing()``.
+``LoggedOutage``         integration            the record's replicated part, and ``SetAside`` one of its fields
+``FailedAddresses``      integration            the record's failed addresses, if templates choose the address
+``Attempt``              notification           its latest attempt, which ``sending/attempt_report.py`` fills in
+``SeenAttempt``          notification           any node's attempt in wall time, for the API (``reading/health.py``)
+``LoggedFailure``        notification           since when it fails, kept only for a fallback (``fallback/``)
+``Outage``               destination            the failed attempts of one queue, which integrations may share
+=======================  =====================  =======================================================================
+
+``outage_changes.py`` carries records and outages over reloads and network partitions.
 """

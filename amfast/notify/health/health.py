@@ -22,16 +22,17 @@ from amfast.model.notification import Notification
 from amfast.model.pace import Destination, DestinationOf
 from amfast.notify.health.attempt import Attempt
 from amfast.notify.health.failed_addresses import FailedAddresses
-from amfast.notify.health.failure_log import (
+from amfast.notify.health.outage_log import (
+    KEY_CHARS_MAX,
     NOTHING_WRITTEN,
     LoggedOutage,
     SetAside,
     end_outage,
-    has_ended_since,
     logged_outage,
+    outage_fact,
     write_outage,
 )
-from amfast.notify.log.log_keys import IntegrationName, Key, key_of_integration, log_key
+from amfast.notify.log.log_keys import IntegrationName, Key, log_key
 from amfast.notify.log.loss_log import recent_loss
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.queue.outage import THROTTLED_MAX_US
@@ -70,8 +71,7 @@ class Health:
         self.clock = clock
         self.config = config
         self.receiver, self.kind, self.index = name
-        self.key = key_of_integration(name)
-        """The key of the outage in the notification log."""
+        """A reload may change the index (``outage_changes.py``)."""
         self.is_used = True
         """An integration that no route or fallback uses loses no page, so it is never failing."""
         self.accepted_us: Callable[[], int] = int
@@ -103,9 +103,9 @@ class Health:
     def __str__(self) -> str:
         return f"{self.receiver}/{self.kind}[{self.index}]"
 
-    def move_to(self, index: int) -> None:
-        self.index = index
-        self.key = key_of_integration((self.receiver, self.kind, index))
+    @property
+    def name(self) -> IntegrationName:
+        return self.receiver, self.kind, self.index
 
     # What attempts report
 
@@ -155,7 +155,7 @@ class Health:
         A resolution may not prove that, because the request that closes an incident lacks the fields that open one.
         """
         self._outages_begun = 0
-        outage = logged_outage(self._nflog, self.key)
+        outage = self.outage
         if outage is not None or self.unproven_outage is not None:
             if notification.alerts.firing or not block_of(self.kind).kept_for_a_group:
                 self.unproven_outage = None
@@ -166,7 +166,7 @@ class Health:
         if outage is not None and notification.wrote_nothing:
             notification.trouble = NOTHING_WRITTEN
         elif outage is not None:
-            end_outage(self._nflog, self.key)
+            end_outage(self._nflog, self.name)
         self.flaw = notification.trouble
         if self.failed_addresses is not None and not notification.wrote_nothing:
             self.failed_addresses.note_delivery(notification)
@@ -180,10 +180,10 @@ class Health:
         outage = self._outage_of(key, attempt, began_ns)
         is_throttled = outage.is_throttled and not attempt.is_unanswered
         outage = replace(outage, down_ns=began_ns if is_down else 0, error=why, is_throttled=is_throttled)
-        is_new = not is_throttled and logged_outage(self._nflog, self.key) is None
+        is_new = not is_throttled and self.outage is None
         self.begin_outage(outage)
         # A later node seldom sends, so it would have no chance to prove that it works again.
-        if is_new and is_first_node and logged_outage(self._nflog, self.key) is not None:
+        if is_new and is_first_node and self.outage is not None:
             self._outages_begun += 1
             if self._outages_begun > 1:
                 self.unproven_outage, self._why_unproven = outage, _ONLY_PEERS
@@ -203,7 +203,7 @@ class Health:
             return
         began_ns = self._wall_ns(attempt.began_us or 0)
         # A peer may have delivered the notification, and then have logged the end of its group over that entry.
-        entry, logged = self._nflog.peek(key), logged_outage(self._nflog, self.key)
+        entry, logged = self._nflog.peek(key), self.outage
         is_left_to_peer = (
             entry is not None and entry.timestamp_ns > began_ns and self._nflog.is_of_peer(entry)
         )
@@ -214,12 +214,21 @@ class Health:
         outage = self._outage_of(key, attempt, began_ns)
         self.begin_outage(replace(outage, overdue_ns=self._wall_ns(attempt.first_began_us)))
 
+    def on_retest_failed(self, group_key: str, error: str) -> None:
+        outage = LoggedOutage(self.clock.now_ns(), 0, self.config.send_resolved, error, group_key=group_key)
+        self.begin_outage(outage)
+
+    def on_retest_delivered(self) -> None:
+        """A retest proves that the integration can page."""
+        end_outage(self._nflog, self.name)
+        self.unproven_outage, self._outages_begun = None, 0
+
     # The replicated outage
 
     def begin_outage(self, outage: LoggedOutage) -> None:
         """Log an outage, unless it is known or a success has followed the failure."""
         self.failed_ns = now_ns = self.clock.now_ns()
-        logged = logged_outage(self._nflog, self.key)
+        logged = self.outage
         # A time in the future comes from a wrong clock, and must not put off the fallback.
         if logged is not None and self._applies(logged) and max(logged.since_ns, logged.down_ns) <= now_ns:
             is_worse = logged.is_throttled and not outage.is_throttled
@@ -232,22 +241,30 @@ class Health:
                 overdue_ns=logged.overdue_ns,
                 is_throttled=logged.is_throttled and outage.is_throttled,
             )
-        elif has_ended_since(self._nflog, self.key, outage.since_ns, now_ns):
+        elif self._has_ended_since(outage.since_ns, now_ns):
             return
         elif logged is not None and 0 < logged.down_ns <= now_ns and logged.set_aside is SetAside.CUT_OFF:
             outage = replace(outage, down_ns=logged.down_ns)
         outage = replace(outage, settings=settings_digest(self.config), address=address_digest(self.config))
-        write_outage(self._nflog, self.key, outage)
+        write_outage(self._nflog, self.name, outage)
 
-    def end_outage(self) -> None:
-        """Note that a retest has proved that the integration can page."""
-        end_outage(self._nflog, self.key)
-        self.unproven_outage, self._outages_begun = None, 0
+    def _has_ended_since(self, began_ns: int, now_ns: int) -> bool:
+        """Whether an outage has ended after an attempt began, whose failure is then outdated."""
+        fact = outage_fact(self._nflog, self.name)
+        if fact is None or not (fact.value.is_over or fact.value.set_aside is SetAside.CUT_OFF):
+            return False
+        return began_ns < fact.entry.timestamp_ns <= now_ns
+
+    def renew_outage(self) -> None:
+        """Write the outage again before its entry expires. A pager that nobody tries for a week is still failing."""
+        fact = outage_fact(self._nflog, self.name)
+        if fact and fact.needs_renewal(self.clock.now_ns()) and (outage := self.outage):
+            write_outage(self._nflog, self.name, outage)
 
     @property
     def outage(self) -> LoggedOutage | None:
         """The outage in the log, even if it is set aside."""
-        return logged_outage(self._nflog, self.key)
+        return logged_outage(self._nflog, self.name)
 
     @property
     def untried_outage(self) -> LoggedOutage | None:
@@ -281,14 +298,13 @@ class Health:
         now_us, outage = self.clock.monotonic_us(), self.outage
         logged = None
         if outage is not None and self._applies(outage) and not self._is_only_throttled(outage):
+            since_ns = outage.overdue_ns or outage.since_ns
             error = outage.error or "a notification has failed"
-            logged = Failing(
-                outage.overdue_ns or outage.since_ns, error, None, outage.node, outage.is_throttled
-            )
+            logged = Failing(since_ns, error, None, outage.node, outage.is_throttled)
         overdue = [
             attempt
             for group_key, attempt in self.overdue(now_us)
-            if not self._is_superseded(log_key(group_key, *self.key[1:]), attempt)
+            if not self._is_superseded(log_key(group_key, *self.name), attempt)
         ]
         if not overdue:
             return logged
@@ -304,6 +320,22 @@ class Health:
         since_us = (outage.since_ns - self._wall_ns(0)) // 1000
         is_brief = abs(self.clock.monotonic_us() - since_us) < THROTTLED_MAX_US
         return is_brief or self.accepted_us() > max(since_us, 0)
+
+    @property
+    def down_ns(self) -> int:
+        """See :attr:`LoggedOutage.down_ns`; 0 if there is no outage."""
+        fact = outage_fact(self._nflog, self.name)
+        return fact.value.down_ns if fact else 0
+
+    def error_before_end(self, group_key: str, after_ns: int) -> str:
+        """The error with which a group began an outage after ``after_ns``, if that outage is over.
+
+        The success of any other group ends an outage, and says nothing about this one.
+        """
+        fact = outage_fact(self._nflog, self.name)
+        if fact is None or not fact.value.is_over or fact.value.since_ns <= after_ns:
+            return ""
+        return fact.value.error if fact.value.group_key == group_key[:KEY_CHARS_MAX] else ""
 
     def overdue(self, now_us: int) -> list[tuple[str, Attempt]]:
         """The group keys and the attempts of this node's overdue notifications, the latest first."""
@@ -339,7 +371,7 @@ class Health:
 
     def loss(self) -> tuple[str, str] | None:
         """The group whose alerts never arrived in the last day, and the error."""
-        loss = recent_loss(self._nflog, self.key[1:], self.clock.now_ns())
+        loss = recent_loss(self._nflog, self.name, self.clock.now_ns())
         return (loss.group[:_LABELS_CHARS_MAX], loss.error) if loss else None
 
     def attempt_of(self, group_key: str) -> Attempt | None:
@@ -359,10 +391,8 @@ class Health:
     @property
     def is_throttled(self) -> bool:
         """Whether the service is throttling a notification of any node, which need not be a failure."""
-        outage = self.outage
-        return any(each.throttled_in for each in self._failed.values()) or bool(
-            outage and outage.is_throttled
-        )
+        is_at_any_node = (outage := self.outage) is not None and outage.is_throttled
+        return is_at_any_node or any(each.throttled_in for each in self._failed.values())
 
     @property
     def is_idle(self) -> bool:

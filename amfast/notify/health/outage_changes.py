@@ -1,28 +1,31 @@
-"""What becomes of health records and outages when the configuration changes, or after the node was cut off.
+"""Changes health records and outages after a reload, a network partition or a peer's delivery, and reports changes.
 
 An outage is stored under a name: a receiver, a kind and an index. The outage belongs to the integration with the
 settings that have failed, and follows that integration to another name.
 """
 
 from collections import Counter
-from collections.abc import Generator, Iterable, Sequence
+from collections.abc import Callable, Generator, Iterable, Sequence
 from copy import replace
 
+from amfast._ext.codec.pb import EntryFields
 from amfast.config.integration_digests import address_digest, settings_digest
 from amfast.config.types import Receiver
-from amfast.notify.health.failure_log import (
+from amfast.notify.health.health import Health
+from amfast.notify.health.outage_log import (
+    NOTHING_WRITTEN,
     OUTAGES,
     LoggedOutage,
     SetAside,
     end_outage,
-    integration_of,
     logged_outage,
     set_outage_aside,
     write_outage,
 )
-from amfast.notify.health.health import Health
-from amfast.notify.log.log_keys import Key, key_of_integration
+from amfast.notify.log.facts import Fact, standalone_key, subject_of
+from amfast.notify.log.log_keys import IntegrationName
 from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.log.receiver_data import WARNING, texts_in
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import batches
 
@@ -51,37 +54,39 @@ def follow_configuration(
 
     ``changed_ns`` is the time of the reload, or 0 for the first configuration.
     """
-    earlier = {health.key: health.config for health in before}
+    earlier = {health.name: health.config for health in before}
     counts: Counter[str] = Counter()
     for health in records:
-        health.move_to(counts[health.kind])
+        health.index = counts[health.kind]
         counts[health.kind] += 1
-        if earlier.get(health.key) != health.config:
+        if earlier.get(health.name) != health.config:
             health.changed_ns, health.has_moved = changed_ns, health.config in earlier.values()
     _move_outages(nflog, records, earlier)
 
 
-def _move_outages(nflog: NotificationLog, records: Sequence[Health], earlier_keys: Iterable[Key]) -> None:
+def _move_outages(
+    nflog: NotificationLog, records: Sequence[Health], earlier_names: Iterable[IntegrationName]
+) -> None:
     """Set aside the outages of changed integrations. An integration that has only moved takes its outage along.
 
     The outages are not ended, because other nodes may keep the old settings, and this node may go back to them.
     """
-    configs = {health.key: health.config for health in records}
+    configs = {health.name: health.config for health in records}
     # After a restart the earlier list is not known, but the last integration may have moved up by one index.
-    keys = {*configs, *earlier_keys, *((*key[:3], key[3] + 1) for key in configs)}
-    outages = {key: outage for key in sorted(keys) if (outage := logged_outage(nflog, key))}
+    names = {*configs, *earlier_names, *((*name[:2], name[2] + 1) for name in configs)}
+    outages = {name: outage for name in sorted(names) if (outage := logged_outage(nflog, name))}
     settings = {}
     if outages:
-        settings = {key: settings_digest(config) for key, config in configs.items()}
-    staying = {key for key, outage in outages.items() if outage.settings in ("", settings.get(key))}
-    displaced = {outage.settings: outage for key, outage in outages.items() if key not in staying}
-    for key in sorted(keys - staying):
-        if (outage := displaced.pop(settings.get(key, ""), None)) is not None:
-            write_outage(nflog, key, outage)
-        elif key in outages and outages[key].settings in settings.values():
-            end_outage(nflog, key)
-        elif key in outages and not outages[key].is_of_other_settings:
-            set_outage_aside(nflog, key, outages[key], SetAside.CHANGED)
+        settings = {name: settings_digest(config) for name, config in configs.items()}
+    staying = {name for name, outage in outages.items() if outage.settings in ("", settings.get(name))}
+    displaced = {outage.settings: outage for name, outage in outages.items() if name not in staying}
+    for name in sorted(names - staying):
+        if (outage := displaced.pop(settings.get(name, ""), None)) is not None:
+            write_outage(nflog, name, outage)
+        elif name in outages and outages[name].settings in settings.values():
+            end_outage(nflog, name)
+        elif name in outages and not outages[name].is_of_other_settings:
+            set_outage_aside(nflog, name, outages[name], SetAside.CHANGED)
 
 
 def follow_moves(nflog: NotificationLog, used: Iterable[Health], since_ns: int) -> Generator[None]:
@@ -89,52 +94,54 @@ def follow_moves(nflog: NotificationLog, used: Iterable[Health], since_ns: int) 
 
     If only the address is the same as under the old name, the outage is set aside.
     """
-    present = {health.key: health for health in used}
+    present = {health.name: health for health in used}
     outages, with_past = yield from _review_outages(nflog)
     orphaned = {
-        key: outage for key, outage in outages.items() if outage.is_of_other_settings or key not in present
+        name: outage for name, outage in outages.items() if outage.is_of_other_settings or name not in present
     }
     if not orphaned:
         return
-    by_settings = {outage.settings: key for key, outage in orphaned.items()}
-    by_address = {outage.address: key for key, outage in orphaned.items()}
+    by_settings = {outage.settings: name for name, outage in orphaned.items()}
+    by_address = {outage.address: name for name, outage in orphaned.items()}
     followed = set()
-    for key, health in present.items():
+    for name, health in present.items():
         yield
-        if key in with_past and health.changed_ns < since_ns:
+        if name in with_past and health.changed_ns < since_ns:
             continue
         with_same_settings = by_settings.get(settings_digest(health.config))
-        old_key = with_same_settings or by_address.get(address_digest(health.config))
-        if old_key is not None and old_key != key:
-            _take_over(nflog, key, orphaned[old_key], has_same_settings=with_same_settings is not None)
-            followed.add(old_key)
-    for key, outage in orphaned.items():
-        if key in present:
-            _leave_to_successor(nflog, key, outage, present[key], is_followed=key in followed)
-        elif key in followed:
-            end_outage(nflog, key)
+        old_name = with_same_settings or by_address.get(address_digest(health.config))
+        if old_name is not None and old_name != name:
+            _take_over(nflog, name, orphaned[old_name], has_same_settings=with_same_settings is not None)
+            followed.add(old_name)
+    for name, outage in orphaned.items():
+        if name in present:
+            _leave_to_successor(nflog, outage, present[name], is_followed=name in followed)
+        elif name in followed:
+            end_outage(nflog, name)
         yield
 
 
-def _take_over(nflog: NotificationLog, key: Key, outage: LoggedOutage, *, has_same_settings: bool) -> None:
-    logged = logged_outage(nflog, key)
+def _take_over(
+    nflog: NotificationLog, name: IntegrationName, outage: LoggedOutage, *, has_same_settings: bool
+) -> None:
+    logged = logged_outage(nflog, name)
     if has_same_settings:
         if outage.is_of_other_settings:
             outage = replace(outage, set_aside=None)
-        write_outage(nflog, key, outage)
+        write_outage(nflog, name, outage)
     elif logged is None or logged.is_of_other_settings:
-        set_outage_aside(nflog, key, outage, SetAside.CHANGED)
+        set_outage_aside(nflog, name, outage, SetAside.CHANGED)
 
 
 def _leave_to_successor(
-    nflog: NotificationLog, key: Key, outage: LoggedOutage, successor: Health, *, is_followed: bool
+    nflog: NotificationLog, outage: LoggedOutage, successor: Health, *, is_followed: bool
 ) -> None:
     """The integration that has the name of a failed one is either another, or the same with new settings.
 
     In the second case the outage gets the new address, by which it is found after a further move.
     """
-    config = successor.config
-    is_untouched = logged_outage(nflog, key) == outage and outage.set_aside is SetAside.CHANGED
+    name, config = successor.name, successor.config
+    is_untouched = successor.outage == outage and outage.set_aside is SetAside.CHANGED
     if (
         not is_untouched
         or outage.settings == settings_digest(config)
@@ -142,34 +149,34 @@ def _leave_to_successor(
     ):
         return
     if is_followed or successor.has_moved:
-        set_outage_aside(nflog, key, outage, SetAside.REMOVED)
+        set_outage_aside(nflog, name, outage, SetAside.REMOVED)
     else:
-        write_outage(nflog, key, replace(outage, address=address_digest(config)))
+        write_outage(nflog, name, replace(outage, address=address_digest(config)))
 
 
 def _review_outages(
     nflog: NotificationLog,
-) -> Generator[None, None, tuple[dict[Key, LoggedOutage], set[Key]]]:
+) -> Generator[None, None, tuple[dict[IntegrationName, LoggedOutage], set[IntegrationName]]]:
     """End the outages that a page has followed, as when Alertmanager has run on the data directory meanwhile.
 
-    Returns the other outages, and the keys of all integrations for which the log has any entry.
+    Returns the other outages, and the names of all integrations for which the log has any entry.
     """
-    written_ns: dict[Key, int] = {}
-    paged_ns: dict[Key, int] = {}
+    written_ns: dict[IntegrationName, int] = {}
+    paged_ns: dict[IntegrationName, int] = {}
     for entries in batches(nflog.all_entries()):
         for entry in entries:
             if fact := OUTAGES.decode(entry):
-                written_ns[key_of_integration(integration_of(fact))] = entry.timestamp_ns
+                written_ns[_integration_of(fact)] = entry.timestamp_ns
             else:
-                key = b"", entry.receiver, entry.integration, entry.idx
-                paged_ns[key] = max(paged_ns.get(key, 0), entry.timestamp_ns if entry.firing else 0)
+                name = entry.receiver, entry.integration, entry.idx
+                paged_ns[name] = max(paged_ns.get(name, 0), entry.timestamp_ns if entry.firing else 0)
         yield
     outages = {}
-    for key, at_ns in written_ns.items():
-        if at_ns < paged_ns.get(key, 0):
-            end_outage(nflog, key)
-        elif outage := logged_outage(nflog, key):
-            outages[key] = outage
+    for name, at_ns in written_ns.items():
+        if at_ns < paged_ns.get(name, 0):
+            end_outage(nflog, name)
+        elif outage := logged_outage(nflog, name):
+            outages[name] = outage
         yield
     return outages, written_ns.keys() | paged_ns.keys()
 
@@ -182,4 +189,32 @@ def excuse_unreached(nflog: NotificationLog, records: Iterable[Health], since_ns
             continue
         is_unreached = outage.is_unreached and health.last.is_unreached
         if is_unreached and (outage.overdue_ns or outage.since_ns) >= since_ns:
-            set_outage_aside(nflog, health.key, outage, SetAside.CUT_OFF)
+            set_outage_aside(nflog, health.name, outage, SetAside.CUT_OFF)
+
+
+def end_outage_by_entry(nflog: NotificationLog, entry: EntryFields) -> None:
+    """End an outage if a peer's entry shows a later success. Alertmanager ends no outages."""
+    outage = logged_outage(nflog, entry[1:4])
+    # Without send_resolved, the end of a group is logged although nothing is sent. So may a muted group be.
+    if (
+        outage
+        and (entry.firing or (entry.resolved and outage.send_resolved))
+        and entry.timestamp_ns > max(outage.since_ns, outage.down_ns)
+        and texts_in(entry.receiver_data).get(WARNING) != NOTHING_WRITTEN
+    ):
+        end_outage(nflog, entry[1:4])
+
+
+def watch_outages(nflog: NotificationLog, watcher: Callable[[str], object]) -> None:
+    """Call ``watcher`` with the receiver of each outage that any node writes."""
+    OUTAGES.watch(nflog, lambda fact: watcher(_integration_of(fact)[0]), own_too=True)
+
+
+def outages_version(nflog: NotificationLog) -> int:
+    """A number that grows when any node begins or ends an outage."""
+    return nflog.changes_of(standalone_key(OUTAGES.name, "", "")[1])
+
+
+def _integration_of(fact: Fact[LoggedOutage]) -> IntegrationName:
+    receiver, _, kind, index = subject_of(fact.entry)
+    return receiver.decode(errors="replace"), kind, index

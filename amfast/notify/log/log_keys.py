@@ -16,11 +16,6 @@ def log_key(group_key: str, receiver: str, kind: str, index: int) -> Key:
     return group_key.encode(), receiver, kind, index
 
 
-def key_of_integration(name: IntegrationName) -> Key:
-    """A key without a group, for the functions that look only at the integration, such as those of outages."""
-    return b"", *name
-
-
 def key_of_ages(group_key: str, receiver: str) -> Key:
     """The key of the fact that has the ages of a group's alerts."""
     return group_key.encode(), receiver, "min_age", 0

@@ -10,8 +10,8 @@ from functools import partial
 from itertools import count
 from typing import Final
 
-from amfast.notify.health.failure_log import OUTAGES, integration_of
 from amfast.notify.health.health import Health
+from amfast.notify.health.outage_changes import watch_outages
 from amfast.notify.log.nflog import NotificationLog
 from amfast.runtime.clock import Clock
 
@@ -30,7 +30,7 @@ class HealthWatch:
         self._changed: set[str] = set()
         """The receivers that are not idle, and those that have become idle since the last check."""
         self._zero_ns = 0
-        OUTAGES.watch(nflog, lambda outage: self.stir(integration_of(outage)[0]), own_too=True)
+        watch_outages(nflog, self.stir)
 
     def follow(self, known: Mapping[str, Sequence[Health]]) -> None:
         """Watch the integrations of another configuration."""

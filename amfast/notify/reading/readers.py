@@ -13,15 +13,9 @@ from amfast.dispatch.snapshots import take_snapshot
 from amfast.notify.escalation.group import Escalation, EscalationGroup, escalation_of
 from amfast.notify.fallback.pipeline import FallbackPipeline
 from amfast.notify.health.attempt import NO_ANSWER
-from amfast.notify.health.failure_log import (
-    LoggedOutage,
-    clock_since_ns,
-    error_before_end,
-    failing_since_ns,
-    logged_outage,
-    outage_changes,
-)
 from amfast.notify.health.health import Failing
+from amfast.notify.health.outage_changes import outages_version
+from amfast.notify.health.outage_log import LoggedOutage
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import COLLISION_NS
 from amfast.notify.log.writer import writer_of
@@ -132,7 +126,7 @@ class IntegrationReader:
 
     # What is queued or fails
 
-    @cached_property
+    @property
     def failure(self) -> tuple[int, str] | None:
         """Since when the integration is failing at any node and for any group, and with which error."""
         return self._failing and (self._failing.since_ns, self._failing.error)
@@ -143,7 +137,7 @@ class IntegrationReader:
 
     @cached_property
     def _outage(self) -> LoggedOutage | None:
-        return logged_outage(self._nflog, self._key(""))
+        return self._health.outage
 
     @property
     def is_throttled(self) -> bool:
@@ -206,19 +200,16 @@ class IntegrationReader:
         """
         if self.is_queued(group):
             return ""
-        if self.failure is not None:
-            _, error = self.failure
-            is_own = self._outage is not None and (self._outage.group_key, self._outage.error) == (
-                group.key,
-                error,
-            )
+        if self._failing is not None:
+            error, outage = self._failing.error, self._outage
+            is_own = outage is not None and (outage.group_key, outage.error) == (group.key, error)
             return error if is_own else f"it has failed for another group: {error}"
         if group.flushed_us is None:
             return ""
         flushed_ns = self._clock.now_ns() - (self._clock.monotonic_us() - group.flushed_us) * 1000
         # The peer's flush may have begun up to one interval before this node's.
         earliest_ns = max(flushed_ns - group.route.options.group_interval_ns, self.logged_ns(group.key))
-        return error_before_end(self._nflog, self._key(group.key), earliest_ns)
+        return self._health.error_before_end(group.key, earliest_ns)
 
     def began_to_fail_with(self, group_key: str) -> bool:
         """Whether the integration's outage began with this group, and after the group's last message."""
@@ -275,25 +266,8 @@ class ReceiverReader:
         )
 
     def fallback_times_ns(self, group_key: str, flush_ns: int | None) -> tuple[int | None, int | None]:
-        """Since when a group fails, and when its fallback is due. ``flush_ns`` is when the next flush adds alerts."""
-        context, fallback = self.pipeline.context, self._fallback
-        keys = [delivery.key_of(group_key, self.name) for delivery in self.pipeline.deliveries]
-        clocks_ns = [
-            (failing_ns, clock_since_ns(context.nflog, key, failing_ns))
-            for key in keys
-            if (failing_ns := failing_since_ns(context.nflog, key))
-        ]
-        if fallback is None or not clocks_ns:
-            return None, None
-        since_ns = min(clock_ns for _, clock_ns in clocks_ns)
-        after_ns = fallback.settings.after_ns
-        due_ns = min(
-            fallback.due_ns(failing_ns, clock_ns + after_ns - failing_ns)
-            for failing_ns, clock_ns in clocks_ns
-        )
-        if flush_ns and due_ns <= context.clock.now_ns():
-            due_ns = fallback.due_ns(flush_ns, since_ns + after_ns - flush_ns)
-        return since_ns, due_ns
+        """See :meth:`amfast.notify.fallback.receiver.Fallback.times_ns`."""
+        return (None, None) if self._fallback is None else self._fallback.times_ns(group_key, flush_ns)
 
 
 def starts_after(group: Group, after_ns: int, now_ns: int) -> Generator[None, None, dict[int, int]]:
@@ -316,7 +290,7 @@ def deliveries_state(dispatcher: Dispatcher) -> tuple[int, int, int]:
             continue
         nflog = pipeline.context.nflog
         names = {receiver, *(delivery.logged_as or receiver for delivery in pipeline.all_deliveries)}
-        logged += sum(map(nflog.changes_of, names)) + outage_changes(nflog)
+        logged += sum(map(nflog.changes_of, names)) + outages_version(nflog)
         for delivery in pipeline.deliveries:
             failed += delivery.health.failed_groups
             if delivery.health.failing():

@@ -11,8 +11,8 @@ from amfast.dispatch.flush import Flush
 from amfast.events import Recording
 from amfast.model.labels import Labels
 from amfast.notify.decision.case import NodeFacts
-from amfast.notify.health.failure_log import end_outage_by_entry
 from amfast.notify.health.metrics import NotifyCounts
+from amfast.notify.health.outage_changes import end_outage_by_entry
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.queue.queues import Queues
 from amfast.notify.sending.outbox import Outbox

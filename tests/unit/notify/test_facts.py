@@ -11,12 +11,14 @@ from msgspec import Struct
 
 from amfast._ext.codec.pb import decode_entries, encode_entry
 from amfast.config.extra import Expectation
+from amfast.config.receivers.common import block_of
 from amfast.model.pace import Destination, Rate, TemplatedAddress
 from amfast.model.timestamp import NS
 from amfast.notify.escalation.ages import AgeSample, read_samples
-from amfast.notify.health import failure_log
+from amfast.notify.fallback import failure_log
 from amfast.notify.health.failed_addresses import FailedAddress, FailedAddresses
-from amfast.notify.health.failure_log import LoggedOutage, SetAside
+from amfast.notify.health.health import Health
+from amfast.notify.health.outage_log import LoggedOutage, SetAside, end_outage, logged_outage
 from amfast.notify.log.facts import FACT_MARK, Facts, Unsigned, encode_value
 from amfast.notify.log.formats import HAND_OVER, HandOver
 from amfast.notify.log.heartbeat_log import HeartbeatEntry
@@ -132,13 +134,15 @@ def test_the_notes_of_a_record_of_0_8_0_are_converted(upgraded):
 
 def test_the_failures_of_0_8_0_are_converted(upgraded):
     began = NOW_NS - 9 * NS, NOW_NS - 8 * NS, True, "broken", "settings", "old", "{}:{}"
-    assert failure_log.logged_outage(upgraded, KEY) == LoggedOutage(
+    assert logged_outage(upgraded, KEY[1:]) == LoggedOutage(
         *began, SetAside.CUT_OFF, NOW_NS - 10 * NS, "address", True, True, True
     )
-    assert failure_log.logged_outage(upgraded, CHAT) is None
-    assert failure_log.error_before_end(upgraded, CHAT, NOW_NS - 10 * NS) == "down"
+    assert logged_outage(upgraded, CHAT[1:]) is None
+    chat = Health(upgraded, SteppedClock(), CHAT[1:], block_of(CHAT[2])())
+    assert chat.error_before_end(CHAT[0].decode(), NOW_NS - 10 * NS) == "down"
     assert [failure_log.failing_since_ns(upgraded, key) for key in (KEY, CHAT)] == [NOW_NS - 7 * NS, None]
-    assert [failure_log.undelivered_alerts(upgraded, key) for key in (KEY, CHAT)] == [(11, 12), (13,)]
+    undelivered = [failure_log.undelivered_alerts(upgraded, key, even_if_over=True) for key in (KEY, CHAT)]
+    assert undelivered == [(11, 12), (13,)]
     assert recent_loss(upgraded, KEY[1:], NOW_NS) == Loss('{a="b"}', "gone")
     address = TemplatedAddress("slack", "0c2d15ff", str, frozenset(), False, False)
     assert FailedAddresses(upgraded, SteppedClock(), address, "chat", ["chat"]).listed() == [
@@ -168,11 +172,11 @@ def test_converted_entries_list_no_alerts_and_are_not_news_a_second_time(upgrade
 
 
 def test_of_both_forms_of_a_fact_in_one_file_the_later_one_counts(upgraded):
-    failure_log.end_outage(upgraded, KEY)
+    end_outage(upgraded, KEY[1:])
     for data in OF_RELEASE + marshalled(upgraded), marshalled(upgraded) + OF_RELEASE:
         nflog = new_log("new")
         nflog.load(data)
-        assert failure_log.logged_outage(nflog, KEY) is None
+        assert logged_outage(nflog, KEY[1:]) is None
 
 
 @pytest.mark.parametrize(

@@ -9,15 +9,15 @@ import pytest
 from amfast.config.load import loads
 from amfast.model.pace import Destination
 from amfast.model.timestamp import NS
-from amfast.notify.health import failure_log
+from amfast.notify.fallback import failure_log
 from amfast.notify.health.attempt import Attempt
-from amfast.notify.health.failure_log import LoggedOutage, end_outage, logged_outage, outage_since_ns
 from amfast.notify.health.outage_changes import (
     carried_over,
     excuse_unreached,
     follow_configuration,
     follow_moves,
 )
+from amfast.notify.health.outage_log import OUTAGES, LoggedOutage, end_outage
 from amfast.notify.log.log_keys import log_key
 from amfast.notify.queue.outage import Outage
 from amfast.runtime.slices import exhaust
@@ -108,7 +108,7 @@ class OutageLog:
 
     def deliver_another_group(self):
         self.tick()
-        end_outage(self.log, KEY)
+        end_outage(self.log, NAME)
 
     def record(self, firing, key=KEY):
         self.tick()
@@ -150,10 +150,10 @@ def test_an_integration_is_failing_since_its_first_notification_was_overdue(node
 
 def test_the_time_of_a_fallback_counts_from_the_first_failure_that_is_no_rejection(node):
     refused_ns = node.begin_outage(down_ns=0)
-    assert outage_since_ns(node.log, KEY) is None
+    assert node.health.down_ns == 0
     down_ns = node.begin_outage()
     node.begin_outage()
-    assert (node.failing().since_ns, outage_since_ns(node.log, KEY)) == (refused_ns, down_ns)
+    assert (node.failing().since_ns, node.health.down_ns) == (refused_ns, down_ns)
 
 
 @pytest.mark.parametrize(
@@ -169,31 +169,31 @@ def test_only_an_entry_that_stands_for_a_message_makes_a_failure_good(node, hook
 
 
 def test_an_outage_that_is_renewed_outlasts_the_retention_and_is_seldom_written(node):
-    failure_log.renew_outage(node.log, KEY, node.tick())
+    node.health.renew_outage()
     began_ns = node.begin_outage()
     changes = []
     node.log.on_change = changes.append
     for _ in range(30):
         node.clock.now_s += DAY_S
         node.log.collect_garbage()
-        failure_log.renew_outage(node.log, KEY, node.clock.now_ns())
+        node.health.renew_outage()
     assert node.failing().since_ns == began_ns
     assert len(changes) <= 15
 
 
 def test_an_outage_that_is_over_keeps_its_error_for_the_group_that_began_it(node):
-    assert failure_log.error_before_end(node.log, KEY, 0) == ""
+    assert node.health.error_before_end(GROUP, 0) == ""
     began_ns = node.begin_outage()
     node.deliver_another_group()
-    assert failure_log.error_before_end(node.log, KEY, began_ns - NS) == "broken"
-    assert failure_log.error_before_end(node.log, KEY, began_ns + NS) == ""
-    assert failure_log.error_before_end(node.log, log_key("other", *NAME), 0) == ""
+    assert node.health.error_before_end(GROUP, began_ns - NS) == "broken"
+    assert node.health.error_before_end(GROUP, began_ns + NS) == ""
+    assert node.health.error_before_end("other", 0) == ""
 
 
 def test_no_other_entry_is_taken_for_an_outage(node):
     failure_log.record_failure(node.log, KEY, node.tick(), (1,))
     node.record([1], log_key(GROUP, "network (outage)", "webhook", 0))
-    assert not list(failure_log.OUTAGES.all(node.log))
+    assert not list(OUTAGES.all(node.log))
 
 
 # A notification that is given up
@@ -256,9 +256,9 @@ def test_only_an_outage_without_any_answer_that_began_in_the_cut_is_set_aside(
 def test_a_cut_does_not_reset_the_time_of_a_fallback(node):
     began_ns = node.begin_outage(is_unreached=True)
     node.rejoin()
-    assert outage_since_ns(node.log, KEY) == began_ns
+    assert node.health.down_ns == began_ns
     node.begin_outage()
-    assert (node.state(), outage_since_ns(node.log, KEY)) == ("failing", began_ns)
+    assert (node.state(), node.health.down_ns) == ("failing", began_ns)
 
 
 def test_a_node_does_not_excuse_the_outage_of_a_peer(node, peer):
@@ -295,7 +295,7 @@ def test_new_settings_stop_the_time_of_a_fallback_and_the_old_ones_are_still_fai
     node.begin_outage()
     node.reload(pager=EDITED)
     peer.log.merge(marshalled(node.log))
-    assert (node.state(), peer.state(), outage_since_ns(node.log, KEY)) == ("untried", "failing", None)
+    assert (node.state(), peer.state(), node.health.down_ns) == ("untried", "failing", 0)
 
 
 @pytest.mark.parametrize(("hook", "state"), [(HOOK, "failing"), (EDITED, "untried"), (ELSEWHERE, "well")])
@@ -309,7 +309,7 @@ def test_an_integration_that_takes_the_place_of_one_that_has_moved_is_well(node)
     node.begin_outage()
     node.reload(pager=ELSEWHERE, renamed=HOOK)
     assert (node.state(), node.state("renamed")) == ("well", "failing")
-    assert logged_outage(node.log, log_key(GROUP, "renamed", "webhook", 0)).set_aside is None
+    assert node.receivers["renamed"][0].outage.set_aside is None
 
 
 def test_an_integration_that_keeps_the_failed_address_stays_untried_beside_a_copy(node):
@@ -353,7 +353,7 @@ def test_a_later_page_in_the_log_ends_an_outage_when_the_configuration_is_loaded
 
 
 def failed_and_undelivered(node):
-    return failure_log.failed_alerts(node.log, KEY), failure_log.undelivered_alerts(node.log, KEY)
+    return tuple(failure_log.undelivered_alerts(node.log, KEY, even_if_over=flag) for flag in (False, True))
 
 
 @pytest.mark.parametrize(("over", "failed"), [((), (1, 2)), ((1, 3), (1, 2)), ((1, 2, 3), ())])

@@ -7,8 +7,7 @@ from copy import replace
 import pytest
 
 from amfast.model.timestamp import NS
-from amfast.notify.health.failure_log import LoggedOutage, write_outage
-from amfast.notify.log.log_keys import key_of_integration
+from amfast.notify.health.outage_log import LoggedOutage, write_outage
 from amfast.read_side.answers.status import StatusQueries
 from amfast.web.ports import IntegrationStatus
 from tests.support.call_budgets import calls_in
@@ -75,8 +74,8 @@ def test_an_outage_that_only_the_log_has_is_listed_at_once():
         assert attempts(nodes) == [None, None]
         outage = LoggedOutage(NS, NS, send_resolved=True, error="refused")
         (node,) = nodes.nodes
-        key = key_of_integration(("r1", "webhook", 0))
-        nodes.loop.at(nodes.loop.now_us, node.process.run, write_outage, node.app.nflog, key, outage)
+        name = "r1", "webhook", 0
+        nodes.loop.at(nodes.loop.now_us, node.process.run, write_outage, node.app.nflog, name, outage)
         nodes.pass_s(0.01)
         assert attempts(nodes) == [None, "1970-01-01T00:00:01.000Z"]
 
