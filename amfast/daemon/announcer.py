@@ -17,8 +17,8 @@ from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.flush import DetachedGroup
 from amfast.dispatch.route import Route
 from amfast.dispatch.snapshots import take_snapshot
+from amfast.model.flush_alerts import only
 from amfast.model.labels import Labels
-from amfast.model.news import only
 from amfast.model.notification import Notification
 from amfast.model.severity import is_critical
 from amfast.model.silence import Silence

@@ -9,9 +9,8 @@ from typing import Final
 from amfast.history.batch import Changes
 from amfast.history.packing import hash_bytes, number_bytes
 from amfast.model.alert import Alert
-from amfast.model.flush_alerts import Alerts
+from amfast.model.flush_alerts import Alerts, only
 from amfast.model.json_text import encode
-from amfast.model.news import only
 from amfast.model.timestamp import NS
 
 _AFTER_START_NS: Final = 3600 * NS

@@ -9,7 +9,7 @@ Three things take memory, and each gives way in a manner of its own:
 * **Work** is brief: a message, an answer, a peer's state. It may take half of what is spare, and does less if it
   needs more (``budget.py``). A message lists fewer alerts, down to the count and the worst one (``messages.py``), and
   so does an answer. The log takes the entries of the node's own groups, and others only well
-  above ``WATCH_LINE`` (``log_room.py``).
+  above ``WATCH_LINE`` (``log_capacity.py``).
 
 A *line* is a part of the limit that is free, after what is promised. Above ``WATCH_LINE`` the node keeps no accounts.
 Below it, each new alert is charged to an *account*, which is usually its ``alertname``. Below ``FLOOD_LINE``, **an

@@ -43,7 +43,7 @@ class MemoryGuard:
         self.message_turns = MessageTurns(budget)
         self._is_short = asyncio.Event()
         store.admission.on_short = self._is_short.set
-        nflog.room.keep_within(budget, OwnGroups(queries).count_alerts)
+        nflog.capacity.keep_within(budget, OwnGroups(queries).count_alerts)
 
     def begin(self, tasks: Tasks) -> None:
         """Say what the limit is, and begin to remove resolved alerts when memory is short."""
@@ -116,6 +116,6 @@ class MemoryGuard:
             "amfast_memory_refused_log_entries_total",
             "counter",
             "Entries of the notification log from peers or the disk that found no room. Each may cost a duplicate.",
-            self._nflog.room.refused,
+            self._nflog.capacity.rejected,
         )
         yield from self._store.admission.floods.metrics()

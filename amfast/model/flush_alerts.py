@@ -165,3 +165,16 @@ class Alerts(Protocol):
     def common(self) -> tuple[Labels, Labels]:
         """The labels and the annotations that all alerts have; an absent one equals an empty one."""
         ...
+
+
+def only(alerts: Alerts, hashes: Container[int]) -> Alerts:
+    """The alerts that have one of the hashes."""
+    dropped = [position for position, alert_hash in enumerate(alerts.hashes) if alert_hash not in hashes]
+    return alerts.without(dropped)
+
+
+def without(alerts: Alerts, hashes: Container[int]) -> Alerts:
+    """The alerts that have none of the hashes."""
+    return alerts.without(
+        [position for position, alert_hash in enumerate(alerts.hashes) if alert_hash in hashes]
+    )

@@ -15,7 +15,7 @@ of a group that fires keeps a firing alert. See :meth:`Ranking.first`.
 
 from array import array
 from collections import defaultdict
-from collections.abc import Callable, Container, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cached_property, partial
 from itertools import chain, islice, repeat
 from operator import not_
@@ -47,7 +47,7 @@ class Standing(NamedTuple):
             # Those that no message has listed yet come first, as the log will have them as notified.
             tier = 2 if self.is_news else 3
             return tier, self.urgency, self.need
-        return int(self.need is Need.RELAPSED), self.urgency, self.need
+        return int(self.need is Need.REFIRING), self.urgency, self.need
 
 
 class MessageListing(NamedTuple):
@@ -182,19 +182,6 @@ def _kind_of(standing: Standing) -> int:
 def uncut(notification: Notification) -> MessageListing:
     """The listing of a message that has room for all its alerts."""
     return MessageListing(notification.alerts, notification.group_alerts)
-
-
-def only(alerts: Alerts, hashes: Container[int]) -> Alerts:
-    """The alerts that have one of the hashes."""
-    dropped = [position for position, alert_hash in enumerate(alerts.hashes) if alert_hash not in hashes]
-    return alerts.without(dropped)
-
-
-def without(alerts: Alerts, hashes: Container[int]) -> Alerts:
-    """The alerts that have none of the hashes."""
-    return alerts.without(
-        [position for position, alert_hash in enumerate(alerts.hashes) if alert_hash in hashes]
-    )
 
 
 def news_counted(notification: Notification) -> str:

@@ -43,7 +43,7 @@ class Need(IntEnum):
     UNANSWERED = 0
     REMINDED = 1
     """Its acknowledgement has ended, so somebody has known of it."""
-    RELAPSED = 2
+    REFIRING = 2
     """It is acknowledged, but was last sent as resolved."""
     MISSED = 3
     """It is sent as firing, but has ended before anybody was notified of it."""

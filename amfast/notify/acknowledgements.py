@@ -9,8 +9,7 @@ from collections.abc import Mapping
 from copy import replace
 
 from amfast.dispatch.flush import Flush
-from amfast.model.flush_alerts import Alerts
-from amfast.model.news import only
+from amfast.model.flush_alerts import Alerts, only
 from amfast.model.notification import Need, Notification
 from amfast.notify.decision import terms
 from amfast.notify.decision.case import Case, Draft, Due, Extension, Settled, View, Why
@@ -134,7 +133,7 @@ class _Acknowledged(Extension):
             dict.fromkeys(reminded, Need.REMINDED)
             | dict(notification.needs)
             | dict.fromkeys(self._firing, Need.ACKNOWLEDGED)
-            | dict.fromkeys(due.case.refiring, Need.RELAPSED)
+            | dict.fromkeys(due.case.refiring, Need.REFIRING)
         )
 
     def entry_texts(self, due: Due) -> Mapping[str, str]:

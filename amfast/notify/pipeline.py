@@ -8,9 +8,8 @@ from typing import ClassVar, Final
 from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import Flush, FlushPipeline
 from amfast.model.duration import format_duration
-from amfast.model.flush_alerts import Alerts
+from amfast.model.flush_alerts import Alerts, only
 from amfast.model.labels import Labels
-from amfast.model.news import only
 from amfast.model.notification import Integration
 from amfast.model.pace import Destination
 from amfast.notify.acknowledgements import AcknowledgementStage

@@ -11,7 +11,8 @@ flapping alert could keep the others out of sight for ever.
 from copy import replace
 from typing import Final
 
-from amfast.model.news import news_in, only
+from amfast.model.flush_alerts import only
+from amfast.model.news import news_in
 from amfast.model.notification import Integration, Notification
 from amfast.receivers.texts import firing_labels
 

@@ -16,8 +16,7 @@ from msgspec import Struct
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import Flush
-from amfast.model.flush_alerts import Alerts
-from amfast.model.news import without
+from amfast.model.flush_alerts import Alerts, without
 from amfast.model.notification import Notification, NotifyError
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.record import NO_HASHES, Hashes, Record

@@ -23,8 +23,7 @@ from typing import Final
 from msgspec import Struct
 
 from amfast.config.receivers.common import block_of
-from amfast.model.flush_alerts import Alerts
-from amfast.model.news import only, without
+from amfast.model.flush_alerts import Alerts, only, without
 from amfast.model.timestamp import NS
 from amfast.notify.decision import terms
 from amfast.notify.decision.case import (

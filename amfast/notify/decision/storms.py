@@ -8,7 +8,7 @@ as resolved. ``Record.named_ns`` notes that only after the notice is delivered, 
 
 from copy import replace
 
-from amfast.model.news import only
+from amfast.model.flush_alerts import only
 from amfast.model.unconfirmed import RESOLVED_WITHIN_NS
 from amfast.notify.decision.case import Case, Due
 from amfast.notify.decision.terms import named_as_over

@@ -3,8 +3,7 @@
 from collections.abc import Collection
 
 from amfast.model.alert import NEVER_NS
-from amfast.model.flush_alerts import Alerts
-from amfast.model.news import only
+from amfast.model.flush_alerts import Alerts, only
 from amfast.model.unconfirmed import RESOLVED_WITHIN_NS
 from amfast.notify.decision.case import Case, View
 from amfast.notify.log.receiver_data import all_listed_ns

@@ -7,9 +7,8 @@ from typing import Final, NamedTuple
 from amfast.dispatch.flush import MARGIN_US, Flush
 from amfast.model.duration import format_duration
 from amfast.model.episode import QUIET_S
-from amfast.model.flush_alerts import Alerts
+from amfast.model.flush_alerts import Alerts, only
 from amfast.model.mutes_found import NO_MUTES
-from amfast.model.news import only
 from amfast.model.notification import ESCALATION_LABEL, Notification
 from amfast.model.span import Span
 from amfast.model.timestamp import NS

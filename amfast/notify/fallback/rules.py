@@ -8,8 +8,7 @@ from collections.abc import Iterable, Sequence
 from copy import replace
 from typing import Final
 
-from amfast.model.flush_alerts import Alerts
-from amfast.model.news import only
+from amfast.model.flush_alerts import Alerts, only
 from amfast.model.notification import Need, Notification
 from amfast.model.timestamp import NS
 from amfast.notify.decision import terms

@@ -16,7 +16,7 @@ from amfast._ext.containers.large import LargeDict, large_list
 from amfast._ext.http.request_timer import TimedFunction
 from amfast.dispatch.flush import Flush
 from amfast.memory.estimates import ENTRY_BYTES, HASH_BYTES
-from amfast.memory.log_room import LogRoom, is_finished, value_bytes
+from amfast.memory.log_capacity import LogCapacity, is_finished, value_bytes
 from amfast.model.metric import Family, Histogram, single
 from amfast.notify.log import formats
 from amfast.notify.log.conversion import converted
@@ -71,7 +71,7 @@ class NotificationLog:
         self._saved_digests: dict[IntegrationName, bytes] = {}
         """The identity digests in the rows that were read so far, which come in several calls."""
         self.persistence: Persistence = NoPersistence()
-        self.room = LogRoom()
+        self.capacity = LogCapacity()
         self._logged: LargeDict[Key, LogRecord] = LargeDict()
         self._noted: LargeDict[Key, Record] = LargeDict()
         """The records that have notes."""
@@ -270,14 +270,14 @@ class NotificationLog:
         record = None if shared is entry else LogRecord(shared).record
         notified_ns = 0 if old is None else old.notified_ns
         logged = self._logged[key] = LogRecord(entry, notified_ns, record)
-        self.room.sizes[key[1]] += logged.hashes * HASH_BYTES + (
+        self.capacity.sizes[key[1]] += logged.hashes * HASH_BYTES + (
             ENTRY_BYTES if old is None else -old.hashes * HASH_BYTES
         )
         if (noted := self._noted.get(key)) is not None and noted.entry is not entry:
             # Deliveries compare entries by identity, so a record must never have another one than the log.
             self._noted[key] = replace(noted, entry=entry)
         if FACT_MARK in key[2]:
-            self.room.sizes[key[1]] += value_bytes(entry) - (0 if old is None else value_bytes(old.entry))
+            self.capacity.sizes[key[1]] += value_bytes(entry) - (0 if old is None else value_bytes(old.entry))
             self._on_fact_changed(key, entry)
             for watch in self.fact_watchers.get(kind_of(entry), ()):
                 watch(entry, is_from_peer)
@@ -476,9 +476,9 @@ class NotificationLog:
     def _forget_entry(self, key: Key) -> None:
         logged = self._logged[key]
         if FACT_MARK in key[2]:
-            self.room.sizes[key[1]] -= value_bytes(logged.entry)
+            self.capacity.sizes[key[1]] -= value_bytes(logged.entry)
             self._on_fact_changed(key, logged.entry._replace(envelope=b""))
-        self.room.note_forgotten(key[1], logged.hashes)
+        self.capacity.note_forgotten(key[1], logged.hashes)
         self._logged.pop(key)
         self._ahead_since_us.pop(key, None)
         self._collided.discard(key[0])
@@ -524,10 +524,10 @@ class NotificationLog:
 
     def marshalling_ordinary(self) -> Iterator[bytes]:
         """See :class:`amfast.cluster.channels.FloodedState`."""
-        return self._marshalling(self.room.crowded(), are_taken=False)
+        return self._marshalling(self.capacity.crowded(), are_taken=False)
 
     def marshalling_flood(self) -> Iterator[bytes]:
-        crowded = self.room.crowded()
+        crowded = self.capacity.crowded()
         return self._marshalling(crowded, are_taken=True) if crowded else iter(())
 
     def _marshalling(self, receivers: Collection[str], *, are_taken: bool) -> Iterator[bytes]:
@@ -538,17 +538,17 @@ class NotificationLog:
             yield from records if sum(map(len, records)) > STEP_BYTES else (b"".join(records),)
 
     def takes_records(self, size: int) -> bool:
-        return self.room.takes_records(size)
+        return self.capacity.takes_records(size)
 
     def merge(self, data: bytes) -> int:
         """Merge the entries that are newer than the stored ones, and return how many.
 
         Raises ValueError, with nothing merged, for data that does not decode.
         """
-        unknown = without_known(data, self._logged, self.room.sieve() if self.room.refused else None)
+        unknown = without_known(data, self._logged, self.capacity.sieve() if self.capacity.rejected else None)
         if not unknown:
             return 0
-        return self._take(self.room.admitted(self._filed(decode_entries(unknown)), self._logged.get))
+        return self._take(self.capacity.admitted(self._filed(decode_entries(unknown)), self._logged.get))
 
     def _take(self, entries: Iterable[EntryFields]) -> int:
         now_ns = self._clock.now_ns()
@@ -588,14 +588,14 @@ class NotificationLog:
         """Load a file's records, the last one of a key winning. Raises ValueError."""
         for portion in record_batches(data, STEP_BYTES, of_entries=True):
             entries = decode_entries(portion if len(portion) < 2 * STEP_BYTES else self._decodable(portion))
-            for shared in self.room.admitted(self._filed(entries), self._logged.get, are_saved=True):
+            for shared in self.capacity.admitted(self._filed(entries), self._logged.get, are_saved=True):
                 old = self._logged.get(key := shared[:4])
                 # A file that an older release or Alertmanager wrote may have a fact in both forms, in any order.
                 if old is None or not (FACT_MARK in key[2] and is_later(old.entry, shared)):
                     self._store(key, revealed(shared), old, shared)
 
     def _decodable(self, records: bytes) -> bytes:
-        if self.room.takes_records(len(records)):
+        if self.capacity.takes_records(len(records)):
             return records
         return b"".join([record for record in record_batches(records, 1) if len(record) < STEP_BYTES])
 
@@ -640,7 +640,7 @@ class NotificationLog:
 
     def forgetting_finished(self) -> Generator[None]:
         """While memory is short, forget in steps the groups of a flood whose resolution was notified."""
-        if not (crowded := self.room.crowded()):
+        if not (crowded := self.capacity.crowded()):
             return
         for keys in batches(self._logged):
             for key in keys:

@@ -2,8 +2,8 @@
 
 from collections.abc import Awaitable, Callable
 
+from amfast.model.flush_alerts import only
 from amfast.model.labels import Labels
-from amfast.model.news import only
 from amfast.notify.log.log_keys import IntegrationName
 from amfast.notify.sending.outbox import Outbox, Sending
 from amfast.runtime.clock import Clock

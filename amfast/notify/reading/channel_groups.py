@@ -10,8 +10,7 @@ from amfast.dispatch.flush import DetachedGroup, Flush
 from amfast.dispatch.route import Route
 from amfast.dispatch.snapshots import take_snapshot
 from amfast.model.duration import format_duration
-from amfast.model.flush_alerts import Alerts
-from amfast.model.news import only
+from amfast.model.flush_alerts import Alerts, only
 from amfast.model.notification import ESCALATION_LABEL, Notification, receiver_seen
 from amfast.notify.decision.case import View
 from amfast.notify.fallback.receiver import FOR_LABEL

@@ -14,8 +14,7 @@ from amfast.dispatch.flush import TIMER_RESOLUTION_US, DetachedGroup
 from amfast.dispatch.group import Group
 from amfast.dispatch.snapshots import take_snapshot
 from amfast.events import Recording
-from amfast.model.flush_alerts import Alerts
-from amfast.model.news import only, without
+from amfast.model.flush_alerts import Alerts, only, without
 from amfast.model.notification import Integration, Notification
 from amfast.model.unconfirmed import ReportGap
 from amfast.notify.escalation.ages import AGES

@@ -4,9 +4,8 @@ from abc import abstractmethod
 from collections.abc import Sequence
 
 from amfast.dispatch.flush import Flush
-from amfast.model.flush_alerts import Alerts
+from amfast.model.flush_alerts import Alerts, only
 from amfast.model.mutes_found import NO_MUTES, MutesFound
-from amfast.model.news import only
 from amfast.model.route_hours import RouteHours
 from amfast.model.span import Span
 from amfast.notify.decision.case import View

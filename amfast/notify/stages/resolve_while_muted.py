@@ -4,8 +4,7 @@ from copy import replace
 
 from amfast.config.receivers.common import block_of
 from amfast.dispatch.flush import Flush
-from amfast.model.flush_alerts import Alerts
-from amfast.model.news import only
+from amfast.model.flush_alerts import Alerts, only
 from amfast.notify.decision.case import Case, Extension, View
 from amfast.notify.log.record import NO_HASHES, Hashes
 from amfast.notify.stages.stage import Stage, StageSetup

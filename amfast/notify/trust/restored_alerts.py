@@ -25,9 +25,8 @@ from amfast._ext.alerts.table import Table
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.alert import LEASE_NS
 from amfast.model.episode import QUIET_S
-from amfast.model.flush_alerts import Alerts
+from amfast.model.flush_alerts import Alerts, only
 from amfast.model.labels import Labels
-from amfast.model.news import only
 from amfast.model.timestamp import NS
 from amfast.notify.log.formats import with_alerts
 from amfast.notify.log.log_keys import Key

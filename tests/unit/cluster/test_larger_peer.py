@@ -78,7 +78,7 @@ async def member(limit_mib=None, peers=(), alerts_per_group=0):
         options, clock=clock, log=logging.getLogger("test"), random=random.Random(limit_mib), budget=budget
     )
     log, silences = NotificationLog(clock=clock, retention_ns=FAR_NS), Records()
-    log.room.keep_within(budget, lambda _group_key: alerts_per_group)
+    log.capacity.keep_within(budget, lambda _group_key: alerts_per_group)
     await peer.start()
     peer.add_state("nfl", log, flooded=log)
     peer.add_state("sil", silences)
@@ -134,7 +134,7 @@ def test_a_state_beyond_the_limit_brings_all_silences_and_ordinary_entries(
                 await (dial(peer, stream) if is_dialled else peer.join())
                 assert tracemalloc.get_traced_memory()[1] < 9 * MIB < len(state)
                 assert (silences.seen, count_of("pager", marshalled(log))) == (SILENCES, 100)
-                assert log.room.refused
+                assert log.capacity.rejected
 
     asyncio.run(main())
 
@@ -199,8 +199,8 @@ def test_entries_take_what_is_estimated(count, alerts):
         tracemalloc.start()
         log.merge(data)
         kept_bytes, peak_bytes = tracemalloc.get_traced_memory()
-        assert log.room.sizes["chat"] == count * (ENTRY_BYTES + alerts * HASH_BYTES)
-        assert 0.7 < kept_bytes / log.room.sizes["chat"] < 1.1
-        assert peak_bytes < 3 * log.room.sizes["chat"]
+        assert log.capacity.sizes["chat"] == count * (ENTRY_BYTES + alerts * HASH_BYTES)
+        assert 0.7 < kept_bytes / log.capacity.sizes["chat"] < 1.1
+        assert peak_bytes < 3 * log.capacity.sizes["chat"]
 
     asyncio.run(main())

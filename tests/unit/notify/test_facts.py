@@ -82,7 +82,7 @@ def test_a_fact_expires_with_the_retention_unless_its_kind_outlasts_that(outlast
     for _ in range(2):
         clock.pass_s(201 * 3600)
         nflog.collect_garbage()
-    assert (counts.get(nflog, KEY), nflog.decoded_facts, nflog.room.sizes) == (None, {}, {})
+    assert (counts.get(nflog, KEY), nflog.decoded_facts, nflog.capacity.sizes) == (None, {}, {})
 
 
 @pytest.mark.parametrize(

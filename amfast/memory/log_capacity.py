@@ -32,7 +32,7 @@ def value_bytes(entry: EntryFields) -> int:
     return len(entry.envelope) * HASH_BYTES // _ENCODED_HASH_BYTES
 
 
-class LogRoom:
+class LogCapacity:
     """Counts the bytes of each receiver's entries, and says which are taken from a peer or the disk."""
 
     def __init__(self) -> None:
@@ -42,7 +42,7 @@ class LogRoom:
         """At a start the saved log comes before the alerts, and leaves this much free."""
         self.sizes: Counter[str] = Counter()
         """The bytes by receiver."""
-        self.refused = 0
+        self.rejected = 0
 
     def keep_within(self, budget: MemoryBudget, count_alerts: Callable[[bytes], int]) -> None:
         """``count_alerts`` says how many alerts the node has in the group of a key."""
@@ -59,7 +59,7 @@ class LogRoom:
             del self.sizes[receiver]
 
     def crowded(self) -> set[str]:
-        """The receivers that have no room for another among their few entries."""
+        """The receivers that have no capacity for another among their few entries."""
         return {name for name, size in self.sizes.items() if size + ENTRY_BYTES + HASH_BYTES > _FEW_BYTES}
 
     def sieve(self) -> Callable[[bytes, str], bool] | None:
@@ -68,13 +68,13 @@ class LogRoom:
             return None
         crowded = self.crowded()
 
-        def is_refused(group_key: bytes, receiver: str) -> bool:
+        def is_rejected(group_key: bytes, receiver: str) -> bool:
             if receiver not in crowded or self._count_alerts(group_key):
                 return False
-            self.refused += 1
+            self.rejected += 1
             return True
 
-        return is_refused
+        return is_rejected
 
     def admitted(
         self,
@@ -83,7 +83,7 @@ class LogRoom:
         *,
         are_saved: bool = False,
     ) -> list[EntryFields]:
-        """Leave out the entries that find no room. The others have to be stored at once."""
+        """Leave out the entries that do not fit. The others have to be stored at once."""
         if (budget := self._budget) is None:
             return entries
         if len(entries) == 1 and self.sizes.total() < MARGIN * budget.free_bytes:
@@ -106,7 +106,7 @@ class LogRoom:
                 if size <= spare_bytes or self._is_needed(entry, size + sum(added.values()), size, budget):
                     spare_bytes -= size
                 else:
-                    self.refused += 1
+                    self.rejected += 1
                     continue
             added[entry.receiver] = added.get(entry.receiver, 0) + size
             admitted.append(entry)
@@ -118,7 +118,7 @@ class LogRoom:
             return True
         needed_bytes = 3 * HASH_BYTES * size // _ENCODED_HASH_BYTES
         is_taken = needed_bytes <= max(self._budget.affordable_bytes(), self._own_bytes(self._budget))
-        self.refused += not is_taken
+        self.rejected += not is_taken
         return is_taken
 
     def _is_needed(self, entry: EntryFields, total_bytes: int, size: int, budget: MemoryBudget) -> bool:
@@ -128,7 +128,7 @@ class LogRoom:
         return alerts > 0 and (is_promised or total_bytes <= self._own_bytes(budget))
 
     def _own_bytes(self, budget: MemoryBudget) -> int:
-        """The room for own groups. Half of what is promised counts, because their entries are part of it."""
+        """The capacity for own groups. Half of what is promised counts, because their entries are part of it."""
         return budget.free_bytes - budget.part(FLOOD_LINE) - budget.promised_bytes // 2
 
     def _saved_bytes(self, budget: MemoryBudget) -> int:
@@ -136,6 +136,6 @@ class LogRoom:
         return min(self._own_bytes(budget), budget.free_bytes - self._left_for_alerts_bytes)
 
     def _others_bytes(self, budget: MemoryBudget) -> int:
-        """The room for other groups: until the log is as large as what remains spare above ``WATCH_LINE``."""
+        """The capacity for other groups: until the log is as large as what remains spare above ``WATCH_LINE``."""
         budget.measure()
         return (budget.free_bytes - budget.promised_bytes - budget.part(WATCH_LINE) - self.sizes.total()) // 2

@@ -47,7 +47,7 @@ def log_after_a_peers_flood(nodes):
     log = nodes.nodes[0].app.nflog
     for first in range(0, 30_000, 500):
         gossip(nodes, b"".join(entry(f"/past/{number}") for number in range(first, first + 500)))
-    assert log.room.refused
+    assert log.capacity.rejected
     return log
 
 
