@@ -80,7 +80,7 @@ from amfast.read_side.queries.alert_queries import AlertQueries
 from amfast.read_side.queries.mutes import Mutes
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.mail.pool import SmtpPool, tokens_through
-from amfast.runtime.clock import Clock
+from amfast.runtime.clock import Clock, wall_ns
 from amfast.runtime.settling import SettlingCluster
 from amfast.runtime.tasks import Tasks
 from amfast.runtime.tracing import CurrentTracer
@@ -445,7 +445,7 @@ class App:
     ) -> tuple[int, Sequence[dict[str, object]]]:
         """See :class:`amfast.web.ports.Explain`."""
         history = self._answers.history if with_history else None
-        started_ns = self._clock.now_ns() - (self._clock.monotonic_us() - self._started_us) * 1000
+        started_ns = wall_ns(self._clock, self._started_us)
         explainer_parts = explainer.ExplainerParts(
             clock=self._clock,
             store=self._store,

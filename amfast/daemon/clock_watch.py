@@ -2,7 +2,7 @@
 
 from typing import Final
 
-from amfast.runtime.clock import Clock
+from amfast.runtime.clock import Clock, wall_ns
 
 STEP_NS_MIN: Final = 1_000_000_000
 """Smaller corrections, and the drift of the clock, do no harm."""
@@ -22,4 +22,4 @@ class ClockWatch:
         return step_ns if abs(step_ns) >= STEP_NS_MIN else 0
 
     def _read_offset_ns(self) -> int:
-        return self._clock.now_ns() - self._clock.monotonic_us() * 1000
+        return wall_ns(self._clock, 0)

@@ -26,7 +26,7 @@ from amfast.model.group_name import GroupName
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, single
 from amfast.runtime.arrivals import OTHERS_S, Arrivals
-from amfast.runtime.clock import Clock
+from amfast.runtime.clock import Clock, wall_ns
 from amfast.runtime.gate import MANY
 from amfast.runtime.slices import batches, emptying, in_steps
 from amfast.runtime.work_queue import WorkQueue
@@ -272,14 +272,14 @@ class Dispatcher:
 
     def timers(self) -> Iterator[tuple[GroupName, int]]:
         """The name of each group, and the wall time in ns from which the next process flushes it."""
-        offset_ns = self._clock.now_ns() - self._clock.monotonic_us() * 1000
+        offset_ns = wall_ns(self._clock, 0)
         for group in self._groups:
             if (due_us := group.saved_due_us()) is not None:
                 yield group.identity, offset_ns + due_us * 1000
 
     def resume(self, timers: Mapping[GroupName, int]) -> None:
         """Give groups that have no timer yet the flush times that :meth:`timers` gave before a restart."""
-        offset_ns = self._clock.now_ns() - self._clock.monotonic_us() * 1000
+        offset_ns = wall_ns(self._clock, 0)
         for group in self._groups:
             due_ns = timers.get(group.identity)
             if due_ns is not None:

@@ -48,6 +48,7 @@ from amfast.model.labels import Labels, labels_order
 from amfast.model.mutes_found import NO_MUTES
 from amfast.model.unannounced import GroupWaits
 from amfast.runtime.arrivals import Arrivals
+from amfast.runtime.clock import wall_ns
 from amfast.runtime.slices import STEP_ITEMS, in_steps
 
 LATE_MAX_US: Final = 2 * SPACING_US
@@ -459,7 +460,7 @@ class Group(GroupSchedule):
 
     def waits(self, flush: Flush) -> GroupWaits:
         clock, options = self._shared.clock, self.route.options
-        zero_ns = clock.now_ns() - clock.monotonic_us() * 1000  # Monotonic time was 0 at this wall time.
+        zero_ns = wall_ns(clock, 0)  # Monotonic time was 0 at this wall time.
         flushed_ns = None if flush.previous_us is None else zero_ns + flush.previous_us * 1000
         started_ns = 0 if self._started_us is None else zero_ns + self._started_us * 1000
         timers_ns = self.group_wait_ns(), options.group_interval_ns, options.repeat_interval_ns

@@ -23,7 +23,7 @@ from amfast.dispatch.flush import ALL_REPORTED_US, STAGGER, Flush, FlushPipeline
 from amfast.dispatch.group_timer import GroupTimer, RouteTiming
 from amfast.dispatch.route import Route
 from amfast.model.labels import Labels
-from amfast.runtime.clock import Clock
+from amfast.runtime.clock import Clock, wall_ns
 from amfast.runtime.slices import batches
 
 NO_HASHES: Final[frozenset[int]] = frozenset()
@@ -311,7 +311,7 @@ class GroupSchedule:
     def _is_awaited(self, alert: StoredAlert, *, has_joined: bool) -> bool:
         if self._awaited is Awaited.OLDER and self.flushed_us is not None:
             clock = self._shared.clock
-            flushed_ns = clock.now_ns() - (clock.monotonic_us() - self.flushed_us) * 1000
+            flushed_ns = wall_ns(clock, self.flushed_us)
             return has_joined and alert.starts_at_ns < flushed_ns
         if self._awaited is Awaited.REFIRING:
             return not has_joined and alert_hash(alert.labels) in self._carried.fired

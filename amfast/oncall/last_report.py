@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import Final, Protocol
 
 from amfast.config.extra import Expectation
-from amfast.runtime.clock import Clock
+from amfast.runtime.clock import Clock, wall_ns
 
 NEVER_US: Final = -(1 << 62)
 _LAG_NS_MIN: Final = 10**9
@@ -87,24 +87,21 @@ class LastReport:
             self._reported.renew()
             return
         logged_ns = self._awaited.read_ns()
-        if logged_ns is None or logged_ns > self._wall_ns(self.awaited_since_us) + lag_ns:
-            self._awaited.write(self._wall_ns(self.awaited_since_us))
+        if logged_ns is None or logged_ns > wall_ns(self._clock, self.awaited_since_us) + lag_ns:
+            self._awaited.write(wall_ns(self._clock, self.awaited_since_us))
         else:
             self.awaited_since_us = min(self.awaited_since_us, self._monotonic_us(logged_ns))
             self._awaited.renew()
 
     def _write_report(self, lag_ns: int) -> None:
         logged_ns = self._reported.read_ns()
-        known_ns = self._wall_ns(self.known_us)
+        known_ns = wall_ns(self._clock, self.known_us)
         is_behind = logged_ns is None or logged_ns < known_ns - lag_ns
         is_in_future = logged_ns is not None and logged_ns > self._clock.now_ns() + lag_ns
         if is_behind or (is_in_future and self._may_correct):
             self._reported.write(known_ns)
             self._read_ns = known_ns
         self._may_correct = False
-
-    def _wall_ns(self, monotonic_us: int) -> int:
-        return self._clock.now_ns() - (self._clock.monotonic_us() - monotonic_us) * 1000
 
     def _monotonic_us(self, wall_ns: int) -> int:
         return self._clock.monotonic_us() - (self._clock.now_ns() - wall_ns) // 1000

@@ -44,3 +44,8 @@ class Clock(Protocol):
     async def queue_up(self) -> None:
         """Pause, and let all long work that waits go first. A new task that continues long work begins with this."""
         ...
+
+
+def wall_ns(clock: Clock, monotonic_us: int) -> int:
+    """The wall time of a monotonic time."""
+    return clock.now_ns() - (clock.monotonic_us() - monotonic_us) * 1000

@@ -27,6 +27,7 @@ from amfast.notify.queue.limits import HANG_US
 from amfast.notify.sending.delivery import Delivery
 from amfast.notify.sending.outgoing import REQUEUE_US, Outgoing
 from amfast.notify.sending.reconciler import Reconciler, ReconcilerState, Source
+from amfast.runtime.clock import wall_ns
 
 _GRACE_US: Final = 5_000_000
 """After each flush, a primary without an error gets this long to deliver before its delay counts as a failure.
@@ -347,7 +348,7 @@ class FallbackReconciler(Reconciler):
         nflog, clock = self.delivery.context.nflog, self.delivery.context.clock
         since_ns = failing_since_ns(nflog, key)
         if since_ns is None or since_ns > clock.now_ns():
-            record_failure(nflog, key, clock.now_ns() - (clock.monotonic_us() - since_us) * 1000, hashes)
+            record_failure(nflog, key, wall_ns(clock, since_us), hashes)
 
     def _backlog_due_us(self, view: View, now_us: int) -> int:
         """When the alerts that have ended undelivered may be sent; 0 if there are none."""

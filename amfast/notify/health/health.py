@@ -36,7 +36,7 @@ from amfast.notify.log.log_keys import IntegrationName, Key, log_key
 from amfast.notify.log.loss_log import recent_loss
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.queue.outage import THROTTLED_MAX_US
-from amfast.runtime.clock import Clock
+from amfast.runtime.clock import Clock, wall_ns
 
 FAILED_GROUPS_MAX: Final = 16
 """The record keeps the attempts of this many groups, those that have failed last."""
@@ -176,7 +176,7 @@ class Health:
 
         A throttled notification also begins an outage at once, because a fallback counts from there.
         """
-        began_ns = self._wall_ns(attempt.began_us or self.clock.monotonic_us())
+        began_ns = wall_ns(self.clock, attempt.began_us or self.clock.monotonic_us())
         outage = self._outage_of(key, attempt, began_ns)
         is_throttled = outage.is_throttled and not attempt.is_unanswered
         outage = replace(outage, down_ns=began_ns if is_down else 0, error=why, is_throttled=is_throttled)
@@ -201,7 +201,7 @@ class Health:
             attempt.on_abandoned()
         if attempt.is_outdated:
             return
-        began_ns = self._wall_ns(attempt.began_us or 0)
+        began_ns = wall_ns(self.clock, attempt.began_us or 0)
         # A peer may have delivered the notification, and then have logged the end of its group over that entry.
         entry, logged = self._nflog.peek(key), self.outage
         is_left_to_peer = (
@@ -212,7 +212,7 @@ class Health:
         if not (is_left_to_peer or is_of_network or (is_of_service and self.has_one_address(destination))):
             began_ns = self.clock.now_ns()
         outage = self._outage_of(key, attempt, began_ns)
-        self.begin_outage(replace(outage, overdue_ns=self._wall_ns(attempt.first_began_us)))
+        self.begin_outage(replace(outage, overdue_ns=wall_ns(self.clock, attempt.first_began_us)))
 
     def on_retest_failed(self, group_key: str, error: str) -> None:
         outage = LoggedOutage(self.clock.now_ns(), 0, self.config.send_resolved, error, group_key=group_key)
@@ -308,7 +308,7 @@ class Health:
         ]
         if not overdue:
             return logged
-        since_ns = self._wall_ns(min(attempt.first_began_us for attempt in overdue))
+        since_ns = wall_ns(self.clock, min(attempt.first_began_us for attempt in overdue))
         own = Failing(since_ns, overdue[0].why_overdue(now_us), overdue[0])
         if logged is None:
             return own
@@ -317,7 +317,7 @@ class Health:
     def _is_only_throttled(self, outage: LoggedOutage) -> bool:
         if not outage.is_throttled:
             return False
-        since_us = (outage.since_ns - self._wall_ns(0)) // 1000
+        since_us = (outage.since_ns - wall_ns(self.clock, 0)) // 1000
         is_brief = abs(self.clock.monotonic_us() - since_us) < THROTTLED_MAX_US
         return is_brief or self.accepted_us() > max(since_us, 0)
 
@@ -413,6 +413,3 @@ class Health:
         """Whether a group has had a notification of which this node did not know when it began an attempt."""
         entry = self._nflog.peek(key)
         return entry is not None and self.was_sent(entry) and entry.timestamp_ns != attempt.entry_ns
-
-    def _wall_ns(self, monotonic_us: int) -> int:
-        return self.clock.now_ns() - (self.clock.monotonic_us() - monotonic_us) * 1000

@@ -8,7 +8,7 @@ from amfast.notify.decision.case import MORE_FIRING, REPEAT, SOME_RESOLVED
 from amfast.notify.escalation.group import EscalationGroup
 from amfast.notify.reading.dry_run import FLUSHES_FOR_ALL, WHOLE, Choose, DryNotification, DryRun, Scope
 from amfast.notify.reading.readers import ReceiverReader, outgoing_of
-from amfast.runtime.clock import Clock
+from amfast.runtime.clock import Clock, wall_ns
 
 FLUSHES_MAX: Final = 16 + FLUSHES_FOR_ALL
 """At most this many flushes of a group are run to find the next that notifies an alert.
@@ -74,7 +74,7 @@ class Forecast:
         self.dry_run = DryRun(group, pipeline, clock, alert_hash, choose)
         self._group = group
         self._due_us = receiver.due_us(group)
-        self._offset_ns = clock.now_ns() - clock.monotonic_us() * 1000
+        self._offset_ns = wall_ns(clock, 0)
         self._deliveries = pipeline.deliveries
         self._is_flushing = group.is_flushing
         self._scopes = [self._present_scope()] if group.is_flushing else []

@@ -13,7 +13,7 @@ from typing import Final
 from amfast.notify.health.health import Health
 from amfast.notify.health.outage_changes import watch_outages
 from amfast.notify.log.nflog import NotificationLog
-from amfast.runtime.clock import Clock
+from amfast.runtime.clock import Clock, wall_ns
 
 _CLOCK_SET_NS: Final = 20_000_000
 """If the wall clock and the monotonic one are this much further apart than before, the wall clock was set."""
@@ -57,7 +57,7 @@ class HealthWatch:
         return list(filter(self._changed.__contains__, self._known)) if self._changed else []
 
     def _update(self) -> None:
-        zero_ns = self._clock.now_ns() - self._clock.monotonic_us() * 1000
+        zero_ns = wall_ns(self._clock, 0)
         if abs(zero_ns - self._zero_ns) > _CLOCK_SET_NS:  # Attempts are shown with wall times.
             self._zero_ns = zero_ns
             self._versions = dict.fromkeys(self._known, next(self._numbers))

@@ -26,6 +26,7 @@ from amfast.notify.reading.receipts import Receipt, of_present_episodes, receipt
 from amfast.notify.sending.delivery import Delivery
 from amfast.notify.sending.last_notified_log import notified_before_mute
 from amfast.notify.sending.outgoing import Outgoing
+from amfast.runtime.clock import wall_ns
 from amfast.runtime.slices import batches
 
 
@@ -206,7 +207,7 @@ class IntegrationReader:
             return error if is_own else f"it has failed for another group: {error}"
         if group.flushed_us is None:
             return ""
-        flushed_ns = self._clock.now_ns() - (self._clock.monotonic_us() - group.flushed_us) * 1000
+        flushed_ns = wall_ns(self._clock, group.flushed_us)
         # The peer's flush may have begun up to one interval before this node's.
         earliest_ns = max(flushed_ns - group.route.options.group_interval_ns, self.logged_ns(group.key))
         return self._health.error_before_end(group.key, earliest_ns)

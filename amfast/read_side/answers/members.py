@@ -15,7 +15,7 @@ from amfast.history.query import NoHistory, TooMuch
 from amfast.model.duplication import DuplicateCause
 from amfast.model.members import NONSENSE, Unasked, shown_name
 from amfast.model.timestamp import NS, Time, format_nano
-from amfast.runtime.clock import Clock
+from amfast.runtime.clock import Clock, wall_ns
 from amfast.sharing.policy import in_force_at
 
 TIMEOUT_S: Final = 5.0
@@ -75,7 +75,7 @@ class ClusterMembers:
         for gone in self._peer.absent():
             if (node := shown_name(gone.name, gone.address)) not in listed_nodes:
                 listed_nodes.add(node)
-                since_ns = self._clock.now_ns() - (self._clock.monotonic_us() - gone.since_us) * 1000
+                since_ns = wall_ns(self._clock, gone.since_us)
                 if gone.has_left:
                     how = "left at"
                 elif gone.name:

@@ -24,6 +24,7 @@ from amfast.notify.reading.readers import IntegrationReader, ReceiverReader, sta
 from amfast.notify.reading.receipts import Receipt
 from amfast.read_side.queries.group_delivery import ActiveAlerts, GroupDeliveries, as_undelivered
 from amfast.read_side.queries.problem_rows import ProblemRow
+from amfast.runtime.clock import wall_ns
 
 _GROUPS_NAMED: Final = 10
 _FORECASTS_MAX: Final = 4
@@ -139,7 +140,7 @@ class Stories:
     def nothing_since_ns(self, integration: IntegrationReader, group: Group) -> int:
         """Since when an integration has surely got nothing of a group."""
         repeat_ns = group.route.options.repeat_interval_ns
-        return integration.nothing_since_ns(group.key, repeat_ns, self._wall_ns(self._loaded_us))
+        return integration.nothing_since_ns(group.key, repeat_ns, wall_ns(self._clock, self._loaded_us))
 
     def stage(self, row: ProblemRow) -> Generator[None, None, ProblemStage]:
         """Judge a row with active alerts."""
@@ -327,9 +328,6 @@ class Stories:
             self._starts_ns[key] = yield from starts_after(group, receipt.at_ns, self._clock.now_ns())
         return integration.notified(receipt, began_ns, self._starts_ns.get(key, {}))
 
-    def _wall_ns(self, monotonic_us: int) -> int:
-        return self._clock.now_ns() - (self._clock.monotonic_us() - monotonic_us) * 1000
-
     def _why_late(
         self,
         receiver: ReceiverReader,
@@ -342,7 +340,7 @@ class Stories:
             return ""
         reason = integration.why_late(group)
         lacking_ns = alerts.lacking_ns.get(integration)
-        flushed_ns = self._wall_ns(group.flushed_us)
+        flushed_ns = wall_ns(self._clock, group.flushed_us)
         if lacking_ns is None:
             sent_ns = integration.logged_ns(group.key)
             if not group.rows.muted_by and flushed_ns - sent_ns > group.route.options.repeat_interval_ns:
