@@ -111,7 +111,7 @@ class Reconciler:
         """The view that the reconciler is working on, as its flush has offered it."""
         self.outgoing: Outgoing | None = None
         self.error: NotifyError | None = None
-        """In the state FAILED, the error with which the service has rejected the notification."""
+        """In the state FAILED, the rejection by the service, or the defect."""
         self._task: asyncio.Task[None] | None = None
         self._cut_off: _CutOff | None = None
         """Cancels the attempt in flight, for which a later flush is waiting."""
@@ -444,7 +444,8 @@ class Reconciler:
         view, outgoing = self.view or self.next_view, self.outgoing
         if outgoing is not None:
             why = f"a defect of amfast ({type(defect).__name__}), see the log"
-            outgoing.report.given_up(outgoing.due, NotifyError(why, retry=False))
+            self.error = outgoing.error = NotifyError(why, retry=False)
+            outgoing.report.given_up(outgoing.due, self.error)
             self._source.on_progress(self)
         self._close()
         attrs = {"err": f"{type(defect).__name__}: {defect}"}

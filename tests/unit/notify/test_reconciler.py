@@ -12,6 +12,7 @@ from amfast.memory.flush_gate import FlushGate
 from amfast.notify import pipeline
 from amfast.notify.decision.case import Extension
 from amfast.notify.fallback.reconciler import FallbackReconciler
+from amfast.notify.sending.delivery import Delivery
 from amfast.notify.sending.reconciler import Reconciler, ReconcilerState
 from amfast.notify.stages.stage import Stage
 from tests.support.fallbacks import CONFIG, DOWN, REFUSED, A, B, pager_down
@@ -477,3 +478,15 @@ def test_a_node_whose_peer_dies_during_the_peer_wait_leaves_out_what_was_silence
         nodes.silence("i=b", for_s=600, node=2)
         nodes.pass_s(20)
         assert [len(sent.firing) for sent in nodes.notified] == [1]
+
+
+def test_a_defect_in_the_request_to_a_primary_pages_the_fallback_at_once(monkeypatch):
+    notify = Delivery.notify
+    monkeypatch.setattr(
+        Delivery, "notify", lambda self, *args: notify(self, *args) if self.role.fallback_for else 1 / 0
+    )
+    with pager_down() as (nodes, _, sms):
+        nodes.post(A)
+        nodes.pass_s(1)
+        assert "ZeroDivisionError" in nodes._defects.lines.pop()
+        assert len(sms.arrived) == 1
