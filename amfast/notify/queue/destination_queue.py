@@ -264,7 +264,10 @@ class DestinationQueue:
         """End the wait of a ticket without granting a permit."""
         if ticket in self.tickets:
             self._take_out(ticket, has_permit=False)
-            self.reconsider()
+            if self.queued:
+                self._clock.call_later(limits.REQUEUE_S, self.reconsider)
+            else:
+                self.reconsider()
 
     def await_refill(self, after_s: float = 0.0) -> None:
         """Grant no permit for a moment, because a reload or the end of an outage has taken tickets out of the queue.

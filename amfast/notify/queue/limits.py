@@ -67,6 +67,8 @@ PROBE_S: Final = 10.0
 """This long after a destination's last failure, one message is retried early, as back-offs grow to a minute."""
 REFILL_US: Final = 250_000
 """After a reload or an outage, messages get this long to requeue, or a repeat could take a critical alert's permit."""
+REQUEUE_S: Final = 0.005
+"""A message that a flush has taken out of the queue gets this long to requeue, or a less urgent one could pass it."""
 
 # Peers
 
