@@ -14,14 +14,14 @@ __all__ = ["UNPACED", "ChannelOf", "Destination", "DestinationOf", "Pace", "Rate
 class Pace(NamedTuple):
     """The limits of one destination. ``amfast/notify/queue/__init__.py`` explains how the queue keeps them.
 
-    Give a service ``rates`` only if exceeding them costs more than a retry. Otherwise use ``after_refusal``.
+    Give a service ``rates`` only if exceeding them costs more than a retry. Otherwise use ``after_throttling``.
     """
 
     rates: tuple[Rate, ...] = ()
     """The node never exceeds these rates, because the service would ban it, drop messages or throttle it for long."""
-    at_once: int = 0
-    """How many attempts may be under way together; 0 for any number."""
-    after_refusal: Rate | None = None
+    concurrency: int = 0
+    """How many attempts may be in flight together; 0 for any number."""
+    after_throttling: Rate | None = None
     """A rate that the node keeps from a second 429, with a success between the two, until no message waits."""
     is_announced: bool = False
     """Whether the service names its rate in its answers. The node then awaits a first answer before it sends many."""

@@ -54,7 +54,7 @@ class DiscordConfig(HttpIntegration):
         return "webhook_url", "webhook_url_file"
 
     def pace(self) -> Pace:
-        return Pace((Rate(30, 60),), after_refusal=Rate(5, 2), has_pauses=True, lends_reserve=True)
+        return Pace((Rate(30, 60),), after_throttling=Rate(5, 2), has_pauses=True, lends_reserve=True)
 
     def hints(self) -> Hints:
         return Hints(

@@ -106,9 +106,9 @@ class EmailConfig(IntegrationBlock):
     def pace(self) -> Pace:
         if self._is_microsoft:
             # Beyond these limits of a mailbox, a critical mail would wait for the next minute with all others.
-            return Pace((Rate(30, 60),), at_once=3, has_pauses=True, lends_reserve=True)
+            return Pace((Rate(30, 60),), concurrency=3, has_pauses=True, lends_reserve=True)
         # Postfix serves this many connections by default. It refuses no further ones, but leaves them hanging.
-        return Pace(at_once=100)
+        return Pace(concurrency=100)
 
     @property
     def _is_microsoft(self) -> bool:

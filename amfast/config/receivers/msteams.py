@@ -39,7 +39,7 @@ class MsteamsConfig(HttpIntegration):
 
     def pace(self) -> Pace:
         """This was the rate of a connector. The address of a workflow gets its own (``receivers/services.py``)."""
-        return Pace((Rate(60, 30),), after_refusal=Rate(4, 1), has_pauses=True, lends_reserve=True)
+        return Pace((Rate(60, 30),), after_throttling=Rate(4, 1), has_pauses=True, lends_reserve=True)
 
     def hints(self) -> Hints:
         return Hints(

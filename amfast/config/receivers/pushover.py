@@ -58,7 +58,7 @@ class PushoverConfig(HttpIntegration):
 
     def pace(self) -> Pace:
         """Pushover blocks the address of a sender that opens more connections."""
-        return Pace(at_once=2)
+        return Pace(concurrency=2)
 
     def hints(self) -> Hints:
         return Hints(

@@ -88,7 +88,7 @@ class FeishuConfig(ProtectedRobotConfig):
     )
 
     def pace(self) -> Pace:
-        return Pace((Rate(100, 60),), after_refusal=Rate(5, 1), has_pauses=True)
+        return Pace((Rate(100, 60),), after_throttling=Rate(5, 1), has_pauses=True)
 
 
 @dataclass(frozen=True, slots=True)

@@ -159,7 +159,7 @@ class SlackConfig(HttpIntegration):
         return HttpIntegration.counted(self, [text.removeprefix("#") for text in texts])
 
     def pace(self) -> Pace:
-        return Pace(after_refusal=Rate(1, 1), has_pauses=True)
+        return Pace(after_throttling=Rate(1, 1), has_pauses=True)
 
     def hints(self) -> Hints:
         hints = Hints("{api_url}", "{api_url}", "title, text, fields and actions", _REFUSALS)

@@ -52,7 +52,7 @@ class TelegramConfig(HttpIntegration):
     def pace(self) -> Pace:
         """Groups and channels, whose numbers are negative, have a limit for each minute too."""
         rates = () if self.chat_id > 0 else (Rate(20, 60),)
-        return Pace(rates, after_refusal=Rate(1, 1), has_pauses=True, lends_reserve=True)
+        return Pace(rates, after_throttling=Rate(1, 1), has_pauses=True, lends_reserve=True)
 
     def hints(self) -> Hints:
         return Hints(

@@ -137,9 +137,9 @@ success ends the pause. Otherwise one wrong header would hold back pages for ten
 
 **After a 429, a destination that has pauses goes slowly**, or its backlog would be throttled again at once. It has only
 as many attempts in flight as were left at the 429, at least one, and one more for every ``SUCCESSES_PER_STEP`` = 10
-successes. If the service accepts a message and then throttles again, the queue also keeps ``Pace.after_refusal``, which
-is one message a second at Slack. Before that, the rate would hold back a burst that the service may accept, and that
-Alertmanager sends. Both limits end with a success after which nothing waits, or when the queue has been idle for
+successes. If the service accepts a message and then throttles again, the queue also keeps ``Pace.after_throttling``,
+which is one message a second at Slack. Before that, the rate would hold back a burst that the service may accept, and
+that Alertmanager sends. Both limits end with a success after which nothing waits, or when the queue has been idle for
 ``IDLE_US`` = 2 s.
 ``test_all_throttled_groups_are_retried_at_the_end_of_the_pause``
 ``test_only_a_rate_in_advance_counts_from_a_slow_answer``
@@ -197,7 +197,7 @@ An attempt waits for its answer until the receiver's ``timeout``. Without one, i
 (``receivers/default_timeout.py``), but at most until its group's next flush, and at least 10 s. Then it has failed.
 Until then it delays the messages of other groups only by the limits here and above.
 
-**Some services accept only a few concurrent requests** (``Pace.at_once``), and reject the others. An attempt stops
+**Some services accept only a few concurrent requests** (``Pace.concurrency``), and reject the others. An attempt stops
 counting among those after ``HANG_US`` = 10 s without an answer, or a few that hang would hold up all messages.
 ``test_receivers_share_the_connections_that_a_server_allows``
 ``test_requests_that_hang_do_not_hold_up_the_others_until_they_time_out``

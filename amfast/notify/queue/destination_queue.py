@@ -122,7 +122,7 @@ class DestinationQueue:
         self._tolerated_concurrency = 0.0
         # When the last 429 that limited the concurrency came.
         self._throttled_us = 0
-        # Whether the service has accepted a message between two such 429s, so that ``Pace.after_refusal`` applies.
+        # Whether the service has accepted a message between two such 429s, so that ``Pace.after_throttling`` applies.
         self._has_reached_rate = False
         self._next_throttled_retry_us = 0
         self._throttled_spacing_s = limits.THROTTLED_SPACING_MIN_S
@@ -390,11 +390,11 @@ class DestinationQueue:
             ready_us = max(ready_us, self._rate_capacity_us(ticket, now_us, reserves))
         if ticket.claim.is_throttled_retry:
             ready_us = max(ready_us, self._next_throttled_retry_us)
-        if pace.after_refusal is not None:
-            # ``after_refusal`` applies only after 429s, but counts earlier messages too, so their times are kept.
-            self.period.keep_for(pace.after_refusal)
+        if pace.after_throttling is not None:
+            # ``after_throttling`` applies only after 429s, but counts earlier messages too, so their times are kept.
+            self.period.keep_for(pace.after_throttling)
             if self._tolerated_concurrency and self._has_reached_rate:
-                ready_us = max(ready_us, self.period.free_us(pace.after_refusal))
+                ready_us = max(ready_us, self.period.free_us(pace.after_throttling))
         if ready_us and not (ticket.claim.is_reply or self._is_working_node(ready_us, peer_us, reserves)):
             # These limits end at the same moment on all nodes, so each repeats its peer wait from then.
             ready_us += int(self._traffic.peer_wait_s() * 1e6)
@@ -472,8 +472,8 @@ class DestinationQueue:
         capacity_us = 0
         if in_flight >= IN_FLIGHT_MIN and self._has_too_many_connections():
             capacity_us = in_flight_us[-1] + limits.ANSWER_WAIT_US
-        if 0 < pace.at_once <= in_flight:
-            capacity_us = max(capacity_us, in_flight_us[-pace.at_once] + limits.HANG_US)
+        if 0 < pace.concurrency <= in_flight:
+            capacity_us = max(capacity_us, in_flight_us[-pace.concurrency] + limits.HANG_US)
         if 1 <= self._tolerated_concurrency < in_flight + 1:
             capacity_us = max(capacity_us, in_flight_us[-int(self._tolerated_concurrency)] + limits.HANG_US)
         if pace.is_announced and not self.worked_us and in_flight >= limits.UNTIL_ANNOUNCED:
@@ -572,7 +572,7 @@ class DestinationQueue:
             self.take_back(ticket.spent_us)
             ticket.spent_us = 0
         # Exceeding a rate can mean a ban, so the message counts from its answer, its latest possible arrival. Exceeding
-        # ``Pace.after_refusal`` only costs a retry. With no other rate, the message counts from shortly after its
+        # ``Pace.after_throttling`` only costs a retry. With no other rate, the message counts from shortly after its
         # attempt began, so that slow answers do not slow the queue.
         is_strict = self.rates(ticket.pace) or self.shared
         self._count(ticket, now_us if is_strict else min(now_us, ticket.began_us + limits.ARRIVAL_US))

@@ -149,7 +149,7 @@ class AttemptReport:
         ``follows_pause`` says that the destination has accepted nothing since it last asked for a pause.
         """
         why = str(error)
-        # A destination that has pauses is throttled twice before its queue keeps ``Pace.after_refusal``.
+        # A destination that has pauses is throttled twice before its queue keeps ``Pace.after_throttling``.
         is_expected = self.attempt.number <= (2 if paused_until_us else 1) and not follows_pause
         if error.is_too_many and is_expected and error.after_s <= _SHORT_PAUSE_S and not self._is_starved:
             self._log(logging.DEBUG, "The destination is throttling, queueing", err=why)

@@ -302,7 +302,7 @@ class StormWatcher:
         if self._groups is None or queue.outage.is_of_several or hangs or not queue.is_limited(pace):
             return None
         if not (rates := (*queue.rates(pace), *pace.of_service)):
-            return _lengthened(pace.after_refusal or _UNKNOWN_RATE, _THROTTLED_PERIOD_S)
+            return _lengthened(pace.after_throttling or _UNKNOWN_RATE, _THROTTLED_PERIOD_S)
         return min((_lengthened(rate, _PERIOD_MIN_S) for rate in rates), key=lambda rate: rate.messages)
 
     def _read_log(self) -> None:

@@ -35,9 +35,9 @@ def without_rates(destination: Destination) -> Destination:
 def after_a_refusal(destination: Destination) -> Destination:
     """Keep the rate in advance that a node keeps once the service has refused a message."""
     pace = destination.pace
-    if pace.after_refusal is None:
+    if pace.after_throttling is None:
         return destination
-    return replace(destination, pace=pace._replace(rates=(*pace.rates, pace.after_refusal)))
+    return replace(destination, pace=pace._replace(rates=(*pace.rates, pace.after_throttling)))
 
 
 class Paces:
@@ -75,7 +75,7 @@ class Paces:
     def exceeded(self, sent: Sequence[SentNotification]) -> dict[str, Rate]:
         """By integration, the rate for after a refusal, if the messages of all that have this rate exceed it."""
         paces = self._by_integration.items()
-        rates = {whom: pace.after_refusal for whom, pace in paces if pace.after_refusal}
+        rates = {whom: pace.after_throttling for whom, pace in paces if pace.after_throttling}
         exceeded: dict[str, Rate] = {}
         for rate in dict.fromkeys(rates.values()):
             messages = [message for message in sent if rates.get(message.whom) == rate]

@@ -164,7 +164,7 @@ def test_nothing_is_reported_without_a_rate_or_a_backlog() -> None:
 )
 def test_a_peer_leaves_a_backlog_to_a_node_that_delivers_it(is_delivered, queued, at_peer, turn_s) -> None:
     async def main(clock: VirtualClock) -> None:
-        first, second = pair(clock, Pace(at_once=1))
+        first, second = pair(clock, Pace(concurrency=1))
         second.peer_wait_s = 15
         attempt = first.begin()
         first.wait(reserves=queued)

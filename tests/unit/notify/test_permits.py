@@ -42,8 +42,8 @@ def test_the_retries_of_a_critical_alert_do_not_open_the_reserve_to_a_warning() 
     [
         (paced(1, 10), 0.1, 10.1),
         (paced(1, 10), 3, 13),
-        (Pace(after_refusal=Rate(1, 10), has_pauses=True), 0.1, 10.1),
-        (Pace(after_refusal=Rate(1, 10), has_pauses=True), 3, 10.5),
+        (Pace(after_throttling=Rate(1, 10), has_pauses=True), 0.1, 10.1),
+        (Pace(after_throttling=Rate(1, 10), has_pauses=True), 3, 10.5),
     ],
 )
 def test_only_a_rate_in_advance_counts_from_a_slow_answer(pace, answer_s, next_s) -> None:
@@ -84,7 +84,7 @@ def test_receivers_share_the_rate_of_their_service_and_get_back_what_another_has
 
 def test_after_ten_critical_alerts_in_a_row_one_permit_goes_to_a_warning_that_has_waited() -> None:
     async def main(clock: VirtualClock) -> None:
-        sender = Sender(clock, Pace(at_once=1))
+        sender = Sender(clock, Pace(concurrency=1))
         sender.begin()
         warning = sender.wait()
         for _ in range(12):
@@ -199,7 +199,7 @@ def test_the_first_in_line_gives_way_to_one_with_fewer_failures_only_while_the_d
     is_failing,
 ) -> None:
     async def main(clock: VirtualClock) -> None:
-        sender = Sender(clock, Pace(at_once=1))
+        sender = Sender(clock, Pace(concurrency=1))
         if is_failing:
             sender.fail(sender.begin(), DOWN)
         first = sender.wait(reserves=CRITICAL, failures=3)

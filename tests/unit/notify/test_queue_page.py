@@ -44,7 +44,7 @@ def test_the_table_of_capacities_is_right():
 
 def test_example_4_attempts_that_hang():
     async def main(clock: VirtualClock) -> None:
-        sender = Sender(clock, Pace(at_once=2))
+        sender = Sender(clock, Pace(concurrency=2))
         waiting = [sender.wait(until_s=due_s) for due_s in (0, 4, 5, 6)]
         assert [await sender.permit_s(ticket) for ticket in waiting] == [0, 4, 10, 14]
 

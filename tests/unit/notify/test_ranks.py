@@ -57,7 +57,7 @@ def test_an_alert_that_ended_in_line_goes_last_unless_its_message_has_more_to_sa
 
 def test_the_best_rank_and_the_longest_wait_alternate() -> None:
     async def main(clock: VirtualClock) -> None:
-        sender = Sender(clock, Pace(at_once=1))
+        sender = Sender(clock, Pace(concurrency=1))
         risen = [sender.wait(rank=3, order_us=clock.us_at(-600)) for _ in range(2)]
         best = [sender.wait(rank=1) for _ in range(2)]
         for ticket in (best[0], risen[0], best[1], risen[1]):

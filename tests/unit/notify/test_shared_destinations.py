@@ -115,9 +115,11 @@ def test_a_pace_for_several_kinds_raises_the_rate_of_none() -> None:
     assert destinations(f"{TEAMS}, {WEBHOOK}", "300/5m")[0].pace.of_service == ((25, 300),)
 
 
-@pytest.mark.parametrize(("pace", "at_once"), [("100/1h", 2), ("off", 0)])
-def test_a_rate_leaves_the_number_of_requests_at_once_as_it_is(pace: str, at_once: int) -> None:
-    assert destinations("pushover_configs: [{token: t, user_key: u}]", pace)[0].pace.at_once == at_once
+@pytest.mark.parametrize(("pace", "concurrency"), [("100/1h", 2), ("off", 0)])
+def test_a_rate_leaves_the_number_of_requests_at_once_as_it_is(pace: str, concurrency: int) -> None:
+    assert (
+        destinations("pushover_configs: [{token: t, user_key: u}]", pace)[0].pace.concurrency == concurrency
+    )
 
 
 @pytest.mark.parametrize("size", [1, 3])

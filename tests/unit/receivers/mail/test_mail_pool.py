@@ -164,7 +164,7 @@ def test_microsoft_365_gets_thirty_mails_a_minute_for_each_mailbox() -> None:
         text = f"route: {{receiver: r}}\nreceivers: [{{name: r, email_configs: [{{{keys}}}]}}]"
         return destination_of(loads(text, "am.yml").receivers[0].integrations[0], renderer())
 
-    assert destination("a").pace == Pace((Rate(30, 60),), at_once=3, has_pauses=True, lends_reserve=True)
+    assert destination("a").pace == Pace((Rate(30, 60),), concurrency=3, has_pauses=True, lends_reserve=True)
     assert destination("a").digest != destination("b").digest
 
 
