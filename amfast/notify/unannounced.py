@@ -59,16 +59,21 @@ class Departures:
         # Without send_resolved, the next entry erases the record of a notified alert.
         forgotten_ns = 0 if any(announced.send_resolved for announced in self._before) else logged_ns
         unknown_to_some = unknown - deduplicated.intersection(*stale)
+        all_ends_ns = alerts.ends_ns(0)
         for first in range(0, len(alerts), STEP_ITEMS):
-            hashes = alerts.hashes[first : first + STEP_ITEMS]
-            for position, alert_hash in compress(
-                enumerate(hashes, first), map(suspects.__contains__, hashes)
+            step = slice(first, first + STEP_ITEMS)
+            hashes = alerts.hashes[step]
+            times = (
+                alerts.episodes_ns(first, STEP_ITEMS),
+                alerts.starts_ns(first, STEP_ITEMS),
+                all_ends_ns[step],
+            )
+            for alert_hash, episode_ns, starts_ns, ends_ns in compress(
+                zip(hashes, *times, strict=True), map(suspects.__contains__, hashes)
             ):
-                ends_ns = alerts.stored_at(position).ends_at_ns
                 # An entry from after the end may have replaced that of a page. Its writer has recorded any cause.
                 if not logged_ns < ends_ns <= alerts.now_ns:
                     continue
-                (episode_ns,), (starts_ns,) = alerts.episodes_ns(position, 1), alerts.starts_ns(position, 1)
                 cause = self._waits.cause_of(episode_ns, starts_ns, ends_ns, now_ns)
                 is_new_episode = episode_ns > logged_ns
                 if cause and alert_hash in deduplicated and not is_new_episode:

@@ -64,7 +64,10 @@ def _timed_out(flush: Flush, alerts: Alerts) -> list[int]:
     # A reload may have interrupted a flush after the last regular one before that flush decided anything.
     flushed_ns = (waits := flush.group.waits(flush)) and waits.flushed_ns
     flushed_ns = flushed_ns and min(flushed_ns, flush.now_ns - interval_ns)
-    times = zip(alerts.starts_ns(0, count), alerts.episodes_ns(0, count), alerts.ends_ns(0), strict=True)
+    starts, episodes = alerts.starts_ns(0, count), alerts.episodes_ns(0, count)
+    if flushed_ns and max(*starts, *episodes) < flushed_ns:
+        return []  # Most alerts that resolve have fired at an earlier flush.
+    times = zip(starts, episodes, alerts.ends_ns(0), strict=True)
     short = [
         position
         for position, (starts_ns, episode_ns, ends_ns) in enumerate(times)
