@@ -5,14 +5,17 @@ those with the same configuration. ``source.py`` answers their requests. The for
 docs/development/gossip.md, Shared alerts.
 
 **Alerts are pulled, never pushed.** Each node logs the alerts that begin, end, are shortened, or are prolonged by more
-than five minutes (``_ext/sharing/reports.pyx``). There are four requests (``messages.py``):
+than five minutes (``_ext/sharing/reports.pyx``). There are five requests (``messages.py``):
 
+* *compare* asks one member whether the last changes were posted to it too (``ring.py``);
 * *announce* says only that this log has grown;
 * *pull* gets the records of the log from a position on. A record has the key and the times of an alert;
 * *fetch* gets the labels and annotations for a record that has won, if the node lacks them;
 * *renew* asks whether alerts that have a quarter of their time left end later at the member.
 
-An ordinary repeat is not logged. So where Prometheus sends to all nodes, repeats cause no request.
+An ordinary repeat is not logged. So where Prometheus sends to all nodes, repeats cause no request, and a batch of
+changes costs each node one comparison, whatever the size of the cluster. After a comparison that finds a difference, as
+behind a load balancer, a node announces its changes to all members at once, until a comparison finds none.
 
 **Of two reports the later end holds, unless the alert was resolved or shortened after that end was reported**
 (``conflicts.py``). A single node that had received both would come to the same result. Records carry the ages of

@@ -34,7 +34,7 @@ WAIT_MIN_S: Final = 0.005
 WAIT_MAX_S: Final = 0.2
 """A node waits between these times before it pulls what was announced, because its own copy may be on the way.
 
-The wait doubles while announcements follow each other and bring nothing new, as where Prometheus sends to all nodes.
+The wait doubles while announcements follow each other and bring nothing new, as where a sender skips one other node.
 """
 RETRY_S: Final = 1.0
 RENEWALS_BYTES_MAX: Final = 8 << 20
@@ -317,10 +317,8 @@ class Link:
         return keys
 
     async def _ask(self, request: bytes) -> bytes:
-        self._context.counts.sent_bytes += len(request)
         if self.silent_since_us is None:
             self.silent_since_us = self._context.clock.monotonic_us()
         answer = await self._context.ask(self.name, request)
         self.silent_since_us = None
-        self._context.counts.received_bytes += len(answer)
         return answer

@@ -16,6 +16,8 @@ RENEW: Final = 2
 """The records are of alerts that end soon at the asker. The answer has the records of those that end later."""
 FETCH: Final = 3
 """The asker wants the alerts with these keys in full. The answer's head says how many bytes of keys are left over."""
+COMPARE: Final = 4
+"""The records are the asker's last changes. The answer's head is a :class:`Comparison`."""
 
 PAGE_BYTES: Final = 256 << 10
 """An answer with texts ends once it is this long, so that storing it is one step."""
@@ -53,14 +55,25 @@ class Leftover(NamedTuple):
     size: int
 
 
-def head_of[Head: (ReadPosition, PullHead, Leftover)](shape: type[Head], numbers: list[int]) -> Head:
+class Comparison(NamedTuple):
+    """The head of the answer to a comparison."""
+
+    result: int
+    """What ``Copies.compare`` has returned."""
+
+
+def head_of[Head: (ReadPosition, PullHead, Leftover, Comparison)](
+    shape: type[Head], numbers: list[int]
+) -> Head:
     """Return the numbers of a head by name. Raises MessageError."""
     if len(numbers) != len(shape._fields):
         raise MessageError("the head has the wrong length")
     return shape(*numbers)
 
 
-def read[Head: (ReadPosition, PullHead, Leftover)](shape: type[Head], message: bytes) -> tuple[Head, bytes]:
+def read[Head: (ReadPosition, PullHead, Leftover, Comparison)](
+    shape: type[Head], message: bytes
+) -> tuple[Head, bytes]:
     """Return the head and the body of an answer. Raises MessageError."""
     numbers, body = unpack(message)
     return head_of(shape, numbers), body

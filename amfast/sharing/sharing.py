@@ -25,8 +25,9 @@ from amfast.runtime.gate import Gate
 from amfast.runtime.tasks import Tasks
 from amfast.sharing.conflicts import judge
 from amfast.sharing.link import Link, LinkContext, SharingCounts
-from amfast.sharing.messages import ANNOUNCE, FETCH, KIND, PULL, RENEW, ReadPosition, head_of
+from amfast.sharing.messages import ANNOUNCE, COMPARE, FETCH, KIND, PULL, RENEW, ReadPosition, head_of
 from amfast.sharing.policy import FIELD
+from amfast.sharing.ring import Ring
 from amfast.sharing.source import PullSource
 
 CHECK_S: Final = 15.0
@@ -78,6 +79,7 @@ class Sharing:
         self._reports = Reports(store.table)
         self._copies = Copies(self._reports, judge, store.post_copies)
         self._source = PullSource(self._reports, self._copies, clock, epoch)
+        self._ring = Ring(peer.roster.name, self._reports, clock, self._ask, self._announce)
         self._counts = SharingCounts()
         self._context = LinkContext(
             self._ask,
@@ -124,12 +126,14 @@ class Sharing:
     def begin(self, settle_left_s: float) -> None:
         """Begin to exchange alerts, once the saved ones are restored and routing is in place."""
         self._note_recent_resolutions()
-        self._reports.on_news = self._note_news
+        self._reports.on_news = self._ring.note_change
+        self._reports.on_conflict = self._announce
         self._reports.on_due = self._is_due.set
         self._is_following = True
         self._begun.set()
         for member in self._peer.roster.others():
             self._review_member(member.name)
+        self._tasks.keep(self._ring.run)
         self._tasks.keep(self._sweep_when_due)
         self._tasks.every(CHECK_S, self._check_next)
         self._tasks.begin(self._review_when_settled())
@@ -145,11 +149,11 @@ class Sharing:
         """Wait a moment for the members to get the last changes and repeats, and end all tasks."""
         if len(self._store):
             self._source.offer_all()
-            self._note_news()
+            self._announce()
         until_us = self._clock.monotonic_us() + HAND_OVER_S * _US
         while (now_us := self._clock.monotonic_us()) < until_us and self._is_being_read(now_us):
             await self._clock.sleep(_POLL_S)
-        self._reports.on_news = self._reports.on_due = None
+        self._reports.on_news = self._reports.on_conflict = self._reports.on_due = None
         if self._sweep_timer is not None:
             self._sweep_timer.cancel()
         await self._tasks.cancel()
@@ -277,6 +281,7 @@ class Sharing:
                 link, started, self._tasks.keep(link.follow), self._tasks.keep(link.announce)
             )
             link.note_news()
+        self._ring.set_members(self._running)
         self._review()
 
     def _note_unlinked(self, name: str) -> None:
@@ -330,7 +335,9 @@ class Sharing:
     # Requests
 
     async def _ask(self, name: str, request: bytes) -> bytes:
+        self._counts.sent_bytes += len(request)
         answer = await self._peer.requests.ask(name, KIND, request, self._timeout_s)
+        self._counts.received_bytes += len(answer)
         await self.watch_clock()
         return answer
 
@@ -354,9 +361,11 @@ class Sharing:
         return answer
 
     def _answer_link(self, link: Link, head: list[int], body: bytes) -> bytes:
+        if not self._is_following and head in ([ANNOUNCE], [COMPARE]):
+            raise RequestError("it is stopping")
+        if head == [COMPARE]:
+            return self._source.compare(body)
         if head == [ANNOUNCE]:
-            if not self._is_following:
-                raise RequestError("it is stopping")
             link.note_announcement()
             return pack(())
         if head == [RENEW]:
@@ -370,7 +379,7 @@ class Sharing:
             link.will_pull = self._reports.has_news = False
         return pack(answer_head, records)
 
-    def _note_news(self) -> None:
+    def _announce(self) -> None:
         for running in self._running.values():
             running.link.note_news()
 

@@ -4,7 +4,15 @@ from amfast._ext.sharing.copies import RECORDS_MAX, Copies
 from amfast._ext.sharing.records import pack
 from amfast._ext.sharing.reports import Reports
 from amfast.runtime.clock import Clock
-from amfast.sharing.messages import NO_SCAN, PAGE_BYTES, TEXT_BYTES_MAX, Leftover, PullHead, ReadPosition
+from amfast.sharing.messages import (
+    NO_SCAN,
+    PAGE_BYTES,
+    TEXT_BYTES_MAX,
+    Comparison,
+    Leftover,
+    PullHead,
+    ReadPosition,
+)
 
 _ENTRIES_MAX = 1 << 30
 
@@ -43,6 +51,12 @@ class PullSource:
         running_s = (now_us - self._began_us) // 1_000_000
         head = PullHead(self._epoch, logged, following or NO_SCAN, has_more, reports.digest, running_s)
         return head, records
+
+    def compare(self, records: bytes) -> bytes:
+        """Return the answer about the asker's last changes."""
+        return pack(
+            Comparison(self._copies.compare(records, self._clock.monotonic_us(), self._clock.now_ns()))
+        )
 
     def renew(self, records: bytes) -> bytes:
         """Return the answer about alerts that end soon at the asker."""

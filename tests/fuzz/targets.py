@@ -401,6 +401,8 @@ def _share(data: bytes, table: Table, reports: Reports, copies: Copies, other: C
         copies.texts(body, 1000, 1000, 0, NOW_NS)
     with contextlib.suppress(MessageError):
         copies.later_than(body, 0, NOW_NS)
+    with contextlib.suppress(MessageError):
+        copies.compare(body, 0, NOW_NS)
     for asked_us in (0, 1000):
         with contextlib.suppress(MessageError):
             copies.merge(body, asked_us, 1000, NOW_NS)

@@ -15,6 +15,10 @@ INSIST: int
 """The judge says that this node's report holds, and counts as younger than the peer's from now on."""
 AGREE: int
 """The judge says that both have the same report, so that only their times are joined."""
+NOT_POSTED: int
+ALL_POSTED: int
+ALL_LOGGED: int
+"""The results of :meth:`Copies.compare`, in ascending order."""
 
 type _Claim = tuple[int, int, int, int, int, bool, bool]
 
@@ -51,6 +55,13 @@ class Copies:
         """Give restored alerts their saved ends again, unless they were lent more than ``lent_max_s``.
 
         Handles ``count`` rows from ``start``. Returns the row to continue at, or 0 at the end.
+        """
+
+    def compare(self, records: bytes, now_us: int, now_ns: int) -> int:
+        """Return whether a peer's changes were posted to this node too. Raises MessageError.
+
+        The result is ``NOT_POSTED`` if one was not, ``ALL_LOGGED`` if this node has logged them all as its own changes,
+        and otherwise ``ALL_POSTED``.
         """
 
     def later_than(self, records: bytes, now_us: int, now_ns: int) -> bytes:

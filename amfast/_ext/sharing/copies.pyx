@@ -19,7 +19,9 @@ from amfast._ext.sharing.records cimport (
     COLLECTED, NUMBER_BYTES_MAX, PENDING, RECORD_BYTES_MAX, RELATIVE, Cursor, Record, cursor_of, put_number, put_record,
     read_number, read_record,
 )
-from amfast._ext.sharing.reports cimport NEVER, WANTED, Copy, Entry, Reports, total_us, us_between, us_later
+from amfast._ext.sharing.reports cimport (
+    LAST_LOGGED, LAST_POSTED, NEVER, WANTED, Copy, Entry, Reports, total_us, us_between, us_later,
+)
 
 from amfast._ext.sharing.records import MessageError
 
@@ -37,6 +39,7 @@ cdef enum Verdict:
 RECORDS_MAX = RECORDS_LIMIT
 LONG_AGO = NEVER
 KEEP, TAKE, INSIST, AGREE = KEEPS, TAKES, INSISTS, AGREES
+NOT_POSTED, ALL_POSTED, ALL_LOGGED = range(3)
 
 
 cdef inline void localize(Record* record, Copy* copy, int64_t then_us, Instant* then) noexcept nogil:
@@ -198,7 +201,7 @@ cdef class Copies:
         if is_alike and later_us < 0 and copy.shortened_us + self.doubt_us < entry.reported_us:
             entry.shortened_us = max(entry.shortened_us, copy.shortened_us)
             if not fires:
-                reports.announce(number)  # The peer believes that the alert is over.
+                reports.correct_peer(number)  # The peer believes that the alert is over.
             return 0
         return self._resolve_conflict(number, record, copy, &ends, is_timeout)
 
@@ -229,7 +232,7 @@ cdef class Copies:
             if is_before(ends, &copy.report.ends):
                 entry.shortened_us = entry.reported_us
         if entry.reported_us != NEVER:
-            self.reports.announce(number)
+            self.reports.correct_peer(number)
         return 0
 
     cdef int _agree(self, Entry* entry, Copy* copy) noexcept:
@@ -297,6 +300,36 @@ cdef class Copies:
         return end if end < table.rows_size else 0
 
     # What the peer asks for
+
+    def compare(self, bytes records not None, int64_t now_us, int64_t now_ns):
+        cdef Cursor cursor = cursor_of(records)
+        cdef Reports reports = self.reports
+        cdef Record record
+        cdef Copy copy
+        cdef uint32_t number
+        cdef bint is_all_logged = True
+        cdef int count = 0
+        reports.set_time(now_us, now_ns)
+        while cursor.at < cursor.end:
+            count += 1
+            if count > RECORDS_LIMIT:
+                raise MessageError("the message has too many records")
+            read_record(&cursor, &record)
+            localize(&record, &copy, now_us, &reports.now)
+            number = reports.find(record.key)
+            if number == NOTHING or not self._was_posted(&reports.entries[number], &record, &copy):
+                return NOT_POSTED
+            if not reports.entries[number].flags & LAST_LOGGED:
+                is_all_logged = False
+        return ALL_LOGGED if is_all_logged else ALL_POSTED
+
+    cdef bint _was_posted(self, Entry* entry, Record* record, Copy* copy) noexcept:
+        """Return whether the last report of an entry came from a sender, and says the same as a peer's record."""
+        if not entry.flags & LAST_POSTED or record.content != self.reports.content_of(entry):
+            return False
+        cdef bint is_timeout = self.table.states[entry.row] & TIMEOUT != 0
+        cdef int64_t apart_us = abs(us_between(&self.table.rows[entry.row].ends, &copy.report.ends))
+        return is_timeout == copy.report.is_timeout and apart_us <= (3 * SAME_END_US if is_timeout else 0)
 
     def later_than(self, bytes records not None, int64_t now_us, int64_t now_ns):
         cdef Cursor cursor = cursor_of(records)

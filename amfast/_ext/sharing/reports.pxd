@@ -21,6 +21,8 @@ cdef enum EntryFlag:
     WANTED = 8  # a peer has asked for a later end in vain, so the next one is announced
     POSTED = 16  # a sender has posted the present firing to this process, and has not turned to other nodes since
     OUTRUN = 32  # a copy has prolonged the alert since it was last posted; a second one clears POSTED
+    LAST_POSTED = 64  # the last report came from a sender, not from a peer
+    LAST_LOGGED = 128  # and it was logged as a change of this node
 
 cdef struct Entry:
     # Times are monotonic. An entry outlives its row if an old copy could revive the alert.
@@ -77,7 +79,7 @@ cdef class Reports(Watcher):
     cdef readonly uint32_t remembered
     cdef public int64_t due_us
     cdef public bint has_news
-    cdef public object on_news, on_due
+    cdef public object on_news, on_conflict, on_due
     cdef Instant now
     cdef Copy* copy  # the copy that is being stored
 
@@ -95,6 +97,7 @@ cdef class Reports(Watcher):
     cdef bint _note_copy(self, Entry* entry, Instant* ended, Instant* now) noexcept
     cdef void add_to_log(self, uint32_t number) noexcept
     cdef int announce(self, uint32_t number) except -1
+    cdef int correct_peer(self, uint32_t number) except -1
     cdef int _schedule(self, uint32_t number, Instant* now) except -1
     cdef int set_due(self, uint32_t number, int64_t due_us) except -1
     cdef uint32_t content_of(self, Entry* entry) noexcept

@@ -20,6 +20,8 @@ class Reports(Watcher):
     """This is set when a change should be announced. The caller clears it to get the next call of ``on_news``."""
     on_news: Callable[[], None] | None
     """This is called when ``has_news`` is set. It must not use the table."""
+    on_conflict: Callable[[], None] | None
+    """This is called for each change that is logged because a peer is wrong. It must not use the table."""
     due_us: int
     """:meth:`sweep` has nothing to do before this time."""
     on_due: Callable[[], None] | None

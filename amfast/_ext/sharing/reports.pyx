@@ -202,9 +202,12 @@ cdef class Reports(Watcher):
         entry = &self.entries[number]
         if is_other_form:
             entry.content = 0
+        entry.flags &= ~(LAST_POSTED | LAST_LOGGED)
         if not self.is_copying:
+            entry.flags |= LAST_POSTED
             was_copy = ended != NULL and not entry.flags & POSTED
             if self._note_posted(entry, reported, ended, now) or entry.flags & WANTED:
+                entry.flags |= LAST_LOGGED
                 self.announce(number)
             if was_copy:
                 self.table.router.first_posted(row)
@@ -308,6 +311,13 @@ cdef class Reports(Watcher):
             self.has_news = True
             if self.on_news is not None:
                 self.on_news()
+        return 0
+
+    cdef int correct_peer(self, uint32_t number) except -1:
+        """Log an entry about which a peer is wrong. That peer may be any member, so no comparison would find it."""
+        self.announce(number)
+        if self.on_conflict is not None:
+            self.on_conflict()
         return 0
 
     def is_in_log(self, int64_t position):

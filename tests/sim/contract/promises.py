@@ -163,7 +163,8 @@ class Promises:
     def shared_s(self) -> float:
         """The time until all nodes of a calm cluster know that an alert has begun or ended at one of them.
 
-        That node announces it. The others wait for their own copy, pull the change, and fetch the alert.
+        That node announces it. The others wait for their own copy, pull the change, and fetch the alert. A comparison
+        before the announcement has to fit into the same time.
         """
         return WAIT_MAX_S + 3 * EXCHANGE_S
 
