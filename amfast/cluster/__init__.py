@@ -1,7 +1,7 @@
 """Makes the node a member of a cluster, by the protocol of memberlist that Alertmanager speaks.
 
 Begin with ``peer.py``, which the rest of the node uses. The compiled core in ``_ext/gossip/`` decides who is alive, and
-has neither sockets nor timers. ``Peer`` gives it packets and the time, and ``Peer.pump`` carries out its decisions.
+has neither sockets nor timers. The ``Driver`` there gives it packets and the time, and carries out its decisions.
 
 * Members: ``node.py`` handles the core's events, ``roster.py`` has the live members, and ``peers.py`` those that are
   gone, which ``joining.py`` retries.

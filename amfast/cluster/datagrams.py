@@ -52,6 +52,17 @@ class OneByOne:
                 self._sock.sendto(packet, (host, port))
 
 
+class NoSocket:
+    """Implements ``Datagrams`` while the port is not open."""
+
+    def receive(self, core: Core, now_us: int) -> None:
+        """Do nothing, as nothing arrives."""
+
+    def send(self, core: Core) -> None:
+        """Drop the datagrams."""
+        core.packets()
+
+
 def datagrams_of(sock: socket.socket) -> Datagrams:
     """Return the fastest implementation that works on this system."""
     if udp.AVAILABLE:

@@ -70,6 +70,7 @@ class Detours:
             return
         self._latest.append(part)
         self._updates += 1
+        self._node.steady_members.clear()
         for reach in self._reaches.values():
             if reach.needs_tcp:
                 self._start_sending(reach)
@@ -97,17 +98,22 @@ class Detours:
             needs_tcp = len(self._reaches) < _UNPROBED_MAX
             self._reaches[name] = _Reach(member, needs_tcp, self._updates, self._updates)
 
-    def _on_udp_ack(self, name: str) -> None:
-        if reach := self._reaches.get(name):
-            reach.needs_tcp = False
-            reach.tcp_only_probes = 0
-            reach.known_incarnation = self._incarnation()
-            # The newest updates may still wait for their round of gossip, so only the next ack vouches for them.
-            reach.updates_arrived = max(reach.updates_arrived, reach.updates_at_last_ack)
-            reach.updates_at_last_ack = self._updates
+    def _on_udp_ack(self, name: str) -> bool:
+        """Return whether updates are left for the next ack to vouch for."""
+        reach = self._reaches.get(name)
+        if reach is None:
+            return False
+        reach.needs_tcp = False
+        reach.tcp_only_probes = 0
+        reach.known_incarnation = self._incarnation()
+        # The newest updates may still wait for their round of gossip, so only the next ack vouches for them.
+        reach.updates_arrived = max(reach.updates_arrived, reach.updates_at_last_ack)
+        reach.updates_at_last_ack = self._updates
+        return reach.updates_arrived < self._updates
 
     def _on_tcp_ack(self, name: str) -> None:
         if reach := self._reaches.get(name):
+            self._node.steady_members.clear()
             reach.needs_tcp = True
             reach.tcp_only_probes += 1
             self._start_sending(reach)

@@ -186,7 +186,8 @@ class Joining:
 
     async def _resolve(self, peers: Iterable[str]) -> list[str]:
         resolved = await resolve_each(peers, self._lookup, self._options.peers_resolve_timeout_s)
-        self._node.peers.configure(resolved)
+        if self._node.peers.configure(resolved):
+            self._node.steady_members.clear()
         return addresses_of(resolved)
 
     async def _check_successor(self, ip: bytes, port: int) -> None:

@@ -33,9 +33,8 @@ class Stream(Protocol):
 class Handler(Protocol):
     """Handles what arrives from the network."""
 
-    @property
-    def core(self) -> Core:
-        """Return the membership core. A simulated network gives it the datagrams directly."""
+    def on_readable(self) -> None:
+        """Fetch the waiting datagrams with :meth:`Network.receive`, and :meth:`pump`."""
         ...
 
     def datagram(self, packet: bytes, ip: bytes, port: int) -> None:
@@ -62,11 +61,11 @@ class Network(Protocol):
         """Begin to pass on what arrives. Raises AmfastError."""
         ...
 
-    def poll(self) -> None:
-        """Pass on the datagrams that are already here."""
+    def receive(self, core: Core, now_us: int, /) -> None:
+        """Give the core the datagrams that are already here, up to a limit, so that other work gets its turn."""
         ...
 
-    def send(self, core: Core) -> None:
+    def send(self, core: Core, /) -> None:
         """Send the datagrams that the core has ready. Those that cannot be sent are lost."""
         ...
 

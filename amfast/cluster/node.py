@@ -77,8 +77,16 @@ class GossipNode:
         self.on_rejoin: Callable[[str, bytes, int], object] = lambda _name, _ip, _port: None
         """This gets name, address and port of a member that had been given up there, and is alive again."""
         self._gone: dict[tuple[str, str], None] = {}
-        self.on_udp_ack: Callable[[str], object] = id
-        """This gets the name of a member that has answered a probe by UDP, without the help of others."""
+        self.on_udp_ack: Callable[[str], bool] = lambda _name: False
+        """This gets the name of a member that has answered a probe by UDP, without the help of others.
+
+        It returns whether it needs that member's next ack too.
+        """
+        self.steady_members: dict[str, Histogram] = {}
+        """The members whose next ack would change nothing but their histogram, which the driver then updates itself.
+
+        Whoever changes what an ack would record clears this.
+        """
         self.pruned = 0
         self._clock = clock
         self._log = log
@@ -173,9 +181,9 @@ class GossipNode:
             )
             self._log.warning(warning, extra={"attrs": attrs})
 
-    def take_events(self) -> None:
-        """Pass the events of the core on to the channels, the peer table and the counters."""
-        for event in self.core.events():
+    def take_events(self, events: list[Event]) -> None:
+        """Pass events of the core on to the channels, the peer table and the counters."""
+        for event in events:
             self._take(event)
 
     def prune(self) -> None:
@@ -194,19 +202,19 @@ class GossipNode:
                 if event.name in self.alive_messages or len(self.alive_messages) < _SERIES_MAX:
                     self.alive_messages[event.name] = self.alive_messages.get(event.name, 0) + 1
             case "ping":
-                self._observe_ping(event)
-                self.peers.heard(event.name)
-                self.on_udp_ack(event.name)
+                self._take_ack(event)
             case "join" | "leave" | "update":
+                self.steady_members.clear()
                 self._take_membership(event)
             case "conflict":
                 self.conflicts += 1
                 self.on_conflict(event)
             case _:
+                self.steady_members.clear()
                 self._log_event(event)
 
     def _log_event(self, event: Event) -> None:
-        """Log an event that changes nothing in this module."""
+        """Log an event that changes no membership."""
         attrs: dict[str, object] = {"peer": event.name}
         match event.kind:
             case "tcp_only":
@@ -242,13 +250,17 @@ class GossipNode:
         self._log.log(level, message, extra={"attrs": {"peer": event.name, "addr": address}})
         self.roster.refresh(event.name)
 
-    def _observe_ping(self, event: Event) -> None:
+    def _take_ack(self, event: Event) -> None:
+        self.peers.heard(event.name)
+        needs_next_ack = self.on_udp_ack(event.name)
         histogram = self.pings.get(event.name)
         if histogram is None:
             if len(self.pings) >= _SERIES_MAX:
                 return
             histogram = self.pings[event.name] = Histogram(PING_BUCKETS)
         histogram.observe(event.value / 1_000_000)
+        if not needs_next_ack:
+            self.steady_members[event.name] = histogram
 
 
 def _wrap(pieces: list[bytes], label: bytes) -> bytes:

@@ -7,6 +7,7 @@ from collections.abc import Awaitable, Callable, Iterator
 from functools import partial
 from typing import Literal
 
+from amfast._ext.gossip.driver import Driver
 from amfast._ext.gossip.swim import Core, StreamMessage
 from amfast.cluster.address import (
     format_address,
@@ -45,7 +46,7 @@ from amfast.cluster.wrong_addresses import WrongAddresses
 from amfast.memory.budget import MemoryBudget
 from amfast.model.errors import AmfastError
 from amfast.model.metric import Family
-from amfast.runtime.clock import Clock, Timer
+from amfast.runtime.clock import Clock
 from amfast.runtime.gate import Gate
 from amfast.runtime.slices import RunInThread
 from amfast.runtime.tasks import Tasks, report_failure
@@ -69,9 +70,6 @@ USER_COPIES = 4
 memberlist's factor is 1. With it, one of six updates misses a node of nine although no packet is lost, and a node that
 misses a log entry notifies again. The additional copies wait behind newer updates.
 """
-_TIMER_US_MAX = 3600 * _US
-_RETRY_S = 1.0
-"""After an error the core is called again in this many seconds."""
 
 
 class Peer:
@@ -115,8 +113,6 @@ class Peer:
         self._tasks = Tasks(clock)
         self._sending_oversize: dict[str, asyncio.Task[None]] = {}
         self._batches: list[Batches] = []
-        self._timer: Timer | None = None
-        self._armed_us: int | None = None
         self.first_round = Gate()
         """This is set when each configured peer has given its state, or has failed once."""
         self._settled = Gate()
@@ -126,7 +122,16 @@ class Peer:
         self._opening: asyncio.Task[None] | None = None
         self._leaving = False
         self._closed = False
-        self.roster = Roster(self.name, self._arm)
+        self._driver = Driver(
+            clock,
+            self._network,
+            on_events=lambda events: self._node.take_events(events),  # noqa: PLW0108 - start makes the node
+            on_dial=lambda dial: self._tasks.begin(self._exchanges.dial(dial)),
+            on_left=self._has_left.set,
+        )
+        # No method wraps these, because an uneventful probe calls no Python.
+        self.on_readable, self.pump = self._driver.on_readable, self._driver.pump
+        self.roster = Roster(self.name, self._on_announce)
         """The roster has the fields that this node and the other live members announce."""
         self.roster.announce(**{STARTED: str(clock.now_ns() // 1_000_000)})
         self.requests = Requests(self.roster, self._send_request, clock, options.tcp_timeout_s)
@@ -207,7 +212,7 @@ class Peer:
 
     def _hurry_round(self) -> None:
         self._core.hurry(self._clock.monotonic_us())
-        self._arm()
+        self._driver.arm()
 
     async def join(self) -> int:
         """Join the initial peers and begin all background work.
@@ -292,8 +297,7 @@ class Peer:
     async def close(self) -> None:
         """Stop everything and close the sockets, without announcing it to the other members."""
         self._closed = True
-        if self._timer is not None:
-            self._timer.cancel()
+        self._driver.close()
         for batches in self._batches:
             await batches.close()
         await self._tasks.cancel()
@@ -373,7 +377,7 @@ class Peer:
 
     @property
     def core(self) -> Core:
-        """Return the membership core. A simulated network gives it the datagrams directly."""
+        """Return the membership core."""
         return self._core
 
     def datagram(self, packet: bytes, ip: bytes, port: int) -> None:
@@ -383,18 +387,6 @@ class Peer:
     def accept(self) -> Acceptor | None:
         """Return a stream for a peer that has connected, or None if too many are open."""
         return self._streams.accept()
-
-    def pump(self) -> None:
-        """Do what the core has decided since the last call, and set its timer."""
-        if self._closed:
-            return
-        self._node.take_events()
-        self._network.send(self._core)
-        for dial in self._core.dials():
-            self._tasks.begin(self._exchanges.dial(dial))
-        self._arm()
-        if self._leaving and self._core.leaving_done():
-            self._has_left.set()
 
     # Setup
 
@@ -423,6 +415,7 @@ class Peer:
             # A core keeps its address for life. Nobody has met this one, and whoever joins gets the whole state.
             self._build_core(ip, port, port, label)
             self._node.core = self._core
+            self._attach_core()
             self._watch_addresses()
             self._log_found_address(ip, port)
             await self._listen()
@@ -513,6 +506,7 @@ class Peer:
             budget=self._budget,
             label=label,
         )
+        self._attach_core()
         self._streams = Streams(
             label,
             self._node,
@@ -524,6 +518,9 @@ class Peer:
         )
         self._build_dialling()
         self._watch_addresses()
+
+    def _attach_core(self) -> None:
+        self._driver.attach(self._core, self._node.steady_members, self._node.channels.update)
 
     def _build_dialling(self) -> None:
         options = self._options
@@ -579,39 +576,7 @@ class Peer:
             self._log.warning("this node will be unreachable in the cluster")
             self._log.warning("provide --cluster.advertise-address as a routable IP address or hostname")
 
-    # Time and tasks
-
-    def _arm(self) -> None:
-        """Keep one timer, for the next deadline of the core."""
-        if self._closed:
-            return
-        deadline_us = self._core.next_deadline_us()
-        if self._timer is not None:
-            if deadline_us == self._armed_us:
-                return
-            self._timer.cancel()
-        self._armed_us = deadline_us
-        wait_us = min(max(deadline_us - self._clock.monotonic_us(), 0), _TIMER_US_MAX)
-        # The wait is rounded up, because a loop that counts milliseconds would wake too early, again and again.
-        wait_ms = -(-wait_us // 1000)
-        self._timer = self._clock.call_later(wait_ms / 1000, self._on_timer)
-
-    def _on_timer(self) -> None:
-        """Run the core, but read the socket first.
-
-        After a pause of this process, the answer to a probe may be waiting there.
-        """
-        # The timer that has fired stays in place meanwhile, so that none is set for the deadline that is due now.
-        fired = self._timer
-        try:
-            self._network.poll()
-            self._core.run(self._clock.monotonic_us())
-            self._armed_us = None
-            self.pump()
-        finally:
-            # Without a timer, a core that has failed would never be called again.
-            if self._timer is fired and not self._closed:
-                self._timer = self._clock.call_later(_RETRY_S, self._on_timer)
+    # Tasks
 
     async def _settle(self) -> None:
         interval_s = self._options.gossip_interval_s * _SETTLE_GOSSIP_INTERVALS
@@ -635,10 +600,13 @@ class Peer:
         return self._exchanges.ask(member, part, timeout_s)
 
     def _gossip(self, part: bytes) -> None:
-        self._core.broadcast(part)
+        self._driver.broadcast(part)
         if not self._closed:
             self._detours.add(part)
-        self._arm()
+
+    def _on_announce(self) -> None:
+        self._node.steady_members.clear()  # An ack shows that a member knows the new fields.
+        self._driver.arm()
 
     def _is_backlogged(self) -> bool:
         return self._core.queued_user_messages() > BACKLOG_MESSAGES and self._core.alive_count() > 1

@@ -86,8 +86,11 @@ class PeerTable:
             if not is_known and parse_ip(host) is not None:
                 self._fail(address, FailedPeer("", now_us))
 
-    def configure(self, resolved: Mapping[str, Iterable[str]]) -> None:
-        """Record the addresses of the configured peers. A peer that did not resolve keeps its earlier ones."""
+    def configure(self, resolved: Mapping[str, Iterable[str]]) -> bool:
+        """Record the addresses of the configured peers, and return whether they have changed.
+
+        A peer that did not resolve keeps its earlier ones.
+        """
         previous_addresses = self._configured
         self._resolved |= {peer: frozenset(addresses) for peer, addresses in resolved.items() if addresses}
         self._configured = frozenset[str]().union(*self._resolved.values())
@@ -104,6 +107,7 @@ class PeerTable:
             for address, count in candidates.items()
             if address not in self._configured and (address in self._alive or address in self.failed)
         }
+        return self._configured != previous_addresses
 
     def addresses(self, peer: str) -> frozenset[str]:
         """Return the addresses to which a ``--cluster.peer`` resolved last."""

@@ -6,9 +6,9 @@ import socket
 from contextlib import suppress
 from typing import cast
 
-from amfast._ext.gossip.swim import Core, StreamMessage
+from amfast._ext.gossip.swim import StreamMessage
 from amfast.cluster.address import format_address, format_ip, is_unspecified
-from amfast.cluster.datagrams import Datagrams, datagrams_of
+from amfast.cluster.datagrams import Datagrams, NoSocket, datagrams_of
 from amfast.cluster.kept import KeptStreams, PeerStream, read_message
 from amfast.cluster.long_messages import LongMessage
 from amfast.cluster.network import Handler, Stream
@@ -31,7 +31,7 @@ class Sockets:
         self._udp: socket.socket | None = None
         self._tcp: socket.socket | None = None
         self._server: asyncio.Server | None = None
-        self._datagrams: Datagrams | None = None
+        self._use(NoSocket())
         self._handler: Handler | None = None
         self._kept_streams = KeptStreams(_dial_for_requests, clock, tcp_timeout_s / 2)
 
@@ -62,21 +62,13 @@ class Sockets:
             raise RuntimeError("listen comes after bind")
         loop = asyncio.get_running_loop()
         self._handler = handler
-        self._datagrams = datagrams_of(self._udp)
+        self._use(datagrams_of(self._udp))
         self._server = await loop.create_server(lambda: _Inbound(self, handler), sock=self._tcp)
-        loop.add_reader(self._udp, self.poll)
+        loop.add_reader(self._udp, handler.on_readable)
 
-    def poll(self) -> None:
-        """Pass on the datagrams that are here, up to a limit, so that the event loop can do other work."""
-        if self._datagrams is None or self._handler is None:
-            return
-        self._datagrams.receive(self._handler.core, self.clock.monotonic_us())
-        self._handler.pump()
-
-    def send(self, core: Core) -> None:
-        """Send the datagrams that the core has ready. Those that cannot be sent are lost."""
-        if self._datagrams is not None:
-            self._datagrams.send(core)
+    def _use(self, datagrams: Datagrams) -> None:
+        # No method wraps these, because an uneventful probe calls no Python.
+        self.receive, self.send = datagrams.receive, datagrams.send
 
     async def exchange(
         self, ip: bytes, port: int, request: bytes, timeout_s: float, long: LongMessage
@@ -137,7 +129,8 @@ class Sockets:
         for sock in (self._tcp, self._udp):
             if sock is not None:
                 sock.close()
-        self._tcp = self._udp = self._datagrams = None
+        self._tcp = self._udp = None
+        self._use(NoSocket())
 
 
 def bound_socket(kind: socket.SocketKind, ip: bytes, port: int) -> socket.socket:

@@ -14,16 +14,14 @@ class LoopClock:
     """A :class:`amfast.runtime.clock.Clock` for the event loop that runs when it is made."""
 
     def __init__(self) -> None:
-        self._loop = asyncio.get_running_loop()
-        pacer = Pacer(self._loop, monotonic_us, collect_young)
+        loop = asyncio.get_running_loop()
+        pacer = Pacer(loop, monotonic_us, collect_young)
         self.pause, self.queue_up = pacer.pause, pacer.queue_up
+        self.call_later: Callable[..., Timer] = loop.call_later
 
-    # No method wraps these functions or ``pause``, because every request and notification calls them often.
+    # No method wraps these functions, ``pause`` or ``call_later``: requests, notifications and probes call them often.
     now_ns = staticmethod(time.time_ns)
     monotonic_us = staticmethod(monotonic_us)
-
-    def call_later(self, seconds: float, callback: Callable[[], object]) -> Timer:
-        return self._loop.call_later(max(seconds, 0.0), callback)
 
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)

@@ -3,11 +3,13 @@
 import asyncio
 import re
 import signal
+from types import SimpleNamespace
 
 import pytest
 
+from amfast.cluster import transport
+from amfast.cluster.datagrams import NoSocket, datagrams_of
 from amfast.cluster.requests import RequestError
-from amfast.cluster.transport import Sockets
 from tests.integration.go_peers import (
     EmptyLog,
     Our,
@@ -199,7 +201,10 @@ async def updated(go):
 
 
 def test_alertmanager_gets_silences_and_our_leave_although_none_of_our_datagrams_arrives(world, monkeypatch):
-    monkeypatch.setattr(Sockets, "send", lambda _, core: core.packets())
+    def without_sending(sock):
+        return SimpleNamespace(receive=datagrams_of(sock).receive, send=NoSocket().send)
+
+    monkeypatch.setattr(transport, "datagrams_of", without_sending)
 
     async def body(start_go, start_our):
         go = await start_go(push_pull="1h")

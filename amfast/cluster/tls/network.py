@@ -94,7 +94,7 @@ class TlsNetwork:
             self._inbound.connection, sock=self._socket, backlog=socket.SOMAXCONN
         )
 
-    def poll(self) -> None:
+    def receive(self, _core: Core, _now_us: int) -> None:
         """Do nothing: only the event loop can hand over waiting packets.
 
         The core allows a late answer one more probe timeout, and by then the packets have arrived.

@@ -80,7 +80,7 @@ class Port:
     async def listen(self, handler: Handler) -> None:
         self._handler = handler
 
-    def poll(self) -> None:
+    def receive(self, _core: Core, _now_us: int) -> None:
         """Do nothing: datagrams are passed on as they arrive."""
 
     def send(self, core: Core) -> None:

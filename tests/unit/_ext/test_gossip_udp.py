@@ -307,14 +307,16 @@ def uvloop_loop():
 
 
 class Handler:
-    """Answers pings, and counts how often it is asked to carry on."""
+    """Answers pings, and counts how often it is woken."""
 
-    def __init__(self, core):
-        self.core = core
-        self.pumped = 0
+    def __init__(self, sockets):
+        self.sockets = sockets
+        self.core = new_core()
+        self.woken = 0
 
-    def pump(self):
-        self.pumped += 1
+    def on_readable(self):
+        self.sockets.receive(self.core, 0)
+        self.woken += 1
 
 
 @pytest.mark.parametrize("bulk", [pytest.param(True, marks=in_bulk), False], ids=["bulk", "one by one"])
@@ -323,7 +325,8 @@ def test_the_loop_wakes_the_core_whichever_way_the_system_offers(factory, bulk, 
     monkeypatch.setattr(udp, "AVAILABLE", bulk)
 
     async def main():
-        sockets, handler = Sockets(LoopClock(), 1.0), Handler(new_core())
+        sockets = Sockets(LoopClock(), 1.0)
+        handler = Handler(sockets)
         port = sockets.bind(b"\x7f\x00\x00\x01", 0)
         await sockets.listen(handler)
         try:
@@ -334,7 +337,7 @@ def test_the_loop_wakes_the_core_whichever_way_the_system_offers(factory, bulk, 
                 async with asyncio.timeout(PATIENCE_S):
                     answer = await asyncio.get_running_loop().sock_recv(far, 65536)
                 assert seq_nos([answer]) == [3]
-                assert handler.pumped == 1
+                assert handler.woken == 1
         finally:
             await sockets.close()
 

@@ -245,9 +245,8 @@ def test_a_lone_entry_goes_as_by_gossip_alone(size, connections, copies):
             cluster.write(1, size)
             cluster.pass_s(5)
             assert cluster.members[0].peer._node.channels.update.sent == 0
-            traffic.append(
-                (cluster.network.streams - streams, sum(one.log.copies for one in cluster.members))
-            )
+            received = sum(one.peer._node.channels.update.received for one in cluster.members)
+            traffic.append((cluster.network.streams - streams, received))
     assert traffic == [(connections, copies)] * 2
 
 

@@ -202,9 +202,7 @@ def test_what_waits_in_the_socket_is_read_before_the_core_draws_conclusions():
     async def body(wire, start):
         node = await start(1)
         due = []
-        node.peer._network.poll = lambda: due.append(
-            node.peer._core.next_deadline_us() <= wire.clock.monotonic_us()
-        )
+        node.peer._network.receive = lambda core, now_us: due.append(core.next_deadline_us() <= now_us)
         await wire.clock.sleep(3)
         assert len(due) > 2
         assert all(due)

@@ -58,7 +58,7 @@ class WireEnd:
     async def listen(self, handler):
         self.wire.handlers[self.at] = handler
 
-    def poll(self):
+    def receive(self, _core, _now_us):
         """Nothing waits: what arrives is handed over at once."""
 
     def send(self, core):
