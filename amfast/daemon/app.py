@@ -32,6 +32,7 @@ from amfast.config.types import Config
 from amfast.daemon import parts
 from amfast.daemon.answers import AnsweringParts
 from amfast.daemon.brief_mutes import BriefMutes
+from amfast.daemon.clock_watch import ClockWatch
 from amfast.daemon.config_file import ConfigFile, matcher_mode
 from amfast.daemon.coordinator import Coordinator, LastingParts
 from amfast.daemon.environment import MACHINE, Environment, Http
@@ -214,6 +215,7 @@ class App:
             self._store.changed.listen(self._history.rounds.wake)
         if self.sharing is not None:
             self.sharing.watch_clock = self._maintenance.watch_clock
+            self.sharing.clock_step_ns = ClockWatch(self._clock).step_ns
         read_all = partial(self._silences.large.read_all, self._environment.run)
         self._silences.large.on_unread = partial(self._tasks.keep, read_all)
 

@@ -1,5 +1,6 @@
 """Lets readers wait while the alerts of a request are only partly there, so that they see all of them or none."""
 
+from collections.abc import Callable
 from typing import Final
 
 from amfast.runtime.clock import Clock, Timer
@@ -23,6 +24,8 @@ class Arrivals:
         """The requests that were under way when the first of the waiting readers came, with their deadlines."""
         self._gate = Gate()
         self._timer: Timer | None = None
+        self.before_read: Callable[[], object] = bool
+        """Is called whenever a reader asks whether it has to wait, and may begin requests."""
 
     def begin(self, request: object, limit_s: float) -> None:
         """Have readers wait until :meth:`end`, but for at most ``limit_s`` from the first call for this request."""
@@ -37,6 +40,7 @@ class Arrivals:
     @property
     def is_in_flight(self) -> bool:
         """Whether a reader has to wait."""
+        self.before_read()
         return bool(self._deadlines_us) and max(self._deadlines_us.values()) > self._clock.monotonic_us()
 
     async def wait(self) -> None:

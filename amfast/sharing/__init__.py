@@ -27,7 +27,8 @@ against nearly any report. A resolution that Prometheus repeats counts from its 
 and at its own start its flushes wait for that, for a limited time. Every 15 s it also compares a digest of its firing
 alerts with that of one member, and scans if the two differ twice in a row. That number doubles with each such scan, up
 to 64, until they agree. The digest is the XOR of the alerts' keys, so it does not show differing ends.
-A node also scans when its renewals fail or pile up, when it falls behind the log, and when the member stops.
+A node also scans when its renewals fail or pile up, when it falls behind the log, and when the member stops. After
+a forward step of its wall clock it scans all members, and its flushes wait for that for up to a second.
 
 An example. A load balancer stands before the nodes A and B. Prometheus gives each report an end four minutes ahead.
 

@@ -144,6 +144,12 @@ class Link:
         self._must_pull = self._is_check = True
         self._has_work.set()
 
+    def rescan(self) -> None:
+        """Get the member's latest ends of all alerts, and have flushes wait for them for a limited time."""
+        self._context.store.arrivals.begin(self, OTHERS_S)
+        self._scan_instead()
+        self._has_work.set()
+
     def renew(self, records: bytes) -> None:
         """Ask the member whether these alerts end later."""
         self._renewals.append(records)

@@ -94,6 +94,8 @@ class Sharing:
         )
         self.watch_clock: Callable[[], Awaitable[None]] = clock.pause
         """Corrects the ends that this node has given to alerts if its clock was set. They are sent as time left."""
+        self.clock_step_ns: Callable[[], int] = int
+        """Returns by how much the wall clock was set since its last call."""
         self._running: dict[str, _Running] = {}
         self._objections: dict[str, str] = {}
         self._tasks = Tasks(clock)
@@ -108,6 +110,8 @@ class Sharing:
         """Of the members that have given this node all their alerts, one had been taking alerts for so long."""
         store.watch(self._reports)
         store.unconfirmed.members = self
+        store.arrivals.before_read = self._rescan_after_clock_step
+        store.clock_was_set.listen(self._rescan_after_clock_step)
         if store.limit:
             peer.roster.announce(**{LIMIT_FIELD: str(store.limit)})
         peer.requests.handle(KIND, self._answer)
@@ -384,6 +388,12 @@ class Sharing:
             running.link.note_news()
 
     # Periodic work
+
+    def _rescan_after_clock_step(self) -> None:
+        """A forward step can skip the time in which a copy is renewed. A flush may be the first to run after it."""
+        if self.clock_step_ns() > 0 and self._is_following:
+            for link in self._links():
+                link.rescan()
 
     async def _check_next(self) -> None:
         if links := self._links():

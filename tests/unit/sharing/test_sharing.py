@@ -304,3 +304,20 @@ def test_a_restored_alert_ends_if_a_peer_has_run_for_a_whole_lease_without_a_rep
     world.start(1)
     wait(world, lease_s + 35)
     assert firing(world.nodes[0]) == set()
+
+
+@pytest.mark.parametrize("stepped_s", [60, 67, 74, 81, 88])
+def test_a_forward_step_of_the_clock_neither_resolves_a_copy_nor_ends_its_inhibition(stepped_s):
+    config = """
+    route: {receiver: page, group_by: [a], group_wait: 1s, group_interval: 1s}
+    inhibit_rules: [{source_matchers: [a=source], target_matchers: [a=target]}]
+    receivers: [{name: page, webhook_configs: [{url: "http://page/"}]}]
+    """
+    with Nodes(config, 3, peer_timeout_s=2.0) as nodes:
+        for second in range(stepped_s + 20):
+            nodes.post({"a": "source"}, ends_in_s=40, began_s=second, only=2)
+            nodes.post({"a": "target"}, ends_in_s=60, began_s=second)
+            if second == stepped_s:
+                nodes.nodes[0].wall.wrong_ns = 30 * NS
+            nodes.pass_s(1)
+        assert len(nodes.notified) == 1
