@@ -517,6 +517,9 @@ class App:
         )
         context.outbox.queues.traffic.lacks_memory = self._memory.lacks_room_for_attempts
         context.outbox.queues.traffic.files_max = files_for_attempts()
+        if self._peer is not None:
+            roster = self._peer.roster
+            roster.watch(lambda name: None if roster.get(name) else context.outbox.shorten_peer_waits())
         return LastingParts(
             load_config=self._config_file.load,
             load_templates=self._config_file.load_templates,

@@ -5,7 +5,7 @@ after the flushes of the previous batch have run, so that the node starts no mor
 """
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from heapq import heappop, heappush
 from itertools import count
 from typing import Any, Final, Protocol
@@ -78,6 +78,14 @@ class FlushTimers:
         heappush(self._heap, (due_us, next(self._numbers), due))
         if self._timer is None or (due_us < self._timer_us and self._not_before_us < self._timer_us):
             self._set_timer()
+
+    def pending(self) -> Iterator[Any]:
+        """Yield what has a timer and is not overdue, the earliest first. Timers may be set meanwhile."""
+        heap = self._heap.copy()
+        while heap:
+            due_us, _, due = heappop(heap)
+            if due.due_us == due_us:
+                yield due
 
     def clear(self) -> list[Entry]:
         """Cancel all calls. The entries are returned because freeing them at once may take long."""

@@ -141,6 +141,10 @@ class FallbackReconciler(Reconciler):
         self._offer, self._offer_us = view, start_us
         self.delivery.context.outbox.starts.put(min(start_us, self.due_us or start_us), self)
 
+    def end_peer_wait_by(self, end_us: int) -> None:
+        if self._offer is not None and end_us < self._offer_us:
+            self.offer(self._offer, end_us)
+
     def tick(self) -> None:
         """Check the start condition, and set the timer for the next check."""
         self.due_us, context = None, self.delivery.context

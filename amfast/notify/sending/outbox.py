@@ -26,6 +26,8 @@ from amfast.runtime.slices import emptying, in_steps
 
 DRAIN_S: Final = 1.0
 """At a reload or a shutdown, attempts that are in flight get this long to be answered."""
+_LAST_ENTRIES_S: Final = 0.5
+"""A member that leaves may just have notified. Its last log entries get this long to arrive."""
 _SWEEP_MIN: Final = 1000
 """The places of groups that are gone are dropped only once the outbox has this many places."""
 
@@ -83,6 +85,23 @@ class Outbox:
         """
         NAMED.watch(nflog, lambda named: self._refresh(subject_of(named.entry)))
         nflog.peer_watchers.append(self._on_peer_entry)
+
+    # Failover
+
+    def shorten_peer_waits(self) -> None:
+        """A member has gone: have no peer wait end later than one that begins now, at the node's new position.
+
+        Counted from their flushes instead, the waits of several nodes that move up could all be over at once.
+        """
+        wait_s = _LAST_ENTRIES_S + self.queues.traffic.peer_wait_s()
+        end_us = self._clock.monotonic_us() + int(wait_s * 1e6)
+
+        async def shorten() -> None:
+            for reconciler in self.starts.pending():
+                reconciler.end_peer_wait_by(end_us)
+                await self._clock.pause()
+
+        self.spawn(shorten()).add_done_callback(self.forget_task)
 
     # Tasks and reloads
 

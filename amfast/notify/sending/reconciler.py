@@ -19,6 +19,8 @@ An offer can arrive in any state. The notification goes on until the offer's pee
 attempt in flight first gets its answer. If the offer's view is still due, the new notification keeps the place in the
 queue (``place.py``). Before each attempt that follows a wait, the alerts are taken anew and the rules are asked again.
 
+When a member goes, the peer wait may end sooner (``Outbox.shorten_peer_waits``).
+
 For example, Slack answers 500 at 0 s. The reconciler is QUEUED for its back-off of 0.5 s, RUNNING for the refresh,
 SENDING, and QUEUED again. At 300 s the next flush counts one failed notification, and the back-off starts anew. When an
 attempt succeeds, the log gets its entry, the group drops its resolved alerts, and the reconciler is gone.
@@ -144,6 +146,11 @@ class Reconciler:
         """Take the view of a flush, to begin with it at the end of the peer wait."""
         self._offer = view
         self.delivery.context.outbox.starts.put(start_us, self)
+
+    def end_peer_wait_by(self, end_us: int) -> None:
+        """Bring the end of a peer wait that is running forward to a time."""
+        if self._offer is not None and self.due_us is not None and end_us < self.due_us:
+            self.offer(self._offer, end_us)
 
     def tick(self) -> None:
         """The peer wait is over."""
