@@ -109,11 +109,11 @@ class FlushTimers:
         now_us = monotonic_us()
         self._timer_us = _BUSY  # What is put meanwhile sets no timer.
         backlog = self._backlog
-        if self._origin is not None and (backlog.rotation or (heap and heap[0][0] < now_us - OVERDUE_US)):
+        if self._origin is not None and (backlog.lanes or (heap and heap[0][0] < now_us - OVERDUE_US)):
             self._move_to_backlog(self._origin, now_us)
             now_us = monotonic_us()
         for _ in range(self._batch_size):
-            if backlog.rotation:
+            if backlog.lanes:
                 due_us, _, due = backlog.pop()
             elif heap and heap[0][0] <= now_us + TIMER_RESOLUTION_US:
                 due_us, _, due = heappop(heap)
