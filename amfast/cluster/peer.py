@@ -36,7 +36,7 @@ from amfast.cluster.questions import Questions
 from amfast.cluster.requests import Requests
 from amfast.cluster.resolve import Lookup, addresses_of, has_nonlocal, system_lookup
 from amfast.cluster.roster import STARTED, LiveMember, Roster
-from amfast.cluster.settle import settle
+from amfast.cluster.settle import SETTLED, merge_settled_member, settle
 from amfast.cluster.streams import Acceptor, Streams
 from amfast.cluster.tls import network as tls
 from amfast.cluster.tls.names import host_names
@@ -580,14 +580,20 @@ class Peer:
 
     async def _settle(self) -> None:
         interval_s = self._options.gossip_interval_s * _SETTLE_GOSSIP_INTERVALS
-        await settle(
-            lambda: len(self._node.members()),
-            interval_s,
-            self._options.settle_timeout_s,
-            self._clock,
-            self._log,
+        timeout_s, clock, log = self._options.settle_timeout_s, self._clock, self._log
+        rules = (
+            self._tasks.keep(
+                lambda: settle(lambda: len(self._node.members()), interval_s, timeout_s, clock, log)
+            ),
+            self._tasks.keep(
+                lambda: merge_settled_member(self.roster, self._exchanges.join, interval_s, clock, log)
+            ),
         )
+        await asyncio.wait(rules, return_when=asyncio.FIRST_COMPLETED)
+        for rule in rules:
+            rule.cancel()
         self._settled.set()
+        self.roster.announce(**{SETTLED: "1"})
 
     async def _prune(self) -> None:
         self._node.prune()

@@ -1,9 +1,20 @@
-"""Decides when the cluster has settled (docs/development/alertmanager/gossip.md, Settling)."""
+"""Decides when the cluster has settled, by the first of two rules that holds.
+
+:func:`settle` has Alertmanager's rule (docs/development/alertmanager/gossip.md, Settling), and
+:func:`merge_settled_member` the rule between amfast members.
+"""
 
 import logging
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
+from typing import Final
 
+from amfast._ext.gossip.swim import RemoteError
+from amfast.cluster.errors import describe
+from amfast.cluster.roster import Roster
 from amfast.runtime.clock import Clock
+
+SETTLED: Final = "settled"
+"""A member announces this field once it has settled."""
 
 _EQUAL_POLLS_NEEDED = 3
 _US = 1_000_000
@@ -58,3 +69,34 @@ async def settle(
             log.info("gossip not settled", extra={"attrs": attrs})
     attrs = {"polls": state.polls, "elapsed": f"{elapsed_s:g}s"}
     log.info("gossip not settled but continuing anyway", extra={"attrs": attrs})
+
+
+async def merge_settled_member(
+    roster: Roster,
+    push_pull: Callable[[bytes, int], Awaitable[object]],
+    interval_s: float,
+    clock: Clock,
+    log: logging.Logger,
+) -> None:
+    """Return when this node has merged the state of a member that had settled before.
+
+    The state from the join does not count. The member may have settled only since, or have notified in this node's
+    place. After one interval gossip has told all members of this node's position.
+    """
+    started_us, attempts = clock.monotonic_us(), 0
+    while True:
+        await clock.sleep(interval_s)
+        if not (settled := [member for member in roster.others() if SETTLED in member.fields]):
+            continue
+        member = settled[attempts % len(settled)]
+        attempts += 1
+        try:
+            await push_pull(member.ip, member.port)
+        except (OSError, RemoteError) as error:
+            attrs = {"peer": member.name, "err": describe(error)}
+            log.debug("cannot get the state of a settled member", extra={"attrs": attrs})
+            continue
+        if roster.get(member.name) == member:  # Otherwise a new process may have answered.
+            attrs = {"elapsed": f"{(clock.monotonic_us() - started_us) / _US:g}s", "peer": member.name}
+            log.info("gossip settled; proceeding", extra={"attrs": attrs})
+            return

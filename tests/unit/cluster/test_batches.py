@@ -97,7 +97,7 @@ class BatchingCluster:
         self.network = SimNetwork(self.loop, seed, LinkQuality(floor_us=1000, jitter_us=0))
         self.members = [Member(self, index, kind == "b") for index, kind in enumerate(kinds)]
         self.written_s = {}
-        self.pass_s(10 + random.Random(seed).random())
+        self.pass_s(14 + random.Random(seed).random())  # By then gossip has spread that they have settled.
 
     def __enter__(self):
         return self

@@ -1,4 +1,4 @@
-"""A peer wait that is running ends sooner when a member before the node goes."""
+"""How soon a page is sent when members die, stop or restart."""
 
 import pytest
 
@@ -79,3 +79,14 @@ def test_the_peer_wait_of_a_fallback_ends_with_that_of_its_primary():
         assert until_first(nodes, 1) < 13
         nodes.pass_s(1)
         assert len(sms.arrived) == 1
+
+
+def test_pages_are_sent_once_and_within_seconds_during_a_quick_rolling_restart():
+    with Nodes(CONFIG.replace("group_wait", "group_by: [n], group_wait"), 3, settle_timeout_s=60.0) as nodes:
+        for step, node in enumerate((2, 1, 0) * 2, 1):
+            nodes.restart(node)
+            nodes.post({"n": str(step)})
+            nodes.pass_s(4)
+            assert len(nodes.notified) == step
+        nodes.pass_s(60)
+        assert len(nodes.notified) == 6
