@@ -97,7 +97,7 @@ def test_a_resolution_is_still_known_after_a_restart(size, is_resolved_at_stop):
             senders.post(*resolution)
         for index in range(size):
             nodes.restart(index)
-            nodes.pass_s(15)
+            nodes.pass_s(10)
         if is_resolved_at_stop:
             senders.fire(resolution[0])
         senders.post(*resolution)

@@ -27,13 +27,14 @@ def test_the_first_alert_waits_for_group_wait_and_later_changes_for_the_next_flu
         assert (attempts_s(nodes), received(nodes)) == ([7, 27, 47], ["a", "a b", "-a b"])
 
 
-def test_the_last_of_three_nodes_notifies_after_its_peer_wait_if_the_others_have_just_died():
+def test_the_last_of_three_nodes_notifies_when_it_knows_that_the_others_have_just_died():
     with one_receiver(nodes=3, group_wait="1s", group_interval="5m") as nodes:
         fire(nodes, "a")
         nodes.crash(0)
         nodes.crash(1)
         nodes.until_elapsed(35)
-        assert attempts_s(nodes) == [31]
+        (attempt_s,) = attempts_s(nodes)
+        assert attempt_s < 12
 
 
 def test_a_notification_arrives_within_ten_seconds_after_a_long_outage():

@@ -474,7 +474,7 @@ def test_a_node_whose_peer_dies_during_the_peer_wait_leaves_out_what_was_silence
         nodes.crash(0)
         nodes.crash(1)
         nodes.post(A, B)
-        nodes.pass_s(20)
+        nodes.pass_s(2)
         nodes.silence("i=b", for_s=600, node=2)
         nodes.pass_s(20)
         assert [len(sent.firing) for sent in nodes.notified] == [1]
