@@ -146,7 +146,7 @@ def test_a_dead_node_does_not_answer_then_is_lost_and_a_restarted_member_knows_s
         answer = health_check(nodes)
         assert 0 < parse_rfc3339(answer.absent[0].since(answer.now_ns)).ns - died_ns < 15 * NS
         nodes.loop.at(nodes.loop.now_us, nodes.nodes[2].start)
-        nodes.pass_s(3)
+        nodes.pass_s(1)
         assert found(nodes) == ("unknown", [("settling", 2)])
         nodes.pass_s(15)
         assert found(nodes) == ("ok", [])
